@@ -52,7 +52,9 @@ type AfterAction struct {
 	Changed   []Sentence `json:"changed_since,omitempty"` // entries since it was completed; the other parts include them
 	ChangedBy []string   `json:"changed_by,omitempty"`    // who wrote these: operators, and Andon
 
-	Impact   []Sentence `json:"impact,omitempty"`   // harms, who was affected, and regulatory filings, without IDs
+	Impact   []Sentence `json:"impact,omitempty"`   // what happened, harms, who was affected, and regulatory filings, without IDs
+	Causes   []string   `json:"causes,omitempty"`   // the cause in the findings, or else the incident's confirmed hypotheses
+	Served   *Served    `json:"served,omitempty"`   // missing: the requests could not be counted
 	Response []Sentence `json:"response,omitempty"` // what was done, without IDs
 
 	Summary      []Sentence `json:"summary"`
@@ -87,6 +89,29 @@ type Sentence struct {
 	At      time.Time `json:"at,omitzero"`
 	Text    string    `json:"text"`
 	Entries []uint64  `json:"entries,omitempty"`
+
+	Unknown string `json:"unknown,omitempty" enum:"description,affected,cause,origins,started_at,ended_at"` // the finding or the incident's time that the sentence says is not recorded
+}
+
+// Served counts the requests that an incident's models answered during the incident, whether or not they caused harm.
+type Served struct {
+	From  time.Time `json:"from"`
+	Until time.Time `json:"until"`
+
+	Requests      int64       `json:"requests"`
+	Orgs          int64       `json:"orgs"`                    // the number of organizations that sent them
+	Largest       []ServedOrg `json:"largest,omitempty"`       // the five organizations with the most requests
+	Unattributed  int64       `json:"unattributed,omitzero"`   // requests without an organization
+	IsIncomplete  bool        `json:"incomplete,omitzero"`     // request records are missing, so the counts are lower bounds
+	IsEstimated   bool        `json:"estimated,omitzero"`      // the period or the records are not exact, and nobody has confirmed the counts
+	IsOfAllModels bool        `json:"all_models,omitzero"`     // the incident names no model, so all models were counted
+	ConfirmedFor  string      `json:"confirmed_for,omitempty"` // the law of the filing in which an operator has confirmed the counts
+}
+
+// ServedOrg counts the requests of one organization.
+type ServedOrg struct {
+	Org      string `json:"org"`
+	Requests int64  `json:"requests"`
 }
 
 // Lasted is how long one part of an incident took.
@@ -124,6 +149,10 @@ type AfterActionFindings struct {
 	WentWell   string   `json:"went_well,omitempty"`
 	Plan       string   `json:"plan,omitempty"`       // what changes in the plan, or why the proposed change is not made
 	NoActions  string   `json:"no_actions,omitempty"` // why no action is needed
+
+	Description string `json:"description,omitempty"` // what happened; it replaces the incident's description, and drafts of filings quote it
+	Affected    string `json:"affected,omitempty"`    // who was harmed, and how many people; drafts of filings quote it
+	Cause       string `json:"cause,omitempty"`       // why the incident happened; drafts of filings quote it
 }
 
 // DraftedCause is an answer to "what let it through" that follows from the ledger.

@@ -106,6 +106,7 @@ type FilingDocument struct {
 	Checked  string            `json:"checked"`
 	Report   string            `json:"report"`
 	To       string            `json:"to"`
+	Date     string            `json:"date,omitempty"` // the day in UTC on which it was finalized, or today for a draft
 	Amends   string            `json:"amends,omitempty"`
 	Marks    []string          `json:"marks,omitempty" enum:"EXERCISE,DRAFT,UNREDACTED"`
 	Fields   map[string]string `json:"fields"` // the text of each field, by name

@@ -237,21 +237,15 @@ func (g *gate) holdersOf(roles authority.Set) []string {
 
 // holes checks that the plan's rules cover all cases, so that no built-in rule applies.
 func (g *gate) holes() {
-	open := map[authority.Act][]string{}
+	open := map[authority.Act][]authority.Question{}
 	for _, q := range authority.Uncovered(g.p.Authority) {
-		what := "severity " + strconv.Itoa(q.Severity)
-		if q.Kind != "" {
-			what = commandOf(q) + " at " + what
-		}
-		open[q.Act] = append(open[q.Act], what)
+		open[q.Act] = append(open[q.Act], q)
 	}
 	for _, l := range []string{"L5", "L6"} {
 		for severity := 1; severity <= 4; severity++ {
-			share := 0.0
-			a := authority.Ask(g.p.Authority, true, authority.Question{Act: authority.Irreversible, Kind: string(correction.Stop), Level: l, Severity: severity, Share: &share})
-			what := fmt.Sprintf("stop %s at severity %d", l, severity)
-			if slices.Contains(a.Rules, authority.BuiltIn) && !slices.Contains(open[authority.Irreversible], what) {
-				open[authority.Irreversible] = append(open[authority.Irreversible], what)
+			q := authority.Question{Act: authority.Irreversible, Kind: string(correction.Stop), Level: l, Severity: severity, Share: new(0.0)}
+			if slices.Contains(authority.Ask(g.p.Authority, true, q).Rules, authority.BuiltIn) {
+				open[q.Act] = append(open[q.Act], q)
 			}
 		}
 	}
@@ -275,8 +269,40 @@ func (g *gate) holes() {
 			}
 		}
 		cases := open[act]
-		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies to these cases: %s", actText(act), words.Few(cases, shownNames))
+		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies %s", actText(act), describeCases(cases))
 	}
+}
+
+// describeCases sums up questions about one act, such as "to block and stop L4 at severity 3 or 4".
+func describeCases(cases []authority.Question) string {
+	var commands []string
+	severities := map[string][]string{}
+	for _, q := range cases {
+		command := ""
+		if q.Kind != "" {
+			command = commandOf(q)
+		}
+		commands = slicesx.AppendUnique(commands, command)
+		severities[command] = slicesx.AppendUnique(severities[command], strconv.Itoa(q.Severity))
+	}
+	var groups []string
+	members := map[string][]string{}
+	for _, command := range commands {
+		group := "at severity " + words.Either(severities[command])
+		if len(severities[command]) == 4 {
+			group = "at every severity"
+		}
+		groups = slicesx.AppendUnique(groups, group)
+		if command != "" {
+			members[group] = append(members[group], command)
+		}
+	}
+	for i, group := range groups {
+		if len(members[group]) > 0 {
+			groups[i] = "to " + words.And(members[group]) + " " + group
+		}
+	}
+	return strings.Join(groups, ", and ")
 }
 
 // commandOf names the correction that a question is about by its command: "block", "stop L3".

@@ -343,12 +343,12 @@ var gapCases = []struct {
 	{ruleNoDeputy, "roster/safety/shift[0]", "Shift 1 of roster safety has only one person on call, with no deputy", "      - {days: [mon, tue", func(w world) { w.p.Rosters[0].Shifts[0].Deputy = "" }},
 	{ruleRosterBroken, "roster/safety", "Mars", "  - name: safety", func(w world) { w.p.Rosters[0].TimeZone = "Mars/Olympus" }},
 
-	{ruleHole, "act/tighten", "stop L4 at severity 3", "authority", func(w world) {
+	{ruleHole, "act/tighten", "applies to stop L4 at severity 3 or 4", "authority", func(w world) {
 		w.p.Authority[0].Severities = []int{1, 2}
 		w.p.Authority = append(w.p.Authority, authority.Rule{Name: "small", Acts: []authority.Act{authority.Tighten}, Kinds: []string{"access", "rate", "use", "capability", "L0", "L1", "L2", "L3"}, Roles: []authority.Role{authority.Commander}})
 	}},
 	{ruleHole, "act/irreversible", "stop L6", "authority", func(w world) { w.p.Authority[2].Kinds = []string{"L5"} }},
-	{ruleBuiltIn, "act/rekey", "No approval rule in the plan says who may replace a signing key, so the built-in rule applies to these cases: severity 1, severity 2, severity 3, severity 4", "authority", func(w world) { w.p.Authority[3].Acts = w.p.Authority[3].Acts[:3] }},
+	{ruleBuiltIn, "act/rekey", "No approval rule in the plan says who may replace a signing key, so the built-in rule applies at every severity", "authority", func(w world) { w.p.Authority[3].Acts = w.p.Authority[3].Acts[:3] }},
 	{ruleNobodyHolds, "role/auditor", "rest", "authority", func(w world) {
 		w.p.Authority[3].Approvers = append(w.p.Authority[3].Approvers, authority.Auditor)
 		for i := range w.o.Accounts {

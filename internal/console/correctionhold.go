@@ -44,7 +44,7 @@ func (f *correctionForm) readToolHold() *correction.Filter {
 
 // describeToolHold returns the consequences of a filter that holds tools by name.
 func describeToolHold(f *correction.Filter) []string {
-	tools := words.And(words.FewItems(slices.Clone(f.HeldTools()), listed))
+	tools := words.AndFew(slices.Clone(f.HeldTools()), listed)
 	return []string{
 		"Every call to " + words.Shorten(tools, maxRowText) + " waits for an operator, whatever its arguments are.",
 		"A call is refused unless an operator allows it within " + correction.Duration(f.HoldTime()).String() + ".",

@@ -80,6 +80,14 @@ func (d *postmortemData) Waivable() bool {
 // After returns the position from which the ledger's page begins with an entry.
 func (d *postmortemData) After(entry uint64) uint64 { return entry + 1 }
 
+// WhereToRecord returns the page on which an operator records what the first page lacks.
+func (d *postmortemData) WhereToRecord(item string) string {
+	if document.IsTime(item) {
+		return "/incidents/" + d.ID + "/details"
+	}
+	return "/after-actions/" + d.ID + "/edit?edit=1#" + item
+}
+
 // Sections returns the parts of the document, with long ones cut short.
 func (d *postmortemData) Sections() []document.Section {
 	const markupBytes = 80 // around a line or a link

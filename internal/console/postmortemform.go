@@ -76,6 +76,7 @@ func (d *postmortemData) savedValues() url.Values {
 	f := &d.Findings
 	values := url.Values{
 		"origins": f.Origins, "let_through": draft.LetThrough(f.LetThrough, d.Drafted),
+		"description": {f.Description}, "affected": {f.Affected}, "cause": {f.Cause},
 		"went_well": {f.WentWell}, "surprised": {f.Surprised}, "plan": {f.Plan}, "no_actions": {f.NoActions},
 	}
 	if x := d.Disclosure; x != nil {
@@ -199,6 +200,7 @@ func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 	text := func(name string) string { return strings.Join(changed(name), "") }
 	x := api.AfterActionFindings{
 		Origins: changed("origins"), LetThrough: changed("let_through"),
+		Description: text("description"), Affected: text("affected"), Cause: text("cause"),
 		WentWell: text("went_well"), Surprised: text("surprised"), Plan: text("plan"), NoActions: text("no_actions"),
 	}
 	if err == nil && !reflect.ValueOf(x).IsZero() {

@@ -103,9 +103,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.transcripts.OpenSnapshot = c.evidence.OpenTranscripts
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
-	c.reviews = afteractions.New(k, c.casework, c.fleet)
+	c.reviews = afteractions.New(k, c.casework, c.fleet, c.traffic)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
-	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews, c.traffic)
+	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews)
 	c.approvals.AddDocument = c.filings.AddDocument
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.peers = peers.New(k, c.correct, c.casework.Inbox)

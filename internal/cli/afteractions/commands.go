@@ -92,7 +92,7 @@ func (c *command) printPostmortem(v *api.AfterAction, full bool) error {
 	c.Printf("Postmortem: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
 	for _, s := range document.Sections(v) {
 		if full || !s.Detail {
-			c.printSection(&s)
+			c.printSection(v.ID, &s)
 		}
 	}
 	c.Printf("\n")
@@ -102,13 +102,16 @@ func (c *command) printPostmortem(v *api.AfterAction, full bool) error {
 	return c.printNext(v)
 }
 
-func (c *command) printSection(s *document.Section) {
+func (c *command) printSection(id string, s *document.Section) {
 	c.Printf("\n%s\n", s.Title)
 	for _, l := range s.Lines {
 		if !l.At.IsZero() {
 			l.Text = document.Time(l.At) + "  " + l.Text
 		}
 		c.Printf("  %s\n", strings.TrimSpace(l.Text+"  "+document.Refs(l.Entries)))
+		if l.Unknown != "" {
+			c.Printf("    To record it: %s\n", term.TextOf(term.Prose(document.Command(id, l.Unknown))))
+		}
 	}
 	for line := range strings.Lines(s.Code) {
 		c.Printf("    %s", term.Lines(line))

@@ -21,7 +21,8 @@ func (c *command) updateCmd() *cobra.Command {
 	var x api.AfterActionFindings
 	cmd := &cobra.Command{
 		Use: "update ID", Short: "Add causes and lessons to a postmortem", Args: term.Exactly(1),
-		Example: `  andon postmortems update i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
+		Example: `  andon postmortems update i-1 --cause "A cache ignored the customer's ID" --affected "12 customers of acme"
+  andon postmortems update i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, list := range [][]string{x.Origins, x.LetThrough} {
 				for i := range list {
@@ -32,6 +33,9 @@ func (c *command) updateCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
+	f.StringVar(&x.Description, "description", "", "what happened, instead of the incident's description; drafts of filings quote it")
+	f.StringVar(&x.Affected, "affected", "", "who was harmed, and how many people; drafts of filings quote it")
+	f.StringVar(&x.Cause, "cause", "", "why the incident happened, in a sentence or two; drafts of filings quote it")
 	f.StringSliceVar(&x.Origins, "origin", nil, "root `causes` of the incident, one or more of: "+names(afteraction.Origins))
 	f.StringSliceVar(&x.LetThrough, "let-through", nil, "contributing `factors`, which replace those that Andon drafted: "+names(afteraction.LetThrough))
 	f.StringVar(&x.Surprised, "surprised", "", "what surprised you during the incident")

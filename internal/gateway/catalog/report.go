@@ -163,7 +163,7 @@ func (k *Catalog) DescribeUnreachable(now time.Time) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "the last request could not reach upstream " + words.And(words.FewItems(names, maxNamesInNotice)) +
+	return "the last request could not reach upstream " + words.AndFew(names, maxNamesInNotice) +
 		" (" + causes[0] + "). Check the server and its base_url"
 }
 
@@ -184,6 +184,6 @@ func (k *Catalog) DescribeRejections(now time.Time) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "the provider has rejected all recent requests for " + words.And(words.FewItems(names, maxNamesInNotice)) +
+	return "the provider has rejected all recent requests for " + words.AndFew(names, maxNamesInNotice) +
 		" with an error that is not a known withdrawal. If a model is gone, stop it, so that its fallback serves"
 }

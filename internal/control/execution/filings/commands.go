@@ -162,15 +162,16 @@ func (c *Service) changeFiling(cl *core.Call, decide func(s *state.State, t targ
 }
 
 func (c *Service) writeFilingField(cl *core.Call, in api.FilingText) (api.Filing, error) {
+	written := filing.Written{Field: in.Name}
 	if in.Confirm {
-		text, err := c.confirmCounts(cl, in)
+		fill, err := c.confirmCounts(cl, in)
 		if err != nil {
 			return api.Filing{}, err
 		}
-		in.Text = text
+		in.Text = fill.Confirmed
+		written.Served = fill.Served
 	}
 	body := core.Private{}
-	written := filing.Written{Field: in.Name}
 	if text := strings.TrimSpace(strings.ReplaceAll(in.Text, "\r\n", "\n")); text != "" {
 		if fault := field.Text(text, maxText); fault != "" {
 			return api.Filing{}, api.BadField("text", words.Capital(fault)+".")
@@ -194,21 +195,21 @@ func (c *Service) writeFilingField(cl *core.Call, in api.FilingText) (api.Filing
 	return c.getFiling(cl)
 }
 
-// confirmCounts returns the text of a field with its current counts, marked as known.
-func (c *Service) confirmCounts(cl *core.Call, in api.FilingText) (string, error) {
+// confirmCounts returns the fill of a field with its current counts.
+func (c *Service) confirmCounts(cl *core.Call, in api.FilingText) (filing.Fill, error) {
 	if in.Text != "" {
-		return "", api.BadField("text", "You can either confirm a field or write its text. Leave out one of the two.")
+		return filing.Fill{}, api.BadField("text", "You can either confirm a field or write its text. Leave out one of the two.")
 	}
 	c.catchUp()
 	d, _, err := c.newReader(cl).readDraft(cl.R.PathValue("id"))
 	if err != nil {
-		return "", err
+		return filing.Fill{}, err
 	}
 	if err := checkOpen(d.Filing); err != nil {
-		return "", err
+		return filing.Fill{}, err
 	}
 	if d.Filing.State == api.FilingApproved {
-		return "", api.NewProblem("out_of_order", "Filing "+d.Filing.ID+" is approved, so its counts are frozen. To change them, write the field.")
+		return filing.Fill{}, api.NewProblem("out_of_order", "Filing "+d.Filing.ID+" is approved, so its counts are frozen. To change them, write the field.")
 	}
 	return d.Confirm(in.Name)
 }

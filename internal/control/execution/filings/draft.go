@@ -126,6 +126,7 @@ func (r *reader) readDraft(id string) (d filing.Draft, basis filing.Approved, er
 	if d.Filing.Public {
 		d.Served = slices.Sorted(maps.Keys(record.Exposure.ByOrg))
 	}
+	d.Date = r.Cfg.Now().UTC().Format(time.DateOnly)
 	d.Fills = record.Fill()
 	return d, basis, nil
 }
@@ -165,16 +166,15 @@ func (r *reader) countExposure(incidentID string, record *filing.Record) (filing
 	if x, isCounted := r.exposures[incidentID]; isCounted {
 		return x, nil
 	}
-	x := filing.Exposure{Period: record.FindPeriod(r.Cfg.Now())}
+	period := record.FindPeriod(r.Cfg.Now())
 	if r.counting <= 0 {
-		return x, nil
+		return filing.Exposure{Period: period}, nil
 	}
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.ctx, r.counting)
 	defer cancel()
-	served, err := r.traffic.CountServed(ctx, record.Facts.Models, x.From, x.Until)
+	x, err := r.postmortems.CountExposure(ctx, record.Facts.Models, period)
 	r.counting -= time.Since(began)
-	x.ByOrg, x.CompleteFrom, x.HasGaps = served.ByOrg, served.CompleteFrom, served.HasGaps
 	r.exposures[incidentID] = x
 	return x, err
 }

@@ -10,7 +10,6 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/domain/execution/filing"
@@ -22,7 +21,6 @@ type Service struct {
 	fleet       *fleet.Service
 	evidence    *evidence.Service
 	postmortems *afteractions.Service
-	traffic     *traffic.Service
 
 	opening     sync.Mutex // guards the fields below
 	started     bool
@@ -32,8 +30,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, evidence *evidence.Service, postmortems *afteractions.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, evidence: evidence, postmortems: postmortems, traffic: traffic}
+func New(c *core.Core, fleet *fleet.Service, evidence *evidence.Service, postmortems *afteractions.Service) *Service {
+	return &Service{Core: c, fleet: fleet, evidence: evidence, postmortems: postmortems}
 }
 
 // Module returns the package's routes, actions and job.

@@ -99,7 +99,7 @@ func (c *Service) checkTestModel() error {
 			}
 		}
 		if len(others) > 0 {
-			return refused("The check cannot start, because stopping "+conformance.Model+" would also stop "+words.And(words.FewItems(slicesx.SortUnique(others), 10))+".",
+			return refused("The check cannot start, because stopping "+conformance.Model+" would also stop "+words.AndFew(slicesx.SortUnique(others), 10)+".",
 				"Give "+conformance.Model+" its own upstream, and do not link other models to it with base or same_as.")
 		}
 		return nil
@@ -139,7 +139,7 @@ func (c *Service) awaitGateways(ctx context.Context, id string) error {
 			return nil
 		}
 		if timex.Sleep(waiting, 5*time.Millisecond) != nil {
-			why := fmt.Sprintf("%s did not acknowledge the policy within %s", words.And(words.FewItems(behind, 10)), words.Span(checkAckTimeout))
+			why := fmt.Sprintf("%s did not acknowledge the policy within %s", words.AndFew(behind, 10), words.Span(checkAckTimeout))
 			if err := c.abortCheck(context.WithoutCancel(ctx), core.System, id, why); err != nil {
 				return err
 			}

@@ -24,19 +24,23 @@ import (
 
 // incidentRow is what a report says about a real incident.
 type incidentRow struct {
-	id, title string
-	opened    time.Time
-	entry     uint64
-	severity  incident.Severity
-	harms     []incident.Fact
-	causes    []string
-	isOpen    bool
-	measured  *measure.Incident // nil in olderOpen
+	id, title       string
+	opened          time.Time
+	entry           uint64
+	severity        incident.Severity
+	harms           []incident.Fact
+	causes          []string
+	affected, cause string // from the postmortem's findings
+	isOpen          bool
+	measured        *measure.Incident // nil in olderOpen
 
 	isFalseAlarm bool // Only opened is set besides.
 }
 
 func (x *incidentRow) isSevere() bool { return x.severity.Worse(incident.Sev3) }
+
+// isHarmful reports whether a known or suspected harm is more than a near miss or a hazard.
+func (x *incidentRow) isHarmful() bool { return incident.FloorOf(x.harms).Worse(incident.Sev4) }
 
 // period has the real incidents that were opened in a period, oldest first.
 type period struct {
@@ -97,20 +101,35 @@ func (r *report) isReal(from *state.State, in *incident.Incident) bool {
 		from.Book().Sees(r.reader, in)
 }
 
+// maxQuoted is how many characters of an operator's text a cell has.
+const maxQuoted = 400
+
 func readIncident(from *state.State, in *incident.Incident) *incidentRow {
+	quote := func(text, field string) string {
+		switch {
+		case text == "":
+			return ""
+		case in.NeedToKnow():
+			return "Withheld (need-to-know)"
+		}
+		text = from.Book().Redactions(in.ID).Apply(text, field)
+		return words.Shorten(document.Plain(mention.Hide(text, afteractions.ListUsers(from, in), document.HiddenUser)), maxQuoted)
+	}
 	title := "Title withheld (need-to-know)"
 	if !in.NeedToKnow() {
-		title = from.Book().Redactions(in.ID).Apply(in.Title, "title")
-		title = mention.Hide(title, afteractions.ListUsers(from, in), document.HiddenUser)
+		title = quote(in.Title, "title")
 	}
+	findings := &from.AfterActions.Get(in.ID).Findings
 	return &incidentRow{
 		id:       in.ID,
 		title:    title,
+		affected: quote(findings.Affected, "affected"),
+		cause:    quote(strings.Join(draft.ListCauses(findings, in.ListConfirmedHypotheses()), " "), "root_cause"),
 		opened:   in.OpenedAt,
 		entry:    in.Entries[0],
 		severity: in.Severity,
 		harms:    slices.Clone(in.Harm),
-		causes:   slicesx.Map(from.AfterActions.Get(in.ID).Findings.Origins, afteraction.Origins.Says),
+		causes:   slicesx.Map(findings.Origins, afteraction.Origins.Says),
 		isOpen:   in.Status != incident.StatusResolved && in.Status != incident.StatusClosed,
 	}
 }
@@ -176,10 +195,7 @@ func (p *period) count(matches func(*incidentRow) bool) int {
 
 func (p *period) countSevere() int { return p.count((*incidentRow).isSevere) }
 
-// countHarmful counts the incidents with a known or suspected harm that is more than a near miss or a hazard.
-func (p *period) countHarmful() int {
-	return p.count(func(in *incidentRow) bool { return incident.FloorOf(in.harms).Worse(incident.Sev4) })
-}
+func (p *period) countHarmful() int { return p.count((*incidentRow).isHarmful) }
 
 // computeTimes returns the distributions of the response times.
 func (p *period) computeTimes(now time.Time) []api.Distribution {
@@ -199,11 +215,17 @@ func findMedian(all []api.Distribution, name string) *time.Duration {
 // maxBoardIncidents is how many incidents the report for a board lists.
 const maxBoardIncidents = 20
 
+// listIncidents returns the incidents that were opened in the period or are still open, the most severe first.
+func (r *report) listIncidents() []*incidentRow {
+	all := slices.Concat(r.olderOpen, r.current.incidents)
+	slices.SortStableFunc(all, func(a, b *incidentRow) int { return cmp.Compare(a.severity, b.severity) })
+	return all
+}
+
 func (r *report) addIncidents() {
 	s := newSection("Incidents", "These incidents were opened in the period or are still open. The most severe come first, on a scale from SEV-1 to SEV-4.",
 		"Opened", "Incident", "Severity", "Harm", "Root cause", "Status")
-	all := slices.Concat(r.olderOpen, r.current.incidents)
-	slices.SortStableFunc(all, func(a, b *incidentRow) int { return cmp.Compare(a.severity, b.severity) })
+	all := r.listIncidents()
 	if r.Board && len(all) > maxBoardIncidents {
 		s.Text = append(s.Text, "The readiness report lists "+formatCount(len(all)-maxBoardIncidents, "more incident")+".")
 		all = all[:maxBoardIncidents]

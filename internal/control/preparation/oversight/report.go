@@ -69,7 +69,7 @@ func (r *report) build(cl *core.Call) error {
 	period := "This report covers the period from " + formatTime(r.Since) + " to " + formatTime(r.At) + "."
 	if r.Board {
 		r.Preface = []string{period + " It leaves out exercises, and incidents that the person who requested it may not see."}
-		r.addBoardSections(actions)
+		r.addBoardSections(cl.R.Context(), actions)
 		return nil
 	}
 	r.Preface = []string{

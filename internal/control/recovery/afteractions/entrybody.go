@@ -17,18 +17,24 @@ import (
 	"andon/playbook"
 )
 
+const openedType = "incident.opened"
+
 // readBody adds to an entry what a review needs beside its text.
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")
 	x.RevokesKey = x.Type == entry.TypeRevoked
 	if !slices.Contains([]string{probeEntryType, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
-		entry.TypeGiven, entry.TypeCarried, actuator.TypeCommanded}, x.Type) && kind != "restoration" {
+		entry.TypeGiven, entry.TypeCarried, actuator.TypeCommanded, openedType}, x.Type) && kind != "restoration" {
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
 		switch e.Type {
 		case probeEntryType:
 			return readProbed(e, x)
+		case openedType:
+			b, err := api.Read[incident.Opened](e.Body)
+			x.Description = b.Text
+			return err
 		case entry.TypeCreated:
 			b, err := api.Read[entry.CreatedBody](e.Body)
 			x.Applied = &b.Correction

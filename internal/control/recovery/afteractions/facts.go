@@ -67,6 +67,9 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 			if err := c.readBody(ctx, &x); err != nil {
 				return nil, err
 			}
+			if e.Seq == g.opening {
+				f.Description = x.Description
+			}
 		}
 		f.Timeline = append(f.Timeline, x)
 	}
@@ -102,6 +105,7 @@ type gatherer struct {
 	reader incident.Reader
 
 	parts   []string          // the subject and the incidents that were merged into it, as far as they are seen
+	opening uint64            // the incident's first entry
 	entries []uint64          // that are not on an incident's timeline
 	names   map[string]string // of operators, by id
 
@@ -182,6 +186,8 @@ func (g *gatherer) addIncident() {
 	in, b := g.incident, g.s.Book()
 	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
+	g.opening = in.Entries[0]
+	g.Models = listModels(g.s, g.reader, in, g.Now)
 	if in.Status == incident.StatusClosed {
 		g.Closed = in.ClosedAt
 	}
@@ -197,7 +203,7 @@ func (g *gatherer) addIncident() {
 		g.parts, g.TLP = append(g.parts, part.ID), stricter(g.TLP, part.Marking.Label())
 		g.graded = append(g.graded, part.Graded...)
 		g.Last = max(g.Last, part.Entries[len(part.Entries)-1])
-		g.Models, g.Threats = append(g.Models, part.Subject.Models...), append(g.Threats, part.Subject.Threats...)
+		g.Threats = append(g.Threats, part.Subject.Threats...)
 		for _, id := range part.Cases {
 			g.addCase(b.Case(id))
 		}
@@ -230,6 +236,7 @@ func (g *gatherer) addAlone() {
 	if r := g.correction; r != nil {
 		g.Measured.Restrictions = []*measure.Restriction{measures.RestrictionFacts(g.s, r, g.Now)}
 		g.Ended = g.Measured.Restrictions[0].Until
+		g.Models = slices.Clone(r.Scope.Models)
 		for _, h := range r.History {
 			g.entries = append(g.entries, h.Entry)
 		}
@@ -264,7 +271,7 @@ func (g *gatherer) addCorrections() {
 				c.Instead = append(c.Instead, p.FallbackOf(model).Model)
 			}
 		}
-		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)
+		g.Corrections = append(g.Corrections, c)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// addImpact adds the harms, the organizations, the end users and the filings.
+// addImpact adds the harms, the organizations, the end users, the filings, the times and the hypotheses.
 func (g *gatherer) addImpact() {
 	if g.correction != nil {
 		g.Users = sortUsers(listUsersOf(g.s, g.correction))
@@ -25,7 +25,9 @@ func (g *gatherer) addImpact() {
 	}
 	if filings := g.s.FilingsOf(g.id); !g.s.HiddenFrom(g.op, filings.ID) {
 		g.Filings = filings.List(g.Now)
+		g.Times = filings.ListTimes()
 	}
+	g.Hypotheses = g.incident.ListConfirmedHypotheses()
 }
 
 // ListUsers returns the end users whom an incident, its signals or its corrections name, the longest ID first.

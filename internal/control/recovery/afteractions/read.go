@@ -93,7 +93,7 @@ func (c *Service) countCauses(cl *core.Call) (api.CauseList, error) {
 }
 
 func (c *Service) getAfterAction(cl *core.Call) (api.AfterAction, error) {
-	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
+	f, err := c.countedFacts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
 	if err != nil {
 		return api.AfterAction{}, err
 	}
@@ -106,12 +106,15 @@ func (c *Service) ExportFacts(ctx context.Context, op *state.Operator, id string
 }
 
 func (c *Service) exportAfterAction(cl *core.Call) error {
-	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), true)
+	f, err := c.countedFacts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), true)
 	if err != nil {
 		return err
 	}
 	v := draft.Make(f)
 	format := cl.Query().Get("format")
+	if format != "json" {
+		v.Timeline = f.DescribeEvents()
+	}
 	export := document.NewExport(v)
 	if cl.Query().Get("summary") == "true" {
 		if format == "json" || format == "patch" {

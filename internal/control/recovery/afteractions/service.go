@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/traffic"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -21,6 +22,7 @@ type Service struct {
 	*core.Core
 	casework *casework.Service
 	fleet    *fleet.Service
+	traffic  *traffic.Service
 	refusals refusals
 	listings listings
 
@@ -31,8 +33,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, fleet *fleet.Service) *Service {
-	return &Service{Core: c, casework: casework, fleet: fleet}
+func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, casework: casework, fleet: fleet, traffic: traffic}
 }
 
 // Module returns the package's routes and its job.

@@ -56,7 +56,7 @@ func (c *Service) writeAndShow(cl *core.Call, decide func(s *state.State, x subj
 }
 
 func (c *Service) answerAfterAction(cl *core.Call, b api.AfterActionFindings) (api.AfterAction, error) {
-	for _, text := range []*string{&b.Surprised, &b.WentWell, &b.Plan, &b.NoActions} {
+	for _, text := range []*string{&b.Description, &b.Affected, &b.Cause, &b.Surprised, &b.WentWell, &b.Plan, &b.NoActions} {
 		*text = strings.TrimSpace(*text)
 	}
 	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
@@ -157,7 +157,7 @@ func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion
 	if err := cl.Op.OwnHand(); err != nil {
 		return api.AfterAction{}, err
 	}
-	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
+	f, err := c.countedFacts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
 	if err != nil {
 		return api.AfterAction{}, err
 	}
@@ -170,6 +170,9 @@ func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion
 			Threats: v.Threats,
 			Drafted: v.Drafted,
 			Plan:    v.Plan,
+		}
+		if draft.IsCounted(v.Served) && v.Served.ConfirmedFor == "" { // A filing keeps its own counts.
+			e.Served = v.Served
 		}
 		state := x.row(s, now).State
 		switch {

@@ -41,6 +41,8 @@ type Filing struct {
 	Approved *Approved         // the last approval, which may be outdated
 	Receipt  api.FilingReceipt
 
+	Confirmed *Written // the last text that confirmed counts, or nil
+
 	alerts     alertHistory
 	taskStatus string // what Andon last set, so that an operator's change of the task stays
 }

@@ -47,6 +47,7 @@ func (f *Filing) ListFields() []plan.RegimeField {
 // Draft has everything that a filing's content is made of.
 type Draft struct {
 	Filing     api.Filing
+	Date       string            // the day on which the document is written
 	Basis      string            // the legal basis
 	Amended    api.FilingReceipt // of the filing that this one corrects
 	Fields     []plan.RegimeField
@@ -87,18 +88,18 @@ func (d *Draft) fillField(x plan.RegimeField) api.FilingField {
 	return out
 }
 
-// Confirm returns the text that a field has once a person confirms its counts.
-func (d *Draft) Confirm(name string) (string, error) {
+// Confirm returns the fill of a field whose counts a person confirms.
+func (d *Draft) Confirm(name string) (Fill, error) {
 	x := slicesx.Find(d.Fields, func(x plan.RegimeField) bool { return x.Name == name })
 	switch {
 	case x.Name == "":
-		return "", RefuseField(d.Filing.ID, name, d.Fields)
+		return Fill{}, RefuseField(d.Filing.ID, name, d.Fields)
 	case d.Texts[name] != "":
-		return "", api.NewProblem("out_of_order", "The field "+name+" already has a written or confirmed text. To count again, first write an empty text.")
+		return Fill{}, api.NewProblem("out_of_order", "The field "+name+" already has a written or confirmed text. To count again, first write an empty text.")
 	case d.Fills[x.Fill].Confirmed == "":
-		return "", api.BadField("name", "The field "+name+" has no counts to confirm. Write its text instead.")
+		return Fill{}, api.BadField("name", "The field "+name+" has no counts to confirm. Write its text instead.")
 	}
-	return d.Fills[x.Fill].Confirmed, nil
+	return d.Fills[x.Fill], nil
 }
 
 // RefuseField returns the error for a name that is none of a filing's fields.
@@ -164,13 +165,14 @@ func (d *Draft) renderDocument(fields []api.FilingField, set redact.Set, marks [
 		Checked:  v.Checked,
 		Report:   set.Apply(v.Report),
 		To:       set.Apply(v.To),
+		Date:     d.Date,
 		Amends:   v.Amends,
 		Marks:    marks,
 		Fields:   map[string]string{},
 	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "# %s\n\n", words.Join(": ", strings.Join(marks, ", "), escapeMarkdown(doc.Title)))
-	for _, row := range [][2]string{{"To", doc.To}, {"Report", words.Capital(doc.Report)}, {"Basis", doc.Source}, {"Corrects", set.Apply(d.describeAmended())}} {
+	for _, row := range [][2]string{{"To", doc.To}, {"Date", doc.Date}, {"Report", words.Capital(doc.Report)}, {"Basis", doc.Source}, {"Corrects", set.Apply(d.describeAmended())}} {
 		if row[1] != "" {
 			fmt.Fprintf(&text, "- %s: %s\n", row[0], escapeMarkdown(row[1]))
 		}

@@ -125,6 +125,8 @@ type Written struct {
 	Ref
 	Field      string `json:"field"`
 	Commitment string `json:"commitment,omitempty"`
+
+	Served *api.Served `json:"served,omitzero"` // the counts that the text confirms
 }
 
 func (Written) Type() string { return TypeWritten }
@@ -137,6 +139,9 @@ func (x Written) Fold(b *Book, _ *incident.Book, _ incident.Meta) (func(), error
 	return b.prepareChange(x.ID, func(f *Filing) {
 		f.Texts[x.Field] = x.Commitment
 		f.Revision++
+		if x.Served != nil {
+			f.Confirmed = &x
+		}
 		if x.Commitment != "" {
 			paged.Set(&b.filingOfText, x.Commitment, new(x.ID))
 		}

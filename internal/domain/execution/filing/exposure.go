@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/lib/timex"
@@ -97,7 +98,7 @@ func (x *Exposure) isIncomplete() bool { return x.HasGaps || x.startsLate() }
 // formatTime formats a time of the period. It gives seconds if the period's records would otherwise seem empty.
 func (x *Exposure) formatTime(t time.Time) string {
 	if x.Until.Sub(timex.Later(x.From, x.CompleteFrom)) < 2*time.Minute {
-		return t.UTC().Format(timeLayouts["second"])
+		return t.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
 	return FormatTime(t)
 }
@@ -129,23 +130,72 @@ func (x *Exposure) listOrgs() []string {
 	return orgs
 }
 
+// maxLargest is how many organizations the sums of an exposure name.
+const maxLargest = 5
+
+// Sum returns the totals that every document states, or nil if no records could be read.
+func (x *Exposure) Sum(models []string) *api.Served {
+	if x.ByOrg == nil {
+		return nil
+	}
+	orgs := x.listOrgs()
+	sum := &api.Served{From: x.From.UTC(), Until: x.Until.UTC(), Orgs: int64(len(orgs)), Unattributed: x.ByOrg[""],
+		IsIncomplete: x.isIncomplete(), IsOfAllModels: len(models) == 0}
+	sum.IsEstimated = x.isInexact || sum.IsIncomplete || sum.IsOfAllModels
+	for _, n := range x.ByOrg {
+		sum.Requests += n
+	}
+	for _, org := range orgs[:min(len(orgs), maxLargest)] {
+		sum.Largest = append(sum.Largest, api.ServedOrg{Org: org, Requests: x.ByOrg[org]})
+	}
+	return sum
+}
+
+// FindConfirmed returns the counts that an operator has confirmed in the newest filing that has any, or nil. A later
+// text for the same field of the same regime replaces them.
+func (g *Group) FindConfirmed() *api.Served {
+	for _, f := range slices.Backward(g.Filings) {
+		if f.Confirmed != nil && g.findLastText(f) == f.Confirmed.Commitment {
+			served := *f.Confirmed.Served
+			served.IsEstimated = false
+			served.ConfirmedFor = NameLaw(f.Regime.Name)
+			return &served
+		}
+	}
+	return nil
+}
+
+// findLastText returns the commitment of the newest text for the field in which a filing's counts were confirmed.
+func (g *Group) findLastText(confirmed *Filing) (commitment string) {
+	for _, f := range g.Filings {
+		if text, isWritten := f.Texts[confirmed.Confirmed.Field]; isWritten && f.Regime.Name == confirmed.Regime.Name {
+			commitment = text
+		}
+	}
+	return commitment
+}
+
 // namesCustomers reports whether the recipient may learn who the customers are. The recipient of a regime that a plan
 // defines is often a customer itself.
 func (w writer) namesCustomers() bool { return w.Regime.IsBuiltIn() && !w.Regime.Public }
 
 func (w writer) writeExposure() {
 	x := &w.Exposure
-	fill := Fill{Certainty: known}
+	harmed := ""
+	if text := w.Facts.Review.Findings.Affected; w.mayQuote("affected", text) {
+		harmed = words.EndSentence(document.Plain(text))
+	}
+	fill := Fill{Text: harmed, Certainty: known, Served: x.Sum(w.Facts.Models), Notes: w.fills["affected"].Notes}
 	if !x.hasStart {
 		fill.Notes = append(fill.Notes, "The incident's start is not recorded, so earlier requests are not counted. To record it: "+w.suggestTime("started_at"))
 	}
-	if x.ByOrg == nil {
+	if fill.Served == nil {
 		fill.Certainty = unknown
 		fill.Notes = append(fill.Notes, "No gateway has answered with request records. Try again when the gateways are connected, or write the field yourself.")
 		w.fills["affected"] = fill
 		return
 	}
-	if x.isInexact || x.isIncomplete() || len(w.Facts.Models) == 0 {
+	if fill.Served.IsEstimated {
 		fill.Certainty = estimated
 	}
 	if len(w.Facts.Models) == 0 {
@@ -155,17 +205,14 @@ func (w writer) writeExposure() {
 		fill.Notes = append(fill.Notes, "This recipient is not told which organizations were served: "+words.Few(orgs, 20)+".")
 	}
 	fill.Notes = append(fill.Notes, "Gateways delete old records, so confirm the counts to keep them.")
-	fill.Text = w.describeExposure(fill.Certainty)
-	fill.Confirmed = w.describeExposure(known)
+	fill.Text = words.Join("\n", harmed, w.describeExposure(fill.Certainty))
+	fill.Confirmed = words.Join("\n", harmed, w.describeExposure(known))
 	w.fills["affected"] = fill
 }
 
 func (w writer) describeExposure(certainty string) string {
 	x := &w.Exposure
-	var total int64
-	for _, n := range x.ByOrg {
-		total += n
-	}
+	total := x.Sum(w.Facts.Models).Requests
 	count := func(n int64) string {
 		switch {
 		case x.isIncomplete() && n == 0:

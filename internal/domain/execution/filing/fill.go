@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
@@ -27,10 +28,11 @@ const (
 
 // Fill is what the record says for one field.
 type Fill struct {
-	Text      string   // for the recipient; empty if nothing is known
-	Confirmed string   // the text after a person has confirmed its counts; empty if it has none
-	Certainty string   // of a time or of counts
-	Notes     []string // for operators
+	Text      string      // for the recipient; empty if nothing is known
+	Confirmed string      // the text after a person has confirmed its counts; empty if it has none
+	Served    *api.Served // those counts
+	Certainty string      // of a time or of counts
+	Notes     []string    // for operators
 }
 
 // Fills are by the names in plan.RegimeField.Fill.
@@ -64,7 +66,6 @@ type Header struct {
 	times       map[string]incident.TimeSet // those that have a value
 	harms       []incident.Fact
 	surfaces    []string
-	causes      []string
 	nearMiss    *incident.NearMiss
 	internalUse bool
 }
@@ -90,17 +91,19 @@ func (g *Group) ReadHeader(regime string, p *plan.Plan) Header {
 	h.surfaces = slices.Clone(in.Subject.Surfaces)
 	h.nearMiss = in.NearMiss
 	h.internalUse = isInternalUse(g.Family)
+	h.times = g.ListTimes()
+	return h
+}
+
+// ListTimes returns the incident's times that have a value. Among merged incidents, the earliest value counts.
+func (g *Group) ListTimes() map[string]incident.TimeSet {
+	times := map[string]incident.TimeSet{}
 	for _, name := range incident.TimeNames {
 		if t := g.findTime(name); !t.Value.IsZero() {
-			h.times[name] = t
+			times[name] = t
 		}
 	}
-	for _, hypothesis := range in.Hypotheses {
-		if hypothesis.Status == "confirmed" {
-			h.causes = append(h.causes, hypothesis.Text)
-		}
-	}
-	return h
+	return times
 }
 
 // Record has everything from which Andon fills the fields of one filing.
@@ -178,17 +181,12 @@ var harmWords = map[incident.Harm]string{
 	"serious_outage": "serious outage of a service",
 }
 
-var timeLayouts = map[string]string{"year": "2006", "month": "2006-01", "day": time.DateOnly, "hour": "2006-01-02, in the hour from 15:04 UTC",
-	"minute": "2006-01-02 15:04 UTC", "second": "2006-01-02 15:04:05 UTC"}
-
-func formatTimeSet(t incident.TimeSet) string { return t.Value.UTC().Format(timeLayouts[t.Precision]) }
-
 func (w writer) writeTimes() {
 	for _, name := range incident.TimeNames {
 		t, isSet := w.times[name]
 		fill := Fill{Certainty: unknown}
 		if isSet {
-			fill = Fill{Text: formatTimeSet(t) + " (" + t.Status + ")", Certainty: t.Status}
+			fill = Fill{Text: draft.FormatTimeSet(t) + " (" + t.Status + ")", Certainty: t.Status}
 		}
 		if fill.Certainty != known {
 			fill.Notes = []string{"If you know the time, record it: " + w.suggestTime(name)}
@@ -199,7 +197,7 @@ func (w writer) writeTimes() {
 
 // suggestTime returns the command that records one of the incident's times.
 func (w writer) suggestTime(name string) string {
-	return words.Command("incidents", "time", w.id, name, "TIME", "--reason", "TEXT")
+	return document.Command(w.id, name)
 }
 
 func nameHarm(harm incident.Harm) string { return cmp.Or(harmWords[harm], words.Spaced(string(harm))) }
@@ -214,13 +212,17 @@ func (w writer) writeHarms() {
 func (w writer) writeSummary() {
 	var sentences []string
 	if w.mayQuote("summary", w.title) {
-		sentences = append(sentences, "We are reporting the incident “"+w.title+"”.")
+		sentences = append(sentences, words.EndSentence("We are reporting the incident “"+w.title+"”"))
+	}
+	description := w.Facts.Review.Findings.Description
+	if w.mayQuote("summary", description) {
+		sentences = append(sentences, words.EndSentence(description))
 	}
 	if len(w.Facts.Models) > 0 {
 		sentences = append(sentences, "The incident involved "+nameModels(w.Facts.Models)+".")
 	}
 	if t, isSet := w.times["started_at"]; isSet {
-		sentences = append(sentences, "The start of the incident was "+formatTimeSet(t)+" ("+t.Status+").")
+		sentences = append(sentences, "The start of the incident was "+draft.FormatTimeSet(t)+" ("+t.Status+").")
 	}
 	harms := slicesx.Filter(w.harms, func(f incident.Fact) bool { return f.Status != incident.FactRuledOut })
 	if len(harms) > 0 {
@@ -229,7 +231,9 @@ func (w writer) writeSummary() {
 	}
 	sentences = append(sentences, w.describeStatus())
 	w.fills.addLine("summary", strings.Join(sentences, " "))
-	w.fills.addNote("summary", "Andon knows only these facts. Describe in your own words what happened, and to whom.")
+	if description == "" {
+		w.fills.addNote("summary", "Andon knows only these facts. Describe in your own words what happened, and to whom.")
+	}
 }
 
 func (h *Header) describeStatus() string {
@@ -247,7 +251,7 @@ func (h *Header) describeStatus() string {
 }
 
 func (w writer) writeCauses() {
-	for _, cause := range w.causes {
+	for _, cause := range draft.ListCauses(&w.Facts.Review.Findings, w.Facts.Hypotheses) {
 		w.quote("root_cause", "", cause)
 	}
 	findings := &w.Facts.Review.Findings
@@ -263,7 +267,7 @@ func (w writer) writeCauses() {
 
 func (w writer) writePatterns() {
 	if miss := w.nearMiss; miss != nil {
-		w.quote("patterns", "This was a near miss: ", miss.Pattern+". Harm was prevented by: "+miss.Barrier+".")
+		w.quote("patterns", "This was a near miss: ", words.EndSentence(miss.Pattern)+" Harm was prevented by: "+words.EndSentence(miss.Barrier))
 	}
 	counts := map[string]int64{}
 	for _, s := range w.Facts.Signals {

@@ -98,7 +98,7 @@ func (w writer) listMilestones() (steps []step) {
 		if name == "contained_at" {
 			t = w.findContainment()
 		}
-		s := step{at: t.Value, when: formatTimeSet(t), text: milestones[name]}
+		s := step{at: t.Value, when: draft.FormatTimeSet(t), text: milestones[name]}
 		if t.Precision == "second" {
 			s.when = FormatTime(t.Value)
 		}
@@ -219,7 +219,7 @@ func (w writer) listFollowUps() (steps []step) {
 			}
 		case actuator.TypeConfirmed, actuator.TypeDrifted, actuator.TypeOverdue:
 			if w.mayQuote("response", e.Text) {
-				steps = append(steps, newStep(e.At, words.Capital(e.Text)+"."))
+				steps = append(steps, newStep(e.At, words.EndSentence(words.Capital(e.Text))))
 			}
 		case recovery.TypeOpened:
 			if !begun[e.Restoration] {
@@ -237,24 +237,45 @@ func (w writer) listFollowUps() (steps []step) {
 	return steps
 }
 
-// noticeSentences has a sentence for each audience whose notices are measures.
-var noticeSentences = map[string]string{
-	notice.Customers:  "We issued a notice to customers.",
-	notice.Dependants: "We issued a notice to those whose systems depend on the model.",
-	notice.Partners:   "We issued a notice to our partners.",
+// noticeRecipients names each audience whose notices are measures.
+var noticeRecipients = map[string]string{
+	notice.Customers:  "customers",
+	notice.Dependants: "those whose systems depend on the model",
+	notice.Partners:   "our partners",
 }
 
-// listNotices says when customers, dependent systems, partners and the public were first informed.
+// listNotices says what customers, dependent systems, partners and the public were told, and when they first were.
 func (w writer) listNotices() (steps []step) {
-	for _, n := range w.Facts.Notices {
-		text := noticeSentences[n.Audience]
-		if n.Public {
-			text = "We published a notice on our status page."
+	for i := range w.Facts.Notices {
+		n := &w.Facts.Notices[i]
+		if !n.Released() || n.Kind == notice.Test || !n.Public && noticeRecipients[n.Audience] == "" {
+			continue
 		}
-		isRepeat := slices.ContainsFunc(steps, func(s step) bool { return s.text == text })
-		if text != "" && !isRepeat && n.Released() && n.Kind != notice.Test {
+		text := w.describeNotice(n)
+		if !slices.ContainsFunc(steps, func(s step) bool { return s.text == text }) {
 			steps = append(steps, newStep(n.ReleasedAt, text))
 		}
 	}
 	return steps
+}
+
+// describeNotice says what a notice was about, so that news of a restriction does not pass for news of the harm.
+func (w writer) describeNotice(n *notice.Notice) string {
+	text := "We issued a notice to " + noticeRecipients[n.Audience]
+	if n.Public {
+		text = "We published a notice on our status page"
+	}
+	switch {
+	case n.Commitment != "" || len(n.Corrections) == 0:
+		w.fills.addNote("response", "Andon does not quote notice "+n.ID+". Add what it told its recipients.")
+		return text + ". Its text is not included in this report."
+	case n.Kind == notice.Last:
+		return text + ", which said that restrictions had ended."
+	}
+	text += " about the restrictions on access."
+	w.fills.addNote("response", "A notice about restrictions does not tell its recipients of the harm. If you must inform them of it, say whether you have.")
+	if n.Shown != nil && w.mayQuote("response", n.Shown.Reason) {
+		text += words.EndSentence(" The reason that it gave was “" + n.Shown.Reason + "”")
+	}
+	return text
 }

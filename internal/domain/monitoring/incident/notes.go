@@ -419,3 +419,13 @@ func (b *Book) Holds(sha256 string) bool {
 
 // CheckText validates the text of a note before it is stored separately.
 func (x *Note) CheckText() error { return text("text", x.Text, MaxText) }
+
+// ListConfirmedHypotheses returns the texts of the hypotheses that were confirmed.
+func (in *Incident) ListConfirmedHypotheses() (texts []string) {
+	for _, hypothesis := range in.Hypotheses {
+		if hypothesis.Status == "confirmed" {
+			texts = append(texts, hypothesis.Text)
+		}
+	}
+	return texts
+}

@@ -110,12 +110,14 @@ func (x *Answered) Says() string { return "added findings to the postmortem of "
 func (x *Answered) fold(b *Book, _ ledger.Entry) (func(), error) {
 	if err := cmp.Or(among("origins", x.Origins, Origins), among("let_through", x.LetThrough, LetThrough),
 		wrong("surprised", field.Text(x.Surprised, MaxText)), wrong("went_well", field.Text(x.WentWell, MaxText)),
+		wrong("description", field.Text(x.Description, MaxText)), wrong("affected", field.Text(x.Affected, MaxText)),
+		wrong("cause", field.Text(x.Cause, MaxText)),
 		wrong("plan", field.Text(x.Plan, MaxText)), wrong("no_actions", field.Text(x.NoActions, MaxText))); err != nil {
 		return nil, err
 	}
 	switch {
-	case len(x.Origins)+len(x.LetThrough) == 0 && x.Surprised+x.WentWell+x.Plan+x.NoActions == "":
-		return nil, api.BadField("origins", "The postmortem update is empty. Provide at least one of origins, let_through, surprised, went_well, plan and no_actions.")
+	case len(x.Origins)+len(x.LetThrough) == 0 && x.Surprised+x.WentWell+x.Plan+x.NoActions+x.Description+x.Affected+x.Cause == "":
+		return nil, api.BadField("origins", "The postmortem update is empty. Provide at least one of description, affected, cause, origins, let_through, surprised, went_well, plan and no_actions.")
 	case len(x.LetThrough) > 1 && slices.Contains(x.LetThrough, NoCause):
 		return nil, api.BadField("let_through", "You cannot combine \"none\" with other contributing factors.")
 	}
@@ -130,6 +132,9 @@ func (x *Answered) setFindings(r *Review) {
 	if len(x.LetThrough) > 0 {
 		f.LetThrough = x.LetThrough
 	}
+	f.Description = cmp.Or(x.Description, f.Description)
+	f.Affected = cmp.Or(x.Affected, f.Affected)
+	f.Cause = cmp.Or(x.Cause, f.Cause)
 	f.Surprised = cmp.Or(x.Surprised, f.Surprised)
 	f.WentWell = cmp.Or(x.WentWell, f.WentWell)
 	f.Plan = cmp.Or(x.Plan, f.Plan)
@@ -253,6 +258,7 @@ type Completed struct {
 	Threats []string           `json:"threats,omitempty"`
 	Drafted []api.DraftedCause `json:"drafted_causes,omitempty"`
 	Plan    api.PlanPatch      `json:"plan,omitzero"`
+	Served  *api.Served        `json:"served,omitzero"` // kept because gateways delete their records
 }
 
 // Type returns the type of the entry.

@@ -32,11 +32,18 @@ type Section struct {
 var Titles = map[string]string{
 	"origins": "Root cause", "let_through": "Contributing factors", "surprised": "What surprised us", "went_well": "What went well",
 	"actions": "Action items", "plan": "Plan changes", "disclosure": "Disclosure",
+	"description": "What happened", "affected": "Who was harmed", "cause": "Why it happened",
 }
 
-// Command returns a command that answers an item of Titles, with placeholders in capitals.
+// Command returns a command that answers an item of Titles or records a time, with placeholders in capitals.
 func Command(id, item string) string {
+	if IsTime(item) {
+		return words.Command("incidents", "time", id, item, "TIME", "--reason", "TEXT")
+	}
 	return words.Command(append([]string{"postmortems"}, map[string][]string{
+		"description": {"update", id, "--description", "TEXT"},
+		"affected":    {"update", id, "--affected", "TEXT"},
+		"cause":       {"update", id, "--cause", "TEXT"},
 		"origins":     {"update", id, "--origin", "CAUSE"},
 		"let_through": {"update", id, "--let-through", "none"},
 		"surprised":   {"update", id, "--surprised", "TEXT"},
@@ -46,6 +53,9 @@ func Command(id, item string) string {
 		"disclosure":  {"disclose", id, "withheld", "--reason", "TEXT"},
 	}[item]...)...)
 }
+
+// IsTime reports whether an unknown item is one of the incident's times, and not a finding of the postmortem.
+func IsTime(item string) bool { return strings.HasSuffix(item, "_at") }
 
 // Plain returns a text as one line, without characters that mislead a screen.
 func Plain(text string) string {
@@ -98,7 +108,7 @@ func Head(v *api.AfterAction) []string {
 	if v.Exercise {
 		first = "EXERCISE, " + first
 	}
-	lines := []string{Plain(v.ID + ": " + first + ". Sharing label: TLP:" + string(v.TLP) + ".")}
+	lines := []string{Plain(words.EndSentence(v.ID+": "+first) + " Sharing label: TLP:" + string(v.TLP) + ".")}
 	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
 		lines = append(lines, "This postmortem is required because "+words.And(why)+".")
 	}

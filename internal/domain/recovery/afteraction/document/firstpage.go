@@ -18,7 +18,10 @@ const maxFirstPageActions = 5
 func listFirstPage(v *api.AfterAction) []Section {
 	newSection := func(name, title string, lines []api.Sentence) Section {
 		return Section{Name: name, Title: title, Lines: slicesx.Map(lines, func(l api.Sentence) api.Sentence {
-			return api.Sentence{Text: Plain(l.Text)}
+			if v.State == afteraction.Complete || v.State == afteraction.Waived { // Nothing is left to fill in.
+				l.Unknown = ""
+			}
+			return api.Sentence{Text: Plain(l.Text), Unknown: l.Unknown}
 		})}
 	}
 	return []Section{
@@ -29,15 +32,21 @@ func listFirstPage(v *api.AfterAction) []Section {
 }
 
 func describeCause(v *api.AfterAction) []api.Sentence {
-	root := "The root cause has not been recorded yet."
-	if causes := slicesx.Map(v.Findings.Origins, afteraction.Origins.Says); len(causes) > 0 {
-		root = "The root cause was " + words.And(causes) + "."
+	lines := texts(slicesx.Map(v.Causes, words.EndSentence)...)
+	origins := words.And(slicesx.Map(v.Findings.Origins, afteraction.Origins.Says))
+	switch {
+	case origins == "" && len(lines) == 0:
+		lines = []api.Sentence{{Text: "The root cause has not been recorded yet.", Unknown: "cause"}}
+	case len(lines) == 0:
+		lines = []api.Sentence{{Text: "The root cause was " + origins + ". No details have been recorded.", Unknown: "cause"}}
+	case origins != "":
+		lines = append(lines, texts("The root cause was "+origins+".")...)
 	}
 	threat := "The incident matched none of the threats in the response plan."
 	if len(v.Threats) > 0 {
 		threat = "The incident matched the threat " + strings.Join(v.Threats, " and the threat ") + " in the response plan."
 	}
-	return texts(root, describeFactors(v), threat)
+	return append(lines, texts(describeFactors(v), threat)...)
 }
 
 func describeFactors(v *api.AfterAction) string {
@@ -63,7 +72,7 @@ func describeFollowUp(v *api.AfterAction) []api.Sentence {
 	var open, done []string
 	for i := range v.Actions {
 		a := &v.Actions[i]
-		text := strings.TrimSuffix(a.Text, ".") + "."
+		text := words.EndSentence(a.Text)
 		switch {
 		case a.Late:
 			open = append(open, "Overdue since "+a.Due.UTC().Format(time.DateOnly)+": "+text)

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/mention"
+	"andon/internal/lib/words"
 )
 
 // escape makes a line of text literal in CommonMark and in GitHub's dialect. That also keeps
@@ -35,14 +36,55 @@ type Export struct {
 	Sections []Section
 }
 
-// NewExport returns a whole postmortem.
+// NewExport returns a whole postmortem, in which nothing is said twice.
 func NewExport(v *api.AfterAction) *Export {
-	return &Export{Title: Plain(v.Title), Head: Head(v), Sections: Sections(v)}
+	return &Export{Title: Plain(v.Title), Head: Head(v), Sections: explainUnknown(dropRepeats(Sections(v), v.ID))}
 }
 
 // NewSummary returns only the first page of a postmortem.
 func NewSummary(v *api.AfterAction) *Export {
-	return &Export{Title: Plain(v.Title), Head: []string{Plain(describeForSummary(v))}, Sections: listFirstPage(v)}
+	return &Export{Title: Plain(v.Title), Head: []string{Plain(describeForSummary(v))}, Sections: explainUnknown(listFirstPage(v))}
+}
+
+// explainUnknown says how to record what a draft's first page lacks. That page names no record, so the commands have a
+// placeholder for the ID.
+func explainUnknown(sections []Section) []Section {
+	for _, s := range sections {
+		for i, line := range s.Lines {
+			if line.Unknown != "" {
+				s.Lines[i].Text += " To record it: " + Command("ID", line.Unknown)
+			}
+		}
+	}
+	return sections
+}
+
+// dropRepeats removes the lines of the full record that an earlier section already has, and the sections that this
+// leaves empty. The first page has the root cause.
+func dropRepeats(sections []Section, id string) (out []Section) {
+	said := map[string]bool{}
+	for _, s := range sections {
+		var lines []api.Sentence
+		for _, line := range s.Lines {
+			key := Refs(line.Entries) + " " + line.Text
+			if !s.Detail || len(line.Entries) == 0 || !said[key] {
+				lines = append(lines, line)
+			}
+			said[key] = true
+		}
+		if len(lines) == 0 || s.Name == "origins" {
+			continue
+		}
+		if s.Name == "timeline" {
+			s.Title = "Other events"
+			lines = append(lines, texts("To read every audit log entry: "+words.ShowPostmortem.On(id, "--full").Command())...)
+		} else if len(lines) < len(s.Lines) {
+			s.Title = "Other " + strings.ToLower(s.Title)
+		}
+		s.Lines = lines
+		out = append(out, s)
+	}
+	return out
 }
 
 // HiddenUser stands for the ID of an end user in a document that is passed on.

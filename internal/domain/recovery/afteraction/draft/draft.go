@@ -26,6 +26,8 @@ func Make(f *Facts) *api.AfterAction {
 		Findings:       f.Review.Findings,
 		Disclosure:     f.Review.Disclosure,
 		Impact:         f.describeImpact(),
+		Causes:         ListCauses(&f.Review.Findings, f.Hypotheses),
+		Served:         f.Served,
 		Response:       f.describeResponse(),
 		Summary:        f.writeSummary(),
 		Durations:      f.measureDurations(),

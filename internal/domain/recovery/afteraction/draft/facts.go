@@ -29,6 +29,11 @@ type Facts struct {
 	Users   []string     // Users lists the end users whom the incident or its corrections name.
 	Filings []api.Filing // Filings has no fields, and the earliest deadline first.
 
+	Description string                      // Description is the text with which the incident was opened.
+	Hypotheses  []string                    // Hypotheses lists the confirmed hypotheses about the cause.
+	Times       map[string]incident.TimeSet // Times has the incident's times that have a value.
+	Served      *api.Served                 // Served is nil if the requests were not counted.
+
 	Measured measure.Incident
 	Limits   measure.Thresholds
 	Ended    time.Time // Ended is when the incident was resolved, or closed if it never was.
@@ -78,6 +83,7 @@ type Entry struct {
 	Approval    string                 // Approval is the approval request that the entry approves or carries out.
 	Actuator    string                 // Actuator is the name of the actuator that the entry commands.
 	Desired     api.ActuatorState      // Desired is the state that the command asks for.
+	Description string                 // Description is the text with which the entry opened an incident.
 	RevokesKey  bool                   // RevokesKey means that the entry revoked an API key.
 
 	StartsWithVerb bool // StartsWithVerb means that the text continues its author's name, as in "opened i-1".

@@ -2,6 +2,7 @@ package draft
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,15 +53,16 @@ func nameSome(noun string, names []string) string {
 	if len(names) > 1 {
 		noun += "s"
 	}
-	return "the " + noun + " " + words.And(words.FewItems(names, maxOnFirstPage))
+	return "the " + noun + " " + words.AndFew(names, maxOnFirstPage)
 }
 
 // describeImpact says what harm the incident did, to whom, when, and what has to be reported.
 func (f *Facts) describeImpact() []api.Sentence {
 	if f.Severity == "" {
-		return makeSentences("No incident was opened, so no harm was recorded.", f.describeAffected())
+		return makeSentences("No incident was opened, so no harm was recorded.", f.Review.Findings.Description, f.describeModels(), f.Review.Findings.Affected)
 	}
-	out := makeSentences(f.describeHarms(), f.describeAffected(), f.describePeriod(), f.describeExposure())
+	out := slices.Concat(f.describeEvent(), makeSentences(words.Join(" ", f.describeHarms(), f.describeModels())), f.describeAffected(),
+		f.describePeriod(), makeSentences(f.describeExposure()))
 	for _, filing := range f.Filings {
 		out = append(out, makeSentences(DescribeFiling(filing))...)
 	}
@@ -85,34 +87,11 @@ func (f *Facts) describeHarms() string {
 	return subject + " has no recorded harm."
 }
 
-func (f *Facts) describeAffected() string {
-	var sentences []string
-	if len(f.Models) > 0 {
-		sentences = append(sentences, "It affected "+nameSome("model", f.Models)+".")
-	}
-	if len(f.Orgs) > 0 {
-		sentences = append(sentences, "The incident's record names "+nameSome("organization", f.Orgs)+", but others may have been affected too.")
-	}
-	return strings.Join(sentences, " ")
-}
-
-func (f *Facts) describePeriod() string {
-	in := &f.Measured
-	if in.Detected.IsZero() {
+func (f *Facts) describeModels() string {
+	if len(f.Models) == 0 {
 		return ""
 	}
-	text := "The incident was detected on " + formatMinute(in.Detected) + ", and its start is not known."
-	if !in.Started.IsZero() && !in.Started.After(in.Detected) {
-		about := ""
-		if in.Estimated["started_at"] {
-			about = "about "
-		}
-		text = "The incident was detected on " + formatMinute(in.Detected) + ", " + about + SpellDuration(in.Detected.Sub(in.Started)) + " after it began."
-	}
-	if f.Ended.IsZero() {
-		return text + " It is not resolved yet."
-	}
-	return text + " It ended on " + formatMinute(f.Ended) + "."
+	return "It affected " + nameSome("model", f.Models) + "."
 }
 
 // describeExposure leaves out a count of zero, which would read as if nobody had been served during the incident.
@@ -183,7 +162,7 @@ func (f *Facts) describeResponse() []api.Sentence {
 	for i := range f.Corrections {
 		names = slicesx.AppendUnique(names, NameCorrection(&f.Corrections[i].Correction))
 	}
-	applied := "The response used " + words.Plural(int64(len(f.Corrections)), "correction") + ": " + words.And(words.FewItems(names, maxOnFirstPage)) + "."
+	applied := "The response used " + words.Plural(int64(len(f.Corrections)), "correction") + ": " + words.AndFew(names, maxOnFirstPage) + "."
 	return makeSentences(words.Join(" ", applied, f.describeFirstCorrection()), f.describeDoubtful(), f.describeRestrictedPeriod(),
 		f.describeEarlyLifts(), f.countSentNotices())
 }

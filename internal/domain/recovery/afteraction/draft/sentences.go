@@ -35,9 +35,7 @@ func (e *Entry) formatSentence() string {
 	default:
 		text = e.formatPassive(text)
 	}
-	if !strings.ContainsAny(text[max(0, len(text)-1):], ".?!") {
-		text += "."
-	}
+	text = words.EndSentence(text)
 	g := e.Graded
 	switch {
 	case g == nil:
@@ -142,6 +140,14 @@ func isDecision(e *Entry) bool {
 		"correction.ratified")
 }
 func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluation.") }
+
+// isRoutine reports whether an entry only records Andon's measurements, a notice's progress or an edit of a filing.
+func isRoutine(e *Entry) bool { return hasPrefix(e, "effect.", "notice.", "filing.written") }
+
+// DescribeEvents returns the timeline without its routine entries, which other sections sum up.
+func (f *Facts) DescribeEvents() []api.Sentence {
+	return f.describeEntries(func(e *Entry) bool { return !isRoutine(e) })
+}
 
 // findFirstEntry returns the first entry of a type, or nil if there is none.
 func (f *Facts) findFirstEntry(kind string) *Entry {
@@ -259,7 +265,7 @@ func (f *Facts) describeCorrection(last *correction.Correction, title func(*corr
 	}); i >= 0 {
 		c = f.Timeline[i].Applied
 	}
-	describe := func(c *correction.Correction) string { return title(c) + "." }
+	describe := func(c *correction.Correction) string { return words.EndSentence(title(c)) }
 	text := describe(c) + describeCallerImpact(c, planned) + f.describeGaps(c.ID)
 	if cut := f.countEndedRequests(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
@@ -290,7 +296,7 @@ func describeCallerImpact(c *correction.Correction, planned []string) (text stri
 		text = " Matching requests were to be refused, with no fallback model."
 	}
 	if c.PublicReason != "" {
-		text += ` The reason given to callers was "` + c.PublicReason + `".`
+		text += words.EndSentence(` The reason given to callers was "` + c.PublicReason + `"`)
 	} else if text != "" {
 		text += " No public reason was set."
 	}
