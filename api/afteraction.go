@@ -90,7 +90,7 @@ type Sentence struct {
 	Text    string    `json:"text"`
 	Entries []uint64  `json:"entries,omitempty"`
 
-	Unknown string `json:"unknown,omitempty" enum:"description,affected,cause,origins,started_at,ended_at"` // the finding or the incident's time that the sentence says is not recorded
+	Unknown string `json:"unknown,omitempty" enum:"description,affected,cause,started_at,ended_at"` // the finding or the incident's time that the sentence says is not recorded
 }
 
 // Served counts the requests that an incident's models answered during the incident, whether or not they caused harm.

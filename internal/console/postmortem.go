@@ -80,12 +80,12 @@ func (d *postmortemData) Waivable() bool {
 // After returns the position from which the ledger's page begins with an entry.
 func (d *postmortemData) After(entry uint64) uint64 { return entry + 1 }
 
-// WhereToRecord returns the page on which an operator records what the first page lacks.
-func (d *postmortemData) WhereToRecord(item string) string {
-	if document.IsTime(item) {
-		return "/incidents/" + d.ID + "/details"
+// TimeCommand returns the command that records an unknown time, or "" if the item is a field of the postmortem's form.
+func (d *postmortemData) TimeCommand(item string) string {
+	if !document.IsTime(item) {
+		return ""
 	}
-	return "/after-actions/" + d.ID + "/edit?edit=1#" + item
+	return document.Command(d.ID, item)
 }
 
 // Sections returns the parts of the document, with long ones cut short.
@@ -124,7 +124,7 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 			figures = append(figures, postmortemFigure{figure.Label, about[took.Status] + document.Seconds(*took.Seconds), figure.Note})
 		}
 	}
-	exposure := postmortemFigure{"Requests exposed", "Unknown", "Not counting those before the first signal"}
+	exposure := postmortemFigure{"Requests during the response", "Unknown", "Not counting those before the first signal"}
 	if n := d.Exposure.Requests; n != nil {
 		exposure.Value = about[d.Exposure.Status] + words.Number(*n)
 	}

@@ -217,9 +217,9 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 	if n := v.Exposure.Requests; n != nil {
 		value = words.Plural(*n, "request") + " served after the first signal that the first correction would have covered"
 	}
-	exposure := figure("exposure", value, v.Exposure.Status, v.Exposure.Note)
+	exposure := figure("requests during the response", value, v.Exposure.Status, v.Exposure.Note)
 	if v.Exposure.Requests != nil {
-		exposure += " Requests before the first signal are not counted."
+		exposure += " This measures the response. For the whole incident, see Impact."
 	}
 	if n := v.Exposure.Cut; n > 0 {
 		exposure += " This does not include " + words.Plural(int64(n), "running request") + " that the correction ended."
