@@ -40,6 +40,7 @@ func (g *gate) routes() {
 	}
 	g.unplanned()
 	g.checkUsageSources()
+	g.checkBypasses()
 	if t := g.seen.Traffic; t != nil {
 		for _, u := range t.Unknown {
 			if u.Dimension == "orgs" {
@@ -99,6 +100,29 @@ func (g *gate) checkUsageSources() {
 	}
 	g.ask(ruleNoUsageSource, "usage-sources", "models", len(unwatched) > 0,
 		"No usage source counts the tokens of %s, so Andon cannot detect requests that bypass the gateways", words.Few(unwatched, shownNames))
+}
+
+// Bypass is traffic that a usage source has counted, and that did not pass a gateway.
+type Bypass struct {
+	Source string `json:"usage_source"`
+	Case   string `json:"case"` // ID of the case about it
+	Says   string `json:"says"` // what the source has counted, as a clause
+}
+
+// checkBypasses reports the routes that usage sources have detected. A finding's subject is its case, so that a
+// waiver does not cover a later bypass.
+func (g *gate) checkBypasses() {
+	for _, b := range g.seen.Bypasses {
+		g.ask(ruleSourceBypass, "bypass/"+b.Case, "surfaces", true,
+			"Some requests do not pass a gateway, so Andon cannot restrict them: %s (case %s)", b.Says, b.Case)
+	}
+	for _, w := range g.seen.Watchers {
+		source, isSource := strings.CutPrefix(w.Subject, "source/")
+		isBypassed := slices.ContainsFunc(g.seen.Bypasses, func(b Bypass) bool { return b.Source == source })
+		if isSource && !isBypassed && w.Trouble == "" { // A source that could miss a bypass passes nothing.
+			g.ask(ruleSourceBypass, w.Subject, "surfaces", false, "")
+		}
+	}
 }
 
 // unplanned checks for observed models and gateways that are not in the plan.

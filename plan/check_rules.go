@@ -63,6 +63,7 @@ const (
 	ruleUnprobed        = "ANDON-PLAN-114"
 	ruleLimitedGateway  = "ANDON-PLAN-115"
 	ruleNoUsageSource   = "ANDON-PLAN-116"
+	ruleSourceBypass    = "ANDON-PLAN-117"
 	ruleUnservedSurface = "ANDON-PLAN-120"
 
 	ruleNoPlaybook   = "ANDON-PLAN-201"
@@ -174,6 +175,7 @@ var rules = []Rule{
 	{ruleUnprobed, Warning, "Test requests confirmed that a gateway responds at each public address", "Set the surface's url to an address that leads to a gateway, then apply the plan.", needsServer},
 	{ruleLimitedGateway, Blocking, "Every gateway in the plan can fully enforce corrections", "Switch the gateway to enforce mode, route its requests through its proxy or Envoy, and repeat any conformance check that it failed.", needsServer},
 	{ruleNoUsageSource, Warning, "A usage source counts the tokens of each served model", "Add the model's server or provider to control.usage_sources, and restart Andon. See docs/guides/detect-bypasses.md.", needsServer},
+	{ruleSourceBypass, Blocking, "No usage source has an open case about requests that bypass the gateways", "Close the route, and then close the case or its incident.", needsWatchers},
 	{ruleUnservedSurface, Warning, "A gateway or an API key has each surface in the plan", "Set gateway.surface to the surface's name, create its API keys with --surface, or rename the surface in the plan. Until then, a correction for this surface matches no requests.", needsServer},
 
 	{ruleNoPlaybook, Blocking, "Each threat has a playbook", "Write a playbook for the threat, and list it in the threat's playbooks field.", nil},

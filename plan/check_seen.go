@@ -28,6 +28,8 @@ type Observed struct {
 
 	Watchers []Watcher `json:"watchers,omitzero"` // the monitors and usage sources; missing: the control plane runs an older release
 
+	Bypasses []Bypass `json:"bypasses,omitempty"` // what usage sources have detected, while its case is open
+
 	LastKey int `json:"last_key,omitzero"` // the highest number in the ID of an API key, as 7 in k-7
 
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind

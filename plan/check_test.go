@@ -127,7 +127,7 @@ func goodSeen() Observed {
 	o.Verified, o.Received = map[string]time.Time{"desk": answered}, map[string]time.Time{"desk": answered}
 	o.Drills = []Drill{{"jailbreak", answered}}
 	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: checkedAt.Add(-maxBackupAge)}
-	o.Watchers = []Watcher{{Subject: "monitor/guard"}}
+	o.Watchers = []Watcher{{Subject: "monitor/guard"}, {Subject: "source/own"}}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
@@ -211,6 +211,9 @@ var gapCases = []struct {
 	}},
 
 	{ruleDirect, "surface/api", "Requests through surface api do not pass a gateway, so Andon cannot restrict them", "  - {name: api", func(w world) { w.p.Surfaces[0].Route, w.p.Surfaces[0].Gateways = RouteDirect, nil }},
+	{ruleSourceBypass, "bypass/t-1", "Some requests do not pass a gateway", "surfaces:", func(w world) {
+		w.o.Bypasses = []Bypass{{Source: "own", Case: "t-1", Says: "usage source own counted 900 output tokens"}}
+	}},
 	{ruleUnknownGateway, "surface/api/gw-1", "Surface api lists gateway gw-1, which has never connected to the control plane", "  - {name: api", func(w world) { w.o.Gateways = w.o.Gateways[1:] }},
 	{ruleStaleGateway, "surface/inside/gw-2", `Gateway gw-2 of surface inside is in the state "stale", so it may not enforce new corrections`, "  - {name: inside", func(w world) { w.o.Gateways[1].State = "stale" }},
 	{ruleUnservedSurface, "surface/inside", "Nothing serves surface inside", "  - {name: inside", func(w world) {

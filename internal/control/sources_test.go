@@ -101,8 +101,14 @@ func TestUsageSource_BypassedStopFailsUntilItsCaseIsClosed(t *testing.T) {
 	}
 
 	w.expectInReport("the case about that is still open")
+	if seen := w.c.readiness.Observe(t.Context()).Bypasses; len(seen) != 1 || seen[0].Case != caseID {
+		t.Errorf("the plan check sees the bypasses %+v", seen)
+	}
 
 	w.ok(200, "POST", "/cases/"+caseID+"/close", `{"reason":"true_positive"}`, nil)
+	if seen := w.c.readiness.Observe(t.Context()).Bypasses; len(seen) != 0 {
+		t.Errorf("after the case was closed, the plan check sees the bypasses %+v", seen)
+	}
 	w.expectInReport("A stop on the model sim-large was bypassed on")
 	w.expectInReport("The case about that was closed on")
 	var report api.ReadinessReport

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"andon/internal/domain/monitoring/alertevent"
@@ -42,6 +44,7 @@ func foldBypass(s *State, e ledger.Entry, b finding.Bypass, _ *order.Order) (fun
 		return nil, err
 	}
 	return func() {
+		maps.DeleteFunc(s.Bypasses.ByCase, func(_ string, old finding.Bypass) bool { return !s.FindClosing(old).IsZero() })
 		apply()
 		for _, id := range b.Corrections {
 			s.Assessments.AddBypass(e, id)
@@ -70,6 +73,16 @@ func (s *State) ListBypasses(r *Record, now time.Time) (open []finding.Record) {
 		status := r.Status(now)
 		if closed.IsZero() || status.Ended() && closed.After(status.EndsAt) {
 			open = append(open, found)
+		}
+	}
+	return open
+}
+
+// ListOpenBypasses returns the latest bypass of each open case, however old it is.
+func (s *State) ListOpenBypasses() (open []finding.Bypass) {
+	for _, id := range slices.Sorted(maps.Keys(s.Bypasses.ByCase)) {
+		if b := s.Bypasses.ByCase[id]; s.FindClosing(b).IsZero() {
+			open = append(open, b)
 		}
 	}
 	return open

@@ -61,6 +61,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			o.Models[i].UsageSources = strings.Join(sources[o.Models[i].Name], ", ")
 		}
 		o.Watchers = c.observeWatchers(s, now)
+		o.Bypasses = observeBypasses(s)
 		o.Waivers = activeWaivers(s, o.At)
 		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
 			p := c.fleet.Points[name]

@@ -43,3 +43,11 @@ func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher 
 	}
 	return watchers
 }
+
+// observeBypasses returns the bypasses whose case is open, even if their source is no longer configured.
+func observeBypasses(s *state.State) (bypasses []plan.Bypass) {
+	for _, b := range s.ListOpenBypasses() {
+		bypasses = append(bypasses, plan.Bypass{Source: b.Source, Case: b.Case, Says: b.Describe()})
+	}
+	return bypasses
+}

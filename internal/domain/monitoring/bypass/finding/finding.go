@@ -164,6 +164,7 @@ type Book struct {
 	Coverage map[string]Coverage // by source
 	Blind    map[string]bool     // the sources with an open alert about missed tokens
 	Latest   map[string]Record   // by subject; see forgetOld
+	ByCase   map[string]Bypass   // the latest bypass of each case; those of closed cases are deleted at the next bypass
 
 	ofStops paged.Map[string, []Record] // by correction: the latest bypass at each source
 }
@@ -180,6 +181,10 @@ func (k *Book) FoldBypass(e ledger.Entry, b Bypass) (func(), error) {
 			k.Latest = map[string]Record{}
 		}
 		k.Latest[b.Subject()] = record
+		if k.ByCase == nil {
+			k.ByCase = map[string]Bypass{}
+		}
+		k.ByCase[b.Case] = b
 		for _, id := range b.Corrections {
 			others := slices.DeleteFunc(slices.Clone(k.OfStop(id)), func(r Record) bool { return r.Source == b.Source })
 			paged.Set(&k.ofStops, id, new(append(others, record)))
