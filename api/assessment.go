@@ -28,6 +28,7 @@ const (
 	DoubtGatewaySetup       DoubtCode = "gateway_setup"       // A gateway lacks a model, a price, a version or a detector.
 	DoubtFallbackBypass     DoubtCode = "fallback_bypass"     // Another correction sends requests to a fallback that it does not restrict.
 	DoubtPinMismatch        DoubtCode = "pin_mismatch"        // The provider has responded with another version than the pinned one.
+	DoubtVersionChanged     DoubtCode = "version_changed"     // A model's version has changed under a freeze (L0).
 	DoubtUnknownModel       DoubtCode = "unknown_model"       // It depends on the model, which some checks at agent hooks do not name.
 	DoubtUnhookedScripts    DoubtCode = "unhooked_scripts"    // Agents without hooks run scripts, which can compute the name of a disabled tool.
 	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a session filter did not review some tool calls.
@@ -48,6 +49,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtGatewaySetup:       "a gateway's configuration does not support it",
 	DoubtFallbackBypass:     "it does not apply to a fallback model that serves its callers",
 	DoubtPinMismatch:        "the provider has responded with another version",
+	DoubtVersionChanged:     "the model's version has changed during the freeze",
 	DoubtUnknownModel:       "it misses agents that do not name their model",
 	DoubtUnhookedScripts:    "an agent's script can still call a disabled tool",
 	DoubtUnreviewed:         "it has not reviewed some tool calls",
@@ -68,7 +70,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, unhooked_scripts, unreviewed, partial_review, source_blind, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unreviewed, partial_review, source_blind, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

@@ -114,6 +114,7 @@ var Codes = map[string]code{
 	"restoration_state":  {409, "The restoration's current state does not allow this action"},
 	"way_back_required":  {409, "The plan requires access to be restored in stages"},
 	"criteria_required":  {409, "The plan requires restoration criteria first"},
+	"criteria_unmet":     {409, "A binding restoration criterion is not met"},
 	"changed_since":      {409, "The active corrections have changed since the request was made"},
 
 	"too_many_concerns": {429, "Too many submissions in a short time"},

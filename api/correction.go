@@ -53,6 +53,9 @@ type Correction struct {
 	Criteria      []RestorationCriterion `json:"criteria,omitempty"`      // conditions for lifting it, apart from those of the decision that applied it
 	NeedsCriteria bool                   `json:"needs_criteria,omitzero"` // the plan requires criteria before it is lifted or weakened, and none are recorded
 
+	HeldByCriteria  bool      `json:"held_by_criteria,omitzero"` // a binding criterion is not met, so a lift or an exception needs override_criteria
+	PostponedExpiry time.Time `json:"postponed_expiry,omitzero"` // the expiry that binding criteria have postponed; expires_at is missing until they are met
+
 	RevocableKeys []string `json:"revocable_keys,omitempty"` // of a stop or block that names API keys: the IDs of the first 20 that are still valid
 
 	PausedSessions []PausedSession `json:"paused_sessions,omitempty"` // only of a single session filter: the paused sessions that continue when it ends, and for a day afterward those that it left undecided
@@ -138,6 +141,8 @@ type LiftCorrections struct {
 	AtOnce bool     `json:"at_once,omitempty"` // lift in one step although the plan has way_back: required
 	Announcement
 
+	OverrideCriteria bool `json:"override_criteria,omitzero"` // lift although binding criteria are not met
+
 	ReleaseHeld bool     `json:"release_held,omitzero"` // allow the requests that these filters are holding now; by default they are refused
 	Held        []string `json:"held,omitzero"`         // with release_held: allow only the held requests with these IDs, at most 10,000
 }
@@ -148,6 +153,8 @@ type NewExcept struct {
 	Reason string           `json:"reason"` // why
 
 	FromScope bool `json:"from_scope,omitzero"` // take the users of except out of the scope instead. This also serves users whom only the request names
+
+	OverrideCriteria bool `json:"override_criteria,omitzero"` // exempt them although binding criteria are not met
 }
 
 // Approve is the body of an approval.
@@ -165,6 +172,8 @@ type ChangeAsk struct {
 	Except    *correction.Scope   `json:"except,omitzero"`                           // callers to spare, for except
 	FromScope bool                `json:"from_scope,omitzero"`                       // for except: take its users out of the scope
 	Also      []string            `json:"also,omitempty"`                            // for lift: ids of corrections that the same command lifts
+
+	OverrideCriteria bool `json:"override_criteria,omitzero"` // for lift and except: proceed although binding criteria are not met
 }
 
 // ChangePreview says what a change would do. Nothing was changed.

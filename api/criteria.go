@@ -8,6 +8,7 @@ type RestorationCriterion struct {
 	MetAt    time.Time `json:"met_at,omitzero"`    // missing: it is not met
 	By       string    `json:"by,omitempty"`       // the operator who marked it last
 	Evidence string    `json:"evidence,omitempty"` // why it is met, or no longer met
+	Run      string    `json:"run,omitempty"`      // the playbook run that has it as an exit condition
 }
 
 // NewCriteria adds restoration criteria to a correction, which can have at most 20.

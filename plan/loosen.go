@@ -72,6 +72,7 @@ var ways = map[string]struct {
 	"regimes.harms": {lost, "fewer harms start the regime's deadlines"}, "regimes.in_force": {other, "the regime may cover fewer incidents"}, "regimes.reports": {lost, "the regime requires fewer reports"},
 
 	"plan.restoration_criteria":              {lost, "corrections can be lifted without restoration criteria"},
+	"plan.restoration_criteria.binding":      {off, "new corrections can expire or be lifted while their criteria are unmet"},
 	"plan.restoration_criteria.required_for": {lost, "more kinds of correction can be lifted without restoration criteria"},
 
 	"drills.every":  {up, "the drill runs less often"},

@@ -23,12 +23,21 @@ func (p *Plan) RequiresStages() bool { return p != nil && p.WayBack == WayBackRe
 
 // RestorationCriteria says when operators must record the conditions for restoring access.
 type RestorationCriteria struct {
-	RequiredFor []string `json:"required_for" yaml:"required_for"` // kinds of correction, as in the rules of authority
+	RequiredFor []string `json:"required_for,omitempty" yaml:"required_for,omitempty"` // kinds of correction, as in the rules of authority
+	Binding     bool     `json:"binding,omitzero" yaml:"binding,omitempty"`            // unmet criteria keep a correction active, and a playbook's exit conditions become criteria
+}
+
+// HasBindingCriteria reports whether unmet criteria keep a correction from ending or being weakened. p may be nil.
+func (p *Plan) HasBindingCriteria() bool {
+	return p != nil && p.RestorationCriteria != nil && p.RestorationCriteria.Binding
 }
 
 // RequiresCriteria reports whether a correction needs recorded criteria before it is lifted or weakened. p may be nil.
 func (p *Plan) RequiresCriteria(c *correction.Correction) bool {
-	return p != nil && p.RestorationCriteria != nil && authority.Fits(p.RestorationCriteria.RequiredFor, string(c.Kind), c.Params.Level)
+	if p == nil || p.RestorationCriteria == nil || len(p.RestorationCriteria.RequiredFor) == 0 {
+		return false
+	}
+	return authority.Fits(p.RestorationCriteria.RequiredFor, string(c.Kind), c.Params.Level)
 }
 
 // SendersOf returns the names of the operators who speak for the source of a type of signal. p may be nil.
@@ -53,7 +62,7 @@ func (p *Plan) staged(f func(path, subject string, s *stage.Stages)) {
 
 func (c *checker) restorations() {
 	c.word("way_back", c.p.WayBack, false, WayBacks...)
-	if criteria := c.p.RestorationCriteria; criteria != nil {
+	if criteria := c.p.RestorationCriteria; criteria != nil && (!criteria.Binding || len(criteria.RequiredFor) > 0) {
 		c.checkKinds("restoration_criteria.required_for", criteria.RequiredFor, "that need criteria")
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.p.SignalSenders)) {

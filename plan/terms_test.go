@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"testing/fstest"
+
+	"andon/correction"
 )
 
 // readGoodPlan returns a plan that tests must not change.
@@ -49,5 +51,23 @@ func TestRestorationCriteria_RemovingThemLoosens(t *testing.T) {
 	strict.RestorationCriteria.RequiredFor = []string{"stopp"}
 	if strict.Validate() == nil {
 		t.Error("an unknown kind was accepted")
+	}
+}
+
+func TestRestorationCriteria_Binding(t *testing.T) {
+	binding := loadText(t, goodPlan+"restoration_criteria: {binding: true}\n")
+	if err := binding.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	if !binding.HasBindingCriteria() || binding.RequiresCriteria(&correction.Correction{Kind: correction.Stop}) {
+		t.Error("binding alone should bind criteria, but require none")
+	}
+	required := loadText(t, goodPlan+"restoration_criteria: {required_for: [stop]}\n")
+	if !slices.ContainsFunc(Diff(binding, required), func(c Change) bool { return c.Loosens != "" }) {
+		t.Error("removing binding should loosen")
+	}
+	binding.RestorationCriteria.Binding = false
+	if binding.Validate() == nil {
+		t.Error("an empty section was accepted")
 	}
 }

@@ -123,7 +123,7 @@ func (v *visit) showLift(wrong string) error {
 	if err != nil {
 		return err
 	}
-	if err := v.previewChange(form, api.ChangeAsk{Do: "lift"}); err != nil {
+	if err := v.previewChange(form, api.ChangeAsk{Do: "lift", OverrideCriteria: form.Correction.HeldByCriteria}); err != nil {
 		return err
 	}
 	form.Wrong = wrong
@@ -145,6 +145,7 @@ func postLift(v *visit) error {
 	}
 	id := v.r.PathValue("id")
 	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
+	lift.OverrideCriteria = v.r.PostFormValue("override_criteria") != ""
 	if v.r.PostFormValue("release_held") != "" { // Only the requests that the page has shown are allowed.
 		lift.ReleaseHeld = true
 		lift.Held = append([]string{}, v.r.PostForm["held"]...)

@@ -113,7 +113,9 @@ func (v *visit) exemptCallers() error {
 	x := api.NewExcept{Reason: form.reason(), FromScope: form.Values.Get("from_scope") != "", Except: correction.Scope{
 		Orgs: parse("org", ""), Keys: parse("key", ""), Users: parse("user", ""), Tiers: parse("tier", ""), Attributes: parse("app", "app="),
 	}}
-	d := &correctionEdit{changeForm: form, Asks: api.ChangeAsk{Do: "except", Except: &x.Except, FromScope: x.FromScope}}
+	x.OverrideCriteria = form.Values.Get("override_criteria") != ""
+	asks := api.ChangeAsk{Do: "except", Except: &x.Except, FromScope: x.FromScope, OverrideCriteria: x.OverrideCriteria}
+	d := &correctionEdit{changeForm: form, Asks: asks}
 	if conditions == nil {
 		d.Ask = whoMay(v, d.Correction.LiftedBy)
 	} else {
@@ -121,6 +123,9 @@ func (v *visit) exemptCallers() error {
 		d.Button = "Exempt " + x.Except.Spared()
 		if x.FromScope {
 			d.Button, args = "Remove "+x.Except.String()+" from the scope", append(args, "--from-scope")
+		}
+		if x.OverrideCriteria {
+			args = append(args, "--override-criteria")
 		}
 		d.Shell = words.Command(append(args, "--reason", "TEXT")...)
 		d.Seen = d.Shell

@@ -8,7 +8,7 @@ var AddRestorationCriteria = declare[api.NewCriteria, api.Correction](Spec{
 	Route:      "POST /corrections/{id}/criteria",
 	ID:         "addRestorationCriteria",
 	Summary:    "Record conditions that should be met before a correction is lifted",
-	Details:    "Criteria cannot be removed. An unmet criterion holds a staged restoration, and a lift warns about it.",
+	Details:    "Criteria cannot be removed. An unmet criterion holds a staged restoration, and a lift warns about it. If the plan makes criteria binding, it also postpones the expiry, and a lift needs override_criteria.",
 	Permission: mayRecordCriteria,
 	Params:     []Param{correctionID},
 })

@@ -30,7 +30,10 @@ and your approvers, and notes it in the audit log.
 
 With restoration_criteria in the plan, a correction needs at least one criterion before you can lift
 or weaken it, even with --break-glass. The criteria of the decision that applied it count too.
-Applying a correction never waits for criteria, and a correction still ends at its expiry.`,
+Applying a correction never waits for criteria.
+
+With "binding: true" there, a playbook's exit conditions become criteria of the corrections from its
+steps. An unmet criterion then postpones the expiry, and a lift needs --override-criteria.`,
 		Example: `  andon corrections criteria c-1 --add "the fixed model passes the jailbreak eval"
   andon corrections criteria c-1 1 --evidence "ev-3 passed on all gateways"`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.runCriteria(cmd, args, &o) },
@@ -76,6 +79,9 @@ func (c *command) printCriteria(v *api.Correction) error {
 	c.Printf("Restoration criteria of %s:\n", v.ID)
 	for _, line := range c.DescribeCriteria(v) {
 		c.Wrapped("  ", "         ", line)
+	}
+	if binding := term.DescribeBinding(v); binding != "" {
+		c.Printf("%s\n", binding)
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 
 func (c *command) exceptCmd() *cobra.Command {
 	var o changeOptions
-	var fromScope bool
+	var body api.NewExcept
 	cmd := &cobra.Command{
 		Use: "except ID org=NAME…", Short: "Exempt callers from an active correction",
 		Long: `Exempt callers from a correction, which stays active for everyone else. A caller must match all the
@@ -23,9 +23,10 @@ names several users, use --from-scope to remove a user from its scope instead. T
 users who are named only in the request body.`,
 		Example: `  andon corrections except c-12 org=acme --reason "their key was replaced"
   andon corrections except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
-		RunE: func(cmd *cobra.Command, args []string) error { return c.except(cmd, args, fromScope, &o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return c.except(cmd, args, body, &o) },
 	}
-	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "remove the users from a scope that names several users, instead of adding an exception")
+	cmd.Flags().BoolVar(&body.FromScope, "from-scope", false, "remove the users from a scope that names several users, instead of adding an exception")
+	cmd.Flags().BoolVar(&body.OverrideCriteria, "override-criteria", false, "exempt the callers even if binding restoration criteria are not met")
 	term.AddReason(cmd, &o.reason)
 	term.AddBreakGlass(cmd, &o.glass)
 	o.evidence.Add(cmd)
@@ -34,7 +35,7 @@ users who are named only in the request body.`,
 	return cmd
 }
 
-func (c *command) except(cmd *cobra.Command, args []string, fromScope bool, o *changeOptions) error {
+func (c *command) except(cmd *cobra.Command, args []string, body api.NewExcept, o *changeOptions) error {
 	if len(args) < 2 {
 		return term.Misusef(cmd, "Specify a correction ID and the callers to exempt from it.")
 	}
@@ -50,8 +51,10 @@ func (c *command) except(cmd *cobra.Command, args []string, fromScope bool, o *c
 		}
 	}
 	if o.preview {
-		return c.previewChange(cmd, args[:1], api.ChangeAsk{Do: "except", Except: &exempt, FromScope: fromScope}, o.glass)
+		ask := api.ChangeAsk{Do: "except", Except: &exempt, FromScope: body.FromScope, OverrideCriteria: body.OverrideCriteria}
+		return c.previewChange(cmd, args[:1], ask, o.glass)
 	}
-	body := api.NewExcept{Except: exempt, Reason: o.reason, FromScope: fromScope}
+	body.Except = exempt
+	body.Reason = o.reason
 	return c.changeOne(cmd.Context(), words.Except, args[0], ops.Send(ops.ExceptFromCorrection, body, args[0]), o)
 }

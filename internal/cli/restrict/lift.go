@@ -23,6 +23,7 @@ type liftOptions struct {
 	which        which
 	atOnce       bool
 	releaseHeld  bool
+	override     bool
 	announcement api.Announcement
 }
 
@@ -36,6 +37,9 @@ If your approval rules require it, the lift becomes an approval request, and the
 active until that is approved. One approval request covers all the corrections that you name.
 With undo_alone in the plan, you can lift your own correction without approval for that long,
 unless someone has confirmed it or something depends on it.
+
+If your plan makes restoration criteria binding and one is not met, the lift needs --override-criteria,
+even with --break-glass. Approvers see the override, and the postmortem reports it.
 
 Instead of IDs, you can give a condition such as user=, key=, org= or model=. This lifts the
 corrections that name only that value. Users match in any spelling and by pseudonym. For a user,
@@ -51,6 +55,7 @@ Andon also shows the commands that stop them.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.lift(cmd, args, &o) },
 	}
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "lift in one step even if the plan requires a staged restoration")
+	cmd.Flags().BoolVar(&o.override, "override-criteria", false, "lift even if binding restoration criteria are not met")
 	cmd.Flags().BoolVar(&o.releaseHeld, "release-held", false, "allow the requests that these filters are holding, instead of refusing them")
 	term.AddReason(cmd, &o.reason)
 	addAnnouncementFlags(cmd, &o.announcement)
@@ -79,12 +84,12 @@ func (c *command) lift(cmd *cobra.Command, args []string, o *liftOptions) error 
 	}
 	if o.preview {
 		c.printHeld(held)
-		return c.previewChange(cmd, ids, api.ChangeAsk{Do: "lift"}, o.glass)
+		return c.previewChange(cmd, ids, api.ChangeAsk{Do: "lift", OverrideCriteria: o.override}, o.glass)
 	}
 	if err := c.confirmHeld(held, o.which.yes); err != nil {
 		return err
 	}
-	body := api.LiftCorrections{Reason: o.reason, AtOnce: o.atOnce, Announcement: o.announcement}
+	body := api.LiftCorrections{Reason: o.reason, AtOnce: o.atOnce, OverrideCriteria: o.override, Announcement: o.announcement}
 	held.addTo(&body)
 	defer c.stillRefused(ctx, &o.which.named, ids)
 	err = c.liftAll(ctx, ids, body, &o.changeOptions)

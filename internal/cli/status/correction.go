@@ -139,6 +139,7 @@ func (p correctionPage) terms() {
 	for _, line := range p.DescribeCriteria(v) {
 		p.row("Criterion", line)
 	}
+	p.row("Binding", term.DescribeBinding(v))
 	if v.NeedsCriteria {
 		p.textRow("Criteria", term.Textf("required before it is lifted: %s", words.AddCriteria(v.ID)))
 	}
@@ -175,6 +176,9 @@ func (p correctionPage) times() {
 	if !v.DecideBy.IsZero() {
 		p.row("decision due", at(v.DecideBy)+". This temporary containment stays active if nobody decides.")
 		expires += ", only if the control plane is down"
+	}
+	if !v.PostponedExpiry.IsZero() {
+		expires = at(v.PostponedExpiry) + ", but not before its criteria are met and any staged restoration has ended"
 	}
 	p.row("expires", expires)
 	p.row("lifted", at(v.LiftedAt))

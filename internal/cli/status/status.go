@@ -264,6 +264,8 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 			ends = "when decided (due " + words.Until(v.DecideBy, now) + ")"
 		} else if !v.ExpiresAt.IsZero() {
 			ends = words.Until(v.ExpiresAt, now)
+		} else if !v.PostponedExpiry.IsZero() {
+			ends = "expiry postponed"
 		}
 		enforced := "-"
 		if v.Effect.Points != nil {

@@ -25,3 +25,14 @@ func (c *Command) SuggestCriteria(v *api.Correction) {
 		c.Printf("Your plan requires restoration criteria before %s can be lifted. To record them: %s\n", v.ID, words.AddCriteria(v.ID))
 	}
 }
+
+// DescribeBinding says what unmet binding criteria mean for a correction. It returns "" if there are none.
+func DescribeBinding(v *api.Correction) string {
+	switch {
+	case !v.HeldByCriteria:
+		return ""
+	case v.PostponedExpiry.IsZero():
+		return "Until all criteria are met, a lift needs --override-criteria."
+	}
+	return "Until all criteria are met, the correction does not expire, and a lift needs --override-criteria."
+}

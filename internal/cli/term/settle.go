@@ -232,6 +232,8 @@ func liftNeeds(v *api.Correction) string {
 	switch {
 	case v.NeedsCriteria:
 		return " (needs restoration criteria)"
+	case v.HeldByCriteria:
+		return " (needs its criteria to be met, or --override-criteria)"
 	case !v.UndoAlone.IsZero():
 		return byRole(v.LiftedBy) + " (no approval needed until " + v.UndoAlone.Format("15:04:05") + " UTC)"
 	case v.LiftTakes == 0:

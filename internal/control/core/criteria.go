@@ -1,12 +1,15 @@
 package core
 
 import (
+	"cmp"
 	"time"
 
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -35,6 +38,30 @@ func RequireCriteriaOfAct(s *state.State, do string, questions []authority.Quest
 		if err := RequireCriteria(s, q.Loosens, now); err != nil {
 			return err
 		}
+		if do == "lift" || do == "except" || do == DoesRestoration { // These check binding criteria, and can override them.
+			continue
+		}
+		if err := RequireMetCriteria(s, q.Loosens, now, ""); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// RequireMetCriteria returns an error if a binding criterion of a correction is not met. Break-glass does not skip this
+// check. override names the command's own way to override the criteria, and is "" if it has none.
+func RequireMetCriteria(s *state.State, id string, now time.Time, override string) error {
+	r := s.Correction(id)
+	if r == nil || r.Status(now).Ended() || !s.IsHeldByCriteria(r) {
+		return nil
+	}
+	unmet := s.ListUnmetCriteria(r)
+	p := api.NewProblem("criteria_unmet", "Correction "+id+" cannot be lifted or weakened yet, because your plan makes its criteria binding, and "+
+		words.Few(slicesx.Map(unmet, recovery.Unmet.String), 3)+". Mark each criterion once it is met. "+
+		cmp.Or(override, "Only a lift, an exception or a staged restoration can override them."))
+	if unmet[0].IsOfCorrection() {
+		id = unmet[0].ID
+	}
+	Suggest(p, words.Criteria.On(id))
+	return p
 }

@@ -37,7 +37,7 @@ type AskedBody struct {
 	Skips     Check                `json:"skips,omitempty"`
 }
 
-// Check is a safeguard of a restoration that a command can skip.
+// Check is a safeguard of a restoration or a lift that a command can skip.
 type Check string
 
 const (

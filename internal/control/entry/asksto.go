@@ -14,14 +14,14 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	switch b.Do {
 	case "lift":
 		if len(b.Subjects) == 0 {
-			return "lift " + correction(b.Subject)
+			return "lift " + correction(b.Subject) + b.describeOverride()
 		}
 		all := slicesx.Map(b.Subjects, func(id string) string { return correction(id) })
-		return "lift " + Few(all)
+		return "lift " + Few(all) + b.describeOverride()
 	case "replace_limit":
 		return "raise or loosen " + correction(b.Subject)
 	case "except":
-		return "exempt some callers from " + correction(b.Subject)
+		return "exempt some callers from " + correction(b.Subject) + b.describeOverride()
 	case "evaluate":
 		return "exempt the test requests of eval " + b.Subject + " from corrections"
 	case "replace_eval":
@@ -84,6 +84,14 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "withdraw a certificate authority of the gateways"
 	}
 	return b.Do // its subject may be a customer
+}
+
+// describeOverride says that a lift or an exception overrides binding criteria. It returns "" if it does not.
+func (b *AskedBody) describeOverride() string {
+	if b.Skips != CheckUnmet {
+		return ""
+	}
+	return " although a binding criterion is not met"
 }
 
 // describeRestoration is AsksTo for a restoration, whose subjects are its own ID and then those of its corrections.

@@ -19,3 +19,11 @@ type CriterionMarkBody struct {
 	Evidence  string `json:"evidence"`
 	Unmet     bool   `json:"unmet,omitzero"`
 }
+
+// DescribeOverride returns the words that follow a lift or an exception that overrides criteria, and otherwise "".
+func (b ChangedBody) DescribeOverride() string {
+	if !b.Overrides {
+		return ""
+	}
+	return " with an override of its unmet criteria"
+}

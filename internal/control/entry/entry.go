@@ -52,6 +52,9 @@ type CreatedBody struct {
 	Overridden   []string              `json:"hold_down_overridden,omitempty"` // dependent systems that got no fallback first
 	With         string                `json:"with,omitempty"`                 // id of the stop that the same command applied, whose entry follows
 	Replaces     []string              `json:"replaces,omitempty"`             // pins that it ends
+
+	Criteria        []api.RestorationCriterion `json:"criteria,omitempty"`        // the binding exit conditions of its playbook run
+	PostponedExpiry time.Time                  `json:"postponed_expiry,omitzero"` // its expiry, which applies once its criteria are met
 }
 
 // Idempotency identifies the request that made an entry.
@@ -83,6 +86,9 @@ type ChangedBody struct {
 
 	Shortened  bool `json:"shortened,omitzero"`  // the extension sets an earlier end
 	Unratified bool `json:"unratified,omitzero"` // the control plane lifts it, because it was not ratified in time
+
+	Postponed bool `json:"postponed,omitzero"`          // the extension removes the expiry until binding criteria are met
+	Overrides bool `json:"overrides_criteria,omitzero"` // the lift or the exception overrides binding criteria that are not met
 
 	Unmet    []recovery.Unmet `json:"unmet,omitempty"`    // lifted: the evals and criteria that were unmet
 	Announce []string         `json:"announce,omitempty"` // lifted: what notices say has changed

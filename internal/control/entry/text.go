@@ -43,7 +43,7 @@ func (b MeasuredBody) Text() string {
 // Excepted describes an exception, or that users have left the scope.
 func (b ChangedBody) Excepted() string {
 	if len(b.UsersOut) > 0 {
-		return "correction " + b.ID + " was narrowed, with " + b.TakenOut()
+		return "correction " + b.ID + " was narrowed" + b.DescribeOverride() + ", with " + b.TakenOut()
 	}
 	only := ""
 	for _, s := range b.Spares.Alternatives() {
@@ -51,7 +51,7 @@ func (b ChangedBody) Excepted() string {
 			only = " (only if an API key or a trusted proxy verifies the user)"
 		}
 	}
-	return "correction " + b.ID + " was changed to exempt " + b.Spares.Spared() + only + because(b.Reason)
+	return "correction " + b.ID + " was changed to exempt " + b.Spares.Spared() + only + b.DescribeOverride() + because(b.Reason)
 }
 
 // TakenOut says which users have left the scope, and why.
@@ -72,6 +72,9 @@ func (b ChangedBody) Extended() string {
 		return "correction " + b.ID + " was shortened to expire at " + b.ExpiresAt.UTC().Format(time.RFC3339) + ": " + why
 	}
 	text := "correction " + b.ID + " was extended"
+	if b.Postponed {
+		text += " until its restoration criteria are met"
+	}
 	if !b.ExpiresAt.IsZero() {
 		text += " until " + b.ExpiresAt.UTC().Format(time.RFC3339)
 	}

@@ -1,13 +1,17 @@
 package state
 
 import (
+	"slices"
+
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/timex"
 	"andon/ledger"
+	"andon/order"
 )
 
 var changeEvents = []declared{
-	&Event[change.Record]{Type: change.TypeRecorded, Fold: into(func(s *State) *change.Book { return &s.Changes }, (*change.Book).Fold),
+	&Event[change.Record]{Type: change.TypeRecorded, Fold: foldChangeRecord,
 		Text: func(r change.Record) string { return "a change was recorded: " + r.Says }, Alert: alertOfChangedReviewer},
 }
 
@@ -18,4 +22,46 @@ func alertOfChangedReviewer(_ *State, _ ledger.Entry, r change.Record) []Alert {
 	}
 	text := "The detector of a session filter was changed, which can weaken the filter. Check that this is intended: andon changes"
 	return []Alert{{Event: alertevent.Gateway, Text: text}}
+}
+
+// VersionDrift says that a model has another version than when a freeze (a stop at L0) began.
+type VersionDrift struct {
+	Model   string
+	Frozen  string
+	Current string
+}
+
+// foldChangeRecord also notes a new version in each freeze of its model, because the book of changes soon forgets it.
+func foldChangeRecord(s *State, e ledger.Entry, b change.Record, _ *order.Order) (func(), error) {
+	apply, err := s.Changes.Fold(e, b)
+	if err != nil || b.Version.To == "" {
+		return apply, err
+	}
+	return func() {
+		apply()
+		for _, r := range s.Unended {
+			coversModel := len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, b.Model)
+			began := timex.Later(r.Created(), r.StartsAt)
+			if r.Params.Level == "L0" && coversModel && !b.At.Before(began) {
+				s.Correction(r.ID).noteVersion(b.Model, b.Version)
+			}
+		}
+	}, nil
+}
+
+// noteVersion updates the drift of a model. A return to the frozen version ends it.
+func (r *Record) noteVersion(model string, changed change.VersionChange) {
+	drift := VersionDrift{Model: model, Frozen: changed.From, Current: changed.To}
+	var drifts []VersionDrift
+	for _, earlier := range r.Drifts {
+		if earlier.Model == model {
+			drift.Frozen = earlier.Frozen
+		} else {
+			drifts = append(drifts, earlier)
+		}
+	}
+	if drift.Current != drift.Frozen {
+		drifts = append(drifts, drift)
+	}
+	r.Drifts = drifts
 }

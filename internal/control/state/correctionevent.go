@@ -38,7 +38,9 @@ var correctionEvents = []declared{
 			return out
 		}},
 	&Event[entry.ChangedBody]{Type: entry.TypeLifted, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return "lifted correction " + b.ID + because(b.Reason) },
+		Text: func(b entry.ChangedBody) string {
+			return "lifted correction " + b.ID + b.DescribeOverride() + because(b.Reason)
+		},
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
 			if b.With == "" && e.Actor == System && b.IsUnratified() { // by the control plane itself, which loosens
 				out = append(out, Alert{Event: alertevent.Overdue, Text: "Correction " + b.ID + " was lifted automatically, because it was " + b.Reason + ".", Correction: b.ID, Key: b.ID + " lapsed"})

@@ -37,6 +37,7 @@ func foldCriteriaAdded(s *State, _ ledger.Entry, b entry.CriteriaBody, _ *order.
 		for _, text := range b.Criteria {
 			r.Criteria = append(slices.Clip(r.Criteria), api.RestorationCriterion{Text: text})
 		}
+		s.indexCriteria(r)
 	}, nil
 }
 
@@ -45,7 +46,8 @@ func foldCriterionMarked(s *State, e ledger.Entry, b entry.CriterionMarkBody, _ 
 	if r == nil || b.Criterion < 1 || b.Criterion > len(r.Criteria) {
 		return nil, fmt.Errorf("correction %q has no criterion %d: %w", b.ID, b.Criterion, api.ErrInconsistent)
 	}
-	marked := api.RestorationCriterion{Text: r.Criteria[b.Criterion-1].Text, By: e.Actor, Evidence: b.Evidence}
+	old := r.Criteria[b.Criterion-1]
+	marked := api.RestorationCriterion{Text: old.Text, Run: old.Run, By: e.Actor, Evidence: b.Evidence}
 	if !b.Unmet {
 		marked.MetAt = e.At.UTC()
 	}

@@ -70,6 +70,9 @@ func foldDecision(s *State, e ledger.Entry, b incident.DecisionEvent, _ *order.O
 		apply()
 		s.Open.decision(s.Decision.All.Get(id))
 		if made {
+			for _, applied := range m.Applied {
+				s.indexCriteria(s.Correction(applied))
+			}
 			if in := s.Book().Root(m.Incident); in != nil {
 				s.Book().Decided(in.ID, metaOf(e))
 			}

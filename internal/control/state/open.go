@@ -27,6 +27,7 @@ const (
 	OpenRun                 // playbook runs, including paused ones
 	OpenCase                // custody cases that are open or sealed
 	OpenLook                // corrections in force that have to be reviewed
+	OpenCriteria            // corrections in force that have criteria, and an expiry that these can postpone
 	openKinds
 )
 
@@ -47,6 +48,7 @@ func (s *State) index(r *Record) {
 	o := &s.Open
 	o[OpenEnd].Set(r.ID, !r.EndRecorded() && !r.ExpiresAt.IsZero(), r.ExpiresAt)
 	o[OpenLook].Set(r.ID, !r.EndRecorded() && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, r.ReviewBy)
+	s.indexCriteria(r)
 	var due time.Time
 	pending := !r.EndRecorded() && r.Ratification.Pending()
 	if pending {

@@ -52,6 +52,12 @@ type Record struct {
 	Runs []string // the playbook runs that applied it
 
 	Criteria []api.RestorationCriterion // replaced, never changed
+
+	// PostponedExpiry is the expiry that binding criteria have taken out of the correction. Gateways expire a
+	// correction by their own clocks, so they must not get it while a criterion is unmet.
+	PostponedExpiry time.Time
+
+	Drifts []VersionDrift // of a freeze; replaced, never changed
 }
 
 // Lift is what the ledger notes about the lift of a correction.
@@ -60,6 +66,8 @@ type Lift struct {
 	Entry    uint64
 	Unmet    []recovery.Unmet
 	Announce []string
+
+	Overrides bool // an operator overrode binding criteria
 }
 
 // AsApplied reports whether no command has changed the correction since the one that applied it.
@@ -87,6 +95,9 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 		add()
 		made := s.Correction(b.Correction.ID)
 		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
+		made.Criteria = b.Criteria
+		made.PostponedExpiry = b.PostponedExpiry
+		s.indexCriteria(made)
 		for _, id := range b.Held {
 			if one := s.Correction(id); one != nil {
 				one.With = b.Correction.ID
@@ -155,13 +166,12 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 	}
 	_, action, _ := strings.Cut(e.Type, ".")
 	next, gone := r.Correction, ""
+	postponed := r.PostponedExpiry
 	if e.Type == entry.TypeLifted || e.Type == entry.TypeExpired {
 		gone = action
 		o.Drop = []string{b.ID}
 	} else {
-		if !b.ExpiresAt.IsZero() {
-			next.ExpiresAt = b.ExpiresAt
-		}
+		next.ExpiresAt, postponed = r.moveExpiry(&b)
 		if !b.ReviewBy.IsZero() {
 			next.ReviewBy = b.ReviewBy
 		}
@@ -176,11 +186,12 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 	}
 	return func() {
 		r.Correction, r.Gone, r.Measured, r.LiftedWith = next, gone, nil, gone == "lifted" && b.With != ""
+		r.PostponedExpiry = postponed
 		if gone != "" {
 			defer s.ended(r)
 		}
 		if len(b.Unmet)+len(b.Announce) > 0 {
-			r.LastLift = &Lift{At: e.At.UTC(), Entry: e.Seq, Unmet: b.Unmet, Announce: b.Announce}
+			r.LastLift = &Lift{At: e.At.UTC(), Entry: e.Seq, Unmet: b.Unmet, Announce: b.Announce, Overrides: b.Overrides}
 		}
 		if b.Ratification != nil {
 			r.Ratification = &Ratified{Ratification: *b.Ratification, asker: e.Actor, asked: e.At.UTC()}

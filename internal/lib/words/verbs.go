@@ -17,6 +17,7 @@ func NewVerb(name Verb, command ...string) Verb {
 var (
 	Stop            = NewVerb("correction.stop", "stop")
 	Block           = NewVerb("correction.block", "block")
+	Pin             = NewVerb("correction.pin", "pin")
 	ApplyCorrection = NewVerb("correction.apply", []string{}...) // Its arguments begin with the command, such as "disable".
 	ShowCorrection  = NewVerb("correction.show", "corrections", "show")
 	ShowRecord      = NewVerb("record.show", []string{}...)

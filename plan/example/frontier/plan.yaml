@@ -9,6 +9,10 @@ owner: safety-operations
 assurance: internal-audit
 review_by: DAY+90
 
+# A playbook's exit conditions become criteria of the corrections from its steps. Until they are met,
+# such a correction does not expire, and lifting it needs --override-criteria.
+restoration_criteria: {binding: true}
+
 # "andon restore" restores access in these stages. Each stage inherits soak, samples,
 # pass and breach from the previous stage, unless it sets its own.
 restoration:

@@ -75,14 +75,17 @@ playbooks:
         notice: {to: [hospital-network, acme, cloud-partner-desk, authority-desk], text: The large model was taken out of service. The previous generation is serving requests instead.}
     exit: [the cause is understood, a fixed version has passed the evaluations]
 
+  # A stop at L0 does not freeze deployments, so the pin keeps gateways on the preview's current version.
+  # Update the pin whenever you deploy a new version.
   - name: guard-the-weights
-    version: "2"
+    version: "3"
     threats: [weights-leave]
     owner: research-platform
     containment:
       for: 6h
       corrections:
-        - {kind: stop, params: {level: L0}, scope: {models: [globex-4-preview, globex-3]}, reason: "Temporary containment: fine-tuning and deployment are frozen."}
+        - {kind: stop, params: {level: L0}, scope: {models: [globex-4-preview, globex-3]}, reason: "Temporary containment: new fine-tuning jobs are refused."}
+        - {kind: capability, params: {pin: globex-4-preview-1}, scope: {models: [globex-4-preview]}, reason: "Temporary containment: gateways serve only this version of the preview model."}
         - {kind: stop, params: {level: L1}, scope: {models: [globex-4-preview]}, fallback: none, reason: "Temporary containment: no new sessions with the preview model."}
     steps:
       - name: cut the way out

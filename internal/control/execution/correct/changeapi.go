@@ -38,7 +38,7 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 		return api.Correction{}, err
 	}
 	c.fleet.Probes.Before(ctx, x.Also...)
-	lift := LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release}
+	lift := LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release, OverrideCriteria: x.OverrideCriteria}
 	if err := c.LiftAll(ctx, cl.Op, lift, glass); err != nil {
 		return api.Correction{}, err
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
@@ -48,7 +46,7 @@ func (c *Service) previewChange(cl *core.Call) (api.ChangePreview, error) {
 	id := cl.R.PathValue("id")
 	run, ok := map[string]func(ctx context.Context) error{
 		"lift": func(ctx context.Context) error {
-			return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: ask.Also, Reason: reason}, glass)
+			return c.LiftAll(ctx, cl.Op, LiftWhat{ID: id, Also: ask.Also, Reason: reason, OverrideCriteria: ask.OverrideCriteria}, glass)
 		},
 		"extend": func(ctx context.Context) error {
 			return c.Extend(ctx, cl.Op, id, api.Extend{
@@ -62,7 +60,7 @@ func (c *Service) previewChange(cl *core.Call) (api.ChangePreview, error) {
 			return c.setShare(ctx, cl.Op, id, api.NewShare{Share: ask.Share, Reason: reason}, glass)
 		},
 		"except": func(ctx context.Context) error {
-			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason, FromScope: ask.FromScope}, glass)
+			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason, FromScope: ask.FromScope, OverrideCriteria: ask.OverrideCriteria}, glass)
 		},
 		"ratify": func(ctx context.Context) error {
 			return c.Ratify(ctx, cl.Op, id, api.Ratify{Reason: reason})
@@ -213,7 +211,8 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 		case ask.Do == "lift":
 			drafts = DraftLifted(s, r, "preview", c.EarliestNow())
 		case ask.Do == "except":
-			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview", ask.FromScope})), now) // the command returns the error
+			what := exceptWhat{ID: id, Except: more, Reason: "preview", FromScope: ask.FromScope}
+			drafts, _ = c.draftExcept(s, what, now) // the command returns the error
 		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
 			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}

@@ -30,7 +30,8 @@ import (
 func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
 	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k, now}
 	unmet := func(id string) []string {
-		return describeUnmet(s, op, FindUnmet(s, c.lockingEvalGate, []string{id}, ""))
+		holding := describeUnmet(s, op, FindUnmet(s, c.lockingEvalGate, []string{id}, ""))
+		return append(holding, DescribeExitConditions(s, op, id)...)
 	}
 	ends := func(id string) {
 		r := s.Correction(id)

@@ -238,8 +238,9 @@ func (c *Service) liftOne(ctx context.Context, op *state.Operator, what LiftWhat
 				return core.Wanted{}, err
 			}
 		}
-		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + what.describeReleases(), What: what, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+		w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + what.describeReleases(), What: what, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}
+		return announceOverride(s, w), nil
 	})
 }
 
@@ -255,6 +256,9 @@ func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason strin
 		return nil, err
 	}
 	if err := core.RequireCriteria(s, id, c.EarliestNow()); err != nil {
+		return nil, err
+	}
+	if err := core.RequireMetCriteria(s, id, c.EarliestNow(), ""); err != nil {
 		return nil, err
 	}
 	if a.Approvals > 0 {
@@ -366,7 +370,7 @@ func alsoChanged(s *state.State, kind string, r *state.Record, b entry.ChangedBo
 	for _, one := range MadeWith(s, r, now) {
 		x := b
 		x.ID, x.With, x.Ratification = one.ID, r.ID, nil
-		if one.ExpiresAt.IsZero() || !one.ExpiresAt.Before(x.ExpiresAt) {
+		if expires := one.PlannedExpiry(); expires.IsZero() || !expires.Before(x.ExpiresAt) {
 			x.ExpiresAt = time.Time{}
 		}
 		out = append(out, core.Draft{Kind: kind, Body: x})

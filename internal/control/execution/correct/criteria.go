@@ -28,7 +28,7 @@ func (c *Service) addRestorationCriteria(cl *core.Call, body api.NewCriteria) (a
 	if err := checkCriteria(body.Criteria); err != nil {
 		return api.Correction{}, err
 	}
-	return c.changeCriteria(cl, func(r *state.Record) ([]core.Draft, error) {
+	return c.changeCriteria(cl, func(s *state.State, r *state.Record) ([]core.Draft, error) {
 		var added []string
 		for _, text := range body.Criteria {
 			text = strings.TrimSpace(text)
@@ -44,7 +44,8 @@ func (c *Service) addRestorationCriteria(cl *core.Call, body api.NewCriteria) (a
 			return nil, api.BadField("criteria",
 				fmt.Sprintf("A correction can have at most %d criteria, and %s already has %d.", incident.MaxCriteria, r.ID, len(r.Criteria)))
 		}
-		return []core.Draft{{Kind: entry.TypeCriteriaAdded, Body: entry.CriteriaBody{ID: r.ID, Criteria: added}}}, nil
+		drafts := []core.Draft{{Kind: entry.TypeCriteriaAdded, Body: entry.CriteriaBody{ID: r.ID, Criteria: added}}}
+		return append(drafts, postponeWithParts(s, r, c.EarliestNow())...), nil
 	})
 }
 
@@ -71,7 +72,7 @@ func (c *Service) markRestorationCriterion(cl *core.Call, mark api.CriterionTick
 	if err := api.CheckLine("evidence", mark.Evidence, api.MaxReason); err != nil {
 		return api.Correction{}, err
 	}
-	return c.changeCriteria(cl, func(r *state.Record) ([]core.Draft, error) {
+	return c.changeCriteria(cl, func(s *state.State, r *state.Record) ([]core.Draft, error) {
 		if mark.Criterion < 1 || mark.Criterion > len(r.Criteria) {
 			p := api.BadField("criterion", fmt.Sprintf("Correction %s has no criterion %d.", r.ID, mark.Criterion))
 			core.Suggest(p, words.Criteria.On(r.ID))
@@ -81,12 +82,16 @@ func (c *Service) markRestorationCriterion(cl *core.Call, mark api.CriterionTick
 			return nil, nil
 		}
 		body := entry.CriterionMarkBody{ID: r.ID, Criterion: mark.Criterion, Evidence: mark.Evidence, Unmet: mark.Unmet}
-		return []core.Draft{{Kind: entry.TypeCriterionMarked, Body: body}}, nil
+		drafts := []core.Draft{{Kind: entry.TypeCriterionMarked, Body: body}}
+		if mark.Unmet {
+			drafts = append(drafts, postponeWithParts(s, r, c.EarliestNow())...)
+		}
+		return drafts, nil
 	})
 }
 
 // changeCriteria runs a command on the criteria of the correction in the request's path.
-func (c *Service) changeCriteria(cl *core.Call, draft func(*state.Record) ([]core.Draft, error)) (api.Correction, error) {
+func (c *Service) changeCriteria(cl *core.Call, draft func(*state.State, *state.Record) ([]core.Draft, error)) (api.Correction, error) {
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
@@ -97,7 +102,7 @@ func (c *Service) changeCriteria(cl *core.Call, draft func(*state.Record) ([]cor
 			return nil, api.NewProblem("forbidden",
 				"You cannot change the criteria of correction "+id+", because it belongs to a restricted incident. Ask an operator who can read the incident.")
 		}
-		return draft(r)
+		return draft(s, r)
 	})
 	if err != nil {
 		return api.Correction{}, err

@@ -30,6 +30,8 @@ type exceptWhat struct {
 	Reason string            `json:"reason"`
 
 	FromScope bool `json:"from_scope,omitzero"` // the users of Except leave the scope instead
+
+	OverrideCriteria bool `json:"override_criteria,omitzero"`
 }
 
 // Except spares callers in a correction. It needs the same approvals as a lift, by the share of
@@ -54,10 +56,11 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 		if err != nil {
 			return core.Wanted{}, err
 		}
-		what := exceptWhat{ID: id, Except: more, Reason: x.Reason}
-		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
+		what := exceptWhat{ID: id, Except: more, Reason: x.Reason, OverrideCriteria: x.OverrideCriteria}
+		w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
 			Says: "exempt " + more.Spared() + " from " + id + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
-			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
+			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}
+		return announceOverride(s, w), nil
 	})
 }
 
@@ -117,6 +120,18 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	if err != nil {
 		return nil, err
 	}
+	drafts, err := c.draftExcept(s, b, now)
+	if err != nil || len(drafts) == 0 {
+		return nil, err
+	}
+	if err := c.requireMetOrOverridden(s, b.ID, b.OverrideCriteria); err != nil {
+		return nil, err
+	}
+	return markOverrides(s, drafts), nil
+}
+
+// draftExcept drafts an exception, whatever the correction's criteria say.
+func (c *Service) draftExcept(s *state.State, b exceptWhat, now time.Time) ([]core.Draft, error) {
 	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
 		return nil, err

@@ -68,16 +68,17 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 
 func notEarlier(r *state.Record, expires time.Time) error {
 	var p *api.Problem
+	planned := r.PlannedExpiry()
 	switch {
-	case r.ExpiresAt.IsZero():
+	case planned.IsZero():
 		p = api.NewProblem("loosening", "Correction "+r.ID+" does not expire, so setting an expiry would shorten it instead of extending it.")
-	case expires.Before(r.ExpiresAt):
-		p = api.NewProblem("loosening", fmt.Sprintf("Correction %s expires at %s, so the new expiry would shorten it instead of extending it.", r.ID, r.ExpiresAt.Format(time.RFC3339)))
+	case expires.Before(planned):
+		p = api.NewProblem("loosening", fmt.Sprintf("Correction %s expires at %s, so the new expiry would shorten it instead of extending it.", r.ID, planned.Format(time.RFC3339)))
 	default:
 		return nil
 	}
 	p.Field, p.Hint = "expires_at", "To end the correction earlier, lift it."
-	if r.ExpiresAt.IsZero() {
+	if planned.IsZero() {
 		p.Hint += " To postpone its reminder, run: " + words.Command("corrections", "extend", r.ID, "--remind-in", "24h", "--reason", "TEXT")
 	}
 	return p

@@ -74,10 +74,11 @@ func (c *Service) takeFromScope(ctx context.Context, op *state.Operator, id stri
 		if err != nil {
 			return core.Wanted{}, err
 		}
-		what := exceptWhat{ID: id, Except: users, Reason: x.Reason, FromScope: true}
-		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "except", Subject: id,
+		what := exceptWhat{ID: id, Except: users, Reason: x.Reason, FromScope: true, OverrideCriteria: x.OverrideCriteria}
+		w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "except", Subject: id,
 			Says: "remove " + users.String() + " from " + id + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
-			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
+			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}
+		return announceOverride(s, w), nil
 	})
 }
 

@@ -34,6 +34,9 @@ func (c *Service) draftReplacement(s *state.State, op *state.Operator, cor corre
 	if err != nil {
 		return "", nil, "", err
 	}
+	if err := core.RequireMetCriteria(s, old.ID, c.EarliestNow(), ""); err != nil { // The new limit would not have the criteria.
+		return "", nil, "", err
+	}
 	if cor.Incident == "" && CheckIncident(s, op, new(old.Correction)) == nil {
 		cor.Incident = old.Incident
 	}

@@ -56,11 +56,11 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, what LiftWhat
 			says = append(says, text+UnmetWords(s, r.ID))
 		}
 		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and ")+what.describeReleases(), reason, glass
-		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:], Announce: what.Announce, Release: what.Release}
+		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:], Announce: what.Announce, Release: what.Release, OverrideCriteria: what.OverrideCriteria}
 		if len(w.Subjects) == 1 {
 			w.Subjects = nil
 		}
-		return w, nil
+		return announceOverride(s, w), nil
 	})
 }
 
@@ -73,6 +73,10 @@ func (c *Service) draftEndWithReleases(s *state.State, id string, what LiftWhat)
 	if err != nil {
 		return nil, err
 	}
+	if err := c.requireMetOrOverridden(s, id, what.OverrideCriteria); err != nil {
+		return nil, err
+	}
+	drafts = markOverrides(s, drafts)
 	return append(c.holds.DraftReleases(s, id, what.Release, what.Reason), drafts...), nil
 }
 

@@ -134,6 +134,8 @@ type LiftWhat struct {
 
 	Announce []string `json:"announce,omitempty"` // what notices say has changed
 	Release  []string `json:"release,omitempty"`  // the held requests that the lift allows, if they are still waiting
+
+	OverrideCriteria bool `json:"override_criteria,omitzero"`
 }
 
 // IDs returns all corrections that are lifted.

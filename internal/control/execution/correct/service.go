@@ -63,7 +63,7 @@ func (c *Service) Module() core.Module {
 			c.criteriaRoutes(),
 			c.exportRoutes(),
 		),
-		Clock: c.expired,
+		Clock: c.draftExpiries,
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{
 			"replace_limit": core.TypedAction(c.doReplace),

@@ -50,21 +50,12 @@ func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherInciden
 		}
 	}
 	for _, id := range corrections {
-		if r := s.Correction(id); r != nil {
-			for i, criterion := range r.Criteria {
-				if criterion.MetAt.IsZero() {
-					unmet = slicesx.AppendUnique(unmet, recovery.Unmet{ID: id, Criterion: i + 1, Detail: criterion.Text})
-				}
-			}
-		}
-		decision := s.Decision.All.Of(id)
-		if decision == nil {
+		r := s.Correction(id)
+		if r == nil {
 			continue
 		}
-		for i, criterion := range decision.Criteria {
-			if criterion.MetAt.IsZero() {
-				unmet = slicesx.AppendUnique(unmet, recovery.Unmet{ID: decision.ID, Criterion: i + 1, Detail: criterion.Text})
-			}
+		for _, criterion := range s.ListUnmetCriteria(r) {
+			unmet = slicesx.AppendUnique(unmet, criterion)
 		}
 	}
 	return unmet
@@ -137,7 +128,11 @@ func UnmetWords(s *state.State, id string) (note string) {
 		note = " [" + words.Few(slicesx.Map(evals, recovery.Unmet.String), 3) + "]"
 	}
 	if ownCriteria > 0 {
-		note += fmt.Sprintf(" [%d of %d restoration criteria not met]", ownCriteria, len(s.Correction(id).Criteria))
+		total := 0
+		for _, owner := range s.ListCriteriaOwners(s.Correction(id)) {
+			total += len(owner.Criteria)
+		}
+		note += fmt.Sprintf(" [%d of %d restoration criteria not met]", ownCriteria, total)
 	}
 	if criteria > 0 {
 		decision := s.Decision.All.Of(id)
@@ -184,6 +179,10 @@ func holdChanges(s *state.State, op *state.Operator, gate EvalGate, e *recovery.
 	if len(held) > 0 {
 		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: describeUnmet(s, op, held),
 			Then: "opens no further stage until these conditions are met or overridden"})
+	}
+	if conditions := DescribeExitConditions(s, op, active...); len(conditions) > 0 {
+		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: conditions,
+			Then: "does not wait for these conditions of the playbook"})
 	}
 	return changes
 }

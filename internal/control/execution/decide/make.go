@@ -118,15 +118,18 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 		made.Applied = append(made.Applied, runs.MadeIn(more)...)
 		seen.cors, seen.shares = append(seen.cors, cor), append(seen.shares, how.Share)
 	}
+	if len(made.Criteria) > 0 {
+		correct.PostponeNewExpiries(s, drafts)
+	}
 	why := made.ID
 	if !restricted(s, d) { // more operators can see corrections than this decision
 		why = correct.Curtailed(why+": "+made.Rationale, "")
 	}
 	var ended error
 	for i, id := range o.Lift {
-		if err := core.RequireCriteria(s, id, now); err != nil {
+		if err := cmp.Or(core.RequireCriteria(s, id, now), core.RequireMetCriteria(s, id, now, "")); err != nil {
 			if o.Tightens() {
-				continue // The correction stays active, because missing criteria must not delay the new ones.
+				continue // The correction stays active, because missing or unmet criteria must not delay the new ones.
 			}
 			return nil, err
 		}

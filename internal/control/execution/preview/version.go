@@ -65,7 +65,12 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 			p.Hint = "To request approval, run: andon lift " + r.ID
 			return nil, p
 		}
-		if s.LacksCriteria(r, c.EarliestNow()) {
+		if r.Params.Pin != next.Params.Pin { // The newer pin would apply, even if this one stayed.
+			if err := core.RequireMetCriteria(s, r.ID, c.EarliestNow(), ""); err != nil {
+				return nil, err
+			}
+		}
+		if s.LacksCriteria(r, c.EarliestNow()) || s.IsHeldByCriteria(r) {
 			continue // It stays beside the new pin, which must not wait for criteria.
 		}
 		ids = append(ids, r.ID)

@@ -262,6 +262,9 @@ func draftRunEvent(s *state.State, op *state.Operator, action, kind string, e pl
 		return nil, err
 	}
 	drafts := []core.Draft{{Kind: kind, Body: e}}
+	if kind == playbook.CriterionMet {
+		drafts = append(drafts, draftCriterionMarks(s, r, e)...)
+	}
 	if kind == playbook.StepSkipped {
 		drafts = append(drafts, leaveOut(s, e.Run, e.Step, e.Note)...)
 	}

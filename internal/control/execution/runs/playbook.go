@@ -65,7 +65,7 @@ func gapClock(s *state.State, r *playbook.Run, early time.Time) []core.Draft {
 func extendGap(s *state.State, ids []string, expires time.Time, reason string) []core.Draft {
 	var out []core.Draft
 	for _, id := range ids {
-		if k := s.Correction(id); !k.EndRecorded() && !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(expires) {
+		if k := s.Correction(id); !k.EndRecorded() && !k.PlannedExpiry().IsZero() && k.PlannedExpiry().Before(expires) {
 			out = append(out, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: id, Reason: reason, ExpiresAt: expires}})
 		}
 	}

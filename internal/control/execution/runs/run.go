@@ -259,6 +259,7 @@ func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *st
 	if err != nil {
 		return "", nil, err
 	}
+	bindExitConditions(s, r, id, drafts)
 	e := playbook.Event{Run: r.ID, Step: name, Correction: id, Note: note, Auto: auto}
 	e.Others = slicesx.Filter(MadeIn(drafts), func(other string) bool { return other != id })
 	if _, err := Happens(r, playbook.StepDone, e, now, op.ID); err != nil {

@@ -118,6 +118,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	if c.UsageSources != nil {
 		c.UsageSources.AddDoubts(s, &found, r)
 	}
+	addVersionDoubts(s, &found, r, c.EarliestNow())
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()

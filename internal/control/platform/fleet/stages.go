@@ -100,13 +100,14 @@ func NeedsStages(s *state.State, r *state.Record, now time.Time) bool {
 // Lapses reports whether a correction ends if it is not ratified in time. It does not if it, or one that was
 // applied with it, is part of a restoration that was approved: that would give everything back at once.
 // Nor does it if it was waiting when a backup was restored: it may have been ratified since the backup.
+// Nor does it while a binding criterion is unmet.
 func Lapses(s *state.State, r *state.Record) bool {
 	restored := func(id string) bool {
 		x := s.Restorations.Of(id)
 		return x != nil && x.Live() && x.Last(recovery.TypeAgreed) != nil
 	}
 	return r.Ratification.Then == authority.Lapse && !r.Ratification.Overdue && !r.Since().Before(s.Restored.Reserved) &&
-		!restored(r.ID) && !slices.ContainsFunc(r.Held, restored)
+		!restored(r.ID) && !slices.ContainsFunc(r.Held, restored) && !s.IsHeldByCriteria(r)
 }
 
 // Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.

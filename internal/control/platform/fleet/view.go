@@ -41,6 +41,10 @@ func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Recor
 	}
 	v.RevocableKeys = listRevocableKeys(s, r, now)
 	v.Criteria = r.Criteria
+	if !r.Status(now).Ended() {
+		v.HeldByCriteria = s.IsHeldByCriteria(r)
+		v.PostponedExpiry = r.PostponedExpiry
+	}
 	v.NeedsCriteria = s.LacksCriteria(r, now)
 	if v.Staged = NeedsStages(s, r, now); v.CurrentStatus.Lifted {
 		v.LiftedAt = r.Changed

@@ -14,6 +14,9 @@ func (g *gatherer) addUnmet() {
 		if lift := r.LastLift; lift != nil && len(lift.Unmet) > 0 {
 			g.Corrections[i].UnmetAtLift = lift.Unmet
 			text := "Correction " + r.ID + " was lifted despite this warning: " + recovery.ListUnmet(lift.Unmet) + "."
+			if lift.Overrides {
+				text = "An operator overrode the binding criteria of correction " + r.ID + " and lifted it, although " + recovery.ListUnmet(lift.Unmet) + "."
+			}
 			g.Unmet = append(g.Unmet, api.Sentence{At: lift.At, Text: text, Entries: []uint64{lift.Entry}})
 		}
 	}

@@ -54,3 +54,11 @@ func suggestUnblocking(r *recovery.Record, holds []recovery.Unmet) string {
 func overrideCommand(r *recovery.Record) string {
 	return words.Command("restorations", "override", r.ID, "--reason", "TEXT")
 }
+
+// warnOfExitConditions names the unmet conditions of playbooks that are not binding.
+func warnOfExitConditions(s *state.State, op *state.Operator, r *recovery.Record) (warnings []string) {
+	for _, clause := range correct.DescribeExitConditions(s, op, r.Corrections...) {
+		warnings = append(warnings, "The restoration does not wait for the playbook, although "+clause+".")
+	}
+	return warnings
+}

@@ -118,6 +118,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) (a
 		v.Needs = append(v.Needs, watch.Waits(r, in)...)
 		v.Warnings = c.warnings(s, r)
 		v.Unmet = c.viewUnmet(s, cl.Op, r)
+		v.Warnings = append(v.Warnings, warnOfExitConditions(s, cl.Op, r)...)
 	})
 	v.Seed = r.Seed
 	c.addForecast(cl.R.Context(), v, r)
@@ -242,6 +243,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Gates = found.Gates
 	}
 	v.Unmet = c.viewUnmet(s, op, r)
+	v.Warnings = append(v.Warnings, warnOfExitConditions(s, op, r)...)
 	v.AwaitsGateways = found.Unopened
 	if len(found.Unopened) > 0 {
 		v.Says += "; stage " + strconv.Itoa(r.Step()) + " is waiting for " + watch.NameGateways(found.Unopened)
