@@ -241,6 +241,9 @@ func (c *Service) draftCustody(s *state.State, op *state.Operator, kind string, 
 		}
 		drafts = append(drafts, core.Draft{Kind: custody.TypeRaised, Body: change})
 	default: // withdrawn or unsealed
+		if err := core.RequireMetCriteria(s, k.Correction, now, ""); err != nil {
+			return nil, err
+		}
 		drafts = append(drafts, core.Draft{Kind: entry.TypeLifted, Body: change})
 	}
 	return drafts, nil
