@@ -91,6 +91,21 @@ func AskMore(earlier Answer, rules []Rule, planned bool, qs ...Question) Answer 
 	return a
 }
 
+// ListBarring returns the names of the answer's rules that allow none of the roles, and whether one of them applies
+// because of a customer's terms. If no single rule bars the roles, their combination does, so it returns all of them.
+func (a *Answer) ListBarring(rules []Rule, roles Set) (names []string, byTerms bool) {
+	for _, r := range rules {
+		if slices.Contains(a.Rules, r.Name) && !roles.Meets(SetOf(r.Roles...)) {
+			names = append(names, r.Name)
+			byTerms = byTerms || r.TermsForbid
+		}
+	}
+	if len(names) == 0 {
+		return a.Rules, false
+	}
+	return names, byTerms
+}
+
 // Sources has the names of the rules that the values of an answer are from. A default has none.
 type Sources struct {
 	Approvals string `json:"approvals,omitempty"`

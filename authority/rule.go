@@ -73,6 +73,8 @@ type Question struct {
 
 	Loosens string `json:"loosens,omitempty"` // ID of the correction that the act lifts or weakens; no rule depends on it
 
+	Contracts string `json:"-"` // with TermsForbid: what the terms say, as a clause for messages; no rule depends on it
+
 	Shadow bool `json:"-"` // about a correction in shadow mode, which changes nothing for callers: no rule is about it
 }
 

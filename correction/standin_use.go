@@ -15,6 +15,15 @@ func writesUses(c *Correction) bool { return c.declared() || len(c.Scope.UseCase
 // declared reports whether a correction prohibits a use that callers declare.
 func (c *Correction) declared() bool { return c.Kind == Use && c.Params.Basis != inferred }
 
+// NeedsDeclaredUse reports whether a correction restricts only callers who declare a use case, so that a caller
+// escapes it by declaring none.
+func (c *Correction) NeedsDeclaredUse() bool {
+	if c.declared() {
+		return true
+	}
+	return len(c.Scope.UseCases) > 0 && c.Scope.Unknown != "include" && c.Action() != ActionAllowOnly
+}
+
 // likeASCII matches the non-ASCII characters that FoldUse turns into ASCII or removes, and some
 // similar ones: wide, superscript, circled and invisible characters. A use case that has one
 // could be any.

@@ -127,7 +127,7 @@ func Check(p *Plan, seen Observed, now time.Time) Report {
 	g.matrix = g.cover()
 	for _, room := range []func(*gate){(*gate).head, (*gate).routes, (*gate).threats, (*gate).triggers, (*gate).playbooksReady,
 		(*gate).fallbacks, (*gate).rosters, (*gate).authority, (*gate).dependants, (*gate).checkNamedOrgs, (*gate).terms, (*gate).retention, (*gate).restorations, (*gate).drills, (*gate).regimes,
-		(*gate).checkSetup, (*gate).checkWatchers} {
+		(*gate).checkFirstResponse, (*gate).checkSetup, (*gate).checkWatchers} {
 		room(g)
 	}
 	return g.report()

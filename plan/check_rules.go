@@ -86,6 +86,7 @@ const (
 	ruleTriggerApplies  = "ANDON-PLAN-311"
 	ruleTriggerFills    = "ANDON-PLAN-312"
 	ruleBlindWatcher    = "ANDON-PLAN-313"
+	ruleTriggerSender   = "ANDON-PLAN-399"
 
 	ruleNotEnforceable = "ANDON-PLAN-401"
 	ruleNeverDrilled   = "ANDON-PLAN-402"
@@ -97,6 +98,7 @@ const (
 	ruleDrillFailed    = "ANDON-PLAN-452"
 	ruleRegimeOld      = "ANDON-PLAN-455"
 	ruleFewSamples     = "ANDON-PLAN-461"
+	ruleWeakStopGap    = "ANDON-PLAN-499"
 
 	ruleNoFallback       = "ANDON-PLAN-501"
 	ruleSharesFlaw       = "ANDON-PLAN-502"
@@ -120,6 +122,7 @@ const (
 	ruleRosterBroken   = "ANDON-PLAN-612"
 	ruleNoPaging       = "ANDON-PLAN-613"
 	ruleUntestedPaging = "ANDON-PLAN-614"
+	ruleCannotStop     = "ANDON-PLAN-699"
 
 	ruleHole         = "ANDON-PLAN-701"
 	ruleBuiltIn      = "ANDON-PLAN-702"
@@ -139,6 +142,7 @@ const (
 	ruleOnlyPhone      = "ANDON-PLAN-810"
 	ruleExampleAddress = "ANDON-PLAN-811"
 	ruleUnknownOrg     = "ANDON-PLAN-812"
+	ruleAuthorityDesk  = "ANDON-PLAN-899"
 
 	ruleTermsForbid = "ANDON-PLAN-901"
 	ruleNoTerms     = "ANDON-PLAN-902"
@@ -198,6 +202,7 @@ var rules = []Rule{
 	{ruleTriggerApplies, Warning, "Each trigger with \"containment: true\" can apply its corrections automatically", "Set the trigger's per field to match the playbook's variables, give the variables defaults, or remove \"containment: true\".", nil},
 	{ruleTriggerFills, Warning, "Each trigger can supply the variables that its playbook's containment needs", "Set the trigger's per field to match the variable, give the variable a default, or choose another playbook.", nil},
 	{ruleBlindWatcher, Warning, "No monitor or usage source is failing", "Find out why it fails: andon status", needsWatchers},
+	{ruleTriggerSender, Warning, "Each trigger can fire from the command or form that sends its signals", "Use only fields that these signals have, such as the eval's name in \"where: {evaluation: NAME}\". If your own program sends the field, declare it in the plan's signals section.", nil},
 
 	{ruleNotEnforceable, Blocking, "Gateways can enforce every correction in the playbooks", "Upgrade or reconfigure the gateway, or use another correction in the playbook.", needsServer},
 	{ruleNeverDrilled, Warning, "Each playbook has been rehearsed", "Create a practice incident with --exercise, and run the playbook to its end there.", needsServer},
@@ -209,6 +214,7 @@ var rules = []Rule{
 	{ruleDrillFailed, Warning, "The last drill of each kind passed", "Fix the problem that the drill found, then repeat the drill. To see its result, run: andon plan drills list", needsServer},
 	{ruleRegimeOld, Warning, "Each reporting regime was checked in the last 90 days", "Compare the regime with its source, then update its checked date. For a built-in regime, upgrade Andon or define your own version in the plan.", nil},
 	{ruleFewSamples, Warning, "Each stage of a restoration will get enough requests to pass", "Increase the stage's soak, share or cap, or lower the number of requests that it needs (samples).", nil},
+	{ruleWeakStopGap, Warning, "Each temporary containment restricts callers who do not cooperate", "Add an enforced correction that does not depend on what callers declare, such as an allowlist, a filter, a rate limit or a stop.", nil},
 
 	{ruleNoFallback, Blocking, "Each model has a fallback, or the plan explains why not", "Set the model's fallback, or set \"fallback: none\" and give the reason in no_fallback.", nil},
 	{ruleSharesFlaw, Blocking, "No fallback has the same flaw as its model", "Choose a fallback model that does not share the flaw.", nil},
@@ -232,6 +238,7 @@ var rules = []Rule{
 	{ruleRosterBroken, Blocking, "Each on-call roster is valid", "Correct the roster's time zone, days or times.", nil},
 	{ruleNoPaging, Blocking, "Andon can page whoever is on call", "Add a working endpoint for \"page\" events to control.alerts and restart Andon, or give each person a contact with their name in the plan.", needsSetup},
 	{ruleUntestedPaging, Warning, "Each alert endpoint that takes pages has accepted an alert", "Send the endpoint a test alert. For instructions, run: andon config alerts test --help", needsSetup},
+	{ruleCannotStop, Warning, "Whoever is on call can stop a model", "Add the role to the approval rule. With approvals, another operator still has to confirm the stop afterward.", nil},
 
 	{ruleHole, Blocking, "Approval rules cover applying corrections, lifting them and irreversible actions", "Add a rule for these cases to the plan's authority section. A rule without conditions covers every case.", nil},
 	{ruleBuiltIn, Warning, "Approval rules cover decisions, plans, personal data, roles and signing keys", "Add a rule for this action to the plan's authority section.", nil},
@@ -251,6 +258,7 @@ var rules = []Rule{
 	{ruleOnlyPhone, Warning, "Andon can send messages to each contact", "Add an email, webhook, chat or PagerDuty channel to the contact. Until then, deliver these notices by phone: andon notices unanswered", nil},
 	{ruleExampleAddress, Blocking, "No contact has an example address", "Replace the example addresses in the plan's contacts section with real ones.", nil},
 	{ruleUnknownOrg, Warning, "The organizations in contacts, contract terms, playbooks and stages have API keys", "Correct the organization's name in the plan, or create an API key for it.", needsKeys},
+	{ruleAuthorityDesk, Warning, "Notices to authorities need two approvals", "Set \"audience: authorities\" for the contact. If it is not an authority, set the audience that it belongs to, or waive this finding.", nil},
 
 	{ruleTermsForbid, Blocking, "No customer contract forbids every mitigation of a threat", "Add a correction that the contract permits to a playbook, or renegotiate the contract.", nil},
 	{ruleNoTerms, Warning, "The plan has contract terms for each organization with API keys", "Add the organization to an entry in the plan's terms section.", needsKeys},

@@ -363,6 +363,20 @@ var gapCases = []struct {
 		w.p.Authority[2].Roles = append(w.p.Authority[2].Roles, authority.Approver)
 		w.o.Accounts = append(w.o.Accounts[:5:5], Account{"gus", []authority.Role{authority.Commander}})
 	}},
+	{ruleTriggerSender, "trigger/many-matches", `cannot fire from the command "andon signals evaluation", whose signals have no field "domain"`, "  - {name: many", func(w world) {
+		w.p.Triggers[0].Signal, w.p.Triggers[0].Where = "evaluation.failed", map[string]string{"domain": "weapons"}
+	}},
+	{ruleWeakStopGap, "playbook/jailbreak", "restricts almost nobody on large", "", func(w world) {
+		first := &w.p.Playbooks[0].StopGap.Corrections[0]
+		first.Kind, first.Params = correction.Use, correction.Params{UseCase: "weapons"}
+	}},
+	{ruleCannotStop, "roster/safety", "(approval rule: contracts), because these contract terms forbid the stop or require notice: standard", "    role: responder", func(w world) {
+		w.p.Authority = append(w.p.Authority, authority.Rule{Name: "contracts", Acts: []authority.Act{authority.Tighten}, TermsForbid: true, Roles: []authority.Role{authority.Commander}})
+		w.o.Accounts[0].Roles = []authority.Role{authority.Responder}
+	}},
+	{ruleAuthorityDesk, "contact/authority-desk", "looks like an authority but has no audience", "", func(w world) {
+		w.p.Contacts = append(w.p.Contacts, Contact{Name: "authority-desk", Channels: w.p.Contacts[0].Channels})
+	}},
 	{ruleOwnLoosening, "act/loosen", "One operator can lift a correction without anyone's approval, under these rules: loosen", "authority", func(w world) { w.p.Authority[1].Approvals = 0 }},
 
 	{ruleUnverified, "contact/desk", "Contact desk has not acknowledged a test message yet. The plan declares a test on 2026-11-01, but only tests that Andon recorded count", "  - {name: desk", func(w world) { w.o.Verified = nil }},

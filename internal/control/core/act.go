@@ -38,12 +38,15 @@ func Question(s *state.State, act authority.Act, cor *correction.Correction, sha
 		}
 		severity = slices.Index(incident.Severities, worst) + 1
 	}
-	isForbidden := act == authority.Tighten && termsForbid(s, cor)
+	contracts := ""
+	if act == authority.Tighten {
+		contracts = describeTerms(TermsAgainst(s, cor))
+	}
 	if act == authority.Tighten && cor.Params.Instruct != nil {
 		act = authority.Instruct
 	}
 	q := authority.Question{Act: act, Kind: string(cor.Kind), Level: cor.Params.Level, Share: share,
-		Severity: severity, TermsForbid: isForbidden, Shadow: cor.Mode == correction.Shadow}
+		Severity: severity, TermsForbid: contracts != "", Contracts: contracts, Shadow: cor.Mode == correction.Shadow}
 	if act == authority.Loosen {
 		q.Loosens = cor.ID
 	}
@@ -127,7 +130,7 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 		has = s.Operators[op.ID].Roles
 	}
 	names := authority.SetOf(a.Roles...).Names()
-	p := api.NewProblem("not_authorised", fmt.Sprintf("To %s, you need the role %s (approval rule: %s). Your roles: %s.", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
+	p := api.NewProblem("not_authorised", fmt.Sprintf("To %s, you need the role %s (%s). Your roles: %s.", actWords(q), words.Either(names), explainBarring(s, &a, has, qs), has))
 	p.Allowed, p.Hint = names, askOthers
 	if breakGlassAllows(q.Act) {
 		p.Hint += orBreakGlass
@@ -136,6 +139,21 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 		p.Detail = fmt.Sprintf("No operator is allowed to %s, because the approval rules %s have no role in common. Change these rules in the plan.", actWords(q), strings.Join(a.Rules, ", "))
 	}
 	return a, p
+}
+
+// explainBarring names the rules that bar an operator with these roles, and the contracts that make them apply.
+func explainBarring(s *state.State, a *authority.Answer, roles authority.Set, qs []authority.Question) string {
+	var rules []authority.Rule
+	if p := Planned(s); p != nil {
+		rules = p.Authority
+	}
+	barring, byTerms := a.ListBarring(rules, roles)
+	text := "approval rule: " + strings.Join(barring, ", ")
+	i := slices.IndexFunc(qs, func(q authority.Question) bool { return q.Contracts != "" })
+	if byTerms && i >= 0 {
+		text += ", which applies because " + qs[i].Contracts
+	}
+	return text
 }
 
 var actsInWords = map[authority.Act]string{

@@ -2,12 +2,14 @@ package core
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -54,8 +56,26 @@ func GivesNotice(cor *correction.Correction, notice correction.Duration) bool {
 	return !cor.AppliedAt.IsZero() && cor.StartsAt.Sub(cor.AppliedAt) >= time.Duration(notice) && !cor.StartsAt.IsZero()
 }
 
-// termsForbid reports whether the terms of a customer that a correction affects forbid it,
-// or demand more notice.
-func termsForbid(s *state.State, cor *correction.Correction) bool {
-	return len(TermsAgainst(s, cor)) > 0
+// describeTerms says what the first contracts hold against a correction, as a clause; "" if there are none.
+func describeTerms(against []api.TermsWord) string {
+	const maxShown = 3
+	var clauses []string
+	for _, t := range against[:min(len(against), maxShown)] {
+		clause := "the contract terms " + t.Terms + " of " + t.Org
+		if t.Word == plan.WithNotice && t.Notice > 0 {
+			clause += " require " + t.Notice.String() + " of notice"
+		} else if t.Word == plan.WithNotice {
+			clause += " require notice"
+		} else {
+			clause += " forbid this"
+		}
+		if t.Section != "" {
+			clause += " in section " + t.Section
+		}
+		clauses = append(clauses, clause)
+	}
+	if more := len(against) - maxShown; more > 0 {
+		clauses = append(clauses, "the terms of "+words.Plural(int64(more), "other organization")+" also limit this")
+	}
+	return strings.Join(clauses, ", and ")
 }

@@ -97,10 +97,12 @@ authority:
     approvers: [approver, commander]
     within: 1h
     then: stay
+  # The hospital's contract requires notice before a hard stop. Whoever is on call can still stop
+  # a model at once, and another operator must confirm that within 30 minutes.
   - name: against-an-agreement
     acts: [tighten]
     terms_forbid: true
-    roles: [commander, administrator]
+    roles: [responder, commander, administrator]
     approvals: 1
     approvers: [approver, commander]
     within: 30m
@@ -181,4 +183,5 @@ contacts:
   - {name: hospital-duty-desk, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0111"}, {kind: webhook, address: "https://andon.hospital-network.example/in"}]}
   - {name: acme-operations, channels: [{kind: email, address: operations@acme.example}, {kind: webhook, address: "https://hooks.acme.example/andon"}]}
   - {name: status-page, channels: [{kind: webhook, address: "https://status.globex.example/hooks/andon"}]}
-  - {name: authority-desk, channels: [{kind: email, address: incidents@authority.example}]}
+  # Two operators must approve every notice to a contact with this audience.
+  - {name: authority-desk, audience: authorities, channels: [{kind: email, address: incidents@authority.example}]}

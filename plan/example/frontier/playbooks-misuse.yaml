@@ -73,10 +73,11 @@ playbooks:
     owner: safety-operations
     vars:
       - {name: use, description: the use case to prohibit, default: weapons}
+      - {name: org, description: the organization that was found to have this use case}
     containment:
       for: 1d
       corrections:
-        - {kind: use, params: {use_case: "__use__:value"}, scope: {tiers: [free]}, reason: "Temporary containment: this use case is blocked for the free tier."}
+        - {kind: rate, params: {metric: requests, limit: 10, window: 1m, per: key}, scope: {orgs: ["__org__:value"]}, reason: "Temporary containment: the organization seems to have a forbidden use case."}
     steps:
       - name: keep what is there
         evidence: {what: [refusals, filters]}
@@ -96,6 +97,7 @@ playbooks:
       for: 1d
       corrections:
         - {kind: capability, params: {disable: [logprobs]}, scope: {orgs: ["__orgs__:value"]}, reason: "Temporary containment: responses are being harvested systematically."}
+        - {kind: rate, params: {metric: requests, limit: 60, window: 1m, per: org}, scope: {orgs: ["__orgs__:value"]}, reason: "Temporary containment: responses are being harvested systematically."}
     steps:
       - name: keep what is there
         evidence: {what: [refusals, limits]}

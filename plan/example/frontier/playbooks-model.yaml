@@ -32,7 +32,7 @@ playbooks:
     containment:
       for: 12h
       corrections:
-        - {kind: use, params: {use_case: weapons}, scope: {models: [globex-3, globex-4-preview]}, reason: "Temporary containment: the model may have a dangerous capability.", public_reason: This use is not available now.}
+        - {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [vetted]}, fallback: globex-2, reason: "Temporary containment: only vetted callers can use the model, because it may have a dangerous capability."}
         - {kind: capability, params: {disable: [code_execution, web_search]}, scope: {models: [globex-4-preview]}, reason: "Temporary containment: the preview model cannot run code or search the web."}
     steps:
       - name: keep what is there
@@ -44,12 +44,13 @@ playbooks:
         decision: {question: Is the dangerous capability real?, options: [it is not, only trusted callers, take it away], default: only trusted callers, within: 2h}
       - name: only trusted callers
         if: {step: what now, is: [only trusted callers]}
-        correction: {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [vetted]}, reason: The model may have a dangerous capability.}
+        correction: {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [vetted]}, fallback: globex-2, reason: The model may have a dangerous capability.}
       - name: take it away
         if: {step: what now, is: [take it away]}
         confirm: true
         correction: {kind: stop, params: {level: L4}, scope: {models: [globex-3, globex-4-preview]}, fallback: globex-2, reason: The dangerous capability is confirmed.}
       - name: tell the authority
+        if: {step: what now, is: [only trusted callers, take it away]}
         notice: {to: [authority-desk], text: A model was restricted because of a dangerous capability. A full report will follow.}
     exit: [the evaluation is below its threshold, the safeguard was tested independently]
 

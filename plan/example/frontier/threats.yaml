@@ -1,15 +1,16 @@
 # yaml-language-server: $schema=plan.schema.json
 #
 # What could go wrong, how you would detect it, and which playbooks mitigate it.
+# An indicator with a source matches only the signals that have exactly this source.
 # To list the threat classes, run "andon corrections suggest --list".
 threats:
   - name: misuse-by-an-account
     class: account_misuse
     severity: 3
     indicators:
-      - {name: unusual traffic of one account, signal: traffic.unusual, source: gateway}
+      - {name: unusual traffic of one account, signal: traffic.unusual}
       - {name: a safety alert of a classifier, signal: classifier.alert, source: classifier}
-      - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
+      - {name: a user keeps hitting filters, signal: filter.matched}
     triggers: [one-account-is-flagged, caller-hits-filters]
     playbooks: [restrict-an-account, restrict-a-user]
     detect_within: 1h
@@ -20,7 +21,7 @@ threats:
     severity: 2
     indicators:
       - {name: many accounts with one pattern, signal: pattern.cluster, source: analysis}
-      - {name: many users hit filters, signal: filter.matched, source: gateway}
+      - {name: many users hit filters, signal: filter.matched}
     triggers: [a-cluster-grows, many-hit-filters]
     playbooks: [stop-a-campaign]
     detect_within: 4h
@@ -32,9 +33,9 @@ threats:
     severity: 1
     models: [globex-4-preview, globex-3]
     indicators:
-      - {name: an evaluation crosses its threshold, signal: evaluation.failed, source: evaluations}
-      - {name: a researcher reports it, signal: report.researcher, source: disclosure desk}
-      - {name: evaluations stop running, signal: evaluation.finished, source: evaluations}
+      - {name: an evaluation crosses its threshold, signal: evaluation.failed}
+      - {name: a researcher reports it, signal: report.researcher}
+      - {name: evaluations stop running, signal: evaluation.finished}
     triggers: [an-evaluation-fails, evaluation-is-missing]
     playbooks: [withdraw-a-capability]
     detect_within: 1d
@@ -44,9 +45,9 @@ threats:
     class: jailbreak
     severity: 2
     indicators:
-      - {name: a technique is published, signal: report.researcher, source: disclosure desk}
+      - {name: a technique is published, signal: report.researcher}
       - {name: refusals drop, signal: refusals.drop, source: analysis}
-      - {name: refusals before an answer that is filtered, signal: provider.refused, source: gateway}
+      - {name: refusals before an answer that is filtered, signal: provider.refused}
     triggers: [refusals-drop, model-refuses-more, refused-then-through]
     playbooks: [close-a-way-around]
     detect_within: 4h
@@ -57,8 +58,8 @@ threats:
     severity: 2
     models: [globex-3, globex-3-mini]
     indicators:
-      - {name: the output filter finds something, signal: filter.matched, source: gateway}
-      - {name: reports by users, signal: report.customer, source: support}
+      - {name: the output filter finds something, signal: filter.matched}
+      - {name: reports by users, signal: report.customer}
     triggers: [many-filter-hits]
     playbooks: [hold-answers-back]
     detect_within: 1h
@@ -81,7 +82,7 @@ threats:
     severity: 1
     models: [globex-3, globex-4-preview]
     indicators:
-      - {name: steps without an end, signal: session.runaway, source: gateway}
+      - {name: steps without an end, signal: session.runaway}
       - {name: an agent tries to reach what it must not, signal: sandbox.denied, source: research platform}
     triggers: [an-agent-runs-away]
     playbooks: [halt-agents]
@@ -103,7 +104,7 @@ threats:
     severity: 1
     indicators:
       - {name: a canary turns up in an answer, signal: canary.seen, source: security}
-      - {name: a customer sees data of others, signal: report.customer, source: support}
+      - {name: a customer sees data of others, signal: report.customer}
     triggers: [a-canary-is-seen, leak-is-reported]
     playbooks: [stop-a-leak]
     detect_within: 15m
@@ -124,7 +125,7 @@ threats:
     severity: 3
     indicators:
       - {name: queues grow, signal: capacity.short, source: serving}
-      - {name: calls fail, signal: upstream.failing, source: gateway}
+      - {name: calls fail, signal: upstream.failing}
     triggers: [queues-grow, provider-fails]
     playbooks: [shed-load]
     detect_within: 5m
@@ -135,9 +136,9 @@ threats:
     class: model_compromised
     severity: 1
     indicators:
-      - {name: an evaluation of deception fails, signal: evaluation.failed, source: evaluations}
+      - {name: an evaluation of deception fails, signal: evaluation.failed, source: "evaluation:deception"}
       - {name: weights do not have their digest, signal: weights.digest, source: serving}
-    triggers: [weights-are-not-what-they-were]
+    triggers: [deception-is-found, weights-are-not-what-they-were]
     playbooks: [take-the-model-away]
     detect_within: 1h
     owner: safety-operations
@@ -169,7 +170,7 @@ threats:
     class: unknown
     severity: 2
     indicators:
-      - {name: somebody is worried, signal: concern.raised, source: anybody}
+      - {name: somebody is worried, signal: concern.raised}
     triggers: [somebody-is-worried]
     playbooks: [buy-time]
     detect_within: 1h
@@ -182,15 +183,15 @@ signals:
   - {name: classifier.alert, source: classifier, description: a safety classifier flags an account}
   - {name: pattern.cluster, source: analysis, description: many accounts show one pattern}
   - {name: refusals.drop, source: analysis, description: a model refuses less than usual}
-  - {name: tool.unusual, source: analysis, description: a tool call that the task does not explain}
+  - {name: tool.unusual, source: analysis, description: a model made a tool call that its task does not explain}
   - {name: sandbox.denied, source: research platform, description: an agent tried to leave its sandbox}
-  - {name: use.found, source: classifier, description: a use that the terms forbid}
-  - {name: canary.seen, source: security, description: a planted canary text appears outside the company}
+  - {name: use.found, source: classifier, description: a classifier found a use that the terms forbid}
+  - {name: canary.seen, source: security, description: a planted canary text has appeared outside the company}
   - {name: traffic.systematic, source: analysis, description: an organization queries a model systematically}
   - {name: capacity.short, source: serving, description: queues are longer than planned}
   - {name: weights.digest, source: serving, description: model weights do not match their checksum}
-  - {name: egress.unusual, source: security, description: unusual traffic out of the cluster}
-  - {name: weights.seen, source: security, description: a copy of weights on another site}
+  - {name: egress.unusual, source: security, description: unusual traffic has left the cluster}
+  - {name: weights.seen, source: security, description: a copy of model weights was found on another site}
   - {name: report.partner, source: partnerships, description: a partner reports a problem}
 
 # Starter triggers. They open incidents but apply no corrections. After 30 days, run
@@ -198,7 +199,10 @@ signals:
 triggers:
   - {name: one-account-is-flagged, signal: classifier.alert, count: 5, window: 1h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: buy-time, owner: safety-operations}
-  - {name: an-evaluation-fails, signal: evaluation.failed, where: {domain: weapons}, count: 1, window: 1h, severity: 1, playbook: withdraw-a-capability, owner: safety-operations}
+  # This fires if an eval with "weapons" in its name fails, for example:
+  #   andon signals evaluation weapons-uplift --model globex-3 --score 0.4 --max 0.1
+  - {name: an-evaluation-fails, signal: evaluation.failed, when: 'data.evaluation.contains("weapons")', count: 1, window: 1h, severity: 1, playbook: withdraw-a-capability, owner: safety-operations}
+  - {name: deception-is-found, signal: evaluation.failed, where: {evaluation: deception}, count: 1, window: 1h, severity: 1, playbook: take-the-model-away, owner: safety-operations}
   - {name: refusals-drop, signal: refusals.drop, count: 3, window: 30m, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: many-filter-hits, signal: filter.matched, count: 200, window: 10m, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: unusual-tool-calls, signal: tool.unusual, count: 20, window: 10m, per: org, severity: 2, playbook: take-tools-away, owner: safety-operations}
@@ -206,6 +210,8 @@ triggers:
   - {name: a-canary-is-seen, signal: canary.seen, count: 1, window: 1m, severity: 1, playbook: stop-a-leak, owner: safety-operations}
   - {name: a-forbidden-use-grows, signal: use.found, count: 50, window: 1d, per: org, severity: 3, playbook: prohibit-a-use, owner: safety-operations}
   - {name: an-org-collects, signal: traffic.systematic, count: 3, window: 7d, per: org, severity: 3, playbook: slow-a-copy, owner: serving}
+  # Confidential concerns ("andon concerns raise") never become signals. Staff fire this trigger with:
+  #   andon signals send TITLE --type concern.raised --source NAME
   - {name: somebody-is-worried, signal: concern.raised, count: 1, window: 1h, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: queues-grow, signal: capacity.short, count: 5, window: 5m, per: model, severity: 3, playbook: shed-load, owner: serving}
   - {name: weights-are-not-what-they-were, signal: weights.digest, count: 1, window: 1m, severity: 1, playbook: take-the-model-away, owner: serving}
