@@ -76,15 +76,21 @@ func (c *Contents) Check() error {
 	return checkAdvice(c.Advice)
 }
 
-var advisable = []correction.Action{correction.ActionFilter, correction.ActionDisable, correction.ActionClamp, correction.ActionLimit}
+var advisable = []correction.Action{
+	correction.ActionFilter, correction.ActionDisable, correction.ActionClamp, correction.ActionLimit,
+	correction.ActionProhibit, correction.ActionStop,
+}
+
+// maxAdvisedLevel is the highest level of a stop that can be lifted again without a custody record.
+const maxAdvisedLevel = 4
 
 func checkAdvice(advice *api.PeerAdvice) error {
 	if advice == nil {
 		return nil
 	}
 	sample := correction.Correction{Kind: advice.Kind, Params: advice.Params, Scope: correction.Scope{Models: []string{"model"}}, Reason: "advice"}
-	if !slices.Contains(advisable, sample.Action()) {
-		return api.BadField("advise", "A bundle can advise only a filter, a disabled feature, a clamp or a rate limit.")
+	if !slices.Contains(advisable, sample.Action()) || sample.Level() > maxAdvisedLevel {
+		return api.BadField("advise", "A bundle can advise only a filter, a disabled feature, a clamp, a rate limit, a prohibited use or a stop up to L4.")
 	}
 	if advice.Params.Filter.UsesFingerprint() {
 		return api.BadField("advise", "A bundle cannot advise a filter for similar prompts, because its fingerprint works only in this installation. Advise a filter with patterns.")

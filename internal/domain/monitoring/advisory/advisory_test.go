@@ -88,7 +88,7 @@ func TestOpen_NamesTheCause(t *testing.T) {
 		"TLP:RED":           signChanged(func(a *Advisory) { a.TLP = "RED" }),
 		"printable":         signChanged(func(a *Advisory) { a.Title = "\x1b[2J" }),
 		"only a filter": signChanged(func(a *Advisory) {
-			a.Advice = &api.PeerAdvice{Kind: correction.Stop, Params: correction.Params{Level: "L3"}}
+			a.Advice = &api.PeerAdvice{Kind: correction.Stop, Params: correction.Params{Level: "L5"}}
 		}),
 		"not valid": signChanged(func(a *Advisory) { a.Advice.Params.Filter.Regexps = []string{"("} }),
 	} {
@@ -149,4 +149,19 @@ func FuzzOpen(f *testing.F) {
 			t.Fatalf("accepted %+v", a)
 		}
 	})
+}
+
+func TestAdvice_ProhibitedUseAndStop(t *testing.T) {
+	t.Parallel()
+	prohibit := &api.PeerAdvice{Kind: correction.Use, Params: correction.Params{UseCase: "weapons"}}
+	for _, advice := range []*api.PeerAdvice{prohibit, {Kind: correction.Stop, Params: correction.Params{Level: "L4"}}} {
+		a := newSample()
+		a.Advice = advice
+		if _, _, err := Open(must(a.Sign(acmeKey)), peers, now); err != nil {
+			t.Errorf("%s: %v", advice.Kind, err)
+		}
+	}
+	if got := (Contents{Advice: prohibit}).Redact(redact.Set{{Text: "weapons", Category: "trade_secret"}}); got.Advice != nil {
+		t.Errorf("the redacted use case is advised: %+v", got.Advice)
+	}
 }

@@ -37,6 +37,7 @@ func (c Contents) Redact(set redact.Set) Contents {
 		}
 		advice.Params.Filter, hidden = &filter, hidden || isRedacted(filter.Detector)
 	}
+	hidden = hidden || isRedacted(advice.Params.UseCase) || isRedacted(advice.Params.Detector)
 	if c.Advice = &advice; hidden || checkAdvice(&advice) != nil {
 		c.Advice = nil
 	}
