@@ -83,6 +83,8 @@ type FilingList struct {
 
 	Possible []PossibleFiling `json:"possible,omitempty"` // unless only waiting filings are listed
 	Harms    []string         `json:"harms,omitempty"`    // the known and suspected harms, if one incident's filings are listed
+
+	OtherSteps []Step `json:"other_steps,omitempty"` // for one incident: a time that would start another deadline, and a field that quotes the reason just given
 }
 
 // PossibleFiling is a report that an open incident's harm may require, and that nobody has drafted or ruled out.

@@ -237,6 +237,13 @@ func (d *incidentData) listFilingSteps() (steps incidentSteps) {
 		s.Due = f.DueAt
 		steps = append(steps, s)
 	}
+	for _, other := range d.OtherSteps {
+		if other.Action.Is(words.SetTime) {
+			s := newLinkStep("Check for a shorter deadline", "Set a time", kinds.Incident.Link(d.ID)+"/details?edit=times#times")
+			s.Advice = words.Capital(other.Says) + ". Set " + words.IncidentTime(other.Action.Args[0]) + "."
+			steps = append(steps, s.requiring(ops.SetTime.Spec))
+		}
+	}
 	if len(d.PossibleFilings) > 0 {
 		s := newViewStep("Check", "the reporting duties", kinds.Incident.Link(d.ID)+"/filings")
 		s.Says = filing.DescribePossible(d.PossibleFilings)

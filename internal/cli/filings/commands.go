@@ -18,7 +18,6 @@ import (
 
 var (
 	decideRegime   = words.NewVerb("filing.decide", "filings", "decide")
-	writeField     = words.NewVerb("filing.write_field", "filings", "write")
 	confirmField   = words.NewVerb("filing.confirm_field", "filings", "confirm")
 	finalizeFiling = words.NewVerb("filing.finalize", "filings", "finalize")
 	exportFiling   = words.NewVerb("filing.export", "filings", "export")
@@ -50,6 +49,7 @@ func (c *command) listCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			request := ops.Call(ops.ListFilings).With("incident", incident).WithFlag("brief", c.Output != "json")
 			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
+				c.printOtherSteps(list)
 				c.printList(list, incident)
 				return nil
 			})
@@ -72,6 +72,7 @@ no plan. If the law turns out not to apply, record that with "andon filings deci
 					c.Printf("No report under %s is due yet. Andon drafts one when its deadline starts.\n", filing.NameLaw(args[1]))
 				}
 				c.printTable(list)
+				c.printOtherSteps(list)
 				c.printFirstDeadline(list)
 				return nil
 			})
@@ -114,12 +115,13 @@ For periodic summaries, give none as the incident.`,
 			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
 				c.Printf("Recorded the answer %s for %s.\n", args[2], filing.NameLaw(args[1]))
 				c.printTable(list)
+				c.printOtherSteps(list)
 				c.printFirstDeadline(list)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why the regime applies or does not; a report may quote the reason for yes (required)")
+	cmd.Flags().StringVar(&reason, "reason", "", "why the regime applies or does not; with yes, some filings quote it to the authority (required)")
 	return cmd
 }
 

@@ -25,6 +25,13 @@ func (c *command) printTable(list *api.FilingList) {
 	}
 }
 
+// printOtherSteps prints what an operator should consider besides the next step.
+func (c *command) printOtherSteps(list *api.FilingList) {
+	for i := range list.OtherSteps {
+		c.PrintStep(&list.OtherSteps[i], "")
+	}
+}
+
 func describeState(v *api.Filing) string {
 	state := strings.ReplaceAll(v.State, "_", " ")
 	if v.Amends != "" {
@@ -121,7 +128,7 @@ func (c *command) printDraftState(v *api.Filing) {
 		if !slices.ContainsFunc(v.Fields, func(f api.FilingField) bool { return f.Required && f.Text == "" }) {
 			c.Printf("hint: To report the empty fields as \"Not yet known\": %s\n", finalizeFiling.On(v.ID))
 		}
-		c.PrintNext(writeField.On(v.ID, empty[0], "TEXT"))
+		c.PrintNext(words.WriteFilingField.On(v.ID, empty[0], "TEXT"))
 	default:
 		c.PrintNext(finalizeFiling.On(v.ID))
 	}

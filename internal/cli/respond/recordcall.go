@@ -194,7 +194,7 @@ func (c *command) readTime(args []string, body map[string]any) error {
 	}
 	at, err := term.Past("VALUE", text, c.Now())
 	if err != nil {
-		return term.Usagef(setIncidentTime.On(args[0], name, "yesterday 18:40"),
+		return term.Usagef(words.SetTime.On(args[0], name, "yesterday 18:40"),
 			"%q is not a valid time. Use a form such as 2026-11-26, 2026-11-26T14:05Z or \"20m ago\".", text)
 	}
 	switch local := at.In(c.Now().Location()); {

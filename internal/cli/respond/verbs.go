@@ -11,7 +11,6 @@ var (
 	reviewSource      = words.NewVerb("signal.review_source", "signals", "reviewed")
 	reopenCase        = words.NewVerb("case.reopen", "cases", "reopen")
 	showTimeline      = words.NewVerb("incident.show_timeline", "incidents", "timeline")
-	setIncidentTime   = words.NewVerb("incident.set_time", "incidents", "time")
 	mergeIncident     = words.NewVerb("incident.merge", "incidents", "merge")
 	reopenIncident    = words.NewVerb("incident.reopen", "incidents", "reopen")
 	getEvidence       = words.NewVerb("evidence.get", "incidents", "evidence", "get")

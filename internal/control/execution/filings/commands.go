@@ -84,7 +84,12 @@ func (c *Service) decideRegime(cl *core.Call, in api.RegimeAnswer) (api.FilingLi
 		return api.FilingList{}, err
 	}
 	ofRegime := slicesx.Filter(all, func(v api.Filing) bool { return v.Regime == name })
-	return api.FilingList{Filings: ofRegime}, nil
+	list := api.FilingList{Filings: ofRegime}
+	c.readState(func(s *state.State) {
+		g := s.FilingsOf(id)
+		list.OtherSteps = slices.Concat(g.ListQuotedReasons(name), g.ListUnstartedDeadlines())
+	})
+	return list, nil
 }
 
 func draftDecision(s *state.State, op *state.Operator, incidentID, name string, in api.RegimeAnswer) (x filing.Decided, err error) {

@@ -18,6 +18,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 		c.catchUp() // The command that recorded a harm reports the deadline that it started.
 	}
 	var next []api.Filing
+	var unstarted []api.Step
 	c.readState(func(s *state.State) {
 		g := s.FilingsOf(v.ID)
 		if g.ID != v.ID { // It was merged into another incident.
@@ -25,6 +26,9 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 		}
 		v.NextFiling = g.FindNext(c.RecordTime(s))
 		next = g.ListNext(c.RecordTime(s))
+		if v.Status != incident.StatusResolved && v.Status != incident.StatusClosed {
+			unstarted = g.ListUnstartedDeadlines()
+		}
 		if len(s.Plan.Current.ListRegimes()) == 0 && v.Kind != incident.Exercise {
 			v.PossibleFilings = g.ListUnconsidered(plan.BuiltInRegimes())
 		}
@@ -32,6 +36,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	for _, f := range next {
 		v.OtherSteps = append(v.OtherSteps, api.Step{Says: filing.DescribeDuty(f, c.Cfg.Now()), Action: words.ShowFiling.On(f.ID)})
 	}
+	v.OtherSteps = append(v.OtherSteps, unstarted...)
 	if len(v.PossibleFilings) == 0 {
 		return
 	}
@@ -50,6 +55,7 @@ func (c *Service) addPossible(list *api.FilingList, op *state.Operator, incident
 			g := s.FilingsOf(incidentID)
 			list.Harms = g.ListHarms()
 			list.Possible = g.ListPossible(regimes)
+			list.OtherSteps = g.ListUnstartedDeadlines()
 			return
 		}
 		if len(s.Plan.Current.ListRegimes()) > 0 {
