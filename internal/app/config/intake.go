@@ -52,8 +52,8 @@ type Thresholds struct {
 	Verify time.Duration `yaml:"verify"`
 	// The target time from the start of an incident's first correction to the end of its last correction.
 	Restore time.Duration `yaml:"restore"`
-	// The highest acceptable number of requests served between an incident's first signal and the enforcement of its
-	// first correction.
+	// The highest acceptable number of requests served between an incident's first signal and the enforcement of the
+	// correction that contained it.
 	Exposure int `yaml:"exposure"`
 	// The highest acceptable percentage of corrections that turn out to be unjustified, among those with a verdict.
 	WrongPercent int `yaml:"wrong_percent"`

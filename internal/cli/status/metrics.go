@@ -37,7 +37,7 @@ NAME is one of:
   effect    from a command until the last connected gateway enforces the restriction
   verify    from a command until the correction's verdict is verified
   restore   from the start of an incident's first restriction until its last one ends
-  exposure  matching requests served between the first signal and the first restriction
+  exposure  matching requests served between the first signal and the containment
 
 The figures come from the audit log and cover the incidents that you may see, except those closed
 as tests. Pending and unknown values do not count toward the percentiles. Set the thresholds under

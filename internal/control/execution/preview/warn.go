@@ -26,6 +26,7 @@ import (
 func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out := namedlist.ShortenedWarnings(cor)
 	out = append(out, useWarnings(cor)...)
+	out = append(out, warnOfDeclaredUse(cor)...)
 	out = append(out, warnOfUnreviewedTools(cor)...)
 	if i := slices.Index(cor.Params.Disable, "mcp"); i >= 0 {
 		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "Except at agent hooks, disabling mcp affects only MCP servers that the provider calls. To disable a client's own MCP server, use tool:PREFIX*, such as tool:mcp__github__*."))
@@ -152,6 +153,20 @@ func useWarnings(cor *correction.Correction) (out []api.Warning) {
 		}
 	}
 	return out
+}
+
+// warnOfDeclaredUse says that a prohibited use misses the callers who do not declare it. For an unknown use case,
+// useWarnings says so.
+func warnOfDeclaredUse(cor *correction.Correction) []api.Warning {
+	use := cor.Params.UseCase
+	if !cor.NeedsDeclaredUse() || use == "" || !correction.KnownUse(use) {
+		return nil
+	}
+	if cor.Params.Detector != "" {
+		return nil
+	}
+	return []api.Warning{warn("declared_only", "params.basis",
+		"This restricts only callers who declare the use case %s, in their API key or in a request. All other requests are served, whatever they ask for. To restrict those too, let a classifier detect the use case, or add a filter.", api.Short(use))}
 }
 
 // callerWarnings names the callers in a correction to whom no key was issued.

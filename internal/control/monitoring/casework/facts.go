@@ -73,6 +73,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				addCaseFacts(&f, s, s.Book().Case(id))
 			}
 		}
+		if f.Playbook == nil && len(f.Corrections) == 0 && (!f.Reported || in.Severity == incident.Sev1) {
+			f.PlanThreat, f.Playbook = proposeByThreat(s, in)
+		}
 	}
 	if in.Status == incident.StatusContained {
 		addEvalFacts(&f, s, of, now)
@@ -110,6 +113,8 @@ func missesCallers(s *state.State, r *state.Record) string {
 // heldOf returns what has become of a correction of an incident.
 func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
+	h.DeclaredOnly = r.NeedsDeclaredUse()
+	h.OtherModels = len(r.Scope.Models) > 0 && len(in.Subject.Models) > 0 && !slicesx.Overlap(r.Scope.Models, in.Subject.Models)
 	h.BlocksUsers = r.BlocksUsers()
 	h.Filters = r.Params.Filter != nil
 	h.OnPrompts = h.Filters && r.Params.Filter.Direction != "output"
@@ -161,14 +166,7 @@ func waitingFor(p *state.PendingAct) string {
 func proposed(s *state.State, of map[string]bool) *words.Action {
 	for _, fired := range slices.Backward(s.Triggers.All()) {
 		if of[fired.Incident] && s.Plan.Current.Playbook(fired.Playbook) != nil {
-			args := s.Plan.Current.TriggerCommand(fired.Playbook, fired.Subject) // two words, the playbook, its variables
-			switch {
-			case args == nil:
-				return nil
-			case s.Plan.Current.Playbook(fired.Playbook).StopGap != nil:
-				return words.Contain.On(args[2], args[3:]...)
-			}
-			return words.RunPlaybook.On(args[2], args[3:]...)
+			return applyPlaybook(s.Plan.Current, fired.Playbook, fired.Subject)
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func (c *Service) applyContainment(
 	spec := &api.NewRun{
 		Vars:     plan.TriggerVars(pb, f.Subject),
 		Incident: fired.Incident,
-		Reason:   truncateText(c.formatTitle(t, fired), api.MaxReason),
+		Reason:   truncateText(c.formatTitle(p, t, fired, f.Signal), api.MaxReason),
 		Again:    true,
 	}
 	draftEntry := func(s *state.State, now time.Time, o *playbook.Opening) ([]core.Draft, error) {

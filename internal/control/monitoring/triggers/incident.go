@@ -38,7 +38,7 @@ func (c *Service) openIncident(
 	signal := incident.SignalSpec{
 		Type:       trigger.SignalFired,
 		Source:     "trigger:" + t.Name,
-		Title:      truncateText(c.formatTitle(t, fired), incident.MaxTitle),
+		Title:      truncateText(c.formatTitle(p, t, fired, last), incident.MaxTitle),
 		Severity:   chooseSeverity(p, t),
 		Subject:    buildSubject(p, t, fired, last),
 		ObservedAt: fired.At,

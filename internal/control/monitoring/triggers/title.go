@@ -10,9 +10,9 @@ import (
 )
 
 // formatTitle returns the title of a firing's signal and incident. The caller holds no lock.
-func (c *Service) formatTitle(t *plan.Trigger, fired *trigger.Fired) string {
+func (c *Service) formatTitle(p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, last *trigger.Signal) string {
 	subject := core.Read(c.Core, func(s *state.State) string { return nameSubject(s, fired) })
-	return triage.DescribeFiring(t, fired, subject)
+	return triage.DescribeFiring(p, t, fired, subject, last)
 }
 
 // nameSubject names the subject of a firing at the start of a sentence. Names keep their case.

@@ -31,7 +31,7 @@ type due struct {
 }
 
 // measureExposures writes the exposure of each incident into the ledger, soon after its first
-// restriction has taken effect.
+// restriction has taken effect, and again after a stronger one has.
 func (c *Service) measureExposures(ctx context.Context) {
 	var seen uint64     // size of the ledger at the last look
 	var retry time.Time // zero: nothing has failed
@@ -48,7 +48,7 @@ func (c *Service) measureExposures(ctx context.Context) {
 		})
 		for i := range all {
 			if err := c.record(ctx, &all[i]); err != nil {
-				c.Log.Debug("cannot yet count the requests that were served before an incident's first correction took effect", "incident", all[i].Incident, "error", err)
+				c.Log.Debug("cannot yet count the requests that were served before an incident was contained", "incident", all[i].Incident, "error", err)
 				retry = time.Now().Add(retryAfter)
 			}
 		}
@@ -69,7 +69,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 		case r.From.After(now):
 			scheduled = true
 		default:
-			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until}}
+			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until, UntilContained: true}}
 			var exact bool
 			if d.asks, exact = questions(unsplit(s, s.Correction(r.ID))); !exact {
 				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -110,7 +111,25 @@ func RestrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.R
 	if status := r.Status(now); status.Ended() {
 		x.Until = status.EndsAt
 	}
+	x.Strength = measure.Negligible
+	if x.HasBeenActive(now) {
+		x.Strength = rateStrength(s, r)
+	}
 	return x
+}
+
+// rateStrength says how much a correction restricted when it was applied.
+func rateStrength(s *state.State, r *state.Record) measure.Strength {
+	scope := s.AppliedTo(r)
+	refusesAll := r.Level() >= 2 || r.Action() == correction.ActionBlock
+	isSample := r.Share > 0 && r.Share < 1
+	switch {
+	case r.NeedsDeclaredUse() || r.Level() == 0:
+		return measure.Negligible
+	case refusesAll && !isSample && scope.HasOnly(correction.DimModels|correction.DimVersions):
+		return measure.Complete
+	}
+	return measure.Partial
 }
 
 // verdicts has what the closing of an incident says about its restrictions.
@@ -163,6 +182,12 @@ func setTimes(s *state.State, root *incident.Incident, x *measure.Incident) {
 	for name, to := range map[string]*time.Time{"started_at": &x.Started, "first_signal_at": &x.FirstSignal, "detected_at": &x.Detected} {
 		if t, ok := root.Time(name); ok && !t.Auto && !t.Value.IsZero() {
 			*to = t.Value
+		}
+	}
+	if t, ok := root.Time("contained_at"); ok {
+		x.Contained = t.Value
+		if t.Auto {
+			x.Contained = t.At
 		}
 	}
 	x.Fired = core.FiredAt(s, root, x.FirstSignal)

@@ -50,7 +50,7 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	descSeconds      = describe("andon_response_seconds", "Duration of each step of incident response: detect, triage, decide, effect, verify and restore.", "step")
-	descExposure     = describe("andon_response_exposure_requests", "Requests served after an incident's first signal and before its first correction took effect.")
+	descExposure     = describe("andon_response_exposure_requests", "Requests served after an incident's first signal and before a correction contained it.")
 	descSamples      = describe("andon_response_samples", "Number of incident response measurements that are over their threshold, pending, overdue or unknown.", "step", "state")
 	descThreshold    = prometheus.NewDesc("andon_response_threshold", "Target for each incident response metric: seconds for a step, requests for exposure, and a fraction for wrong corrections.", []string{"step"}, nil)
 	descRestrictions = describe("andon_response_restrictions", "Number of corrections by how they were later judged: right, wrong or not_judged.", "verdict")

@@ -23,7 +23,8 @@ type Facts struct {
 	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
 	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
-	Playbook    *words.Action // applies the playbook proposed by a trigger; nil: none
+	Playbook    *words.Action // applies the playbook of a trigger that has fired, or else of PlanThreat; nil: none
+	PlanThreat  string        // the plan's threat whose playbook is suggested without a trigger; "": none
 	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
 
 	Threat         string // the built-in threat that its signals indicate; "": unknown
@@ -79,6 +80,9 @@ type Held struct {
 	Misses string    // why it may match no caller; "": it can match one
 	Owner  string    // who answers for it after the incident is closed
 
+	DeclaredOnly bool // it restricts only callers who declare a use case
+	OtherModels  bool // it names none of the incident's models
+
 	BlocksUsers bool // it blocks named users, or the callers on a list
 	Filters     bool // it is a filter, which may be meant to stay after the incident
 	OnPrompts   bool // that filter checks prompts
@@ -98,19 +102,6 @@ type Waiting struct {
 
 func (f *Facts) stands(correction string) bool {
 	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands })
-}
-
-// Since returns since when corrections, actuators or revocations have contained an incident; zero if none has. After it
-// began again, those that had ended before do not count.
-func (f *Facts) Since(in *Incident) time.Time {
-	var first time.Time
-	for _, c := range slices.Concat(f.Corrections, f.Actuators, f.Revocations) {
-		counts := !c.Since.IsZero() && (c.Stands || c.Until.After(in.again))
-		if counts && (first.IsZero() || c.Since.Before(first)) {
-			first = c.Since
-		}
-	}
-	return first
 }
 
 func (f *Facts) contained(b *Book, in *Incident) bool {
@@ -182,6 +173,11 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
 		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
+	case rank[in.Status] < rank[StatusContained] && f.findDeclaredOnly() != "":
+		n := f.SuggestCorrections(in, in.Subject)
+		n.Repairs = f.findDeclaredOnly()
+		n.Says = "correction " + n.Repairs + " restricts only callers who declare the use case, so choose a correction for those who do not"
+		return n
 	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
@@ -291,6 +287,9 @@ func (f *Facts) contain(in *Incident) NextStep {
 	n := newStep("correction.create", "contain the incident", nil)
 	if p := f.Playbook; p != nil && in.Kind == Real {
 		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.suggestedReason()})
+		if f.PlanThreat != "" {
+			n.Says = "the incident fits the plan's threat " + f.PlanThreat + ", so contain it with that threat's playbook"
+		}
 		return newStep("run.start", n.Says, p.Verb.On(p.ID, args...))
 	}
 	verb, args, others := words.Block, []string{}, ""

@@ -80,7 +80,7 @@ func (cs *caseState) indicatesThreat(t *plan.Threat) bool {
 func (k Kind) indicatesThreat(t *plan.Threat) bool {
 	return k.Trigger() != "" && slices.Contains(t.Triggers, k.Trigger()) ||
 		slices.ContainsFunc(t.Indicators, func(i plan.Indicator) bool {
-			return i.Signal == k.Type && (i.Source == "" || i.Source == k.Source)
+			return i.Matches(k.Type, k.Source)
 		})
 }
 

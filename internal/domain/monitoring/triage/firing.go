@@ -3,7 +3,9 @@ package triage
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 
 	"andon/internal/lib/words"
 	"andon/plan"
@@ -12,15 +14,19 @@ import (
 )
 
 // DescribeFiring says what made a trigger fire: "chat-large is failing for 23% of requests". subject names the caller
-// or the model at the start of a sentence.
-func DescribeFiring(t *plan.Trigger, fired *trigger.Fired, subject string) string {
+// or the model at the start of a sentence. last is the signal that reached the threshold. p and last may be nil.
+func DescribeFiring(p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, subject string, last *trigger.Signal) string {
 	if t.Per == "" {
 		subject = ""
 	}
-	text := describeCount(t, fired, subject)
-	var notes string
-	if len(t.Where) > 0 || t.When != "" { // Only the trigger tells which of these signals were counted.
-		notes = "trigger " + t.Name
+	text, notes := describeEvent(p, t, fired, subject)
+	if text == "" {
+		text = describeCount(t, fired, subject)
+	}
+	if failure := describeFailedEval(t, fired, last); failure != "" {
+		text, notes = failure, ""
+	} else if len(t.Where) > 0 || t.When != "" { // Only the trigger tells which of these signals were counted.
+		notes = words.Join(", ", notes, "trigger "+t.Name)
 	}
 	if fired.Late {
 		notes = words.Join(", ", notes, "reported late")
@@ -29,6 +35,71 @@ func DescribeFiring(t *plan.Trigger, fired *trigger.Fired, subject string) strin
 		return text
 	}
 	return text + " (" + notes + ")"
+}
+
+// countsPlainly reports whether a trigger fires for a number of signals of one type.
+func countsPlainly(t *plan.Trigger) bool {
+	return !t.Absent && t.Of == "" && t.Distinct == "" && t.Sum == "" && len(t.Then) == 0
+}
+
+// describeFailedEval names the model and the eval of a firing for one failed eval; "" for any other firing.
+func describeFailedEval(t *plan.Trigger, fired *trigger.Fired, last *trigger.Signal) string {
+	isOneFailure := t.Signal == signaltype.EvaluationFailed && countsPlainly(t) && fired.Count == 1 && !fired.Group
+	if !isOneFailure || last == nil || last.Data["evaluation"] == "" {
+		return ""
+	}
+	model := "A model"
+	if len(last.Models) == 1 {
+		model = last.Models[0]
+	}
+	return model + " failed the eval " + strings.Join(strings.Fields(last.Data["evaluation"]), " ")
+}
+
+// describeEvent says what has happened in the words of the plan or of a built-in type, if these say more than a count
+// does. notes then has the subject and the count. It never quotes a signal's own title, which strangers may have written.
+func describeEvent(p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, subject string) (text, notes string) {
+	if !countsPlainly(t) {
+		return "", ""
+	}
+	kind, isBuiltIn := signaltype.Find(t.Signal)
+	if isBuiltIn {
+		if kind.From != signaltype.Outside || fired.Count != 1 || subject != "" {
+			return "", ""
+		}
+		text, _, _ = strings.Cut(kind.Says, " (")
+		return words.Capital(text), ""
+	}
+	kind, _ = p.SignalType(t.Signal)
+	text = strings.Join(strings.Fields(cmp.Or(kind.Says, findIndicatorName(p, t))), " ")
+	if text == "" {
+		return "", ""
+	}
+	text = words.Capital(strings.TrimSuffix(text, "."))
+	if subject != "" {
+		text = subject + ": " + text
+	}
+	if fired.Count > 1 {
+		notes = words.Plural(fired.Count, "signal") + " in " + t.Window.String()
+	}
+	return text, notes
+}
+
+// findIndicatorName returns how the trigger's threat describes the signals that the trigger counts, or "".
+func findIndicatorName(p *plan.Plan, t *plan.Trigger) string {
+	if p == nil {
+		return ""
+	}
+	for i := range p.Threats {
+		if !slices.Contains(p.Threats[i].Triggers, t.Name) {
+			continue
+		}
+		for _, in := range p.Threats[i].Indicators {
+			if in.Signal == t.Signal {
+				return in.Name
+			}
+		}
+	}
+	return ""
 }
 
 // describeCount words what was counted for a subject, which is empty if the trigger counts all signals together.

@@ -33,7 +33,7 @@ func TestDescribeFiring(t *testing.T) {
 	} {
 		tc.rule.Name = "x"
 		tc.rule.Window = correction.Duration(5 * time.Minute)
-		if got := DescribeFiring(&tc.rule, &tc.fired, "SUBJECT"); got != want {
+		if got := DescribeFiring(nil, &tc.rule, &tc.fired, "SUBJECT", nil); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -44,7 +44,7 @@ func (v Verification) Text() string { return "correction " + v.Correction + " wa
 // TypeExposure is the type of the ledger entry whose body is an Exposure.
 const TypeExposure = "exposure.measured"
 
-// Exposure is what gateways had recorded when the first restriction of an incident had taken
+// Exposure is what gateways had recorded when the restriction that contained an incident had taken
 // effect. Gateways delete their records, so the ledger keeps the result.
 type Exposure struct {
 	Incident   string    `json:"incident"`
@@ -54,6 +54,8 @@ type Exposure struct {
 	Requests   int64     `json:"requests"`           // in the correction's scope, served and ended in that period
 	Inexact    []string  `json:"inexact,omitempty"`  // why the number may be too low or too high
 	FirstHit   time.Time `json:"first_hit,omitzero"` // Only releases up to 10272234 wrote it.
+
+	UntilContained bool `json:"until_contained,omitzero"` // Releases up to 0.4 counted until the first restriction, however weak.
 
 	Entry uint64 `json:"-"` // the ledger entry with this body
 }

@@ -74,7 +74,7 @@ func newSet(t Thresholds, now time.Time) *set {
 		verify:  times("verify", "restriction", t.Verify, byGateways, "time from applying a correction until Andon verified it"),
 		restore: times("restore", "incident", t.Restore, byPeople, "time from the start of an incident's first correction until its last one ended"),
 		exposure: &samples{bounds: inRequests, d: api.Distribution{Name: "exposure", Unit: "requests", Per: "incident", Threshold: float64(t.Exposure),
-			Says: "requests that an incident's first correction would have covered, served after the first signal and before the correction took effect"}},
+			Says: "requests in the scope of the correction that contained an incident, served after the first signal and before that correction took effect"}},
 	}
 }
 

@@ -1,8 +1,10 @@
 package measure
 
 import (
+	"slices"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 )
 
@@ -34,6 +36,7 @@ type Incident struct {
 	Detected     time.Time // never zero
 	DetectWithin time.Duration
 	Estimated    map[string]bool // by the name of a time, such as started_at: an operator has entered it as an estimate
+	Contained    time.Time       // when an operator marked it as contained, or the time that one has entered; zero: not yet
 	Restrictions []*Restriction  // the oldest first
 	Exposure     *Exposure       // the last one that was measured; it may be out of date
 }
@@ -48,6 +51,16 @@ const (
 	Wrong
 )
 
+// Strength says how much of an incident's traffic a restriction keeps from a model.
+type Strength int
+
+// The strengths.
+const (
+	Negligible Strength = iota - 1 // it has not begun, restricts no requests, or needs a declared use
+	Partial
+	Complete // it stops or blocks whole models
+)
+
 // Restriction is a correction that restricts traffic, or stands for one in an exercise.
 type Restriction struct {
 	ID        string
@@ -59,6 +72,7 @@ type Restriction struct {
 	Effect    *Effect
 	Verified  *Verification // nil: it was never verified, or the time is not known
 	Verdict   Verdict
+	Strength  Strength
 
 	Gaps time.Duration // between From and Until: from its end until a restore brought it back
 }
@@ -90,16 +104,38 @@ func (in *Incident) Restricted(now time.Time) (from, until time.Time) {
 // ExposureWithin is how long after an effect the gateways are asked for the exposure.
 const ExposureWithin = 24 * time.Hour
 
-// Exposed returns the period of the incident's exposure, and the restriction that ended it. It
-// returns nil if the incident had no signal before a restriction took effect.
+// findEffectTime returns when a restriction took effect. Its Effect must not be nil.
+func (r *Restriction) findEffectTime() time.Time {
+	return timex.Later(r.From, r.Ordered.Add(r.Effect.Took))
+}
+
+// findContaining returns the restriction that has contained the incident, or nil if none has taken effect. That is the
+// strongest one from before the incident was marked as contained, and the earliest of those that are equally strong.
+func (in *Incident) findContaining() *Restriction {
+	effective := slicesx.Filter(in.Restrictions, func(r *Restriction) bool { return r.Effect != nil })
+	if len(effective) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(effective, func(a, b *Restriction) int { return a.findEffectTime().Compare(b.findEffectTime()) })
+	best := effective[0]
+	if in.Exposure != nil && !in.Exposure.UntilContained {
+		return best // An earlier release has counted until the first one, and the gateways may no longer have the records.
+	}
+	for _, r := range effective[1:] {
+		isInTime := in.Contained.IsZero() || !r.Ordered.After(in.Contained) || best.Strength == Negligible
+		if isInTime && r.Strength > best.Strength {
+			best = r
+		}
+	}
+	return best
+}
+
+// Exposed returns the period of the incident's exposure, and the restriction that ended it by containing the
+// incident. It returns nil if the incident had no signal before that restriction took effect.
 func (in *Incident) Exposed() (r *Restriction, from, until time.Time) {
-	for _, x := range in.Restrictions {
-		if x.Effect == nil {
-			continue
-		}
-		if at := timex.Later(x.From, x.Ordered.Add(x.Effect.Took)); r == nil || at.Before(until) {
-			r, until = x, at
-		}
+	r = in.findContaining()
+	if r != nil {
+		until = r.findEffectTime()
 	}
 	if r == nil || in.FirstSignal.IsZero() || !in.FirstSignal.Before(until) {
 		return nil, time.Time{}, time.Time{}
@@ -108,7 +144,7 @@ func (in *Incident) Exposed() (r *Restriction, from, until time.Time) {
 }
 
 // Measured reports whether Exposure is that of the period that Exposed returns now. An earlier
-// signal or restriction that joins the incident changes the period.
+// signal or a stronger restriction that joins the incident changes the period.
 func (in *Incident) Measured() bool {
 	r, from, _ := in.Exposed()
 	return r != nil && in.Exposure != nil && in.Exposure.Correction == r.ID && in.Exposure.From.Equal(from)

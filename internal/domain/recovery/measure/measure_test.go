@@ -116,3 +116,28 @@ func TestMeasure_ADoubtfulStartIsMarked(t *testing.T) {
 		t.Error(note)
 	}
 }
+
+func TestExposed_EndsWithTheContainment(t *testing.T) {
+	for name, tc := range map[string]struct {
+		first, second measure.Strength
+		contained     time.Time
+		stored        *measure.Exposure
+		want          string
+	}{
+		"a stop follows a limit":         {measure.Partial, measure.Complete, minute(30), nil, "c-2"},
+		"the limit had contained it":     {measure.Partial, measure.Complete, minute(17), nil, "c-1"},
+		"a declared use had not":         {measure.Negligible, measure.Partial, minute(17), nil, "c-2"},
+		"two stops":                      {measure.Complete, measure.Complete, time.Time{}, nil, "c-1"},
+		"it was counted before the stop": {measure.Partial, measure.Complete, time.Time{}, &measure.Exposure{Correction: "c-1", UntilContained: true}, "c-2"},
+		"release 0.4 has counted it":     {measure.Partial, measure.Complete, time.Time{}, &measure.Exposure{Correction: "c-1"}, "c-1"},
+	} {
+		in := oneIncident(false).Incidents[0]
+		in.Restrictions[0].Strength = tc.first
+		in.Restrictions[1].Strength = tc.second
+		in.Contained = tc.contained
+		in.Exposure = tc.stored
+		if r, _, _ := in.Exposed(); r.ID != tc.want {
+			t.Errorf("%s: the exposure ends with %s", name, r.ID)
+		}
+	}
+}

@@ -114,7 +114,7 @@ func (f *Facts) matchThreats(p *plan.Plan) (names []string) {
 	first := f.Signals[0]
 	for _, t := range others {
 		indicates := slices.ContainsFunc(t.Indicators, func(in plan.Indicator) bool {
-			return in.Signal == first.Type && (in.Source == "" || in.Source == first.Source)
+			return in.Matches(first.Type, first.Source)
 		})
 		if indicates && (len(t.Models) == 0 || len(f.Models) == 0 || firstCommon(t.Models, f.Models) != "") {
 			names = append(names, t.Name)

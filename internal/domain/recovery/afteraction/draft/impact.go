@@ -100,7 +100,7 @@ func (f *Facts) describeExposure() string {
 	if n == nil || *n == 0 {
 		return ""
 	}
-	return "After the first signal, the gateways served " + words.Plural(*n, "request") + " that the first correction would have covered."
+	return "After the first signal, the gateways served " + words.Plural(*n, "request") + " that the containing correction would have covered."
 }
 
 // DescribeFiling says in a sentence whether a report to a regulator was sent in time.

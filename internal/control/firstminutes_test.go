@@ -1,0 +1,123 @@
+package control
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// newFrontierWorld applies the frontier example, and returns the token of a responder.
+func newFrontierWorld(t *testing.T, change func(*plan.Plan)) (w *world, responder string) {
+	t.Helper()
+	files, err := plan.Example("frontier", time.Now())
+	must(t, err)
+	folder := fstest.MapFS{}
+	for name, data := range files {
+		folder[name] = &fstest.MapFile{Data: data}
+	}
+	p, err := plan.Load(folder)
+	must(t, err)
+	if change != nil {
+		change(p)
+	}
+	w = newWorld(t, nil)
+	responder = w.member("safety-1", "responder")
+	w.applyPlan(p, 0)
+	return w, responder
+}
+
+func (w *world) expectFrontierPlaybook(id string) (in api.Incident) {
+	w.t.Helper()
+	soon(w.t, "the incident suggests its playbook", func() bool {
+		isOpen := core.Read(w.c.Core, func(s *state.State) bool { return s.Book().Incident(id) != nil })
+		if isOpen {
+			w.ok(200, "GET", "/incidents/"+id, "", &in)
+		}
+		return in.Step != nil && in.Step.Action.Is(words.Contain) && in.Step.Action.ID == "withdraw-a-capability"
+	})
+	return in
+}
+
+const stopGlobex = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["globex-3"]},"reason":"r"}`
+
+func TestFirstMinutes_AFailedEvalFiresTheTrigger(t *testing.T) {
+	t.Parallel()
+	w, responder := newFrontierWorld(t, nil)
+	w.ok(200, "POST", "/signals/evaluation", `{"name":"weapons-uplift","model":"globex-3","failed":true}`, nil)
+	if in := w.expectFrontierPlaybook("i-1"); in.Title != "globex-3 failed the eval weapons-uplift" || in.Severity != "SEV-1" {
+		t.Errorf("got %q at %s", in.Title, in.Severity)
+	}
+	if _, problem, _ := w.by(responder, "POST", "/corrections", stopGlobex); problem != nil {
+		t.Errorf("the responder cannot stop the model: %+v", problem)
+	}
+}
+
+func TestFirstMinutes_AnIncidentFromACaseSuggestsThePlaybook(t *testing.T) {
+	t.Parallel()
+	w, _ := newFrontierWorld(t, nil)
+	w.ok(200, "POST", "/signals/evaluation", `{"name":"biology","model":"globex-3","failed":true}`, nil)
+	w.open(`{"title":"t","severity":"SEV-1","cases":["t-1"]}`)
+	w.expectFrontierPlaybook("i-1")
+}
+
+func TestFirstMinutes_ARefusalNamesTheRuleAndTheContract(t *testing.T) {
+	t.Parallel()
+	w, responder := newFrontierWorld(t, func(p *plan.Plan) {
+		i := slices.IndexFunc(p.Authority, func(r authority.Rule) bool { return r.TermsForbid })
+		p.Authority[i].Roles = []authority.Role{authority.Commander}
+	})
+	w.refused(responder, "/corrections", stopGlobex, "not_authorised",
+		"(approval rule: against-an-agreement, which applies because the contract terms health of hospital-network require 30m of notice in section 4.2)")
+}
+
+func TestFirstMinutes_ADeclaredUseEndsNoExposure(t *testing.T) {
+	t.Parallel()
+	w := newExposureWorld(t)
+	id := w.contain(1, `"kind":"use","params":{"use_case":"weapons"},"scope":{"models":["sim-small"]}`)
+	w.awaitQuestions(id)
+	var in api.Incident
+	w.ok(200, "GET", "/incidents/"+id, "", &in)
+	if in.Step.Repairs != "c-1" {
+		t.Errorf("the next step is %s", in.Step.Line())
+	}
+	w.create(`{"incident":"i-1","reason":"r","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}}`)
+	soon(t, "the exposure is counted until the stop", func() bool {
+		return core.Read(w.c.Core, func(s *state.State) bool { return s.Measures.Exposure(id).Correction == "c-2" })
+	})
+	other := w.create(`{"reason":"r","kind":"use","params":{"use_case":"medical"},"scope":{"all":true}}`)
+	if !strings.Contains(jsonText(other.Warnings), "declared_only") {
+		t.Errorf("got the warnings %+v", other.Warnings)
+	}
+}
+
+func TestFirstMinutes_FilingsAskAboutAnImminentRisk(t *testing.T) {
+	t.Parallel()
+	w, _ := newFrontierWorld(t, nil)
+	suggests := func(steps []api.Step, verb words.Verb) bool {
+		return slices.ContainsFunc(steps, func(s api.Step) bool { return s.Action.Is(verb) })
+	}
+	w.open(`{"title":"t","harm":[{"harm":"catastrophic_risk"}]}`)
+	var in api.Incident
+	w.ok(200, "GET", "/incidents/i-1", "", &in)
+	if !suggests(in.OtherSteps, words.SetTime) {
+		t.Errorf("nobody is asked: %s", jsonText(in.OtherSteps))
+	}
+	var list api.FilingList
+	w.ok(200, "POST", "/incidents/i-1/regimes/us-ca-sb53", `{"answer":"yes","reason":"counsel says so"}`, &list)
+	if !suggests(list.OtherSteps, words.WriteFilingField) {
+		t.Errorf("the reason is quoted without a word: %s", jsonText(list.OtherSteps))
+	}
+	in = w.step("i-1/times", `{"name":"imminent_risk_found_at","status":"unknown","reason":"there is none"}`)
+	if suggests(in.OtherSteps, words.SetTime) {
+		t.Error("the question is asked again")
+	}
+}
