@@ -10,6 +10,8 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 )
 
@@ -117,4 +119,81 @@ func sameCallers(keys *state.State, a, b *correction.Correction, org string) boo
 		return out
 	}
 	return a == b || a.Share == b.Share && reflect.DeepEqual(a.Scope, b.Scope) && reflect.DeepEqual(spared(a), spared(b))
+}
+
+// ListLevels returns the levels that a stop has had while it applied, oldest first. A level that was replaced before a
+// scheduled stop began is left out. It returns nil for other corrections.
+func ListLevels(s *state.State, r *state.Record) (levels []effect.LevelSince) {
+	if r.Kind != correction.Stop {
+		return nil
+	}
+	h := &timeline{versions: s.Past.Of(r.ID)}
+	for i, v := range h.versions {
+		if v.Correction == nil {
+			continue
+		}
+		level := v.Correction.Params.Level
+		p, began := h.period(i)
+		if began && (len(levels) == 0 || levels[len(levels)-1].Level != level) {
+			levels = append(levels, effect.LevelSince{Level: level, Since: p.From})
+		}
+	}
+	return levels
+}
+
+func hasBeenHardStop(s *state.State, r *state.Record) bool {
+	return slices.ContainsFunc(ListLevels(s, r), func(l effect.LevelSince) bool { return l.Level >= "L3" })
+}
+
+// JudgeLift says what callers experienced at the last lift of a correction that had unmet evals or criteria. It
+// returns the items that a document has to report, and whether other corrections kept refusing all of its callers, so
+// that access did not return. An eval is then left out if it gates those corrections too. The caller holds mu.
+func JudgeLift(s *state.State, r *state.Record) (unmet []recovery.Unmet, isReplaced bool) {
+	lift := r.LastLift
+	if lift == nil || len(lift.Unmet) == 0 {
+		return nil, false
+	}
+	lifted := s.Past.CorrectionAt(r.ID, lift.Entry)
+	if lifted == nil {
+		return lift.Unmet, false
+	}
+	remaining := listRemaining(s, lift)
+	if !effect.KeepRefusing(remaining, lifted, lifted.Scope.Models, "") {
+		return lift.Unmet, false
+	}
+	incidents := s.IncidentsWith(r.ID)
+	gated := slicesx.Filter(remaining, func(c *correction.Correction) bool {
+		return c.ExpiresAt.IsZero() && slicesx.Overlap(s.IncidentsWith(c.ID), incidents)
+	})
+	if !effect.KeepRefusing(gated, lifted, lifted.Scope.Models, "") {
+		return lift.Unmet, true
+	}
+	return slices.DeleteFunc(slices.Clone(lift.Unmet), recovery.Unmet.IsEval), true
+}
+
+// listRemaining returns the corrections that still applied after the command of a lift. A stop stands for the stops of
+// its dependent systems too.
+func listRemaining(s *state.State, lift *state.Lift) (remaining []*correction.Correction) {
+	then := s.Past.At(lift.Entry + 1).Corrections
+	outlasts := func(p effect.Period) bool {
+		return !p.From.After(lift.At) && (p.Until.IsZero() || p.Until.After(lift.At))
+	}
+	for id, c := range then {
+		if !c.Action().Refuses() || !slices.ContainsFunc(Periods(s, s.Correction(id))("").Periods, outlasts) {
+			delete(then, id)
+		}
+	}
+	for id, c := range then {
+		if c.Except != nil && effect.OnlyOrgs(c.Except) && c.Except.Or == nil {
+			var stopped []string
+			for _, dependant := range s.Correction(id).Held {
+				stopped = append(stopped, then[dependant].Scope.Orgs...)
+			}
+			if !slices.ContainsFunc(c.Except.Orgs, func(org string) bool { return !slices.Contains(stopped, org) }) {
+				c.Except = nil
+			}
+		}
+		remaining = append(remaining, &c)
+	}
+	return remaining
 }

@@ -14,6 +14,9 @@ const maxCountedList = 100
 // NewRestriction returns a correction with what notices and customers' pages need to say whom it restricts.
 func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
 	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.EndRecorded(), With: r.With}
+	if len(r.History) > 1 && r.Level() == 2 && hasBeenHardStop(s, r) { // Its callers' running requests did not finish.
+		x.Params.Level = "L3"
+	}
 	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
 	for _, name := range r.Scope.Lists {
 		if l := s.Lists[name]; l != nil {

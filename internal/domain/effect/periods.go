@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/correction"
 	"andon/internal/lib/timex"
 )
 
@@ -65,4 +66,55 @@ func AnyApplied(all []*Applied) *Applied {
 		out.Add(p)
 	}
 	return out
+}
+
+// Prolong returns the periods, each extended by the periods of others that touch it, directly or through one another.
+// The result is what callers experienced if other corrections took over from this one, or this one from them.
+func (a *Applied) Prolong(others []*Applied) *Applied {
+	all := AnyApplied(append([]*Applied{a}, others...))
+	out := &Applied{AtMost: a.AtMost}
+	for _, whole := range all.Periods {
+		isWithin := func(p Period) bool {
+			return !p.From.Before(whole.From) && (whole.Until.IsZero() || !p.From.After(whole.Until))
+		}
+		if slices.ContainsFunc(a.Periods, isWithin) {
+			out.Add(whole)
+		}
+	}
+	if !slices.Equal(out.Periods, a.Periods) {
+		out.AtMost = all.AtMost
+	}
+	return out
+}
+
+// KeepRefusing reports whether others refuse every request that c restricts, so that the end of c gives nobody access.
+// It considers only requests to the models, if any are given, and only those of the org, unless that is "".
+func KeepRefusing(others []*correction.Correction, c *correction.Correction, models []string, org string) bool {
+	part := *c
+	part.Returned = nil
+	if org != "" && !allowsOnly(c) {
+		part.Scope.All = false
+		part.Scope.Orgs = []string{org}
+	}
+	isRefused := func() bool {
+		requests := Catalog{}.AffectedBy(&part)
+		return slices.ContainsFunc(others, func(other *correction.Correction) bool { return requests.RefusedBy(other) == All })
+	}
+	if len(models) == 0 {
+		return isRefused()
+	}
+	for _, model := range models { // Each model may have a stop of its own.
+		part.Scope.All = false
+		part.Scope.Models = []string{model}
+		if !isRefused() {
+			return false
+		}
+	}
+	return true
+}
+
+// LevelSince is the level of a stop from a time on. The control plane computes it in core.ListLevels.
+type LevelSince struct {
+	Level string
+	Since time.Time
 }

@@ -95,7 +95,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	if b.Text == "" {
 		var before *notice.Notice
 		if d.Kind == notice.Last {
-			about = thread.AsApplied(about, all...)
+			about = t.AsApplied(about, all...)
 		}
 		if d.Kind == notice.Update && len(b.Redact) == 0 { // the changes would repeat what is left out
 			before = t.Before(t.told, all, about)

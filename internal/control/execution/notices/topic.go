@@ -157,6 +157,9 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
 		}
 	}
+	if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return r.Ended }) {
+		t.OtherStops = listOtherStops(s, all, c.EarliestNow())
+	}
 	t.Quiet = !fresh || run != nil
 	if run != nil {
 		t.Closed = !run.Live()
@@ -169,6 +172,16 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		}
 	}
 	t.Staff = staff(s, t, in, c.RecordTime(s))
+}
+
+// listOtherStops returns copies of the stops that refuse new requests now, except those with the given IDs.
+func listOtherStops(s *state.State, own []string, now time.Time) (stops []*correction.Correction) {
+	for _, r := range s.Unended {
+		if r.Level() >= 2 && r.Scope.Sessions == nil && restricts(r, false) && r.Status(now).Enforced() && !slices.Contains(own, r.ID) {
+			stops = append(stops, new(preview.WithDependants(s, r, now)))
+		}
+	}
+	return stops
 }
 
 // appliedSince reports whether a correction was put in force at or after an entry. One that was

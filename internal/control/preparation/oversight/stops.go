@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
@@ -114,8 +115,14 @@ func (r *report) listProblemsOf(from *state.State, c *state.Record, assessed ass
 	add := func(text string, entries ...uint64) {
 		problems = append(problems, problem{nameCorrection(from, c) + " " + text, c.ID, entries})
 	}
-	if lift := c.LastLift; lift != nil && len(lift.Unmet) > 0 {
-		add("was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(lift.Unmet)+".", lift.Entry)
+	unmet, isReplaced := core.JudgeLift(from, c)
+	switch lift := c.LastLift; {
+	case len(unmet) == 0:
+	case isReplaced:
+		add("was replaced on "+formatDay(lift.At)+" while "+draft.CountUnmet(unmet)+". Its callers stayed restricted, "+
+			"but the other correction did not take over these conditions.", lift.Entry)
+	default:
+		add("was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(unmet)+".", lift.Entry)
 	}
 	applied := c.History[0].Entry
 	isActive := c.Status(r.EarliestNow()).Active()

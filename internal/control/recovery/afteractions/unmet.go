@@ -2,6 +2,7 @@ package afteractions
 
 import (
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/domain/recovery"
 )
@@ -11,14 +12,24 @@ import (
 func (g *gatherer) addUnmet() {
 	for i := range g.Corrections {
 		r := g.s.Correction(g.Corrections[i].ID)
-		if lift := r.LastLift; lift != nil && len(lift.Unmet) > 0 {
-			g.Corrections[i].UnmetAtLift = lift.Unmet
-			text := "Correction " + r.ID + " was lifted despite this warning: " + recovery.ListUnmet(lift.Unmet) + "."
-			if lift.Overrides {
-				text = "An operator overrode the binding criteria of correction " + r.ID + " and lifted it, although " + recovery.ListUnmet(lift.Unmet) + "."
+		unmet, isReplaced := core.JudgeLift(g.s, r)
+		var text string
+		switch {
+		case isReplaced:
+			text = "Correction " + r.ID + " was lifted, but its callers stayed restricted by another correction."
+			if len(unmet) > 0 {
+				text += " At that time, " + recovery.ListUnmet(unmet) + "."
 			}
-			g.Unmet = append(g.Unmet, api.Sentence{At: lift.At, Text: text, Entries: []uint64{lift.Entry}})
+		case len(unmet) > 0:
+			g.Corrections[i].UnmetAtLift = unmet
+			text = "Correction " + r.ID + " was lifted despite this warning: " + recovery.ListUnmet(unmet) + "."
+			if r.LastLift.Overrides {
+				text = "An operator overrode the binding criteria of correction " + r.ID + " and lifted it, although " + recovery.ListUnmet(unmet) + "."
+			}
+		default:
+			continue
 		}
+		g.Unmet = append(g.Unmet, api.Sentence{At: r.LastLift.At, Text: text, Entries: []uint64{r.LastLift.Entry}})
 	}
 	if g.incident == nil || g.Ended.IsZero() {
 		return

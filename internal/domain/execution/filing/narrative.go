@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
@@ -123,7 +124,11 @@ func (w writer) listCorrections() (steps []step) {
 		if !times.HasBeenActive(w.Facts.Now) {
 			continue
 		}
-		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&c.Correction)+describeVerdict(c.Assessed))
+		first := c.Correction
+		if len(c.Levels) > 0 {
+			first.Params.Level = c.Levels[0].Level
+		}
+		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&first)+describeVerdict(c.Assessed)+describeLevelChanges(c.Levels))
 		if times.Until.IsZero() {
 			s.outcome = describeStanding(c.Assessed)
 		} else {
@@ -132,6 +137,24 @@ func (w writer) listCorrections() (steps []step) {
 		steps = append(steps, s)
 	}
 	return steps
+}
+
+// describeLevelChanges says how a stop became stricter or less strict, in sentences that begin with a space.
+func describeLevelChanges(levels []effect.LevelSince) (text string) {
+	for i := 1; i < len(levels); i++ {
+		was, is := levels[i-1].Level, levels[i].Level
+		at := " At " + FormatTime(levels[i].Since) + ", we "
+		if was == "L2" {
+			text += at + "also ended any requests that were still running."
+		}
+		switch {
+		case is == "L4":
+			text += at + "ruled out any exception to this measure."
+		case was == "L4" && is < was:
+			text += at + "made exceptions to this measure possible, for example for our own tests. The measure stayed in effect."
+		}
+	}
+	return text
 }
 
 // describeMeasure says what a correction does. It gives no pattern and no caller's name.

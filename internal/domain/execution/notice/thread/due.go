@@ -166,7 +166,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 			reader = *planned
 		}
 		about = slices.DeleteFunc(about, func(r *Restriction) bool { return r.isAboutOthers(reader) }) // an operator wrote to several orgs at once
-		d.add(notice.Last, p, AsApplied(about, reader), nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
+		d.add(notice.Last, p, d.AsApplied(about, reader), nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
 	case len(hits) > 0 && p.Audience == notice.Public:
 		hits = asAnnounced(hits, h)
 		if !d.outdated(h, hits) {
@@ -252,7 +252,7 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	digest := d.digest(about)
 	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted)
 	for i := 0; kind == notice.Last && i < len(about); i++ {
-		key += "\n" + Times(about[i].applied())
+		key += "\n" + Times(about[i].applied()) + fmt.Sprint(about[i].continues)
 	}
 	if c := (comparison{before, key}); before != nil {
 		if d.news[c] == "" {

@@ -110,6 +110,9 @@ func describeEndedItem(audience string, x item, active []*Restriction) string {
 	var sentences []string
 	for _, t := range groupForAudience(audience, x.of, active, true) {
 		end := t.describeEnd()
+		if t.continues {
+			end = "This restriction no longer applies, but another restriction still does."
+		}
 		if slices.ContainsFunc(active, t.resembles) {
 			end = "This restriction no longer applies, but another restriction of this kind does."
 		}

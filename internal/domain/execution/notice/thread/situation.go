@@ -19,6 +19,9 @@ type Situation struct {
 	Plan         *plan.Plan // nil: none is in force
 	Staff        []string   // contacts of those who are on call, command or own a model
 
+	// OtherStops are the active stops of other threads. A last message promises no access that they withhold.
+	OtherStops []*correction.Correction
+
 	Customers []Party         // the contacts of customers outside the plan
 	Addressed bool            // an operator has sent a notice to an email address that is no contact
 	Removed   map[string]bool // contacts that were deleted or erased, and get no updates
@@ -65,6 +68,7 @@ type Restriction struct {
 
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
+	continues       bool // a stop of another thread still refuses the readers of a last message
 	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
 
 	readers *effect.Applied // when it applied to the readers of a last message; nil: it is described for all callers

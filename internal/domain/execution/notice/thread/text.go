@@ -406,6 +406,9 @@ func (s *Situation) fillFields(audience, kind string, about []*Restriction, befo
 		case apart:
 			text += " (" + x.when() + ")"
 		}
+		if !inSentences && x.of[0].continues {
+			text += " (another restriction still applies)"
+		}
 		if mark == markChanged && !inSentences {
 			f.Changes = append(f.Changes, x.was(earlier)...)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
@@ -107,7 +108,9 @@ type Correction struct {
 
 	Assessed assessment.History // Assessed says whether the correction has worked.
 
-	UnmetAtLift []recovery.Unmet // UnmetAtLift lists the criteria and evals that were unmet when it was lifted.
+	UnmetAtLift []recovery.Unmet // UnmetAtLift lists the criteria and evals that were unmet when its lift restored access.
+
+	Levels []effect.LevelSince // Levels lists the levels that a stop has had while it applied.
 
 	ListSize correction.ListSize // ListSize is the size of the list in its scope.
 	Context  correction.Context  // Context is what its title says beyond its own fields.

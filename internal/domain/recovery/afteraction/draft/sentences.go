@@ -233,7 +233,7 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 		if r.HasBeenActive(f.Now) {
 			text += " " + describeVerdict(c.Assessed)
 		}
-		text += " " + f.describeDuration(r)
+		text += c.describeLevelChanges() + " " + f.describeDuration(r)
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
@@ -244,6 +244,21 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
 	}
 	return out
+}
+
+// describeLevelChanges says when a stop moved between L2, L3 and L4, in sentences that begin with a space.
+func (c *Correction) describeLevelChanges() (text string) {
+	for i := 1; i < len(c.Levels); i++ {
+		was, is := c.Levels[i-1], c.Levels[i]
+		switch change := " from " + was.Level + " to " + is.Level + " on " + formatMinute(is.Since); {
+		case is.Level > "L4": // The custody record tells of this.
+		case is.Level > was.Level:
+			text += " The stop was raised" + change + "."
+		default:
+			text += " The stop was lowered" + change + ", which gave no caller access."
+		}
+	}
+	return text
 }
 
 // word returns the title of a version of the correction.
@@ -270,7 +285,11 @@ func (f *Facts) describeCorrection(last *correction.Correction, title func(*corr
 	if cut := f.countEndedRequests(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
 	}
-	if describe(last) != describe(c) {
+	sameLevel := *last
+	if last.Kind == correction.Stop && last.Level() <= 4 { // describeLevelChanges tells of the level.
+		sameLevel.Params = c.Params
+	}
+	if describe(&sameLevel) != describe(c) {
 		text += " The correction was later changed to: " + describe(last)
 	}
 	return text
