@@ -164,14 +164,15 @@ type Approve struct {
 
 // ChangeAsk describes a change of a correction whose effect is asked for in advance.
 type ChangeAsk struct {
-	Do        string              `json:"do" enum:"lift,extend,share,except,ratify"` // the change
-	Share     float64             `json:"share,omitempty"`                           // the new share, for share
-	ExpiresAt time.Time           `json:"expires_at,omitzero"`                       // the new end, for extend
-	For       correction.Duration `json:"for,omitempty"`                             // how long from now, for extend; instead of expires_at
-	ReviewBy  time.Time           `json:"review_by,omitzero"`                        // when an operator looks at it again, for extend
-	Except    *correction.Scope   `json:"except,omitzero"`                           // callers to spare, for except
-	FromScope bool                `json:"from_scope,omitzero"`                       // for except: take its users out of the scope
-	Also      []string            `json:"also,omitempty"`                            // for lift: ids of corrections that the same command lifts
+	Do        string              `json:"do" enum:"lift,extend,share,except,ratify,level"` // the change
+	Level     string              `json:"level,omitempty"`                                 // the new level of a stop, for level
+	Share     float64             `json:"share,omitempty"`                                 // the new share, for share
+	ExpiresAt time.Time           `json:"expires_at,omitzero"`                             // the new end, for extend
+	For       correction.Duration `json:"for,omitempty"`                                   // how long from now, for extend; instead of expires_at
+	ReviewBy  time.Time           `json:"review_by,omitzero"`                              // when an operator looks at it again, for extend
+	Except    *correction.Scope   `json:"except,omitzero"`                                 // callers to spare, for except
+	FromScope bool                `json:"from_scope,omitzero"`                             // for except: take its users out of the scope
+	Also      []string            `json:"also,omitempty"`                                  // for lift: ids of corrections that the same command lifts
 
 	OverrideCriteria bool `json:"override_criteria,omitzero"` // for lift and except: proceed although binding criteria are not met
 }
@@ -179,7 +180,7 @@ type ChangeAsk struct {
 // ChangePreview says what a change would do. Nothing was changed.
 type ChangePreview struct {
 	ID      string           `json:"id"`
-	Do      string           `json:"do" enum:"lift,extend,share,except,ratify"`
+	Do      string           `json:"do" enum:"lift,extend,share,except,ratify,level"`
 	State   string           `json:"state" enum:"scheduled,active"` // state of the correction; a scheduled one reaches no caller yet
 	Status  CorrectionStatus `json:"status,omitzero"`               // more exact than state
 	With    []string         `json:"with,omitempty"`                // corrections that were made with it, and change with it
@@ -249,9 +250,9 @@ func (e Effect) ListServing() (names []string) {
 
 // Change is one step in the history of a correction.
 type Change struct {
-	At     time.Time `json:"at"`                                                                                                                        // when it happened
-	By     string    `json:"by"`                                                                                                                        // operator, or control for the control plane
-	Action string    `json:"action" enum:"created,adopted,extended,ratified,raised,shared,excepted,staged,linked,unlinked,acknowledged,lifted,expired"` // what was done
+	At     time.Time `json:"at"`                                                                                                                                // when it happened
+	By     string    `json:"by"`                                                                                                                                // operator, or control for the control plane
+	Action string    `json:"action" enum:"created,adopted,extended,ratified,raised,lowered,shared,excepted,staged,linked,unlinked,acknowledged,lifted,expired"` // what was done
 	Reason string    `json:"reason,omitempty"`
 	Entry  uint64    `json:"entry"` // number of the ledger entry
 
@@ -410,9 +411,9 @@ type NewShare struct {
 // Warning says what may be a mistake in a valid correction, or may have no effect. It does not
 // prevent the command, since a stop must not wait.
 type Warning struct {
-	Code   string `json:"code" enum:"fingerprint,common_text,unknown_use_case,declared_only,text_not_found,public_reason_hidden,unseen,unknown_caller,unknown_version,unknown_model,unknown_detector,not_enforced,refuses_instead,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,list_markup,private_network,list_kept,list_not_kept,copy_out_of_control,copy_remains,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,restriction_dropped,failover,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,eval_unmet,stage_traffic,dependant_notice,hold_down,no_price,no_option_price,price_per_token,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,same_model,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions,already_spent,unhooked_scripts,unread_scripts,revoked_advice,filing,unreviewed_tools"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                 // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                          // what may be a mistake, or have no effect
+	Code   string `json:"code" enum:"fingerprint,common_text,unknown_use_case,declared_only,text_not_found,public_reason_hidden,unseen,unknown_caller,unknown_version,unknown_model,unknown_detector,not_enforced,refuses_instead,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,list_markup,private_network,list_kept,list_not_kept,copy_out_of_control,copy_remains,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,restriction_dropped,failover,allow_only,unknown_type,clock,already,duplicate,still_refused,stop_level,probes,criteria_unmet,eval_unmet,stage_traffic,dependant_notice,hold_down,no_price,no_option_price,price_per_token,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,same_model,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions,already_spent,unhooked_scripts,unread_scripts,revoked_advice,filing,unreviewed_tools"` // stable
+	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                            // the field that the warning is about
+	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                     // what may be a mistake, or have no effect
 
 	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
 	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others

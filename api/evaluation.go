@@ -65,6 +65,9 @@ type EvaluationView struct {
 	Why       string             `json:"why"`
 	Allowance *EvaluationUse     `json:"allowance,omitempty"` // missing: it never ran, or was stopped
 	Results   []EvaluationResult `json:"results"`             // the newest first: at most 20, and in lists only one
+
+	// Unblock lowers a stop at L4 that keeps the eval from running. It is missing if there is no such stop.
+	Unblock *Action `json:"unblock,omitempty"`
 }
 
 // EvaluationList is a page of regression cases, the newest first.

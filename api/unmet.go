@@ -9,6 +9,9 @@ type Unmet struct {
 	Failing    bool   `json:"failing,omitzero"`    // the eval has failed, rather than lacking a current result
 	Overridden bool   `json:"overridden,omitzero"` // an override covers it, so it does not hold the restoration
 	Says       string `json:"says"`                // the same as text, with the details that you may see
+
+	// Unblock lowers a stop at L4 that keeps the eval from running. It is missing if there is no such stop.
+	Unblock *Action `json:"unblock,omitempty"`
 }
 
 // AffectedTraffic says how much traffic a correction applies to, or how much a stage of its restoration can expect.

@@ -53,7 +53,7 @@ func (c *command) buildTree() *cobra.Command {
 	addHelpGroup(andon, "Respond:",
 		nest(respond.Incidents, respond.Evidence, status.Metrics, respond.Decisions),
 		nest(status.Corrections,
-			restrict.Extend, restrict.Except, restrict.Share, status.Probe, restrict.Kinds, outside.LegalOrders, sealing.New(t),
+			restrict.Extend, restrict.Except, restrict.Share, restrict.Level, status.Probe, restrict.Kinds, outside.LegalOrders, sealing.New(t),
 			access.Confirm, restrict.Suggest, restrict.Links, restrict.Acknowledgements, restrict.Criteria, restrict.Revert),
 		nest(access.Approvals, restrict.Held),
 		respond.Playbooks,

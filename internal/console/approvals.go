@@ -37,6 +37,7 @@ func (a approvalView) Heading() string {
 	return cmp.Or(map[string]string{
 		"lift":        "Lift " + corrections,
 		"except":      "Add an exception to " + corrections,
+		"level":       "Lower the level of " + corrections,
 		"restoration": "Restore access restricted by " + corrections,
 		"restore":     "Revert corrections",
 		"evaluate":    "Run eval " + a.Subject,

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -18,12 +19,14 @@ func correctionEditRoutes() []route {
 	return []route{
 		{"GET /corrections/{id}/extend", (*visit).extendCorrection},
 		{"POST /corrections/{id}/extend", (*visit).extendCorrection},
+		{"GET /corrections/{id}/level", (*visit).changeStopLevel},
+		{"POST /corrections/{id}/level", (*visit).changeStopLevel},
 		{"GET /corrections/{id}/except", (*visit).exemptCallers},
 		{"POST /corrections/{id}/except", (*visit).exemptCallers},
 	}
 }
 
-// correctionEdit is a change whose values the reader enters: an extension or an exception.
+// correctionEdit is a change whose values the reader enters: an extension, a stop's level or an exception.
 type correctionEdit struct {
 	*changeForm
 	Asks    api.ChangeAsk
@@ -93,6 +96,36 @@ func (v *visit) extendCorrection() error {
 	}
 	extension := api.Extend{Reason: d.reason(), ExpiresAt: d.Asks.ExpiresAt, ReviewIn: remind}
 	return v.finishEdit(d, "Extend "+c.ID, ops.Send(ops.ExtendCorrection, extension, c.ID))
+}
+
+// Levels returns the levels to which the stop can change.
+func (d *correctionEdit) Levels() []choice {
+	others := slicesx.Filter([]string{"L2", "L3", "L4"}, func(level string) bool { return level != d.Correction.Params.Level })
+	return listLevelChoices(others...)
+}
+
+func (v *visit) changeStopLevel() error {
+	form, err := v.readChangeForm()
+	if err != nil {
+		return err
+	}
+	stop := &form.Correction
+	level := form.Values.Get("level")
+	switch {
+	case level != "":
+	case stop.Level() == 3:
+		level = "L4"
+	default:
+		level = "L3"
+	}
+	d := &correctionEdit{changeForm: form, Asks: api.ChangeAsk{Do: "level", Level: level}, Seen: stop.Params.Level + " " + level}
+	d.Button = "Raise the stop to " + level
+	if level < stop.Params.Level {
+		d.Button = "Lower the stop to " + level
+	}
+	d.Shell = words.ChangeLevel.On(stop.ID, level, "--reason", "TEXT").Command()
+	change := api.NewLevel{Level: level, Reason: d.reason()}
+	return v.finishEdit(d, "Change the level of "+stop.ID, ops.Send(ops.ChangeStopLevel, change, stop.ID))
 }
 
 func (v *visit) exemptCallers() error {

@@ -183,5 +183,5 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 
 // changesTitle reports whether a change may have altered what a correction's title says.
 func changesTitle(change api.Change) bool {
-	return slices.Contains([]string{"raised", "shared", "excepted", "staged"}, change.Action)
+	return slices.Contains([]string{"raised", "lowered", "shared", "excepted", "staged"}, change.Action)
 }

@@ -138,6 +138,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newApprovalStep(a.ID)
 	case words.CreateEval, words.RunEval:
 		return newLinkStep(stepTest, stepTest, base+"/evals")
+	case words.ChangeLevel:
+		return newLinkStep(stepTest, "Lower "+a.ID+" to L3", kinds.Correction.Link(a.ID)+"/level?level=L3")
 	case words.ShowEval:
 		return newLinkStep(stepTest, "View evals", base+"/evals")
 	case words.Restore, words.Lift:

@@ -97,7 +97,7 @@ var CreateCorrection = declare[api.NewCorrection, api.Correction](Spec{
 var PreviewChange = declare[api.ChangeAsk, api.ChangePreview](Spec{
 	Route:      "POST /corrections/{id}/preview",
 	ID:         "previewChange",
-	Summary:    "Preview a lift, extension, change of share, exception or confirmation without applying it",
+	Summary:    "Preview a lift, extension, change of share or level, exception or confirmation without applying it",
 	Permission: mayPreviewCorrections,
 	ReadOnly:   true,
 	Params:     []Param{correctionID, previewBreakGlass},
@@ -186,6 +186,19 @@ var ShareCorrection = declare[api.NewShare, api.Correction](Spec{
 	Details: "A larger share always includes the callers of a smaller one. An increase applies immediately, and a " +
 		"decrease needs the same approvals as a lift.",
 	Permission:       allow("correction.share", Actors),
+	Params:           []Param{correctionID, correctionEvidence, correctionEvidenceReason, breakGlass},
+	AcceptsWait:      true,
+	MayNeedApprovals: true,
+})
+
+var ChangeStopLevel = declare[api.NewLevel, api.Correction](Spec{
+	Route:   "POST /corrections/{id}/level",
+	ID:      "changeStopLevel",
+	Summary: "Change an active stop between the levels L2, L3 and L4",
+	Details: "The stop stays active, and keeps its ID, restoration criteria and history. A lower level needs the approvals " +
+		"of a lift, but no evals or criteria. A higher level applies immediately, under the rules for a new stop at that " +
+		"level. L4 is refused while the stop has exceptions.",
+	Permission:       allow("correction.level", Actors),
 	Params:           []Param{correctionID, correctionEvidence, correctionEvidenceReason, breakGlass},
 	AcceptsWait:      true,
 	MayNeedApprovals: true,

@@ -52,7 +52,7 @@ affect the result. Four errors or empty responses on one version make the result
 
 If a correction restricts the eval's requests, the run needs an exception, with the usual approvals.
 The exception covers only this eval, within --calls, --for and --dollars. A stop at L4 or above
-allows no exceptions.
+allows no exceptions, so first lower it to L3 with "andon corrections level".
 
 Afterward, the eval runs again automatically when the model's version, filters or fallback change,
 at most ten times an hour. The command exits with 0 if the eval passes, 1 if it does not, and 3 if

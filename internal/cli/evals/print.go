@@ -34,6 +34,9 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 		c.PrintNext(words.ShowEval.On(v.ID, "--follow"))
 	case v.Holds == evaluation.Yes:
 		c.Next(ctx, v.Incident)
+	case v.Unblock != nil:
+		c.Printf("hint: A stop at L4 allows no exceptions. Lower it to L3 before you run the eval. Callers stay stopped.\n")
+		c.PrintNext(v.Unblock)
 	case lacksFix(v): // Another run would end the same way, and the verdict says what to do.
 	default:
 		step := c.FetchStep(ctx, v.Incident)

@@ -131,6 +131,8 @@ func describeChange(v *api.Correction, id string, verb words.Verb, now time.Time
 	switch verb {
 	case words.Lift:
 		o.Result = "Lifted " + subject
+	case words.ChangeLevel:
+		o.Result = "Stop " + id + " (" + v.Title() + ") is at level " + v.Params.Level + ", and stays active."
 	case words.Extend:
 		o.Result = "Extended " + subject
 		o.Undo = term.TextOf(words.Lift.On(id))

@@ -102,7 +102,8 @@ func (c *command) previewChange(cmd *cobra.Command, ids []string, ask api.Change
 }
 
 // changePhrases has the words for each value of api.ChangeAsk.Do.
-var changePhrases = map[string]string{"lift": "lift", "extend": "extend", "share": "change the share of", "except": "exempt callers from"}
+var changePhrases = map[string]string{"lift": "lift", "extend": "extend", "share": "change the share of", "except": "exempt callers from",
+	"level": "change the level of"}
 
 // printChangePreview prints the preview for one correction.
 func (c *command) printChangePreview(ctx context.Context, cl *term.Client, id, do string, p *api.ChangePreview) error {
@@ -174,6 +175,13 @@ func (c *command) printChangeImpact(p *api.ChangePreview, do string, now time.Ti
 		c.Printf("%s\n", term.Heading("The correction would continue to affect:"))
 		row("Recent requests", r.Requests, "")
 		c.printCountRows(r, row)
+	case do == "level":
+		c.Printf("%s\n", term.Heading("The stop would continue to affect:"))
+		row("Recent requests", r.Requests, "")
+		c.printCountRows(r, row)
+		for _, w := range r.Warnings {
+			c.PrintWarning("%s", w.Detail)
+		}
 	case do == "except":
 		if p.Next.Reach != nil {
 			c.printDifference(r, p.Next.Reach, false, row)

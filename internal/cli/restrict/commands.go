@@ -16,7 +16,6 @@ var (
 	disableFeature     = words.NewVerb("correction.disable", "disable")
 	revertCorrections  = words.NewVerb("correction.revert", "corrections", "revert")
 	createCustody      = words.NewVerb("custody.create", "corrections", "custody", "create")
-	abortRestoration   = words.NewVerb("restoration.abort", "restorations", "abort")
 	tightenRestoration = words.NewVerb("restoration.tighten", "restorations", "tighten")
 	listJobs           = words.NewVerb("job.list", "callers", "jobs")
 	loadList           = words.NewVerb("list.load", "callers", "lists", "load")
@@ -36,6 +35,7 @@ type Commands struct {
 	Actuators        *cobra.Command   // andon actuators
 	Extend           *cobra.Command   // andon corrections extend
 	Except           *cobra.Command   // andon corrections except
+	Level            *cobra.Command   // andon corrections level
 	Share            *cobra.Command   // andon corrections share
 	Criteria         *cobra.Command   // andon corrections criteria
 	Kinds            *cobra.Command   // andon corrections kinds
@@ -60,6 +60,7 @@ func New(t *term.Command) Commands {
 		Actuators:        c.actuatorsCmd(),
 		Extend:           c.extendCmd(),
 		Except:           c.exceptCmd(),
+		Level:            c.levelCmd(),
 		Share:            c.shareCmd(),
 		Criteria:         c.criteriaCmd(),
 		Kinds:            c.kindsCmd(),

@@ -28,7 +28,7 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 		for _, w := range v.Warnings {
 			c.PrintWarning("%s", term.Prose(w))
 		}
-		c.PrintUndo(abortRestoration.On(id))
+		c.PrintUndo(words.AbortRestoration.On(id))
 	}
 	for continuesAlone(v) {
 		if now := describeProgress(v); now != printed && now != "" && c.Output != "json" {

@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -194,11 +195,12 @@ func repeatFlags(flags *pflag.FlagSet, omit []string) (args []string) {
 	return args
 }
 
-// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or nil if none does.
+// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or that lets the eval run.
+// It returns nil if no eval blocks the restoration.
 func suggestEvalCommand(v *api.Restoration) *words.Action {
 	for _, u := range v.Unmet {
 		if u.Kind == "eval" && !u.Overridden {
-			return words.ShowEval.On(u.ID)
+			return cmp.Or(u.Unblock, words.ShowEval.On(u.ID))
 		}
 	}
 	return nil

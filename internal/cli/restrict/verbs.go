@@ -45,6 +45,7 @@ status 503 otherwise. Use --level to choose how much to stop:
   L3  Hard stop (default): refuse new requests and end running requests.
   L4  Hard stop with no exceptions, including partners and internal use.
 
+To change an active stop between L2, L3 and L4, see "andon corrections level".
 To seal (L5) or destroy (L6) the model's weights, see "andon corrections custody create".
 
 With --session, the stop ends one agent session and the sessions that it started, up to 4,096.

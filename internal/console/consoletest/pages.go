@@ -70,6 +70,7 @@ var Pages = []Page{
 	{"correction", "/corrections/{correction}"},
 	{"lift", "/corrections/{correction}/lift"},
 	{"extend", "/corrections/{correction}/extend"},
+	{"level", "/corrections/{correction}/level"},
 	{"except", "/corrections/{unratified}/except?org={org}"},
 	{"ratify", "/corrections/{correction}/ratify"},
 	{"restore", "/restore?before={correction}"},

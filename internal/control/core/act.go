@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -49,6 +50,9 @@ func Question(s *state.State, act authority.Act, cor *correction.Correction, sha
 		Severity: severity, TermsForbid: contracts != "", Contracts: contracts, Shadow: cor.Mode == correction.Shadow}
 	if act == authority.Loosen {
 		q.Loosens = cor.ID
+		if r := s.Correction(cor.ID); r != nil { // A lowered level does not make lifting easier either.
+			q.Level = max(q.Level, r.AtHighestLevel().Params.Level)
+		}
 	}
 	return q
 }
@@ -93,7 +97,7 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Correction(id)
 		switch {
 		case r == nil:
-		case p.Do == "lift", p.Do == "replace_limit", p.Do == DoesRestoration, p.Do == evaluation.ReplaceAct:
+		case p.Do == "lift", p.Do == DoesLevel, p.Do == "replace_limit", p.Do == DoesRestoration, p.Do == evaluation.ReplaceAct:
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
@@ -199,7 +203,7 @@ func Ruled(a authority.Answer, share *float64, now time.Time) *entry.Ratificatio
 // WithinLimits returns an error if op has applied so many corrections that others have to
 // ratify some first. It counts only corrections that are in force and not older than the
 // limit's period: others have nothing to look at in the rest, or were never told that they
-// have to. Those in shadow mode do not count.
+// have to. Those in shadow mode do not count. Raising the level of a stop counts as applying it.
 func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction, now time.Time) error {
 	p := Planned(s)
 	if p == nil || cor.Mode == correction.Shadow {
@@ -211,13 +215,16 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 		}
 		n, one := 0, ""
 		for _, r := range slices.Backward(s.Unended) {
-			if now.Sub(r.Created()) >= time.Duration(l.Per) || r.Created().Before(s.Plan.Limited[l.Name]) {
+			isOld := now.Sub(r.Created()) >= time.Duration(l.Per) || r.Created().Before(s.Plan.Limited[l.Name])
+			if isOld && cor.Kind != correction.Stop { // An old stop may have been raised recently.
 				break
 			}
-			if r.Status(now).Ended() {
+			if r.Status(now).Ended() || r.ID == cor.ID {
 				continue
 			}
-			if r.With == "" && r.Mode != correction.Shadow && r.CreatedBy == op.ID && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) && !r.SeenByOthers() {
+			isUnconfirmed := !isOld && r.CreatedBy == op.ID && !r.SeenByOthers() ||
+				r.HasUnconfirmedRaise(op.ID, timex.Later(now.Add(-time.Duration(l.Per)), s.Plan.Limited[l.Name]))
+			if isUnconfirmed && r.With == "" && r.Mode != correction.Shadow && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) {
 				n, one = n+1, r.ID
 			}
 		}
@@ -235,6 +242,9 @@ func Planned(s *state.State) *plan.Plan { return s.Plan.Current }
 
 // DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
 const DoesRestoration = "restoration"
+
+// DoesLevel is the name of the action that lowers the level of a stop once it is approved.
+const DoesLevel = "level"
 
 // How many requests for approval may be open, in total and per operator. The second keeps
 // one operator from using up the first.

@@ -34,6 +34,9 @@ func RequireCriteriaOfAct(s *state.State, do string, questions []authority.Quest
 	if do == evaluation.Act || do == evaluation.ReplaceAct || do == "acknowledge" { // These leave the correction as it is.
 		return nil
 	}
+	if do == DoesLevel { // Callers stay stopped.
+		return nil
+	}
 	for _, q := range questions {
 		if err := RequireCriteria(s, q.Loosens, now); err != nil {
 			return err

@@ -26,6 +26,8 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "exempt the test requests of eval " + b.Subject + " from corrections"
 	case "replace_eval":
 		return "replace the failed eval " + b.Subject + ", which blocks restorations"
+	case "level":
+		return "change the level of " + correction(b.Subject)
 	case "share":
 		return "change the percentage of callers that " + correction(b.Subject) + " applies to"
 	case "unlink":

@@ -73,9 +73,9 @@ type ChangedBody struct {
 	Reason       string        `json:"reason,omitempty"`
 	ExpiresAt    time.Time     `json:"expires_at,omitzero"`
 	ReviewBy     time.Time     `json:"review_by,omitzero"`
-	Level        string        `json:"level,omitempty"`  // new level of a stop that a custody case raises
+	Level        string        `json:"level,omitempty"`  // new level of a stop
 	Share        float64       `json:"share,omitzero"`   // new share of subjects
-	Ratification *Ratification `json:"ruling,omitempty"` // ratification that a larger share needs
+	Ratification *Ratification `json:"ruling,omitempty"` // ratification that a larger share or a higher level needs
 	With         string        `json:"with,omitempty"`   // id of the stop that the same command changed
 
 	Except *correction.Scope `json:"except,omitzero"` // all its exceptions from now on
@@ -83,6 +83,10 @@ type ChangedBody struct {
 	Needs  []string          `json:"needs,omitempty"` // with Except or UsersOut: features that gateways need; see correction.StandIn
 
 	UsersOut []string `json:"users_out,omitempty"` // instead of Except: values that leave the users of the scope
+
+	// DropsExcept is set if a stop rises to L4, and had excepted only the dependent systems that have their own stops.
+	DropsExcept bool   `json:"drops_except,omitzero"`
+	WasLevel    string `json:"was_level,omitempty"` // the level before a TypeLevelChanged
 
 	Shortened  bool `json:"shortened,omitzero"`  // the extension sets an earlier end
 	Unratified bool `json:"unratified,omitzero"` // the control plane lifts it, because it was not ratified in time

@@ -129,6 +129,9 @@ type Ratified struct {
 
 	asker string    // operator whose later change made it necessary; "": the author
 	asked time.Time // when that was
+
+	// onlyForRaise means that the stop needed no more confirmations before its level was raised, so it never lapses.
+	onlyForRaise bool
 }
 
 // Since returns when the ratification became necessary.
@@ -164,6 +167,7 @@ func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (fun
 	}
 	return func() {
 		r.Ratification.Ratification = b.Ratification
+		r.Ratification.keepRaisedStop()
 		s.index(r)
 	}, nil
 }

@@ -61,7 +61,8 @@ func (s *State) noteCorrectionChange(e ledger.Entry, before, after *correction.C
 			cc.add(e, after.ID, ChangeBegan)
 		}
 	case is:
-		if before.Share != after.Share || !before.ExpiresAt.Equal(after.ExpiresAt) ||
+		changesLevel := before.Level() != after.Level() && after.Level() <= 4 // Custody changes nothing for callers.
+		if changesLevel || before.Share != after.Share || !before.ExpiresAt.Equal(after.ExpiresAt) ||
 			!reflect.DeepEqual(before.Scope, after.Scope) || !reflect.DeepEqual(before.Except, after.Except) {
 			cc.add(e, after.ID, ChangeChanged)
 		}

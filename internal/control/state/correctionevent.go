@@ -81,6 +81,7 @@ var correctionEvents = []declared{
 		Text: func(b entry.LinkedBody) string {
 			return "correction " + b.ID + " found " + words.Plural(int64(len(b.Links)), "link") + " from its callers to other callers"
 		}},
+	levelChangedEvent,
 	reachedEvent,
 	startedEvent,
 	criteriaAddedEvent,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/ledger"
 	"andon/order"
@@ -61,7 +62,10 @@ func foldCriterionMarked(s *State, e ledger.Entry, b entry.CriterionMarkBody, _ 
 // The current plan can require them, and so can the plan under which it was applied. A correction that restricts
 // nobody needs none.
 func (s *State) LacksCriteria(r *Record, now time.Time) bool {
-	isRequired := s.Plan.Current.RequiresCriteria(&r.Correction) || !r.EndRecorded() && s.PlanOf(r).RequiresCriteria(&r.Correction)
+	requires := func(c *correction.Correction) bool {
+		return s.Plan.Current.RequiresCriteria(c) || !r.EndRecorded() && s.PlanOf(r).RequiresCriteria(c)
+	}
+	isRequired := requires(&r.Correction) || requires(r.AtHighestLevel())
 	if !isRequired || !r.Status(now).EnforcedOrSuspended() || !s.restrictsRealCallers(&r.Correction) {
 		return false
 	}

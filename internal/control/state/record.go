@@ -34,6 +34,9 @@ type Record struct {
 	Receipts     []order.Receipt
 	planVersion  int // see PlanOf
 
+	loweredFrom string      // see AtHighestLevel
+	lastRaise   *api.Change // the latest change to a higher level up to L4; nil: none
+
 	LastLift *Lift // its last lift with unmet evals or criteria, or with an announcement; nil: none
 
 	Replaced   bool      // it replaced others, which do not come back when it is lifted

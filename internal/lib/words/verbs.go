@@ -15,25 +15,27 @@ func NewVerb(name Verb, command ...string) Verb {
 
 // Corrections.
 var (
-	Stop            = NewVerb("correction.stop", "stop")
-	Block           = NewVerb("correction.block", "block")
-	Pin             = NewVerb("correction.pin", "pin")
-	ApplyCorrection = NewVerb("correction.apply", []string{}...) // Its arguments begin with the command, such as "disable".
-	ShowCorrection  = NewVerb("correction.show", "corrections", "show")
-	ShowRecord      = NewVerb("record.show", []string{}...)
-	Lift            = NewVerb("correction.lift", "lift")
-	Extend          = NewVerb("correction.extend", "corrections", "extend")
-	Except          = NewVerb("correction.except", "corrections", "except")
-	Ratify          = NewVerb("correction.ratify", "corrections", "confirm")
-	Criteria        = NewVerb("correction.criteria", "corrections", "criteria")
-	Probe           = NewVerb("correction.probe", "corrections", "probe")
-	ListLinks       = NewVerb("correction.list_links", "corrections", "links")
-	Unlink          = NewVerb("correction.unlink", "corrections", "links", "delete")
-	Acknowledge     = NewVerb("correction.acknowledge", "corrections", "acknowledgements", "create")
-	RemoveFromList  = NewVerb("list.remove", "callers", "lists", "remove")
-	Restore         = NewVerb("restoration.start", "restore")
-	ShowRestoration = NewVerb("restoration.show", "restorations", "show")
-	Suggest         = NewVerb("correction.suggest", "corrections", "suggest")
+	Stop             = NewVerb("correction.stop", "stop")
+	Block            = NewVerb("correction.block", "block")
+	Pin              = NewVerb("correction.pin", "pin")
+	ApplyCorrection  = NewVerb("correction.apply", []string{}...) // Its arguments begin with the command, such as "disable".
+	ShowCorrection   = NewVerb("correction.show", "corrections", "show")
+	ShowRecord       = NewVerb("record.show", []string{}...)
+	Lift             = NewVerb("correction.lift", "lift")
+	Extend           = NewVerb("correction.extend", "corrections", "extend")
+	Except           = NewVerb("correction.except", "corrections", "except")
+	Ratify           = NewVerb("correction.ratify", "corrections", "confirm")
+	Criteria         = NewVerb("correction.criteria", "corrections", "criteria")
+	Probe            = NewVerb("correction.probe", "corrections", "probe")
+	ListLinks        = NewVerb("correction.list_links", "corrections", "links")
+	Unlink           = NewVerb("correction.unlink", "corrections", "links", "delete")
+	Acknowledge      = NewVerb("correction.acknowledge", "corrections", "acknowledgements", "create")
+	RemoveFromList   = NewVerb("list.remove", "callers", "lists", "remove")
+	Restore          = NewVerb("restoration.start", "restore")
+	ShowRestoration  = NewVerb("restoration.show", "restorations", "show")
+	Suggest          = NewVerb("correction.suggest", "corrections", "suggest")
+	ChangeLevel      = NewVerb("correction.level", "corrections", "level")
+	AbortRestoration = NewVerb("restoration.abort", "restorations", "abort")
 )
 
 // ShowTraffic charts the traffic, or with --sources compares it with the usage sources.
@@ -153,3 +155,6 @@ var (
 	ListAgents = NewVerb("agent.list", "callers", "sessions", "list")
 	ShowAgent  = NewVerb("agent.show", "callers", "sessions", "show")
 )
+
+// LowerForEval returns the action that lowers a stop from L4 to L3, so that an eval can be exempted from it.
+func LowerForEval(stop string) *Action { return ChangeLevel.On(stop, "L3", "--reason", "test the fix") }

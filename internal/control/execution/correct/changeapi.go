@@ -14,6 +14,7 @@ func (c *Service) changeRoutes() []core.Route {
 		core.HandleBody(ops.LiftCorrection, c.liftCorrection),
 		core.HandleBody(ops.ExtendCorrection, c.extendCorrection),
 		core.HandleBody(ops.ShareCorrection, c.shareCorrection),
+		core.HandleBody(ops.ChangeStopLevel, c.changeStopLevel),
 		core.HandleBody(ops.ExceptFromCorrection, c.exceptFromCorrection),
 		core.HandleBody(ops.RatifyCorrection, c.ratifyCorrection).Explains(c.whoRatifies),
 	}

@@ -59,6 +59,9 @@ func (c *Service) previewChange(cl *core.Call) (api.ChangePreview, error) {
 		"share": func(ctx context.Context) error {
 			return c.setShare(ctx, cl.Op, id, api.NewShare{Share: ask.Share, Reason: reason}, glass)
 		},
+		"level": func(ctx context.Context) error {
+			return c.setLevel(ctx, cl.Op, id, api.NewLevel{Level: ask.Level, Reason: reason}, glass)
+		},
 		"except": func(ctx context.Context) error {
 			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason, FromScope: ask.FromScope, OverrideCriteria: ask.OverrideCriteria}, glass)
 		},
@@ -69,10 +72,12 @@ func (c *Service) previewChange(cl *core.Call) (api.ChangePreview, error) {
 	switch {
 	case !ok:
 		return api.ChangePreview{}, api.BadField("do",
-			fmt.Sprintf("%q is not a change to a correction that Andon can preview.", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
+			fmt.Sprintf("%q is not a change to a correction that Andon can preview.", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify", "level").WithNear(ask.Do)
 	case (ask.Do == "except") != (ask.Except != nil):
 		return api.ChangePreview{}, api.BadField("except",
 			"The field \"except\" is required to preview an exception, and is not allowed for other changes.")
+	case ask.Level != "" && ask.Do != "level":
+		return api.ChangePreview{}, api.BadField("level", "The field \"level\" is allowed only when you preview a change of level.")
 	case len(ask.Also) > 0 && ask.Do != "lift":
 		return api.ChangePreview{}, api.BadField("also", "The field \"also\" is allowed only when you preview a lift.")
 	}
@@ -213,6 +218,8 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 		case ask.Do == "except":
 			what := exceptWhat{ID: id, Except: more, Reason: "preview", FromScope: ask.FromScope}
 			drafts, _ = c.draftExcept(s, what, now) // the command returns the error
+		case ask.Do == "level" && slices.Contains(changeableLevels, ask.Level):
+			drafts, _ = c.draftLevelChange(s, cl.Op, levelChange{ID: id, Was: r.Params.Level, Level: ask.Level}, now) // the command returns the error
 		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
 			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}
@@ -295,6 +302,9 @@ func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePr
 	n := v.Now.Reach
 	if ask.Do == "ratify" {
 		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
+	}
+	if ask.Do == "level" {
+		n.Warnings = core.Read(c.Core, func(s *state.State) []api.Warning { return c.listLevelWarnings(s, v.ID, ask.Level) })
 	}
 	if len(ask.Also) > 0 && n.Already != nil && (*n.Already > 0 || n.Maybe != nil) { // gateways count those that are lifted with it
 		n.Already, n.Maybe, n.Unknown = nil, nil, append(n.Unknown, othersUnknown)

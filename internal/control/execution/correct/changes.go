@@ -56,6 +56,12 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 				continue
 			}
 			v := changed(s, s.Correction(b.ID), &b)
+			if d.Kind == entry.TypeLevelChanged {
+				v.Then += "; " + describeLevelChange(&b)
+				if order := s.Correction(b.ID).LegalOrder; order != "" && !b.Raises() {
+					v.Then += "; the legal order " + order + " may require the higher level"
+				}
+			}
 			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
 				then, v.Still = backFor(lists, s.Correction(b.ID), &b, after)
@@ -218,6 +224,9 @@ func sparesUsers(except *correction.Scope) bool {
 
 // changedTo returns a correction as it is after a change.
 func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
+	if b.WasLevel != "" {
+		return new(b.ApplyLevel(r.Correction))
+	}
 	next := r.Correction
 	if !b.ExpiresAt.IsZero() {
 		next.ExpiresAt = b.ExpiresAt

@@ -116,7 +116,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 		}
 	}
 	for _, cor := range b.Change {
-		if h := changedSince(s.Correction(cor.ID), since, append([]string{"extended", "excepted", "staged"}, reaching...)...); h != nil {
+		if h := changedSince(s.Correction(cor.ID), since, append([]string{"extended", "excepted", "staged", "lowered"}, reaching...)...); h != nil {
 			return b, changeWords(s, cor.ID, h)
 		}
 		if _, stands := is[cor.ID]; stands && !over(&cor) {

@@ -38,7 +38,7 @@ func openC2Of(e *ledger.Entry, hidden func(ids ...string) bool) ([]openc2.Messag
 		err = withBody(e, func(b *entry.ChangedBody) { x.request(openc2.Cancel(b.ID, x.reason(b.ID, b.Reason), e.Seq)) })
 	case entry.TypeExpired:
 		err = withBody(e, func(*entry.ChangedBody) {}) // it was sent with a stop_time
-	case entry.TypeExtended, entry.TypeRatified, custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
+	case entry.TypeExtended, entry.TypeRatified, custody.TypeRaised, entry.TypeLevelChanged, entry.TypeShared, entry.TypeExcepted:
 		err = withBody(e, x.changed)
 	case entry.TypeRestored:
 		err = withBody(e, x.restored)
@@ -93,6 +93,8 @@ func (x *exported) changed(b *entry.ChangedBody) {
 		}
 	}
 	switch seq := x.entry.Seq; {
+	case b.WasLevel != "":
+		x.request(openc2.ChangeLevel(b.ID, b.Level, b.Reason, seq))
 	case b.Level != "":
 		x.request(openc2.Raise(b.ID, b.Level, b.Reason, seq))
 	case b.Share != 0:

@@ -69,9 +69,10 @@ func (c *Service) Module() core.Module {
 			"replace_limit": core.TypedAction(c.doReplace),
 			"lift":          core.TypedAction(c.doLift),
 			"share":         core.TypedAction(c.doShare),
+			core.DoesLevel:  core.TypedAction(c.draftLevelChange),
 			"except":        c.doExcept,
 			"restore":       core.TypedAction(c.doRestore),
 		},
-		Current: map[string]core.Current{"lift": c.liftNow, "restore": c.restoreNow},
+		Current: map[string]core.Current{"lift": c.liftNow, "restore": c.restoreNow, core.DoesLevel: c.updateLevelRequest},
 	}
 }

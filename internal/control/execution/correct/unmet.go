@@ -92,6 +92,11 @@ func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
 	if u.IsEval() {
 		v.Kind = "eval"
 		if eval := s.Evaluations.Get(u.ID); op.MayCall(ops.GetEvaluation.Spec) == nil && SeesEval(s, op, eval) {
+			var blocked string
+			blocked, v.Unblock = ExplainBlockedEval(s, eval)
+			if blocked != "" && !u.Failing {
+				u.Detail = blocked
+			}
 			v.Says = words.Join(": ", v.Says+" ("+eval.Name+")", u.Detail)
 		}
 	} else if u.IsOfCorrection() {

@@ -93,6 +93,9 @@ func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, 
 		f.HasEval = true
 		if last := eval.Last(); last == nil || last.State != evaluation.Passed {
 			f.PendingEval = &incident.PendingEval{ID: eval.ID, Running: eval.Open() != nil, Failed: last != nil && last.State == evaluation.Failed}
+			if stop := s.FindStopBlockingEval(eval); stop != nil {
+				f.PendingEval.BlockedBy = stop.ID
+			}
 			if u := eval.Allowance(); u != nil && evaluation.Left(u, eval.LeastCalls(), now) {
 				f.PendingEval.Exempt = u.Except
 			}

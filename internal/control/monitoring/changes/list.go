@@ -32,7 +32,8 @@ const (
 var kindsByType = map[string]string{
 	entry.TypeCreated: api.ChangeCorrection, entry.TypeLifted: api.ChangeCorrection, entry.TypeExpired: api.ChangeCorrection,
 	entry.TypeExtended: api.ChangeCorrection, entry.TypeShared: api.ChangeCorrection, entry.TypeExcepted: api.ChangeCorrection,
-	entry.TypeAdopted: api.ChangeCorrection, entry.TypeRestored: api.ChangeCorrection, entry.TypeRecovered: api.ChangeCorrection,
+	entry.TypeLevelChanged: api.ChangeCorrection,
+	entry.TypeAdopted:      api.ChangeCorrection, entry.TypeRestored: api.ChangeCorrection, entry.TypeRecovered: api.ChangeCorrection,
 	recovery.TypeOpened: api.ChangeCorrection, recovery.TypeClosed: api.ChangeCorrection, recovery.TypeBreached: api.ChangeCorrection,
 	recovery.TypeTightened: api.ChangeCorrection, recovery.TypeAborted: api.ChangeCorrection,
 

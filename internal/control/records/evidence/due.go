@@ -122,6 +122,10 @@ func (ch *changes) addDraft(d core.Draft) {
 		case entry.TypeLifted:
 			ch.act = "lifting "
 			ch.addExisting(x.ID)
+		case entry.TypeLevelChanged:
+			ch.act = "changing "
+			ch.hardStop = ch.hardStop || x.Raises() && alters(&ch.state.Correction(x.ID).Correction)
+			ch.addExisting(x.ID)
 		case custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
 			ch.act = "changing "
 			ch.addExisting(x.ID)

@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
 	"andon/plan"
@@ -162,7 +163,10 @@ func exceptable(s *state.State, ids []string) error {
 			return err
 		}
 		if r := s.Correction(id); r.Level() >= 4 {
-			return refused("The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+", which allows no exceptions.", "Replace the correction with a stop at level L3 first: andon stop --help")
+			p := api.NewProblem("evaluation_refused", "The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+
+				", which allows no exceptions. Lower it to L3 first, which keeps its callers stopped.")
+			core.Suggest(p, words.LowerForEval(id))
+			return p
 		}
 	}
 	return nil

@@ -84,13 +84,20 @@ func (c *Service) GateOf(s *state.State, k *evaluation.Case, lifts []string) (ho
 	if err != nil {
 		return evaluation.Unknown, err.Error()
 	}
-	return k.Gate(w.setup, lifts)
+	holds, why = k.Gate(w.setup, lifts)
+	if blocked, _ := correct.ExplainBlockedEval(s, k); blocked != "" && holds == evaluation.Unknown && !k.FailedLast() {
+		why = blocked
+	}
+	return holds, why
 }
 
 // view returns a case with at most so many results. The caller holds the core's lock.
 func (c *Service) view(s *state.State, k *evaluation.Case, results int) api.EvaluationView {
 	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, Replaces: k.Replaces, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
 	v.Holds, v.Why = c.GateOf(s, k, nil)
+	if retired(s, k) == "" {
+		_, v.Unblock = correct.ExplainBlockedEval(s, k)
+	}
 	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
 		v.Results = append(v.Results, *r)
 	}

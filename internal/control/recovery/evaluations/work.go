@@ -68,7 +68,7 @@ func (c *Service) work(ctx context.Context) {
 
 // due returns the entry that runs a case again, or nil, and its setup. The caller holds the core's lock.
 func (c *Service) due(s *state.State, k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
-	if k.Allowance() != nil && retired(s, k) == "" {
+	if k.Allowance() != nil && retired(s, k) == "" && s.FindStopBlockingEval(k) == nil {
 		if w, err := c.survey(s, k); err == nil {
 			return k.Rerun(w.setup, now), w.setup
 		}
@@ -148,6 +148,9 @@ func (c *Service) dispatch(ctx context.Context) error {
 
 // over returns why a case may make no more calls; nil if it may.
 func (c *Service) over(s *state.State, k *evaluation.Case) error {
+	if stop := s.FindStopBlockingEval(k); stop != nil {
+		return errors.New("stop " + stop.ID + " is at L4, which allows no exceptions")
+	}
 	switch u, why := k.Allowance(), retired(s, k); {
 	case why != "":
 		return errors.New(why)

@@ -44,8 +44,11 @@ func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
 }
 
 // suggestUnblocking returns the next command for a blocked restoration. An eval should be made to pass, not overridden.
-func suggestUnblocking(r *recovery.Record, holds []recovery.Unmet) string {
+func suggestUnblocking(s *state.State, r *recovery.Record, holds []recovery.Unmet) string {
 	if i := slices.IndexFunc(holds, recovery.Unmet.IsEval); i >= 0 {
+		if _, unblock := correct.ExplainBlockedEval(s, s.Evaluations.Get(holds[i].ID)); unblock != nil {
+			return unblock.Command()
+		}
 		return words.ShowEval.On(holds[i].ID).Command()
 	}
 	return overrideCommand(r)

@@ -299,7 +299,7 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 		n.Says, n.Command = "no stage opens until an operator resumes the restoration", "andon restorations resume "+r.ID
 	case len(in.Unmet) > 0:
 		n.Says = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them"
-		n.Command = suggestUnblocking(r, in.Unmet)
+		n.Command = suggestUnblocking(s, r, in.Unmet)
 	case len(found.Unopened) > 0:
 		n.Says = fmt.Sprintf("the soak time of stage %d runs once the stage is open on %s, which needs a lease from the control plane",
 			r.Step(), watch.NameGateways(found.Unopened))

@@ -198,6 +198,9 @@ func (m *Measure) differed(o *Recorded) (out []string) {
 	if when := m.first("staged"); when != "" {
 		out = append(out, "a staged restoration of access suspended correction "+m.ID+" for some or all callers, first at "+when)
 	}
+	if when := m.first("lowered"); when != "" {
+		out = append(out, "correction "+m.ID+" stayed active, but its stop level was lowered, first at "+when)
+	}
 	if when := m.first("shared"); when != "" && !m.partial() {
 		out = append(out, "correction "+m.ID+" temporarily applied to only a percentage of the callers in its scope (first changed at "+when+")")
 	}

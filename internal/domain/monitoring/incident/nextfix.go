@@ -13,6 +13,8 @@ type PendingEval struct {
 	Running bool
 	Failed  bool
 	Exempt  []string // corrections that its next run is already exempt from
+
+	BlockedBy string // a stop at L4 that keeps it from running; "": none
 }
 
 // ListRelated returns the step that saves the callers who are related to an incident as a named list.
@@ -83,6 +85,10 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 		n.Lifts = active
 	case eval.Running:
 		n = newStep("evaluation.read", "eval "+eval.ID+" is still testing the fix", words.ShowEval.On(eval.ID, "--follow"))
+	case eval.BlockedBy != "":
+		says := "lower stop " + eval.BlockedBy + " to L3, so that eval " + eval.ID + " can run while callers stay stopped"
+		n = newStep("correction.level", says, words.LowerForEval(eval.BlockedBy))
+		n.Lifts = []string{eval.BlockedBy} // It needs the roles of a lift.
 	default:
 		n = newStep("evaluation.run", "", words.RunEval.On(eval.ID, "--reason", "test the fix"))
 		if slices.ContainsFunc(active, func(id string) bool { return !slices.Contains(eval.Exempt, id) }) {

@@ -123,6 +123,14 @@ func Raise(id, level, reason string, entry uint64) Command {
 		Args: Args{ResponseRequested: "complete", Andon: &Own{Reason: reason, Entry: entry}}, Actuator: map[string]any{Namespace: map[string]any{}}}
 }
 
+// ChangeLevel returns the command that moves a stop between L2, L3 and L4.
+func ChangeLevel(id, level, reason string, entry uint64) Command {
+	command := Raise(id, level, reason, entry)
+	command.Action = "update"
+	command.CommandID = Derived(id, "update", entry)
+	return command
+}
+
 // Update returns the command that changes when another command ends.
 func Update(id, reason string, stop, review time.Time, entry uint64) Command {
 	return Command{Action: "update", Target: map[string]any{"command": CommandID(id)}, CommandID: Derived(id, "update", entry),
