@@ -66,6 +66,7 @@ func drawOf(cl *Clause) *clause {
 func (cl *Clause) sameCallers(o Clause) bool {
 	share := shareLimit(cl.Share)
 	return share == shareLimit(o.Share) && reflect.DeepEqual(cl.Scope, o.Scope) && slices.Equal(cl.Names, o.Names) &&
+		slices.Equal(cl.ExceptOrgs, o.ExceptOrgs) &&
 		(share == math.MaxUint64 || cl.Seed == o.Seed && cmp.Or(cl.By, ByUser) == cmp.Or(o.By, ByUser))
 }
 
@@ -99,7 +100,8 @@ func (r *Rule) Counter() string {
 func (all clauses) giveBack(r *Rule, q *query, v *Verdict) bool {
 	var oldest, newest *clause
 	for i := range all {
-		if cl := &all[i]; !cl.repeated && cl.inside(q.r) && cl.who.holds(q) && cl.names.holds(q) {
+		cl := &all[i]
+		if !cl.repeated && !slices.Contains(cl.ExceptOrgs, q.r.Org) && cl.inside(q.r) && cl.who.holds(q) && cl.names.holds(q) {
 			oldest, newest = cmp.Or(oldest, cl), cl
 		}
 	}

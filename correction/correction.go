@@ -317,10 +317,19 @@ type Clause struct {
 
 	Names []string `json:"names,omitempty"` // only these users of the correction's scope or lists, including those of earlier stages
 
-	Watch []string `json:"watch,omitempty"` // detectors that score every call which counts for the stage
+	ExceptOrgs []string `json:"except_orgs,omitempty"` // organizations that it does not reach, because they return in a later stage
+
+	Watch  []string `json:"watch,omitempty"`  // detectors that score every call which counts for the stage
+	Judges []Judge  `json:"judges,omitempty"` // check the response to every such call; only gateways get them, and the API leaves them out
 
 	Proven    bool     `json:"proven,omitzero"`    // the stage has passed its gate
 	Unwatched Duration `json:"unwatched,omitzero"` // how long a gateway obeys an unproven clause without its control plane: 2s to 24h, default 5m
+}
+
+// Judge is the filter by which an eval recognizes a bad response. During a stage, it only counts its matches.
+type Judge struct {
+	Eval   string `json:"eval"`   // the eval's ID
+	Filter Filter `json:"filter"` // its patterns, or its detector and threshold
 }
 
 // Cap is a rate limit on the callers whom a clause reaches. Its fields are those of a rate

@@ -97,7 +97,9 @@ func (c *Correction) backTo(org string) (b Back) {
 		}
 		drawn := org != "" && cl.By == ByOrg // the share has all of the org, or none of it
 		whole := (drawn || shareLimit(cl.Share) == math.MaxUint64) && reflect.DeepEqual(rest, Scope{}) && len(cl.Names) == 0
+		whole = whole && (org != "" || len(cl.ExceptOrgs) == 0)
 		switch {
+		case slices.Contains(cl.ExceptOrgs, org):
 		case org != "" && len(rest.Orgs) > 0, drawn && !drawOf(cl).inside(&Request{Org: org}): // for other orgs
 		case whole && cl.Cap == nil:
 			b = BackToAll
@@ -110,10 +112,12 @@ func (c *Correction) backTo(org string) (b Back) {
 	return b
 }
 
-// needs returns Needs, with NeedsReturned exactly if there are clauses, and NeedsReturnedNames exactly if one has names.
+// needs returns Needs, with exactly those features of clauses that the correction's clauses use.
 func (c *Correction) needs() []string {
 	needs := setFeature(c.Needs, NeedsReturned, len(c.Returned) > 0)
 	needs = setFeature(needs, NeedsExactPseudonyms, c.usesExactPseudonyms())
+	needs = setFeature(needs, NeedsReturnedJudges, c.hasJudges())
+	needs = setFeature(needs, NeedsReturnedExcept, c.hasExceptedOrgs())
 	return setFeature(needs, NeedsReturnedNames, c.returnsByName())
 }
 
@@ -186,6 +190,12 @@ func (cl *Clause) check() *FieldError {
 		return err
 	}
 	if err := cl.checkNames(); err != nil {
+		return err
+	}
+	if err := cl.checkExceptOrgs(); err != nil {
+		return err
+	}
+	if err := cl.checkJudges(); err != nil {
 		return err
 	}
 	if !(cl.Share >= 0 && cl.Share <= 1) {

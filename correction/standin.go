@@ -32,6 +32,8 @@ type meaning struct {
 // meanings lists the features in the order in which stand-ins are made.
 var meanings = append(fieldMeanings(), []meaning{
 	{NeedsReturnedNames, func(*Correction) bool { return false }, withoutReturnedNames}, // see Correction.needs
+	{NeedsReturnedJudges, func(*Correction) bool { return false }, withoutReturnedJudges},
+	{NeedsReturnedExcept, func(*Correction) bool { return false }, withoutReturnedExcept},
 	{NeedsExactPseudonyms, (*Correction).usesExactPseudonyms, withoutExactPseudonyms},
 	{NeedsSealedUsers, func(*Correction) bool { return false }, func(*Correction) string { return "" }},
 	{"when.claims", freesByClaim, withoutFreeing},

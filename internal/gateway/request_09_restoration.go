@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -118,8 +119,27 @@ func (rs *restorationStage) watch(c *call, rl *ruleset.Ruleset, returns []correc
 			}
 			all = append(all, d)
 		}
+		if c.req.Generates || x.rt.Op == wire.OpBatch {
+			for i := range r.Clause.Judges {
+				all = append(all, rs.findJudge(rl, &r.Clause.Judges[i]))
+			}
+		}
 		s.Send(counter, all)
 	})
+}
+
+// defaultJudgeThreshold is the score at which a detector without a threshold matches, as in a filter.
+const defaultJudgeThreshold = 0.5
+
+// findJudge returns the detector for an eval's judge. If this gateway lacks it, the response counts as unchecked.
+func (rs *restorationStage) findJudge(rl *ruleset.Ruleset, judge *correction.Judge) stage.Detector {
+	d := stage.Detector{Name: judge.Eval, Direction: monitor.Output}
+	if judge.Filter.Detector == correction.DetectorPatterns {
+		d.Patterns = rl.FindJudge(judge.Eval)
+	} else if scorer := rs.x.catalog.Watchers[judge.Filter.Detector]; scorer != nil {
+		d.Classifier = scorer.At(cmp.Or(judge.Filter.Threshold, defaultJudgeThreshold))
+	}
+	return d
 }
 
 // joinBatch notes the verdict on requests of a batch. The batch counts as one call.

@@ -94,7 +94,13 @@ func (w *Caller) unknownInStage(cl *correction.Clause) []string {
 			return nil
 		}
 	}
+	if w.Known["orgs"] && slices.Contains(cl.ExceptOrgs, w.Org) {
+		return nil
+	}
 	unknown := w.unknownIn(&cl.Scope)
+	if len(cl.ExceptOrgs) > 0 && !w.Known["orgs"] {
+		unknown = append(unknown, "orgs")
+	}
 	if len(cl.Names) > 0 && !w.Known["users"] {
 		unknown = append(unknown, "users")
 	}

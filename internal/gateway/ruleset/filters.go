@@ -16,6 +16,7 @@ import (
 // filters has the compiled filters of one ruleset, and the combinations of them that requests share.
 type filters struct {
 	byCorrection map[*correction.Correction]*compiledFilter // Several rulesets can share it.
+	judges       map[string]compiledJudge                   // by eval
 
 	mu           sync.Mutex // taken to create a combination; finding one needs no lock
 	combinations sync.Map   // the IDs of the corrections → *filter.Guard
@@ -36,8 +37,12 @@ type compiledFilter struct {
 func (c *Compiler) compileFilters(policy *correction.Policy, classifiers map[string]filter.Scorer, before map[*correction.Correction]*compiledFilter) *filters {
 	var rules []*correction.Rule
 	var fingerprints []string
+	var staged []*correction.Correction
 	reused := 0
 	policy.Each(func(r *correction.Rule) bool {
+		if len(r.Correction.Returned) > 0 {
+			staged = append(staged, r.Correction)
+		}
 		if r.Filter() == nil && r.DisabledFeatures()&wire.AllTools == 0 && !r.DisablesNamedTools() {
 			return true
 		}
@@ -51,8 +56,9 @@ func (c *Compiler) compileFilters(policy *correction.Policy, classifiers map[str
 		return true
 	})
 	c.Blocked.Keep(fingerprints)
+	judges := c.compileJudges(staged)
 	if reused == len(rules) && reused == len(before) {
-		return &filters{byCorrection: before}
+		return &filters{byCorrection: before, judges: judges}
 	}
 	compiled := make(map[*correction.Correction]*compiledFilter, len(rules))
 	for _, r := range rules {
@@ -62,7 +68,7 @@ func (c *Compiler) compileFilters(policy *correction.Policy, classifiers map[str
 		}
 		compiled[r.Correction] = f
 	}
-	return &filters{byCorrection: compiled}
+	return &filters{byCorrection: compiled, judges: judges}
 }
 
 func (c *Compiler) compileFilter(r *correction.Rule, classifiers map[string]filter.Scorer) *compiledFilter {

@@ -66,6 +66,7 @@ type Compiler struct {
 	Log        *slog.Logger
 
 	redactsResponses atomic.Bool
+	judges           map[string]compiledJudge // of the last ruleset
 }
 
 // MayHaveRedacted reports whether any of its rulesets has had a filter that redacts responses.

@@ -17,7 +17,7 @@ import (
 type Detector struct {
 	Filter     string           // id of the correction whose filter it is; "" for a watched detector
 	Action     string           // of that filter
-	Name       string           // of a watched detector
+	Name       string           // of a watched detector, or the ID of the eval whose judge it is
 	Direction  string           // input, output or both
 	Patterns   *filter.Guard    // run on the call's goroutine
 	Classifier *monitor.Monitor // runs in the background
