@@ -66,6 +66,8 @@ type Restoration struct {
 
 	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
 
+	Coverage *RestorationCoverage `json:"coverage,omitempty"` // missing: the control plane runs release 0.4 or earlier
+
 	Corrections []string                       `json:"corrections"`
 	Models      []string                       `json:"models,omitempty"` // of its corrections; missing: all
 	Incident    string                         `json:"incident,omitempty"`
@@ -89,6 +91,28 @@ type Restoration struct {
 	RequestedAt time.Time           `json:"requested_at"`
 	History     []RestorationChange `json:"history,omitempty"` // the last 200 entries, oldest first; not in lists
 }
+
+// RestorationCoverage says what could show that the problem is back, and when dependent systems return.
+type RestorationCoverage struct {
+	CanMatch bool     `json:"can_match"`        // a judge, a lifted filter or a watched detector checks requests, so finds can be above 0
+	Judges   []string `json:"judges,omitempty"` // the evals whose judges check responses
+
+	UntestedModels []string          `json:"untested_models,omitempty"` // those that it restores and no eval covers; only until it has ended
+	Dependents     []DependentReturn `json:"dependents,omitempty"`      // in the order of their return; only until it has ended
+}
+
+// DependentReturn says when a dependent system of the plan gets its access back.
+type DependentReturn struct {
+	Name        string `json:"name"`
+	Criticality string `json:"criticality"`
+	FirstStage  int    `json:"first_stage"` // the first stage that may serve some of its requests; 0: none does
+	Stage       int    `json:"stage"`       // the first stage that serves all its callers; 0: only the final lift does
+	Says        string `json:"says"`        // the same in words, such as "returns in stage 3"
+}
+
+// CannotMatch reports whether it is known that nothing checks the restoration's requests. A lack of matches is then no
+// reason for a stage to pass.
+func (r *Restoration) CannotMatch() bool { return r.Coverage != nil && !r.Coverage.CanMatch }
 
 // RestorationStage is a stage with all its defaults, and its state.
 type RestorationStage struct {
@@ -124,7 +148,7 @@ type RestorationCounts struct {
 	Errors    int64     `json:"errors"`     // the provider failed
 	Cut       int64     `json:"cut"`        // ended by a correction or a filter
 	Refused   int64     `json:"refused"`    // by the cap or by another correction
-	Finds     int64     `json:"finds"`      // by the restored filters and the watched detectors
+	Finds     int64     `json:"finds"`      // by the judges of evals, the restored filters and the watched detectors
 	WatchedMS int64     `json:"watched_ms"` // time in which every gateway has reported
 }
 

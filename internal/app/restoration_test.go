@@ -294,7 +294,7 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
 	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
 	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "c-3 (Model sim-large stopped for organization globex)", "No stage covers all callers")
-	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); len(v.Warnings) > 0 {
+	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); strings.Contains(strings.Join(v.Warnings, " "), "does not lift") {
 		t.Errorf("%q", v.Warnings)
 	}
 	if review := in.printed("after-action", "show", "c-1", "--full"); !strings.Contains(review, "applied c-1: Model sim-large stopped.") || strings.Contains(review, "access restored") {

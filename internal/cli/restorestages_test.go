@@ -19,7 +19,11 @@ import (
 func makeRestoration(idle ...int) *api.Restoration {
 	v := &api.Restoration{ID: "rs-1", Corrections: []string{"c-1"}}
 	for i, x := range stage.Default().Filled().Steps {
-		v.Steps = append(v.Steps, api.RestorationStage{Stage: x, NoTraffic: slices.Contains(idle, i+1)})
+		step := api.RestorationStage{Stage: x, Expected: new(int64(100)), NoTraffic: slices.Contains(idle, i+1)}
+		if step.NoTraffic {
+			*step.Expected = 0
+		}
+		v.Steps = append(v.Steps, step)
 	}
 	return v
 }
@@ -63,6 +67,16 @@ func TestRestorePreview_NamesTheMinimumAndHowToFinishSooner(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration()))
 	f.run(t, "restore", "c-1", "--preview").want(t, 0, "above 20% in at least 20 requests", "hint: To finish sooner")
+}
+
+func TestRestorePreview_SuggestsNoStagesWithoutTraffic(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration(1, 2, 3)))
+	got := f.run(t, "restore", "c-1", "--preview")
+	got.want(t, 0, "recent traffic is too low")
+	if strings.Contains(got.out, "next:") || strings.Contains(got.out, "100% --soak") {
+		t.Errorf("it suggests stages that cannot pass:\n%s", got.out)
+	}
 }
 
 func TestRestorePreview_RepeatsFlagsButNoToken(t *testing.T) {

@@ -144,6 +144,7 @@ type approvalData struct {
 	Eval        *api.EvaluationView // that the request is to run
 	EvalValues  values.Rows         // nil if its file cannot be read
 	Stages      []requestedStage
+	cannotMatch bool           // nothing checks the requests of these stages
 	Others      []approvalView // pending requests that the reader can approve, oldest first
 	Form        incidentForm
 }
@@ -186,6 +187,7 @@ func (v *visit) showApproval(form incidentForm) error {
 		}
 		if err == nil {
 			d.Stages = d.listStages(r)
+			d.cannotMatch = r.CannotMatch() && slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Code == "not_watched" })
 		}
 	case "evaluate":
 		if eval, err := fetchPointer(v, ops.Call(ops.GetEvaluation, a.Subject)); err == nil {

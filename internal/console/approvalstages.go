@@ -59,13 +59,29 @@ func (d *approvalData) Expected(stage int) *int64 {
 }
 
 // PassConditions returns what must hold for a stage to pass.
-func (*approvalData) PassConditions(s api.RestorationStage) []string {
-	return labelGateConditions(s.Pass, stages.Pass, stages.Keys(stages.Eval, s.Reads()))
+func (d *approvalData) PassConditions(s api.RestorationStage) []string {
+	gate := d.omitIdleConditions(s).Pass
+	if gate == "" && !s.Concealed() {
+		return []string{"Only its soak time and its requests"}
+	}
+	return labelGateConditions(gate, stages.Pass, stages.Keys(stages.Eval, s.Reads()))
 }
 
 // BreachConditions returns what closes a stage.
-func (*approvalData) BreachConditions(s api.RestorationStage) []string {
-	return labelGateConditions(s.Breach, stages.Breach, nil)
+func (d *approvalData) BreachConditions(s api.RestorationStage) []string {
+	gate := d.omitIdleConditions(s).Breach
+	if gate == "" && !s.Concealed() {
+		return []string{"Only missing data"}
+	}
+	return labelGateConditions(gate, stages.Breach, nil)
+}
+
+// omitIdleConditions leaves out a stage's conditions on matches, if nothing could match.
+func (d *approvalData) omitIdleConditions(s api.RestorationStage) stages.Stage {
+	if d.cannotMatch {
+		return s.WithoutFinds()
+	}
+	return s.Stage
 }
 
 // labelGateConditions names the conditions of a gate as the requester's form did. Other conditions get words of their own.

@@ -62,7 +62,7 @@ var eventStyles = map[string]eventStyle{
 
 	"evaluation": {Icon: "flask"}, "evaluation.requested": auditStyle, "evaluation.started": auditStyle,
 
-	"restoration": {Icon: "undo", Tone: "info"}, "restoration.baseline": auditStyle, "restoration.soaked": auditStyle, "restoration.agreed": auditStyle,
+	"restoration": {Icon: "undo", Tone: "info"}, "restoration.baseline": auditStyle, "restoration.soaked": auditStyle, "restoration.watched": auditStyle, "restoration.agreed": auditStyle,
 	"restoration.breached": failureStyle, "restoration.tightened": failureStyle, "restoration.done": {Icon: "check", Tone: "ok"},
 
 	"after_action.completed": {Icon: "file"},

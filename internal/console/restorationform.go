@@ -212,7 +212,7 @@ func (d *restorationForm) applyEdits(planned *api.Restoration, form url.Values) 
 	case form.Get("edit") == "add" && e.CanAdd():
 		e.addStage()
 	case form.Get("edit") == "orgs" && len(planned.Orgs) > 0:
-		e.assignOrgs(planned.Orgs)
+		e.assignOrgs(listOrgsForStages(planned))
 	}
 	steps, err := e.parseSteps()
 	if err != nil {
@@ -229,6 +229,20 @@ func (d *restorationForm) applyEdits(planned *api.Restoration, form url.Values) 
 	}
 	d.Request.Unwatched, err = correction.ParseDuration(planned.Unwatched)
 	return err
+}
+
+// listOrgsForStages returns the organizations that can each get a stage. The last one stands for everyone else, which
+// includes the safety-critical ones.
+func listOrgsForStages(planned *api.Restoration) []string {
+	var early, critical []string
+	for _, org := range planned.Orgs {
+		if slices.ContainsFunc(planned.Steps, func(x api.RestorationStage) bool { return slices.Contains(x.ExceptOrgs, org) }) {
+			critical = []string{org}
+		} else {
+			early = append(early, org)
+		}
+	}
+	return append(early, critical...)
 }
 
 // start requests the restoration that the reader saw, and returns the address of the next page.

@@ -70,6 +70,14 @@ func (d *restorationData) Starved() bool {
 	return 100*float64(d.Requests()) < max(1, d.Progress())*float64(d.Coming().Needs())
 }
 
+// ApprovalWarnings returns the warnings of the open approval request that the restoration does not have itself.
+func (d *restorationData) ApprovalWarnings() []api.Warning {
+	if d.Approval == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.Approval.Warnings), func(w api.Warning) bool { return slices.Contains(d.Warnings, w.Detail) })
+}
+
 // GateLabel returns the words that the form has for a condition, or "" if it has none.
 func (d *restorationData) GateLabel(condition string) string {
 	for _, option := range listGateOptions(stages.Keys(stages.Eval, d.Steps[max(0, d.Step-1)].Reads())) {

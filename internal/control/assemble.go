@@ -111,6 +111,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.peers = peers.New(k, c.correct, c.casework.Inbox)
 	c.approvals.AddBundle = c.peers.AddBundle
 	c.restorations.Eval = c.evaluations.Gate
+	c.restorations.ReadJudge = c.evaluations.ReadJudge
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)

@@ -111,7 +111,7 @@ func describeUsers(users []string) string {
 
 // Clause returns what a filled stage gives back of one correction, without its name and its state.
 func (x *Stage) Clause(correctionID, seed string) correction.Clause {
-	clause := correction.Clause{Scope: x.Scope(), Share: *x.Share, Seed: seed, By: x.By, Cap: x.Cap}
+	clause := correction.Clause{Scope: x.Scope(), Share: *x.Share, Seed: seed, By: x.By, Cap: x.Cap, ExceptOrgs: x.ExceptOrgs}
 	if x.Named != nil && slices.Contains(x.Named.Corrections, correctionID) {
 		clause.Share = 1
 		clause.Names = x.Named.Users

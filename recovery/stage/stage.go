@@ -52,6 +52,8 @@ type Stage struct {
 	Breach   string              `json:"breach,omitempty" yaml:"breach,omitempty"`     // CEL: access is restricted again as soon as this is true
 
 	Named *NamedUsers `json:"named,omitzero" yaml:"named,omitempty"` // the users that it returns by name; only Andon sets it
+
+	ExceptOrgs []string `json:"except_orgs,omitempty" yaml:"except_orgs,omitempty"` // safety-critical organizations that return later; only Andon sets it
 }
 
 // NamedUsers are the users that a stage returns by name, instead of drawing its share of verified identities.
@@ -162,6 +164,9 @@ func (x *Stage) Callers() string {
 	if len(x.Surfaces) > 0 {
 		text += " on " + strings.Join(x.Surfaces, ", ")
 	}
+	if len(x.ExceptOrgs) > 0 {
+		text += " except " + words.Few(x.ExceptOrgs, shownUsers)
+	}
 	return text + x.describeCap()
 }
 
@@ -197,8 +202,14 @@ func OpenFor(open []Stage) string {
 
 // Terms says when a filled stage passes and when it is breached.
 func (x *Stage) Terms() string {
-	return fmt.Sprintf("passes after %s and %s if %s; closes if %s",
-		x.Soak, words.Plural(*x.Samples, "request"), DescribeGate(x.Pass), DescribeGate(x.Breach))
+	text := fmt.Sprintf("passes after %s and %s", x.Soak, words.Plural(*x.Samples, "request"))
+	if x.Pass != "" { // See WithoutFinds.
+		text += " if " + DescribeGate(x.Pass)
+	}
+	if x.Breach != "" {
+		text += "; closes if " + DescribeGate(x.Breach)
+	}
+	return text
 }
 
 // Scope returns who and surfaces as one scope.

@@ -96,7 +96,11 @@ func (p *player) playFailedStage(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.printItem("A stage passes if %s", stage.DescribeGate(first.Steps[0].Pass))
+	shown := first.Steps[0].Stage
+	if first.CannotMatch() {
+		shown = shown.WithoutFinds()
+	}
+	p.printItem("A stage passes if %s", stage.DescribeGate(shown.Pass))
 	if err := p.awaitStagePassed(ctx, 1); err != nil {
 		return err
 	}

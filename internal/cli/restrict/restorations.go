@@ -284,6 +284,9 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), term.Prose(v.Why))
 	}
 	c.printStages(v)
+	if v.Live() {
+		c.printJudgesAndDependents(v)
+	}
 	if full {
 		c.printGatesAndHistory(v)
 	}

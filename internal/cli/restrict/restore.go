@@ -90,6 +90,10 @@ Gates are CEL expressions over served, errors, cut, refused, finds (filter and d
 error_rate, p95_ms, before.error_rate, before.p95_ms, probes, signals['TYPE'] and eval['NAME'].
 under(finds, served, 0.001) tests a rate with 95% confidence. Missing data never passes a gate.
 
+If the judge of one of the incident's evals is a filter or a detector, it checks real responses, and
+its matches count as finds. The plan's safety-critical systems return last, unless a stage names
+their organizations.
+
 --stages gives every stage the soak time, request count and gates of the first stage, and drops any
 who, surfaces and cap. If a correction names its users, each stage returns its percentage of them by
 name. Otherwise percentages apply to verified identities, so users who are named only in a request's

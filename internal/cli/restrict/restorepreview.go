@@ -12,7 +12,6 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -33,6 +32,7 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 	}
 	term.Table(c.Stdout, rows)
 	c.printGates(v)
+	c.printJudgesAndDependents(v)
 	c.Printf("Until it passes, a stage also restricts access again after %s without gateway data or the control plane.\n", v.Unwatched)
 	c.Printf("The stages come from %s.\n", v.Source)
 	for _, t := range v.Traffic {
@@ -74,7 +74,9 @@ func (c *command) printGates(v *api.Restoration) {
 		return
 	}
 	matches := "filter"
-	if len(v.Watch) > 0 {
+	if v.Coverage != nil && len(v.Coverage.Judges) > 0 {
+		matches = "filter or judge"
+	} else if len(v.Watch) > 0 {
 		matches = "filter or detector"
 	}
 	for i, x := range v.Steps {
@@ -87,17 +89,40 @@ func (c *command) printGates(v *api.Restoration) {
 			}
 			subject = fmt.Sprintf("From stage %d on, a stage", i+1)
 		}
-		if x.Pass == stage.DefaultPass {
+		shown := x.Stage
+		if v.CannotMatch() {
+			shown = x.WithoutFinds()
+		}
+		switch shown.Pass {
+		case stage.DefaultPass:
 			c.Printf("%s passes if probes succeed, errors stay below 5%% and no %s matches.\n", subject, matches)
-		} else {
-			c.Printf("%s passes if %s.\n", subject, stage.DescribeGate(x.Pass))
+		case "":
+			c.Printf("%s passes once it has had its soak time and its requests.\n", subject)
+		default:
+			c.Printf("%s passes if %s.\n", subject, stage.DescribeGate(shown.Pass))
 		}
-		if x.Breach == stage.DefaultBreach {
-			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%% in at least %s.\n",
-				subject, matches, words.Plural(max(5, *x.Samples), "request"))
-		} else {
-			c.Printf("%s restricts access again as soon as %s.\n", subject, stage.DescribeGate(x.Breach))
+		afterErrors := "after 5 errors with an error rate above 20% in at least " + words.Plural(max(5, *x.Samples), "request")
+		switch {
+		case shown.Breach == stage.DefaultBreach:
+			c.Printf("%s restricts access again after 5 %s matches, or %s.\n", subject, matches, afterErrors)
+		case x.Breach == stage.DefaultBreach:
+			c.Printf("%s restricts access again %s.\n", subject, afterErrors)
+		case shown.Breach != "":
+			c.Printf("%s restricts access again as soon as %s.\n", subject, stage.DescribeGate(shown.Breach))
 		}
+	}
+}
+
+// printJudgesAndDependents prints which evals check the responses of a restoration, and when its dependent systems return.
+func (c *command) printJudgesAndDependents(v *api.Restoration) {
+	if v.Coverage == nil {
+		return
+	}
+	for _, eval := range v.Coverage.Judges {
+		c.Printf("The judge of eval %s checks the responses to the callers that each stage adds.\n", eval)
+	}
+	for _, system := range v.Coverage.Dependents {
+		c.Printf("Dependent system %s (criticality %s) %s.\n", system.Name, system.Criticality, system.Says)
 	}
 }
 
@@ -120,16 +145,20 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 		step.Who = words.Any(p.Allowed)
 	}
 	hasOwnStages := slices.ContainsFunc([]string{"stages", "soak", "file"}, flags.Changed)
-	if !hasOwnStages && !v.Steps[0].Concealed() {
+	if !hasOwnStages && canFinishSooner(v) {
 		c.Printf("hint: To finish sooner, preview fewer or shorter stages, for example with --stages 100%% --soak 1m.\n")
 	}
 	args, omit := slices.Clone(ids), []string{"preview", "follow"}
-	if shares, soak := mergeIdleStages(v.Steps); shares != nil {
-		c.Printf("A stage without traffic cannot pass, so the next command uses %s of %s instead of %d, with the same gates.\n",
-			words.Plural(int64(len(shares)), "stage"), soak, len(v.Steps))
+	if slices.ContainsFunc(v.Steps, isExpectedToStall) {
+		shares, soak := fitStagesToTraffic(v.Steps)
+		if shares == nil {
+			c.Printf("A stage cannot pass until it gets the requests that it needs, and recent traffic is too low for these stages.\n")
+			c.Printf("hint: Choose other stages with --stages or --file. If you will send the requests yourself, repeat this command without --preview.\n")
+			return
+		}
+		c.Printf("A stage without enough traffic cannot pass, so the next command uses %s of %s, with the same gates.\n",
+			words.Plural(int64(len(shares)), "stage"), soak)
 		args, omit = append(args, "--stages", strings.Join(shares, ","), "--soak", soak.String()), append(omit, "stages", "soak")
-	} else if slices.ContainsFunc(v.Steps, func(x api.RestorationStage) bool { return x.NoTraffic }) {
-		c.Printf("A stage stays open until it gets the requests that it needs. To use other stages, add --stages or --file.\n")
 	}
 	if v.Command.LacksApprovers() {
 		c.Printf("%s %s\n", tooFewApprovers, term.BreakGlassEffect)
@@ -164,25 +193,6 @@ func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 		c.Printf("  %s\n", words.SetStatus.On(in.ID, "resolved"))
 	}
 	c.Printf("  %s\n", words.CloseIncident.On(in.ID, closing...))
-}
-
-// mergeIdleStages returns the shares that remain if each stage without traffic is merged into a neighbor, and the
-// longest soak time. It returns nil if there is nothing to merge, or if --stages would lose a scope, cap or gate.
-func mergeIdleStages(steps []api.RestorationStage) (shares []string, soak correction.Duration) {
-	first, last := &steps[0], &steps[len(steps)-1]
-	for _, x := range steps {
-		if !isPlainShare(&x) || x.By != first.By || x.Pass != first.Pass || x.Breach != first.Breach || *x.Samples != *first.Samples {
-			return nil, 0
-		}
-		if soak = max(soak, x.Soak); !x.NoTraffic {
-			shares = append(shares, stage.Percent(*x.Share))
-		}
-	}
-	shares = append(shares[:max(0, len(shares)-1)], stage.Percent(*last.Share))
-	if len(shares) == len(steps) {
-		return nil, 0
-	}
-	return shares, soak
 }
 
 // repeatFlags returns the flags that were given as arguments for another command line, except those in omit.

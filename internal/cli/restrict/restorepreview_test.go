@@ -12,30 +12,50 @@ import (
 	"andon/recovery/stage"
 )
 
-// makeDefaultStages returns the default stages, of which those numbered in idle get no traffic.
-func makeDefaultStages(idle ...int) (steps []api.RestorationStage) {
-	for _, x := range stage.Default().Filled().Steps {
-		steps = append(steps, api.RestorationStage{Stage: x})
-	}
-	for _, n := range idle {
-		steps[n-1].NoTraffic = true
+// makeDefaultStages returns the default stages, which expect these numbers of requests.
+func makeDefaultStages(expected ...int64) (steps []api.RestorationStage) {
+	for i, x := range stage.Default().Filled().Steps {
+		steps = append(steps, api.RestorationStage{Stage: x, Expected: &expected[i], NoTraffic: expected[i] == 0})
 	}
 	return steps
 }
 
-func TestMergeIdleStages(t *testing.T) {
+func TestFitStagesToTraffic(t *testing.T) {
 	for _, tc := range []struct {
-		idle []int
-		want string
-	}{{nil, ""}, {[]int{1}, "50%,100%"}, {[]int{2}, "10%,100%"}, {[]int{3}, "10%,100%"}, {[]int{2, 3}, "100%"}, {[]int{1, 2, 3}, "100%"}} {
-		shares, soak := mergeIdleStages(makeDefaultStages(tc.idle...))
-		if got := strings.Join(shares, ","); got != tc.want || got != "" && soak.String() != "15m" {
-			t.Errorf("idle stages %v: got %q for %s, want %q for 15m", tc.idle, got, soak, tc.want)
+		expected     []int64
+		shares, soak string
+	}{
+		{[]int64{0, 100, 100}, "50%,100%", "15m"},
+		{[]int64{100, 0, 100}, "10%,100%", "15m"},
+		{[]int64{100, 100, 0}, "10%,100%", "15m"},
+		{[]int64{100, 0, 0}, "100%", "15m"},
+		{[]int64{2, 100, 100}, "50%,100%", "15m"},
+		{[]int64{10, 100, 100}, "10%,50%,100%", "15m"},
+		{[]int64{0, 0, 6}, "100%", "1h"},
+		{[]int64{0, 0, 0}, "", ""},
+	} {
+		shares, soak := fitStagesToTraffic(makeDefaultStages(tc.expected...))
+		if got := strings.Join(shares, ","); got != tc.shares || got != "" && soak.String() != tc.soak {
+			t.Errorf("expected requests %v: got %q for %s, want %q for %s", tc.expected, got, soak, tc.shares, tc.soak)
 		}
 	}
 }
 
-func TestMergeIdleStages_KeepsCustomStages(t *testing.T) {
+func TestCanFinishSooner_OnlyWithEnoughTrafficAndNoCriticalSystem(t *testing.T) {
+	busy := &api.Restoration{Steps: makeDefaultStages(100, 100, 100)}
+	if !canFinishSooner(busy) {
+		t.Error("a minute of this traffic is enough")
+	}
+	if canFinishSooner(&api.Restoration{Steps: makeDefaultStages(20, 20, 20)}) {
+		t.Error("a minute has fewer than 20 requests")
+	}
+	busy.Steps[0].ExceptOrgs = []string{"hospital"}
+	if canFinishSooner(busy) {
+		t.Error("one stage would bring the hospital back with everyone else")
+	}
+}
+
+func TestFitStagesToTraffic_KeepsCustomStages(t *testing.T) {
 	for name, change := range map[string]func(*stage.Stage){
 		"pass":    func(x *stage.Stage) { x.Pass = "errors == 0" },
 		"breach":  func(x *stage.Stage) { x.Breach = "errors > 0" },
@@ -44,20 +64,20 @@ func TestMergeIdleStages_KeepsCustomStages(t *testing.T) {
 		"who":     func(x *stage.Stage) { x.Who = &correction.Scope{Orgs: []string{"acme"}} },
 		"names":   func(x *stage.Stage) { x.Named = &stage.NamedUsers{Users: []string{"u-1"}, Only: true} },
 	} {
-		steps := makeDefaultStages(1)
+		steps := makeDefaultStages(0, 100, 100)
 		change(&steps[1].Stage)
-		if shares, _ := mergeIdleStages(steps); shares != nil {
+		if shares, _ := fitStagesToTraffic(steps); shares != nil {
 			t.Errorf("--stages %v would drop the %s of stage 2", shares, name)
 		}
 	}
 }
 
-func TestMergeIdleStages_KeepsConcealedStages(t *testing.T) {
-	steps := makeDefaultStages(1)
+func TestFitStagesToTraffic_KeepsConcealedStages(t *testing.T) {
+	steps := makeDefaultStages(0, 100, 100)
 	for i, x := range steps {
 		steps[i].Stage = stage.Stage{Share: x.Share, Soak: x.Soak, Samples: x.Samples}
 	}
-	if shares, _ := mergeIdleStages(steps); shares != nil {
+	if shares, _ := fitStagesToTraffic(steps); shares != nil {
 		t.Errorf("--stages %v would replace gates that the reader cannot see", shares)
 	}
 }

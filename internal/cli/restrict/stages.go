@@ -155,7 +155,8 @@ func stepsOf(v *api.Restoration, without int) (s stage.Stages, err error) {
 			"You cannot change single values of these stages, because the incident is need-to-know and their conditions are hidden from you.")
 	}
 	for _, x := range v.Steps[min(without, len(v.Steps)-1):] {
-		x.Named = nil // The control plane chooses the users again.
+		x.Named = nil // The control plane chooses the users again, and the organizations that return last.
+		x.ExceptOrgs = nil
 		s.Steps = append(s.Steps, x.Stage)
 	}
 	s.Watch, s.Every = v.Watch, v.Every

@@ -128,6 +128,7 @@ func Conceal(c correction.Correction) correction.Correction {
 	out.Returned = slices.Clone(c.Returned)
 	for i := range out.Returned {
 		out.Returned[i].Scope = ConcealScope(out.Returned[i].Scope)
+		out.Returned[i].Judges = nil
 		if len(out.Returned[i].Names) > 0 {
 			out.Returned[i].Names = []string{HiddenText}
 		}

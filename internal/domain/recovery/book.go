@@ -114,7 +114,7 @@ func (r *Record) After(m incident.Meta, e *Event) (*Record, error) {
 	case (r == nil) != (e.Type == TypeRequested):
 		return nil, errors.New("a restoration's history must begin with exactly one request to start it")
 	case r == nil:
-		n = Record{ID: e.ID, Corrections: e.Corrections, Incident: e.Incident, Seed: e.Seed, Before: e.Before, State: Waiting}
+		n = Record{ID: e.ID, Corrections: e.Corrections, Incident: e.Incident, Seed: e.Seed, Before: e.Before, Judges: e.Judges, State: Waiting}
 	case !r.Live():
 		return nil, errors.New("the restoration has already ended")
 	default:
@@ -123,7 +123,7 @@ func (r *Record) After(m incident.Meta, e *Event) (*Record, error) {
 	if err := n.take(m, e); err != nil {
 		return nil, err
 	}
-	if e.Type != TypeSoaked {
+	if e.Type != TypeSoaked && e.Type != TypeWatched {
 		n.History = append(slices.Clip(n.History), Change{At: m.At, By: m.Actor, Entry: m.Seq, Event: e})
 	}
 	n.Alerted = e.Alarms() || n.Alerted && !e.Settles
@@ -211,6 +211,8 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 		}
 		r.Open = false
 		r.stop(Done, e)
+	case TypeWatched:
+		r.Judges = e.Judges
 	case TypeSoaked:
 		r.Count.takeCounts(e)
 		r.Count.Soaked = time.Duration(e.Soaked)

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -30,10 +31,11 @@ const (
 	TypeBaseline  = "restoration.baseline" // of one correction, whose stages will read it; it has no id
 
 	TypeOverridden = "restoration.overridden" // it continues although some evals or criteria are unmet
+	TypeWatched    = "restoration.watched"    // other judges check its responses from now on
 )
 
 // Types lists the types of entries.
-var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline, TypeOverridden}
+var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline, TypeOverridden, TypeWatched}
 
 // Event is the body of an entry.
 type Event struct {
@@ -57,6 +59,8 @@ type Event struct {
 
 	Unmet    []Unmet  `json:"unmet,omitempty"`    // overridden: what the override covers
 	Announce []string `json:"announce,omitempty"` // requested: what notices say has changed
+
+	Judges []correction.Judge `json:"judges,omitempty"` // requested, watched: all that check its responses
 
 	Whom     string `json:"whom,omitempty"`     // opened: the stage's callers, in words
 	Versions string `json:"versions,omitempty"` // opened: of the models that are served
@@ -148,6 +152,8 @@ func (e *Event) Says() string {
 		text = step + " has been watched for " + e.Soaked.String()
 	case TypeOverridden:
 		text = "an override let restoration " + e.ID + " continue although " + ListUnmet(e.Unmet)
+	case TypeWatched:
+		text = "the evals whose judges check the responses of restoration " + e.ID + " are now: " + cmp.Or(strings.Join(ListEvals(e.Judges), ", "), "none")
 	case TypeBaseline:
 		text = "the error rate and latency from before correction " + all + " were recorded as a baseline"
 	}

@@ -55,6 +55,7 @@ type Record struct {
 	Digest      string       // of Stages and Corrections
 	Seed        string
 	Before      *Baseline
+	Judges      []correction.Judge // of the evals that check the responses of the widest open stage
 
 	State    string
 	Cause    string // of Paused, Tightened, Aborted, or a Done that did not pass its stages
@@ -139,6 +140,7 @@ func (r *Record) Clauses(correctionID string) (out []correction.Clause) {
 		c.Proven = i < r.Proven
 		if i == len(r.names)-1 {
 			c.Watch = r.Stages.Watch
+			c.Judges = r.Judges
 		}
 		if !c.Proven {
 			c.Unwatched = r.Stages.Unwatched
@@ -146,6 +148,14 @@ func (r *Record) Clauses(correctionID string) (out []correction.Clause) {
 		out = append(out, c)
 	}
 	return out
+}
+
+// ListEvals returns the IDs of the evals that some judges belong to.
+func ListEvals(judges []correction.Judge) (ids []string) {
+	for i := range judges {
+		ids = append(ids, judges[i].Eval)
+	}
+	return ids
 }
 
 // Holds reports whether a correction has the restoration's clauses. It has not if another command has set it back.

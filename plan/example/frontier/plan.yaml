@@ -15,6 +15,7 @@ restoration_criteria: {binding: true}
 
 # "andon restore" restores access in these stages. Each stage inherits soak, samples,
 # pass and breach from the previous stage, unless it sets its own.
+# The hospital is safety-critical, so it returns only in the last stage.
 restoration:
   steps:
     - surfaces: [inside-agents]

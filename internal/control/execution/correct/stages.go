@@ -50,6 +50,13 @@ func stagesLeft(s *state.State, id string) string {
 	return left
 }
 
+// CanMatch reports whether anything checks the requests of a restoration with these stages: the judge of an eval, a
+// filter that it lifts, or a watched detector.
+func CanMatch(s *state.State, r *recovery.Record, stages *stage.Stages) bool {
+	isFilter := func(id string) bool { return s.Correction(id).Params.Filter != nil }
+	return len(r.Judges)+len(stages.Watch) > 0 || slices.ContainsFunc(r.Corrections, isFilter)
+}
+
 // stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
 func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time) (out []api.ActChange) {
 	if e.Type != recovery.TypeAgreed {
@@ -64,14 +71,21 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 		}
 		return []api.ActChange{v}
 	}
+	describeTerms := func(x *stage.Stage) string {
+		r := s.Restorations.Get(e.ID)
+		if r != nil && !CanMatch(s, r, e.Stages) {
+			x = new(x.WithoutFinds())
+		}
+		return x.Terms()
+	}
 	now := "restricted"
 	for i, x := range e.Stages.Steps {
 		if r := s.Restorations.Get(e.ID); r != nil && r.Open && i == r.Proven { // its callers are served already
-			now = "open for " + stage.OpenFor(r.Stages.Steps[:r.Step()]) + "; " + r.Stage().Terms()
+			now = "open for " + stage.OpenFor(r.Stages.Steps[:r.Step()]) + "; " + describeTerms(r.Stage())
 		}
 		served := stage.OpenFor(e.Stages.Steps[:i+1])
 		if i >= e.To {
-			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + x.Terms(),
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + describeTerms(&x),
 				Stage: &api.RestorationStage{Stage: x, Whom: x.Whom(), State: "closed"}})
 		}
 		now = served

@@ -33,17 +33,7 @@ func (c *Service) lockingEvalGate(_ *state.State, eval *evaluation.Case, lifts [
 // FindUnmet returns what speaks against ending some corrections: the evals of their incidents that have not passed,
 // and the unmet criteria of the corrections and of the decisions that applied them. The evals of otherIncident count too, if it is not "".
 func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherIncident string) (unmet []recovery.Unmet) {
-	incidents := s.IncidentsWith(corrections...)
-	if in := s.Book().Root(otherIncident); in != nil {
-		incidents = append(incidents, in.ID)
-	}
-	for _, eval := range s.Evaluations.All() {
-		if eval.ReplacedBy != "" || !slices.Contains(incidents, s.Book().Root(eval.Incident).ID) {
-			continue
-		}
-		if removed := !EvalFile(s, eval).RemovedAt.IsZero(); removed && !eval.FailedLast() {
-			continue // removing the file retires an eval, but must not be a way around its failure
-		}
+	for _, eval := range ListEvals(s, corrections, otherIncident) {
 		if holds, why := gate(s, eval, corrections); holds != evaluation.Yes {
 			failing := holds == evaluation.No || eval.FailedLast()
 			unmet = append(unmet, recovery.Unmet{ID: eval.ID, Failing: failing, Failures: eval.Failures(), Detail: why})

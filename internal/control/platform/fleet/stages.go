@@ -64,6 +64,8 @@ func (p *Point) explainWithheld(cl *correction.Clause, revision uint64) string {
 	switch {
 	case !p.KnowsStages():
 		return "is too old to restore access in stages"
+	case p.cannotJudge(cl):
+		return "is too old to check responses with an eval's judge"
 	case cl.Proven && (hasPolicy || p.Seen.IsZero()): // A stage that has passed needs no control plane.
 		return ""
 	case report.Closed:
@@ -90,6 +92,21 @@ func stageNotice(s *state.State, p *Point) string {
 
 // KnowsStages reports whether the gateway obeys correction.Clause. The caller holds mu.
 func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correction.NeedsReturned) }
+
+// KnowsJudges reports whether the gateway checks a stage's responses with the judges of evals. The caller holds mu.
+func (p *Point) KnowsJudges() bool {
+	return slices.Contains(p.Features, correction.NeedsReturnedJudges)
+}
+
+func (p *Point) cannotJudge(cl *correction.Clause) bool {
+	return len(cl.Judges) > 0 && !cl.Proven && !p.KnowsJudges()
+}
+
+// IsTooOldForStage reports whether the gateway keeps restricting the callers of a correction's newest stage because of
+// its release. The caller holds mu.
+func (p *Point) IsTooOldForStage(r *state.Record) bool {
+	return !p.KnowsStages() || len(r.Returned) > 0 && p.cannotJudge(&r.Returned[len(r.Returned)-1])
+}
 
 // NeedsStages reports whether a correction may only be lifted in one step on explicit request: by the plan in
 // force, or by the one under which it was applied.

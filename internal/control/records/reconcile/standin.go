@@ -79,7 +79,9 @@ func otherForm(s *state.State, i *api.Recovered) (backups, standIn string) {
 		return backups, ""
 	}
 	c := &s.Correction(i.ID).Correction
-	ignored := []string{correction.NeedsSharedDraw, correction.NeedsReturned, correction.NeedsReturnedNames} // a recovery adds the first and removes the others
+	ignored := []string{ // a recovery adds the first and removes the others
+		correction.NeedsSharedDraw, correction.NeedsReturned, correction.NeedsReturnedNames, correction.NeedsReturnedJudges, correction.NeedsReturnedExcept,
+	}
 	if c.Lacks(ignored) != nil {
 		return backups, ""
 	}

@@ -166,7 +166,9 @@ func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api
 		}
 		filled := stages.Filled()
 		if x.Steps != nil {
-			c.View(func(*state.State) { c.nameUsers(inForce(s, r, c.EarliestNow()), listed, &filled, r.Proven) })
+			active := inForce(s, r, c.EarliestNow())
+			c.View(func(*state.State) { c.nameUsers(active, listed, &filled, r.Proven) })
+			deferSafetyCritical(s, active, &filled, r.Proven)
 		}
 		return &agreement{Stages: &filled, Source: "the operator's request"}, nil
 	})

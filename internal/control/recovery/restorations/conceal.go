@@ -28,6 +28,9 @@ func shownTo(s *state.State, op *state.Operator, r *recovery.Record, v *api.Rest
 
 		Unmet: v.Unmet, Traffic: v.Traffic, Announce: v.Announce, // These are written for their reader.
 	}
+	if v.Coverage != nil {
+		out.Coverage = &api.RestorationCoverage{CanMatch: v.Coverage.CanMatch}
+	}
 	if v.ID == "" { // It is a preview.
 		out.Says, out.Seed = v.Says, v.Seed
 	} else if !r.Live() {

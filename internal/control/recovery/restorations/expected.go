@@ -179,8 +179,8 @@ func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recove
 	}
 }
 
-// AddStageTraffic adds to a request to start or resume a restoration what traffic its remaining stages can expect.
-// The caller holds no lock.
+// AddStageTraffic adds to a request to start or resume a restoration what traffic its remaining stages can expect, what
+// they cannot see, and when dependent systems return. The caller holds no lock.
 func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct, v *api.PendingAct) {
 	a, err := api.Read[agreement](request.What)
 	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
@@ -189,6 +189,16 @@ func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct
 	if err != nil || r == nil || a.Stages == nil {
 		return
 	}
+	asked := *r
+	asked.Stages = *a.Stages
+	asked.Proven = min(r.Proven, len(a.Stages.Steps)) // More stages may have passed since the request.
+	c.View(func(s *state.State) {
+		v.Warnings = append(v.Warnings, c.warnOfCoverage(s, &asked)...)
+		for _, system := range listDependentReturns(s, &asked) {
+			v.Changes = append(v.Changes, api.ActChange{What: api.ChangeChanges, Subject: system.Name,
+				Now: "a dependent system with criticality " + system.Criticality, Then: system.Says})
+		}
+	})
 	all, _ := c.forecastStages(ctx, r, a.Stages.Steps)
 	for _, f := range all {
 		if f.Stage <= r.Proven {

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -62,6 +63,7 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 		}
 	}
 	in.Unmet = c.findHolds(s, r)
+	in.CannotMatch = !correct.CanMatch(s, r, &r.Stages)
 	in.Guardrails = c.listGuardrails(s, r)
 	in.Sev1 = slices.ContainsFunc(append(s.IncidentsWith(r.Corrections...), r.Incident), func(id string) bool { return core.SeverityOfIncident(s, id) == 1 })
 	return in

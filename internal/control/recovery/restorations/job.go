@@ -123,6 +123,9 @@ func (c *Service) overtaken(s *state.State, r *recovery.Record) *recovery.Event 
 // drafts checks entries of a restoration, and adds the lifts that follow its last stage.
 func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.Event, now time.Time) (out []core.Draft, err error) {
 	for _, e := range events {
+		if e.Type == recovery.TypeDone && e.Cause == "" && nameUnwatchedStages(s, r) != "" {
+			e.Reason = "no gate checked the responses of " + nameUnwatchedStages(s, r) + " for the problem itself"
+		}
 		e.Reason = correct.Curtailed(e.Reason, "")
 		if e.Type == recovery.TypeOpened && e.Processes == nil { // an operator's command opens the stage
 			e.Processes = watch.Running(c.input(s, r))

@@ -5,7 +5,7 @@
 // breach closes them without asking anyone. No stage opens or passes while an eval of the incident has not passed
 // or a criterion for lifting is not met, unless an approved override covers it. A correction does not expire
 // while it is being restored. After a restore from a backup every stage closes, since the lost entries may have had a
-// breach.
+// breach. The judges of the incident's evals check the responses of each stage, and a restoration says so if nothing does.
 package restorations
 
 import (
@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/approvals"
 	"andon/internal/control/execution/correct"
@@ -36,6 +37,9 @@ type Service struct {
 	// Eval says whether a regression case passes: yes, no or unknown, and why. It is called with the core's lock.
 	Eval func(s *state.State, incident, name string, lifts []string) (holds, why string)
 
+	// ReadJudge returns the judge in the eval file with a SHA-256. It is called without locks.
+	ReadJudge func(digest string) (*correction.Filter, error)
+
 	// Current returns a signal of the ledger with the repetitions that only the signal log has.
 	Current func(*incident.Signal) *incident.Signal
 
@@ -43,6 +47,7 @@ type Service struct {
 	watches map[string]*watch.Watch // by restoration
 	counted map[string]*counted     // by restoration
 	beats   map[sender]time.Time    // only of senders whom a plan has named
+	judges  map[string]storedJudge  // by the SHA-256 of the eval's file
 
 	counters map[string]*counter // by restoration; used only by the job
 }
@@ -51,6 +56,7 @@ type Service struct {
 func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *signallog.Service, approvals *approvals.Service) *Service {
 	s := &Service{Core: c, fleet: fleet, correct: correct, signals: signals, approvals: approvals, seedSalt: rand.Text(),
 		watches: map[string]*watch.Watch{}, counted: map[string]*counted{}, beats: map[sender]time.Time{}, counters: map[string]*counter{}}
+	s.judges = map[string]storedJudge{}
 	fleet.ReadStages = s.readStages
 	return s
 }
@@ -60,6 +66,10 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes:  slices.Concat(c.startRoutes(), c.viewRoutes(), c.commandRoutes(), c.heartbeatRoutes()),
 		Actions: map[string]core.Action{core.DoesRestoration: core.TypedAction(c.doAgreed)},
-		Jobs:    []core.Job{{Name: "restorations", Run: c.run}, {Name: "baselines of restorations", Run: c.keepBaselines}},
+		Jobs: []core.Job{
+			{Name: "restorations", Run: c.run},
+			{Name: "baselines of restorations", Run: c.keepBaselines},
+			{Name: "judges of restorations", Run: c.followEvals},
+		},
 	}
 }

@@ -62,6 +62,7 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 	if err != nil {
 		return api.Restoration{}, err
 	}
+	first.Judges = c.findFirstJudges(first)
 	e := first
 	before := c.baselineFor(ctx, first)
 	start := func(ctx context.Context) error {
@@ -79,7 +80,9 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 			if err != nil {
 				return core.Wanted{}, err
 			}
-			w := c.wanted(s, r, &agreement{New: e, Stages: e.Stages, Reason: x.Reason}, "restore", glass)
+			unjudged := *e // An approval request needs no copy of the judges.
+			e.Judges = first.Judges
+			w := c.wanted(s, r, &agreement{New: &unjudged, Stages: e.Stages, Reason: x.Reason}, "restore", glass)
 			w.Before = append(draftReplaced(s, e), core.Draft{Kind: e.Type, Body: e})
 			return w, nil
 		})
@@ -216,6 +219,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	}
 	e.Stages = new(stages.Filled())
 	c.nameUsers(records, options.listed, e.Stages, 0)
+	deferSafetyCritical(s, records, e.Stages, 0)
 	e.Digest = e.Stages.Digest(e.Corrections)
 	if x.PreviewDigest != "" && x.PreviewDigest != e.Digest {
 		return nil, api.NewProblem("changed_since", "The corrections or stages have changed since the preview. Preview the restoration again.")

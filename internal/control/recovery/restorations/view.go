@@ -117,6 +117,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) (a
 		in.Unmet = nil // v.Unmet lists them, with their details
 		v.Needs = append(v.Needs, watch.Waits(r, in)...)
 		v.Warnings = c.warnings(s, r)
+		c.addCoverage(s, r, v)
 		v.Unmet = c.viewUnmet(s, cl.Op, r)
 		v.Warnings = append(v.Warnings, warnOfExitConditions(s, cl.Op, r)...)
 	})
@@ -220,6 +221,10 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 // view adds what the gates know now. The caller holds the core's lock.
 func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *api.Restoration {
 	v := describe(s, op, r, c.EarliestNow())
+	if r.Live() {
+		v.Warnings = c.warnings(s, r)
+	}
+	c.addCoverage(s, r, v)
 	switch r.State {
 	case recovery.Done:
 		v.Next.Says = "the restoration is done"
@@ -239,7 +244,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Breach, v.OnBreach = found.Breach, r.AfterBreach(in.Sev1)
 		v.Counts = &api.RestorationCounts{Since: r.Count.Began(), Served: n.Served, Errors: n.Errors, Cut: n.Cut, Refused: n.Refused, Finds: n.Finds, WatchedMS: found.Soaked.Milliseconds()}
 	}
-	if v.Warnings = c.warnings(s, r); r.Open {
+	if r.Open {
 		v.Gates = found.Gates
 	}
 	v.Unmet = c.viewUnmet(s, op, r)

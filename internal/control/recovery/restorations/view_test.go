@@ -275,7 +275,7 @@ func TestWarnings_NameOtherCorrectionsThatRefuse(t *testing.T) {
 		}
 		id := f.apply(tc.other)
 		v := f.view(f.State, f.admin, f.record())
-		if slices.Contains(v.StillRefusing, id) != tc.refuses || (len(v.Warnings) > 0) != tc.warned {
+		if slices.Contains(v.StillRefusing, id) != tc.refuses || strings.Contains(strings.Join(v.Warnings, " "), "does not lift") != tc.warned {
 			t.Errorf("%s: %q still refuse, and the warnings are %q", tc.name, v.StillRefusing, v.Warnings)
 		}
 	}

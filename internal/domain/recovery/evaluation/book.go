@@ -2,7 +2,8 @@
 // caused an incident, and have to pass on the fix.
 //
 // A Book is computed from ledger entries, and the package does no I/O. It guarantees:
-//   - No entry has a prompt, an answer or the rule of a judge. The case file is an attachment of the incident.
+//   - No entry has a prompt, an answer or the rule of a judge. The case file is an attachment of the incident. Only
+//     a restoration copies a judge's filter into its own entries, because gateways need it.
 //   - No entry changes an order. An exception exists only in the signed statement of each call.
 //   - A gate holds only for the setup that was tested, and a failure stands for that setup however often
 //     the case is run again.

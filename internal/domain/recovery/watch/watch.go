@@ -51,6 +51,8 @@ type Input struct {
 	Other    string      // a restoration with an unproven stage for one of the same models
 	Sev1     bool        // its incident is of SEV-1
 
+	CannotMatch bool // no judge, filter or detector checks the stage's requests, so a lack of matches shows nothing
+
 	Unmet []recovery.Unmet // evals and criteria that keep every stage from opening or passing
 
 	// Guardrails names the gateways that allow the stage's requests without learning how the provider answers them.
@@ -133,6 +135,9 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	}
 	if r.Open {
 		f.Gates = append(f.conditions(r, len(in.Gateways)), f.judge(r, in, x.Pass, stage.Pass)...)
+		if in.CannotMatch {
+			f.Gates = slices.DeleteFunc(f.Gates, func(g stage.Reading) bool { return g.Holds == stage.Yes && g.IsAboutFinds() })
+		}
 		for _, u := range in.Unmet {
 			f.Gates = append(f.Gates, u.Gate())
 		}
@@ -241,7 +246,7 @@ func (f *Finding) facts(r *recovery.Record, n *order.StageCounts, others stage.F
 	case f.missing != "":
 	case n.Unchecked > 0:
 		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: uncheckedWords(n.Unchecked)}
-	case len(r.Stages.Watch) > 0 && n.Checked < min(n.Served, x.Needs()):
+	case len(r.Stages.Watch)+len(r.Judges) > 0 && n.Checked < min(n.Served, x.Needs()):
 		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: fmt.Sprintf("detectors have checked %d of %d requests so far", n.Checked, n.Served)}
 	}
 	why := f.missing

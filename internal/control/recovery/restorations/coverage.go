@@ -1,0 +1,178 @@
+package restorations
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+	"andon/signaltype"
+)
+
+// The functions of this file say what a restoration cannot see. Their texts name evals only by ID, because an eval can
+// be need-to-know. The caller holds the core's lock.
+
+// addCoverage adds to the view of a restoration what watches it, and the warnings about what nothing does.
+func (c *Service) addCoverage(s *state.State, r *recovery.Record, v *api.Restoration) {
+	v.Coverage = &api.RestorationCoverage{CanMatch: correct.CanMatch(s, r, &r.Stages), Judges: recovery.ListEvals(r.Judges)}
+	switch {
+	case r.Live():
+		v.Coverage.UntestedModels = c.listUntestedModels(s, r)
+		v.Coverage.Dependents = listDependentReturns(s, r)
+		for _, warning := range c.warnOfCoverage(s, r) {
+			v.Warnings = append(v.Warnings, warning.Detail)
+		}
+	case r.State == recovery.Done && r.Cause != recovery.Overtaken:
+		if which := nameUnwatchedStages(s, r); which != "" {
+			v.Warnings = append(v.Warnings, "No gate checked the responses of "+which+" for the problem itself, so this result does not show that the problem is fixed.")
+		}
+	}
+}
+
+// warnOfCoverage returns the warnings that the requester and the approvers of a restoration both get.
+func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings []api.Warning) {
+	add := func(code string, details ...string) {
+		for _, detail := range details {
+			warnings = append(warnings, api.Warning{Code: code, Detail: detail})
+		}
+	}
+	if which := nameUnwatchedStages(s, r); which != "" {
+		remedy := "To watch for it, create an eval whose judge is a filter or a detector."
+		if correct.CanMatch(s, r, &r.Stages) {
+			remedy = "To watch for it, add a condition such as finds == 0 to the gates."
+		}
+		add("not_watched", "No gate checks the responses of "+which+" for the problem itself, so a stage can pass while the problem continues. "+remedy)
+	}
+	add("not_watched", c.warnOfIdleJudges(s, r)...)
+	add("not_watched", c.warnOfGatewaysWithoutJudges(r)...)
+	if models := c.listUntestedModels(s, r); len(models) > 0 {
+		add("untested_model", "This restoration gives back access to "+words.And(models)+", which no eval covers.")
+	}
+	add("return_together", warnOfSharedKeys(s, r)...)
+	return warnings
+}
+
+// nameUnwatchedStages names the stages whose gates cannot see the problem itself, or returns "" if there are none.
+func nameUnwatchedStages(s *state.State, r *recovery.Record) string {
+	witnesses := []string{stage.Key(stage.Signals, signaltype.MonitorFlagged), stage.Key(stage.Signals, signaltype.FilterMatched)}
+	if correct.CanMatch(s, r, &r.Stages) {
+		witnesses = append(witnesses, stage.Finds)
+	}
+	var numbers []string
+	for i := range r.Stages.Steps {
+		if !slices.ContainsFunc(r.Stages.Steps[i].Reads(), func(name string) bool { return slices.Contains(witnesses, name) }) {
+			numbers = append(numbers, strconv.Itoa(i+1))
+		}
+	}
+	switch len(numbers) {
+	case 0:
+		return ""
+	case len(r.Stages.Steps):
+		return "this restoration"
+	case 1:
+		return "stage " + numbers[0]
+	}
+	return "stages " + words.And(numbers)
+}
+
+// warnOfIdleJudges names each eval whose judge does not check the restoration's responses.
+func (c *Service) warnOfIdleJudges(s *state.State, r *recovery.Record) (warnings []string) {
+	watching := recovery.ListEvals(r.Judges)
+	for _, eval := range correct.ListEvals(s, r.Corrections, r.Incident) {
+		if slices.Contains(watching, eval.ID) {
+			continue
+		}
+		why := "Andon has not been able to read its file"
+		if c.findStoredJudge(correct.EvalFile(s, eval).SHA256).filter != nil {
+			why = fmt.Sprintf("a restoration has room for only %d judges with %d KiB of patterns in total", correction.MaxJudges, maxJudgeBytes>>10)
+		}
+		warnings = append(warnings, "The judge of eval "+eval.ID+" does not check real responses, because "+cmp.Or(c.explainUnusable(s, r, eval), why)+".")
+	}
+	return warnings
+}
+
+// warnOfGatewaysWithoutJudges names the gateways that obey stages, but cannot run the restoration's judges.
+func (c *Service) warnOfGatewaysWithoutJudges(r *recovery.Record) (warnings []string) {
+	var old []string
+	lacking := map[string][]string{} // gateways, by eval
+	for _, p := range c.fleet.Ordered() {
+		if len(r.Judges) == 0 || !p.KnowsStages() {
+			continue
+		}
+		if !p.KnowsJudges() {
+			old = append(old, p.Gateway)
+			continue
+		}
+		for _, judge := range r.Judges {
+			detector := judge.Filter.Detector
+			if detector != correction.DetectorPatterns && !p.Seen.IsZero() && !p.HasDetector(detector) {
+				lacking[judge.Eval] = append(lacking[judge.Eval], p.Gateway)
+			}
+		}
+	}
+	if len(old) > 0 {
+		warnings = append(warnings, "Some gateways are too old to check responses with an eval's judge ("+words.Few(old, shownNames)+
+			"). They keep restricting the callers of each stage until it has passed on the other gateways.")
+	}
+	for _, eval := range recovery.ListEvals(r.Judges) {
+		if len(lacking[eval]) > 0 {
+			warnings = append(warnings, "The detector that judges eval "+eval+" is not configured on "+words.Few(lacking[eval], shownNames)+
+				", so gates that count its matches (finds) cannot pass.")
+		}
+	}
+	return warnings
+}
+
+// listUntestedModels returns the models that a restoration gives back and no eval covers, including fine-tunes. A
+// correction of all models, such as the block of a user, has such models only if its incident has an eval.
+func (c *Service) listUntestedModels(s *state.State, r *recovery.Record) []string {
+	evals := correct.ListEvals(s, r.Corrections, r.Incident)
+	named := modelsOf(s, r.Corrections)
+	if named == nil && len(evals) == 0 {
+		return nil
+	}
+	var tested []string
+	for _, eval := range evals {
+		tested = append(tested, eval.Model)
+	}
+	restored := slices.Clone(named)
+	for _, p := range c.fleet.Ordered() {
+		for _, m := range p.Names() {
+			model := cmp.Or(m.SameAs, m.Name)
+			if named == nil || slices.Contains(named, m.Base) {
+				restored = append(restored, model)
+			}
+			if slices.Contains(tested, m.Name) {
+				tested = slicesx.AppendUnique(tested, append([]string{model}, m.Aliases...)...)
+			}
+		}
+	}
+	return slicesx.SortUnique(slicesx.Filter(restored, func(model string) bool { return !slices.Contains(tested, model) }))
+}
+
+// warnOfSharedKeys names each correction of particular users that a stage draws by percentage instead of by name.
+func warnOfSharedKeys(s *state.State, r *recovery.Record) (warnings []string) {
+	isListOfUsers := func(name string) bool { return s.Lists[name] != nil && s.Lists[name].Dimension == "users" }
+	for _, id := range r.Corrections {
+		scope := &s.Correction(id).Scope
+		if len(scope.Users) == 0 && !slices.ContainsFunc(scope.Lists, isListOfUsers) {
+			continue
+		}
+		for _, x := range r.Stages.Steps[r.Proven:] {
+			if x.Clause(id, r.Seed).Share < 1 {
+				warnings = append(warnings, "These stages cannot return the users of "+id+" by name. Users who share an API key return together unless "+
+					"their identities are verified, so a stage of "+stage.Percent(*x.Share)+" may serve all of them or none.")
+				break
+			}
+		}
+	}
+	return warnings
+}
