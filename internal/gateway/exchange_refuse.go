@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
@@ -145,7 +147,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	now := time.Now()
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
 	p.Status, p.AppealURL = top.Status(), strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)
-	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
+	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), refusal.Scope(top, c.listModels()), top.PublicReason
 	p.Unscoped = top.Scope.All
 	p.Varies = why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
 	if top.LegalOrder != "" {
@@ -175,6 +177,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	}
 	switch p.Detail = why.detail; {
 	case p.Detail != "":
+	case c.isPinnedToForeignVersion(top):
+		p.Detail = refusal.ForeignPin
 	case why.clamp != "":
 		p.Detail = refusal.BeyondClamps(top, []string{why.clamp})
 	case len(top.Params.Clamp) > 0:
@@ -201,6 +205,21 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.EndsAt = top.ExpiresAt
 	}
 	return p
+}
+
+// listModels returns the models that a refusal may name: those in the request, and a fallback that has taken it over.
+func (c *call) listModels() (models []effect.Model) {
+	for _, m := range slices.Concat([]*catalog.Model{c.asked, c.model}, c.others, c.choices) {
+		if m != nil {
+			models = append(models, m.Facts())
+		}
+	}
+	return models
+}
+
+// isPinnedToForeignVersion reports whether a pin covers other models too, and the call's model lacks its version.
+func (c *call) isPinnedToForeignVersion(pin *correction.Correction) bool {
+	return pin.Params.Pin != "" && len(pin.Scope.Models) != 1 && (c.model == nil || !c.model.HasVersion(pin.Params.Pin))
 }
 
 // titleOf returns the title of a problem that no correction has caused.

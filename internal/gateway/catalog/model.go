@@ -83,6 +83,9 @@ func (k *Catalog) newModel(configured settings.Model, e *Endpoint) *Model {
 // Serves reports whether the model can be called with this API.
 func (m *Model) Serves(api string) bool { return wires.Serves(m.Wire, api) || m.Endpoint == NoUpstream }
 
+// HasVersion reports whether a version is one of the model's own.
+func (m *Model) HasVersion(version string) bool { return slices.Contains(m.known.All, version) }
+
 // Servers returns the self-hosted servers that the model's upstream may be.
 func (m *Model) Servers() wire.ServerSet {
 	if m.Endpoint == nil {
