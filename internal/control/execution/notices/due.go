@@ -251,6 +251,9 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 
 // same reports whether a held notice is this draft, even if an earlier release worded it differently.
 func (d *draft) same(n *notice.Notice, about ...[]*thread.Restriction) bool {
+	if slices.ContainsFunc(n.Models, func(model string) bool { return !slices.Contains(d.Models, model) }) {
+		return false // It names a model that its recipients do not use.
+	}
 	return n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero() &&
 		thread.SaysTheSame(&n.Written, &d.Written, slices.Concat(about...))
 }

@@ -72,7 +72,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	for i := range all {
 		all[i].Orgs = t.listOrgs(all[i])
 	}
-	about = t.Offered(about, all...)
+	about = t.Narrow(t.Offered(about, all...), t.told, all...)
 	if t.Thread != "" && t.Closed && !slices.ContainsFunc(about, func(r *thread.Restriction) bool { return !r.Ended }) {
 		kind = notice.Last // nothing can follow
 	}

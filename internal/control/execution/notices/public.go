@@ -2,6 +2,7 @@ package notices
 
 import (
 	"context"
+	"slices"
 
 	"andon/internal/control/core"
 	"andon/internal/control/records/publication"
@@ -9,14 +10,29 @@ import (
 	"andon/internal/domain/execution/notice"
 )
 
-// checkPublic runs the disclosure check on a notice for the status page. It finds nothing in other notices.
+// checkPublic runs the disclosure check on a notice for the status page. Other notices can only get warnings.
 func (c *Service) checkPublic(n *notice.Written) publication.Result {
 	if !n.Public {
-		return publication.Result{}
+		return publication.Result{Warnings: c.warnOfInternalModels(n)}
 	}
 	return core.Read(c.Core, func(s *state.State) publication.Result {
 		return publication.Check(s, rootOf(s, n.Thread), n.Subject+"\n"+n.Text, n.Orgs)
 	})
+}
+
+// warnOfInternalModels warns if an operator's own words tell outsiders about a model that they do not use.
+func (c *Service) warnOfInternalModels(n *notice.Written) (warnings []string) {
+	if n.Audience == notice.Staff {
+		return nil
+	}
+	c.View(func(s *state.State) {
+		for _, name := range publication.FindInternalModels(s, n.Subject+"\n"+n.Text) {
+			if !slices.ContainsFunc(n.Models, s.Plan.Current.Model(name).Called) {
+				warnings = append(warnings, "The notice names the model "+name+", which the plan offers only on internal surfaces.")
+			}
+		}
+	})
+	return warnings
 }
 
 // checkPublicDraft runs the disclosure check on a stored draft before it is released, and returns the warnings.

@@ -189,11 +189,13 @@ func (t *topic) listRestrictionsFor(readers []thread.Party) []*thread.Restrictio
 	return slicesx.Filter(t.Restrictions, func(r *thread.Restriction) bool { return heard[r] && !(anyActive && r.Ended) })
 }
 
-// splitByRestrictions groups recipients that hear of the same restrictions.
+// splitByRestrictions groups recipients that hear of the same restrictions and models.
 func (t *topic) splitByRestrictions(to addressees) (groups []addressees) {
 	places := map[string]int{}
 	for _, p := range t.listReaders(to) {
-		key := strings.Join(thread.IDs(t.About(p, t.listOrgs(p))), " ")
+		reader := p
+		reader.Orgs = t.listOrgs(p)
+		key := thread.DescribeNames(t.Narrow(t.About(p, reader.Orgs), t.told, reader))
 		i, known := places[key]
 		if !known {
 			i = len(groups)

@@ -42,6 +42,8 @@ type record struct {
 	next    time.Time
 	pause   time.Duration
 
+	byModel map[string]*preview.Orgs // the callers of each model in the scope
+
 	unasked   []string // the gateways that were disconnected when orgs was read
 	hasFailed bool     // the last question failed, so the next one waits for its turn
 }
@@ -54,7 +56,23 @@ func (all *records) inform(r *thread.Restriction) {
 		orgs, everyone := x.orgs, x.orgs.Unsure || !x.orgs.Complete && !r.Partial()
 		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
 		r.Hit = func(org string) bool { return orgs.Hit[org] }
+		byModel := x.byModel
+		r.Uses = func(org, model string) thread.Use { return findUse(byModel[model], org) }
 	}
+}
+
+// findUse looks for an org among the callers of a model, which may be nil.
+func findUse(callers *preview.Orgs, org string) thread.Use {
+	if callers == nil {
+		return thread.NoUse
+	}
+	if _, isListed := callers.Shares[org]; isListed {
+		return thread.ConfirmedUse
+	}
+	if callers.Has(org) {
+		return thread.PossibleUse
+	}
+	return thread.NoUse
 }
 
 // want has the gateways asked about a restriction for as long as it is in force.
@@ -120,6 +138,10 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 	cor.Mode, cor.StartsAt = "", time.Time{}
 	unasked := c.fleet.ListDisconnected()
 	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
+	var byModel map[string]*preview.Orgs
+	if err == nil {
+		byModel, err = c.preview.SplitByModel(ctx, &cor, orgs)
+	}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	x.hasFailed = cmp.Or(err, ctx.Err()) != nil
@@ -133,9 +155,11 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 			kept := *old
 			kept.Hit = orgs.Hit
 			orgs = &kept
+			byModel = x.byModel
 		}
 	}
 	x.orgs = orgs
+	x.byModel = byModel
 	x.unasked = unasked
 	all.version++
 	return nil

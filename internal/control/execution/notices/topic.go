@@ -108,11 +108,7 @@ func (c *Service) topic(root string) (*topic, error) {
 	for _, r := range t.Restrictions {
 		if plain := r.Correction; !r.Ended {
 			plain.Mode = ""
-			for _, x := range c.preview.Instead(&plain) {
-				if x.By != "" && !slices.Contains(r.Instead, x.By) {
-					r.Instead = append(r.Instead, x.By)
-				}
-			}
+			r.SetFallbacks(c.preview.Instead(&plain))
 		}
 		if len(r.Instead) > 0 && t.Withholds == nil {
 			t.Withholds = c.preview.Withholds()

@@ -82,7 +82,7 @@ func (c *Service) publish(ctx context.Context, actor string, drafts []*draft, ev
 func (c *Service) newDraft(t *topic, audience, kind string, parties []thread.Party, about []*thread.Restriction) (*draft, error) {
 	d := &draft{Written: notice.Written{Ref: notice.Ref{Incident: t.Incident}, Thread: t.Thread, Kind: kind, Audience: audience, Exercise: t.Exercise, Corrections: thread.IDs(about)}}
 	for _, r := range about {
-		d.Models = append(d.Models, r.Scope.Models...)
+		d.Models = append(d.Models, r.NamedModels()...)
 	}
 	statuses := map[string][]delivery.Status{}
 	for _, p := range parties {

@@ -33,6 +33,14 @@ func (o *Orgs) Has(org string) bool { return o.Hit[org] || o.all.MayHave(org) }
 func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) (*Orgs, error) {
 	live := c.fleet.LivePoints()
 	m, err := c.count(ctx, cor)
+	o := newOrgs(&m, live)
+	if err == nil && live > 0 {
+		err = c.addHit(ctx, o, cor.ID, &m, live)
+	}
+	return o, err
+}
+
+func newOrgs(m *Merged, live int) *Orgs {
 	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, Complete: live > 0 && len(m.records) >= live && !m.unrecorded, all: m.Orgs}
 	o.Count, _ = o.all.Count()
 	for name, r := range m.orgs {
@@ -40,10 +48,33 @@ func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) 
 			o.Shares[name] = Part(r.Requests, m.Recorded)
 		}
 	}
-	if err == nil && live > 0 {
-		err = c.addHit(ctx, o, cor.ID, &m, live)
+	return o
+}
+
+// maxSplitModels is the largest scope whose models are counted one by one. Each takes a question to every gateway.
+const maxSplitModels = 8
+
+// SplitByModel returns the affected orgs for each model in a correction's scope, or nil if it has too many. whole is
+// the result of AffectedOrgs. The caller must not hold mu.
+func (c *Service) SplitByModel(ctx context.Context, cor *correction.Correction, whole *Orgs) (map[string]*Orgs, error) {
+	models := cor.Scope.Models
+	if len(models) == 1 {
+		return map[string]*Orgs{models[0]: whole}, nil
 	}
-	return o, err
+	if len(models) > maxSplitModels {
+		return nil, nil
+	}
+	byModel := map[string]*Orgs{}
+	for _, model := range models {
+		part := *cor
+		part.Scope.Models = []string{model}
+		counted, err := c.count(ctx, &part)
+		if err != nil {
+			return nil, err
+		}
+		byModel[model] = newOrgs(&counted, c.fleet.LivePoints())
+	}
+	return byModel, nil
 }
 
 // hitTime bounds the wait for gateways that do not answer about requests.

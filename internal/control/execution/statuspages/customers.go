@@ -36,7 +36,7 @@ func expired(ns []*notice.Notice, now time.Time) bool {
 func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
 	return func(yield func(*statuspage.Customer, error) bool) {
 		withholds, withholdsVersion := c.preview.Withholds(), c.preview.WithholdsVersion()
-		instead := map[string][]string{} // by correction; many pages share one
+		instead := map[string][]api.Instead{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
 				if c.Lifetime.Err() != nil {
@@ -48,12 +48,15 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 				}
 				page := &statuspage.Customer{Token: key.Customer(t.id, org), Org: org}
 				page.Incident = incidentOf(ns, key.Incident(t.id), org, address(base, statuspage.CustomerPath(page.Token)))
-				for i, cor := range c.addRestrictions(page, ns) {
+				narrow := c.narrowFor(ns)
+				for i, cor := range c.addRestrictions(page, ns, narrow) {
 					if _, known := instead[cor.ID]; !known {
-						instead[cor.ID] = c.instead(&cor)
+						instead[cor.ID] = c.preview.Instead(&cor)
 					}
+					offered := &thread.Restriction{Correction: cor}
+					offered.SetFallbacks(instead[cor.ID])
 					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
-						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return withholds(&cor, org, model) }), ", ")
+						x.Instead = strings.Join(slices.DeleteFunc(narrow(offered).Instead, func(model string) bool { return withholds(&cor, org, model) }), ", ")
 						if withholdsVersion(&cor, org) {
 							x.What += " " + thread.VersionWithheld
 						}
@@ -67,18 +70,19 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 	}
 }
 
-// instead returns the models that answer the calls which a correction refuses. The caller must not hold mu.
-func (c *Service) instead(cor *correction.Correction) (models []string) {
-	for _, x := range c.preview.Instead(cor) {
-		if x.By != "" && !slices.Contains(models, x.By) {
-			models = append(models, x.By)
-		}
+// narrowFor returns a function that leaves out the models which a customer's messages have left out. The caller must
+// not hold mu.
+func (c *Service) narrowFor(ns []*notice.Notice) func(*thread.Restriction) *thread.Restriction {
+	var named []string
+	for _, n := range ns {
+		named = slicesx.AppendUnique(named, n.Models...)
 	}
-	return models
+	situation := thread.Situation{Plan: core.Read(c.Core, core.Planned)}
+	return func(r *thread.Restriction) *thread.Restriction { return situation.NarrowToNamed(r, named) }
 }
 
 // addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.
-func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) (added []correction.Correction) {
+func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice, narrow func(*thread.Restriction) *thread.Restriction) []correction.Correction {
 	return core.Read(c.Core, func(s *state.State) (added []correction.Correction) {
 		now := c.EarliestNow()
 		terms := core.Planned(s).TermsOf(page.Org)
@@ -98,13 +102,18 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
 				continue
 			}
+			told := narrow(core.NewRestriction(s, r))
+			if told.HidesAllModels() && !toldOf(ns, id) {
+				continue
+			}
 			whole := *r
 			whole.Correction = preview.WithDependants(s, r, now)
+			whole.Scope.Models = told.Scope.Models
+			whole.Scope.Versions = told.Scope.Versions
 			x := restriction(&whole, page.Org, terms, now)
 			if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
 				x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
 			}
-			told := core.NewRestriction(s, r)
 			told.Ended = x.State == "ended"
 			x.What = thread.Headline(told)
 			if x.State != "ended" && fleet.EndMoves(s, r) {

@@ -78,6 +78,9 @@ func Check(s *state.State, subject, text string, orgs []string) Result {
 	for _, name := range prepared.Find(slices.Concat(d.orgs, d.individuals, orgs)) {
 		r.Hazards = append(r.Hazards, "it names the caller "+name)
 	}
+	for _, name := range FindInternalModels(s, text) {
+		r.Hazards = append(r.Hazards, "it names the model "+name+", which the plan offers only on internal surfaces")
+	}
 	if d.redactions.Apply(text) != text {
 		r.Hazards = append(r.Hazards, "it contains a text that was redacted for all recipients")
 	}
@@ -88,6 +91,23 @@ func Check(s *state.State, subject, text string, orgs []string) Result {
 		r.Warnings = append(r.Warnings, "The public text may name an operator's account: "+words.Few(accounts, maxNamed)+".")
 	}
 	return r
+}
+
+// FindInternalModels returns the models in a text that the plan offers only on internal surfaces.
+func FindInternalModels(s *state.State, text string) (found []string) {
+	p := s.Plan.Current
+	for _, name := range p.ListInternalNames() {
+		rest := text
+		for _, longer := range p.ModelNames() { // An internal model-4 must not keep a text from naming model-4-mini.
+			if strings.Contains(longer, name) && !p.IsInternal(longer) {
+				rest = strings.ReplaceAll(rest, longer, " ")
+			}
+		}
+		if mention.NewText(rest).Has(name) {
+			found = slicesx.AppendUnique(found, p.FindOwner(name).Name)
+		}
+	}
+	return found
 }
 
 // ListPrivateNames returns the names that no document for outsiders needs: the accounts of operators, and the end

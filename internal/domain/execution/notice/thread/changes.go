@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 )
 
 // Marks of the lines of an update.
@@ -90,7 +91,11 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 	if before == nil {
 		return nil
 	}
-	for _, x := range items(audience, s.listEndedSince(before, about)) {
+	ended := s.listEndedSince(before, about)
+	if audience != notice.Staff {
+		ended = slicesx.Map(ended, func(r *Restriction) *Restriction { return s.NarrowToNamed(r, before.Models) })
+	}
+	for _, x := range items(audience, ended) {
 		switch {
 		case inSentences:
 			out = append(out, describeEndedItem(audience, x, about))

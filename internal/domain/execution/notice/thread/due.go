@@ -26,6 +26,7 @@ type Heard struct {
 	Index       int              // among that notice's recipients
 	Corrections []string         // that it has heard of since its first message
 	situation   string           // of the latest message that Andon wrote; "": an operator's was later
+	named       []string         // the models that its messages have named
 	got         []*notice.Notice // the newest first, back to the latest that Andon wrote
 }
 
@@ -48,8 +49,9 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 	}
 	for i, p := range recipients {
 		key := [2]string{p.Contact, p.Thread}
-		h := &Heard{p, n, i, n.Corrections, n.Situation, []*notice.Notice{n}}
+		h := &Heard{p, n, i, n.Corrections, n.Situation, n.Models, []*notice.Notice{n}}
 		if was := t[key]; was != nil && !was.Over() {
+			h.named = slicesx.Union(was.named, h.named)
 			if n.Situation == "" {
 				h.got = append(h.got, was.got...)
 			}
@@ -95,7 +97,7 @@ type Message struct {
 // Due returns the messages that bring every contact up to date. Contacts that get the same text
 // share one.
 func Due(s *Situation, told Told) []Message {
-	d := &drafts{Situation: s, byText: map[string]*Message{}, digests: map[string]string{}, news: map[comparison]string{}}
+	d := &drafts{Situation: s, told: told, byText: map[string]*Message{}, digests: map[string]string{}, news: map[comparison]string{}}
 	planned, open, latest := s.parties(), map[string]bool{}, map[string]*Heard{}
 	byName := map[string]*Party{}
 	for i := range planned {
@@ -135,6 +137,7 @@ func changedSince(all []*Restriction, h *Heard) bool {
 // drafts collects the messages that are due.
 type drafts struct {
 	*Situation
+	told    Told
 	byText  map[string]*Message
 	digests map[string]string     // by the ids and fallbacks of restrictions
 	news    map[comparison]string // what an update says has changed
@@ -155,7 +158,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		p.Thread = h.Thread
 	}
 	p.Follows = p.Follows && !d.Removed[p.Contact]
-	hits := d.Offered(d.hits(&p, known), p)
+	hits := d.Narrow(d.Offered(d.hits(&p, known), p), d.told, p)
 	switch {
 	case len(hits) == 0 && !d.Closed && d.awaitsGateway(&p, len(known) > 0):
 		return false // A last message would be wrong as soon as a gateway applies that restriction.
@@ -224,6 +227,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 
 // digest identifies what a message says about restrictions. It is never "".
 func (d *drafts) digest(all []*Restriction) string {
+	all = slicesx.Map(all, (*Restriction).withAllNames)
 	ids := strings.Join(IDs(all), " ")
 	for _, r := range all {
 		ids += "\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.versionWithheld)
@@ -249,8 +253,9 @@ func (d *drafts) digest(all []*Restriction) string {
 }
 
 func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice, unlisted bool) {
+	about = d.Narrow(about, d.told, p)
 	digest := d.digest(about)
-	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted)
+	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted) + DescribeNames(about)
 	for i := 0; kind == notice.Last && i < len(about); i++ {
 		key += "\n" + Times(about[i].applied()) + fmt.Sprint(about[i].continues)
 	}

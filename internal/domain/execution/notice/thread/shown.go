@@ -56,6 +56,7 @@ func (r *Restriction) hasStages() bool { return len(r.Returned) > 0 || r.Withdra
 func digestFacts(all []*Restriction) string {
 	h := sha256.New()
 	for _, r := range all {
+		r = r.withAllNames()
 		if err := json.MarshalWrite(h, &r.Correction, json.Deterministic(true)); err != nil {
 			return ""
 		}

@@ -49,6 +49,8 @@ type Restriction struct {
 	Covered bool   // the stops that dependants got with it cover all that it excepts
 	Instead []string
 
+	Replaced map[string][]string // for each fallback in Instead, the models whose requests it serves
+
 	// Unapplied means that no gateway applies it, so that only those who were told of it before hear of it again.
 	Unapplied bool
 
@@ -66,10 +68,14 @@ type Restriction struct {
 	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
 	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
 
+	Uses func(org, model string) Use // for each model in its scope; nil: not known yet
+
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
 	continues       bool // a stop of another thread still refuses the readers of a last message
 	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
+
+	all *allNames // nil: it was not narrowed to the models of some readers
 
 	readers *effect.Applied // when it applied to the readers of a last message; nil: it is described for all callers
 	orgs    []string        // of the readers of a message, while it is lifted in stages; none: it is described for all callers
@@ -151,7 +157,7 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 	}) {
 		return true // whichever models the plan lists for it
 	}
-	if s.ofOtherModels(r, p.Models) {
+	if s.ofOtherModels(r, p.Models) || !known && !r.names() && s.isOfUnusedInternalModels(r, p) {
 		return false
 	}
 	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model

@@ -1,0 +1,232 @@
+package thread
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
+	"andon/plan"
+)
+
+// A correction can cover several models, and one of them may be a secret. So a message names only the models that its
+// readers use. Staff read about all of them.
+
+// Use says what the recorded requests show about an org and a model.
+type Use int
+
+// The values of Use.
+const (
+	NoUse        Use = iota
+	PossibleUse      // There are too many orgs to be sure.
+	ConfirmedUse     // The org has sent requests to the model.
+)
+
+// Words that stand for names which the readers must not learn.
+const (
+	unnamedModel    = "a model"
+	unnamedInternal = "an internal model"
+	unnamedVersion  = "[withheld]"
+)
+
+// allNames has the names that a restriction had before it was narrowed for some readers.
+type allNames struct {
+	models   []string
+	versions []string
+	instead  []string
+	pin      string
+}
+
+// withAllNames undoes narrow. Stored digests are computed from its result, so that they depend only on the correction.
+func (r *Restriction) withAllNames() *Restriction {
+	if r.all == nil {
+		return r
+	}
+	x := *r
+	x.Scope.Models = r.all.models
+	x.Scope.Versions = r.all.versions
+	x.Instead = r.all.instead
+	x.Params.Pin = r.all.pin
+	x.all = nil
+	return &x
+}
+
+// SetFallbacks records which models serve the requests that the restriction refuses.
+func (r *Restriction) SetFallbacks(all []api.Instead) {
+	r.Replaced = map[string][]string{}
+	for _, x := range all {
+		if x.By != "" {
+			r.Instead = slicesx.AppendUnique(r.Instead, x.By)
+			r.Replaced[x.By] = append(r.Replaced[x.By], x.Model)
+		}
+	}
+}
+
+// NamedModels returns the models that a message about the restriction names.
+func (r *Restriction) NamedModels() []string {
+	return slicesx.Filter(r.Scope.Models, func(name string) bool { return name != unnamedModel && name != unnamedInternal })
+}
+
+// HidesAllModels reports whether the readers may learn none of the restriction's models.
+func (r *Restriction) HidesAllModels() bool {
+	return len(r.Scope.Models) > 0 && len(r.NamedModels())+len(r.Scope.Versions) == 0
+}
+
+// DescribeNames identifies the names that a message about the restrictions has. Readers can share a message only if
+// it is the same for them.
+func DescribeNames(all []*Restriction) string {
+	lines := slicesx.Map(all, func(r *Restriction) string {
+		return strings.Join(slices.Concat([]string{r.ID, r.Params.Pin}, r.Scope.Models, r.Scope.Versions, r.Instead), "\x00")
+	})
+	return strings.Join(lines, "\n")
+}
+
+// Narrow returns restrictions with only the models that every reader may learn about.
+func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*Restriction {
+	outsiders := slicesx.Filter(readers, func(p Party) bool { return p.Audience != notice.Staff })
+	if len(outsiders) == 0 {
+		return all
+	}
+	isAuthority := !slices.ContainsFunc(outsiders, func(p Party) bool { return p.Audience != notice.Authorities })
+	return slicesx.Map(all, func(r *Restriction) *Restriction {
+		r = r.withAllNames()
+		each := slicesx.Map(outsiders, func(p Party) func(string) bool { return s.chooseNames(r, s.listUsed(r, &p, told)) })
+		mayName := func(name string) bool {
+			return !slices.ContainsFunc(each, func(mayName func(string) bool) bool { return !mayName(name) })
+		}
+		return s.narrow(r, mayName, isAuthority)
+	})
+}
+
+// NarrowToNamed returns a restriction for readers whose earlier messages have named some models.
+func (s *Situation) NarrowToNamed(r *Restriction, named []string) *Restriction {
+	r = r.withAllNames()
+	return s.narrow(r, s.chooseNames(r, named), false)
+}
+
+// listUsed returns the models that a reader is known to use, from the plan, the recorded requests and earlier messages.
+func (s *Situation) listUsed(r *Restriction, p *Party, told Told) []string {
+	used := slices.Concat(p.Models, s.listPlannedModels(p))
+	if h := told[[2]string{p.Contact, p.Thread}]; h != nil {
+		used = append(used, h.named...)
+	}
+	return append(used, slicesx.Filter(r.Scope.Models, func(model string) bool { return s.hasCalled(r, p, model) })...)
+}
+
+// hasCalled reports whether the recorded requests show that a reader uses one of a restriction's models.
+func (s *Situation) hasCalled(r *Restriction, p *Party, model string) bool {
+	needed := PossibleUse
+	if s.Plan.IsInternal(model) {
+		needed = ConfirmedUse
+	}
+	return slices.ContainsFunc(p.Orgs, func(org string) bool {
+		if len(r.Scope.Models) == 1 && r.Hit != nil && r.Hit(org) {
+			return true
+		}
+		return r.Uses != nil && r.Uses(org, model) >= needed
+	})
+}
+
+// listPlannedModels returns the models that a reader depends on or hosts, according to the plan.
+func (s *Situation) listPlannedModels(p *Party) (models []string) {
+	if s.Plan == nil {
+		return nil
+	}
+	for _, d := range s.Plan.Dependants {
+		if slices.Contains(d.Contacts, p.Contact) || slicesx.Overlap(d.Orgs, p.Orgs) {
+			models = append(models, d.Models...)
+		}
+	}
+	isHostedByReader := func(name string) bool {
+		surface := s.Plan.Surface(name)
+		if surface == nil || surface.Route != plan.RoutePartner {
+			return false
+		}
+		partner := s.Plan.Partner(surface.Partner)
+		return partner != nil && slices.Contains(partner.Contacts, p.Contact)
+	}
+	for _, m := range s.Plan.Models {
+		if slices.ContainsFunc(m.Surfaces, isHostedByReader) {
+			models = append(models, m.Name)
+		}
+	}
+	return models
+}
+
+// chooseNames returns whether a reader who uses some models may read the name of a model, a version or a fallback. If
+// they use none of the restriction's models, as far as Andon knows, they read about all that are not internal.
+func (s *Situation) chooseNames(r *Restriction, used []string) func(name string) bool {
+	isUsed := func(name string) bool {
+		owner := s.Plan.FindOwner(name)
+		return slices.Contains(used, name) || owner != nil && slices.Contains(used, owner.Name)
+	}
+	usesSome := slices.ContainsFunc(r.Scope.Models, isUsed)
+	return func(name string) bool {
+		if isUsed(name) {
+			return true
+		}
+		if usesSome && slices.Contains(r.Scope.Models, name) {
+			return false
+		}
+		return !s.Plan.IsInternal(name)
+	}
+}
+
+// narrow returns a copy of a restriction without the names that its readers must not learn. An authority must not be
+// misled about the extent of a restriction, so mentionsHidden says that there is more.
+func (s *Situation) narrow(r *Restriction, mayName func(name string) bool, mentionsHidden bool) *Restriction {
+	x := *r
+	x.all = &allNames{models: r.Scope.Models, versions: r.Scope.Versions, instead: r.Instead, pin: r.Params.Pin}
+	x.Scope.Models = slicesx.Filter(r.Scope.Models, mayName)
+	isHidden := func(name string) bool {
+		return !mayName(name) || !mayName(s.findModelOfVersion(name, r.Scope.Models))
+	}
+	x.Scope.Versions = slices.DeleteFunc(slices.Clone(r.Scope.Versions), isHidden)
+	x.Instead = slices.DeleteFunc(slices.Clone(r.Instead), func(fallback string) bool {
+		replaced := r.Replaced[fallback]
+		isForOthers := len(replaced) > 0 && !slices.ContainsFunc(replaced, func(name string) bool { return !isHidden(name) })
+		return isForOthers || !mayName(fallback)
+	})
+	if r.Params.Pin != "" && isHidden(r.Params.Pin) {
+		x.Params.Pin = unnamedVersion
+	}
+	hidden := slices.DeleteFunc(slices.Concat(r.Scope.Models, r.Scope.Versions), mayName)
+	isEmpty := len(x.Scope.Models)+len(x.Scope.Versions) == 0 // An empty scope would read as "all models".
+	switch {
+	case len(hidden) == 0 || !isEmpty && !mentionsHidden:
+	case slices.ContainsFunc(hidden, s.Plan.IsInternal):
+		x.Scope.Models = append(x.Scope.Models, unnamedInternal)
+	default:
+		x.Scope.Models = append(x.Scope.Models, unnamedModel)
+	}
+	return &x
+}
+
+// findModelOfVersion returns which of some models a version or a derivative belongs to, or else the name itself.
+// Without a plan that says so, it is the longest model's name that the version starts with.
+func (s *Situation) findModelOfVersion(name string, models []string) string {
+	if owner := s.Plan.FindOwner(name); owner != nil && !slices.Contains(models, name) {
+		return owner.Name
+	}
+	longest := ""
+	for _, model := range models {
+		if strings.HasPrefix(name, model) && len(model) > len(longest) {
+			longest = model
+		}
+	}
+	if longest == "" {
+		return name
+	}
+	return longest
+}
+
+// isOfUnusedInternalModels reports whether a restriction covers only internal models, and nothing shows that a party
+// uses one of them.
+func (s *Situation) isOfUnusedInternalModels(r *Restriction, p *Party) bool {
+	isOffered := func(model string) bool { return !s.Plan.IsInternal(model) }
+	if len(r.Scope.Models) == 0 || slices.ContainsFunc(r.Scope.Models, isOffered) {
+		return false
+	}
+	return !slices.ContainsFunc(r.Scope.Models, s.chooseNames(r, s.listUsed(r, p, nil)))
+}
