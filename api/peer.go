@@ -27,7 +27,7 @@ type NewPeerBundle struct {
 	Text       string              `json:"text"`                 // what happened; at most 64 KiB
 	Indicators []string            `json:"indicators,omitempty"` // texts to look for; at most 1,000 of 1 to 1,024 bytes each
 	Advise     string              `json:"advise,omitempty"`     // ID of a filter, disabled feature, clamp, rate limit, prohibited use or stop; the peer gets only its kind and parameters
-	TLP        string              `json:"tlp,omitempty"`        // CLEAR, GREEN, AMBER or AMBER+STRICT; default: the incident's
+	TLP        string              `json:"tlp,omitempty"`        // CLEAR, GREEN, AMBER or AMBER+STRICT; default: the incident's. Required if that is RED
 	For        correction.Duration `json:"for,omitzero"`         // time until the bundle expires, at most 366d; default 30d
 }
 

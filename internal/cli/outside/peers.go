@@ -69,7 +69,7 @@ func (c *command) sendBundleCmd() *cobra.Command {
 	f.StringVar(&in.Text, "text", "", "description for the peer")
 	f.StringArrayVar(&in.Indicators, "indicator", nil, "text for the peer to look for (repeatable)")
 	f.StringVar(&in.Advise, "advise", "", "ID of a filter, disabled feature, clamp, rate limit, prohibited use or stop to advise, without its scope")
-	f.StringVar(&in.TLP, "tlp", "", "CLEAR, GREEN, AMBER or AMBER+STRICT (default: the incident's label)")
+	f.StringVar(&in.TLP, "tlp", "", "CLEAR, GREEN, AMBER or AMBER+STRICT (default: the incident's label, unless that is RED)")
 	f.StringVar(&lifetime, "for", "30d", "time until the bundle expires")
 	for _, name := range []string{"incident", "title", "text"} {
 		term.MarkRequired(f, name)

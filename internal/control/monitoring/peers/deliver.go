@@ -146,7 +146,7 @@ func (c *Service) postEnvelope(ctx context.Context, id string) error {
 	c.View(func(s *state.State) {
 		h = s.Bundles.Get(id).Header
 		peer = core.Planned(s).Peer(h.Peer)
-		obstacle = findObstacle(s, h.Incident)
+		obstacle = findObstacle(s, h.Incident, h.FromRed)
 	})
 	if obstacle != "" && !h.Revoked {
 		return channel.Unusable("%s", obstacle)

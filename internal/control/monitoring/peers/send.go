@@ -80,7 +80,7 @@ func (c *Service) sendPeerBundle(cl *core.Call, in api.NewPeerBundle) (api.PeerB
 			Subject:     h.Incident,
 			What:        request,
 			Reason:      h.Title,
-			Says:        fmt.Sprintf("send a warning about %s to peer %s (TLP:%s)", h.Incident, h.Peer, h.TLP),
+			Says:        describeSending(h),
 			Before:      []core.Draft{file.draftEntry()},
 			Independent: func(jsontext.Value) bool { return true },
 		}, nil
@@ -89,6 +89,14 @@ func (c *Service) sendPeerBundle(cl *core.Call, in api.NewPeerBundle) (api.PeerB
 		return api.PeerBundle{}, err
 	}
 	return c.readBundle(cl, id)
+}
+
+func describeSending(h *advisory.Header) string {
+	text := fmt.Sprintf("send a warning about %s to peer %s (TLP:%s)", h.Incident, h.Peer, h.TLP)
+	if h.FromRed {
+		text += ", although the incident is TLP:RED"
+	}
+	return text
 }
 
 // collectBundle reads what a new bundle needs from the state. The contents are not redacted yet.
@@ -114,15 +122,20 @@ func (c *Service) buildBundle(s *state.State, op *state.Operator, in api.NewPeer
 	if err != nil {
 		return request, out, err
 	}
-	if obstacle := findObstacle(s, about.ID); obstacle != "" {
+	fromRed := isRed(s, about.ID)
+	if obstacle := findObstacle(s, about.ID, fromRed); obstacle != "" {
 		return request, out, api.BadField("incident", obstacle)
+	}
+	if fromRed && in.TLP == "" {
+		return request, out, api.BadField("tlp", "Incident "+about.ID+" is marked TLP:RED, which a bundle cannot be. "+
+			"Give the bundle its own label, and the incident keeps its marking.", advisory.Labels...)
 	}
 	if _, err := core.Require(s, op, core.AskToDisclose(s, about.ID)); err != nil {
 		return request, out, err
 	}
 	tlp := cmp.Or(strings.TrimPrefix(strings.ToUpper(in.TLP), "TLP:"), string(about.Marking.Label()))
 	out = outgoing{advisory.Contents{Title: in.Title, Text: in.Text, Indicators: in.Indicators, TLP: tlp, Expires: now.Add(lifetime)}, s.Book().Redactions(about.ID).For(peer.Name)}
-	request = sending{To: *peer, Header: advisory.Header{Peer: peer.Name, TLP: tlp, Expires: out.Contents.Expires, File: advisory.File{Incident: about.ID},
+	request = sending{To: *peer, Header: advisory.Header{Peer: peer.Name, TLP: tlp, FromRed: fromRed, Expires: out.Contents.Expires, File: advisory.File{Incident: about.ID},
 		Version: advisory.Version{Report: stix.NewID("report", rand.Text()), Created: now, Modified: now}}}
 	if in.Advise != "" {
 		err = out.addAdvice(s, op, in.Advise, &request.Header)
@@ -137,7 +150,7 @@ func (out *outgoing) addAdvice(s *state.State, op *state.Operator, id string, h 
 		return api.BadField("advise", fmt.Sprintf("There is no correction %q whose details you can see. Choose one from this list: andon corrections", api.Short(id)))
 	}
 	if other := s.Book().Root(s.Book().IncidentOf(id)); other != nil && other != s.Book().Root(h.Incident) {
-		if s.RestrictedIncidents(id) != nil || findObstacle(s, other.ID) != "" {
+		if s.RestrictedIncidents(id) != nil || findObstacle(s, other.ID, false) != "" {
 			return api.BadField("advise", "Correction "+id+" cannot be advised, because it belongs to another incident that is need-to-know, TLP:RED or an exercise.")
 		}
 		out.Applied = append(out.Applied, s.Book().Redactions(other.ID).For(h.Peer)...)
@@ -146,17 +159,21 @@ func (out *outgoing) addAdvice(s *state.State, op *state.Operator, id string, h 
 	return nil
 }
 
-// findObstacle returns why peers must not be told about an incident, or "".
-func findObstacle(s *state.State, id string) string {
-	for _, in := range []*incident.Incident{s.Book().Incident(id), s.Book().Root(id)} {
-		switch {
-		case in.Kind == incident.Exercise:
-			return "Incident " + id + " is an exercise, and peers are warned only about real incidents."
-		case in.Marking.Label() == "RED":
-			return "Incident " + id + " is marked TLP:RED, so nothing about it can be sent to a peer."
-		}
+// findObstacle returns why peers must not be told about an incident, or "". allowsRed is true for a bundle that got its
+// own label while the incident was TLP:RED.
+func findObstacle(s *state.State, id string, allowsRed bool) string {
+	if s.Book().Incident(id).Kind == incident.Exercise || s.Book().Root(id).Kind == incident.Exercise {
+		return "Incident " + id + " is an exercise, and peers are warned only about real incidents."
+	}
+	if isRed(s, id) && !allowsRed {
+		return "Incident " + id + " was marked TLP:RED after this bundle was requested. To warn the peer anyway, send a new bundle with its own label."
 	}
 	return ""
+}
+
+// isRed reports whether an incident, or the one that it was merged into, is TLP:RED.
+func isRed(s *state.State, id string) bool {
+	return s.Book().Incident(id).Marking.Label() == "RED" || s.Book().Root(id).Marking.Label() == "RED"
 }
 
 func (c *Service) checkSize(a advisory.Advisory) error {
@@ -178,7 +195,7 @@ func (c *Service) signAdvisory(a *advisory.Advisory) ([]byte, error) {
 // draftSending releases a bundle, unless something has changed that its approvers relied on.
 func draftSending(s *state.State, _ *state.Operator, request sending, now time.Time) ([]core.Draft, error) {
 	h := request.Header
-	obstacle := findObstacle(s, h.Incident)
+	obstacle := findObstacle(s, h.Incident, h.FromRed)
 	if peer := core.Planned(s).Peer(h.Peer); peer == nil || *peer != request.To {
 		obstacle = "The plan's entry for peer " + h.Peer + " has changed since the request. Send the bundle again."
 	} else if h.HasExpired(now) {

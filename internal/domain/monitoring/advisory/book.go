@@ -58,6 +58,9 @@ type Header struct {
 	TLP      string    `json:"tlp"`
 	Expires  time.Time `json:"expires,omitzero"`
 	Delivery string    `json:"delivery,omitempty"`
+
+	// FromRed means that the incident was TLP:RED when the bundle was requested, so its approvers knew that.
+	FromRed bool `json:"from_red,omitzero"`
 }
 
 // IsSent reports whether the bundle is this installation's own.
