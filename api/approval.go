@@ -34,6 +34,8 @@ type PendingAct struct {
 	YourWord  string           `json:"your_word,omitempty"` // why your approval would not count
 	Evidence  *EvidenceWish    `json:"evidence,omitempty"`  // whether evidence is taken when the act is carried out
 
+	Excluded *Exclusion `json:"excluded_approvers,omitempty"` // set if an incident's marking leaves too few approvers
+
 	Document string `json:"document,omitempty"` // the filing that it would finalize, in Markdown; not in lists
 
 	Changes []ActChange       `json:"changes,omitempty"` // what it would do if it were approved now; at most 100, not in lists
@@ -215,6 +217,8 @@ type Trial struct {
 	Then      string           `json:"then,omitempty" enum:"lapse,stay"` // what happens if they do not do it in time
 	Rules     []string         `json:"rules,omitempty"`                  // names of the rules that ask for this
 	Waiting   string           `json:"waiting,omitempty"`                // id of an open approval for the same act
+
+	Excluded *Exclusion `json:"excluded_approvers,omitempty"` // set if an incident's marking leaves too few approvers
 }
 
 // LacksApprovers reports whether too few operators can approve an open request. Operators who are added

@@ -217,6 +217,7 @@ type Incident struct {
 	IncidentRow
 	Harm        []incident.Fact       `json:"harm"`
 	Need        *incident.Need        `json:"need_to_know,omitempty"`
+	Excluded    *Exclusion            `json:"excluded_approvers,omitempty"` // set if its marking leaves too few operators who could approve your requests
 	Roles       []incident.RoleHeld   `json:"roles"`
 	Times       []incident.TimeHeld   `json:"times"`
 	Warnings    []string              `json:"time_warnings"` // times that contradict each other

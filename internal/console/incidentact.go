@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,7 +51,7 @@ func (v *visit) buildIncidentRequest(act string, in *api.Incident) (request ops.
 	case "internal-use":
 		return ops.Send(ops.DescribeIncident, incident.Described{InternalUse: new(f.Get("internal") != "")}, in.ID), nil
 	case "marking":
-		marking := &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: in.Need}
+		marking := &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: addToNeed(in.Need, f.Get("operators"))}
 		return ops.Send(ops.SetMarking, incident.Marked{Marking: marking, Reason: reason}, in.ID), nil
 	case "roles":
 		return ops.Send(ops.SetRole, parseRoleChange(f), in.ID), nil
@@ -204,4 +205,14 @@ func postFile(v *visit) error {
 		return err
 	}
 	return v.goTo(kinds.Incident.Link(id) + "/details#files")
+}
+
+// addToNeed returns a need-to-know list with further operators, whose names are separated by commas. need may be nil.
+func addToNeed(need *incident.Need, names string) *incident.Need {
+	if need == nil {
+		return nil
+	}
+	wider := *need
+	wider.Operators = slices.Concat(need.Operators, strings.Fields(strings.ReplaceAll(names, ",", " ")))
+	return &wider
 }

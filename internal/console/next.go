@@ -157,6 +157,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 			n.Post.Set("reason", a.Args[2]) // the value of --reason
 		}
 		return n
+	case words.MarkIncident:
+		return newLinkStep("Add the approvers to the need-to-know list", "Change sharing", kinds.Incident.Link(a.ID)+"/details?edit=marking#edit-marking")
 	case words.SetSeverity:
 		return newLinkStep("Confirm the severity", "Set severity", base+"/details?edit=severity")
 	case words.AddCorrection:

@@ -149,6 +149,7 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 			r.c.Printf("Changed the marking of entry %v.\n", entry)
 		} else {
 			r.c.Printf("Marked %s as TLP:%s.\n", v.ID, v.TLP)
+			r.c.WarnOfExclusion(v.Excluded)
 		}
 	case ops.SetSeverity.Spec:
 		given, _ := body["harm"].([]incident.Fact)

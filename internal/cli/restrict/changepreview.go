@@ -45,7 +45,9 @@ func (c *command) printTrial(t *api.Trial) bool {
 	default:
 		c.Printf("The correction would apply immediately and need confirmation from %s, due %s. It ends if nobody confirms it.\n", who, due)
 	}
-	if len(t.CanAnswer) > 0 {
+	if t.Excluded != nil {
+		c.WarnOfExclusion(t.Excluded)
+	} else if len(t.CanAnswer) > 0 {
 		c.Printf("You can ask %s.\n", term.Tidy(words.Either(t.CanAnswer)))
 	} else if len(t.ToEnrol) == 0 {
 		c.PrintWarning("No other operator has the required role. To add an operator, see: %s", createOperator.With("--help"))

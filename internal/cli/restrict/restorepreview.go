@@ -160,7 +160,9 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 			words.Plural(int64(len(shares)), "stage"), soak)
 		args, omit = append(args, "--stages", strings.Join(shares, ","), "--soak", soak.String()), append(omit, "stages", "soak")
 	}
-	if v.Command.LacksApprovers() {
+	if v.Command.LacksApprovers() && v.Command.Excluded != nil {
+		c.WarnOfExclusion(v.Command.Excluded)
+	} else if v.Command.LacksApprovers() {
 		c.Printf("%s %s\n", tooFewApprovers, term.BreakGlassEffect)
 		args = append(args, "--break-glass")
 	}

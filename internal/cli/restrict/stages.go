@@ -214,7 +214,7 @@ func (c *command) startRestoration(cmd *cobra.Command, ids []string, o *staged) 
 		c.printRestoreHints(ctx, &preview, ids, cmd.LocalFlags())
 		return nil
 	case preview.Command.LacksApprovers():
-		return c.refuseWithoutApprovers()
+		return c.refuseWithoutApprovers(preview.Command.Excluded)
 	case asks && !c.Confirm("Start this restoration?"):
 		return c.reportCanceled()
 	}
@@ -224,9 +224,14 @@ func (c *command) startRestoration(cmd *cobra.Command, ids []string, o *staged) 
 const tooFewApprovers = "This restoration needs approval, but too few other operators can give it."
 
 // refuseWithoutApprovers ends a restoration before it makes an approval request that could only expire.
-func (c *command) refuseWithoutApprovers() error {
-	c.Printf("%s Nothing has changed.\n%s\n", tooFewApprovers, term.BreakGlassEffect)
-	c.PrintNext(c.RepeatWithBreakGlass())
+func (c *command) refuseWithoutApprovers(excluded *api.Exclusion) error {
+	if excluded != nil {
+		c.Printf("%s Nothing has changed. Add them to the list, and then repeat this command.\n", excluded.Explain())
+		c.PrintNext(excluded.Action)
+	} else {
+		c.Printf("%s Nothing has changed.\n%s\n", tooFewApprovers, term.BreakGlassEffect)
+		c.PrintNext(c.RepeatWithBreakGlass())
+	}
 	return term.Exits(term.ExitRefused, "too few operators can approve the restoration")
 }
 

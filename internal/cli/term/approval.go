@@ -115,7 +115,12 @@ func (c *Command) printActStatus(a *Act) {
 	if len(a.ToEnrol) > 0 {
 		c.PrintfFor(Others, "  These operators can approve after they enroll: %s. Each must run: %s\n", strings.Join(a.ToEnrol, ", "), EnrollOperator.With())
 	}
-	if a.LacksApprovers() {
+	if a.Excluded != nil {
+		c.Printf("  %s\n  To add them to the list: %s\n", a.Excluded.Explain(), a.Excluded.Action)
+		if len(a.CanAnswer)+len(a.ToEnrol) == 0 {
+			return
+		}
+	} else if a.LacksApprovers() {
 		c.Printf("  There are too few approvers, because only operators who had the role at the time of the request count.\n")
 		if api.TakesBreakGlass(a.Act, a.Do) {
 			c.Printf("  If the change cannot wait, repeat the command with --break-glass to skip approval.\n")
@@ -130,6 +135,13 @@ func (c *Command) printActStatus(a *Act) {
 		return
 	}
 	c.Printf("To approve: %s\n", words.Approve.On(a.ID))
+}
+
+// WarnOfExclusion says that a marking leaves too few approvers, and how to add them. It prints nothing if e is nil.
+func (c *Command) WarnOfExclusion(e *api.Exclusion) {
+	if e != nil {
+		c.PrintWarning("%s To add them to the list: %s", e.Explain(), e.Action)
+	}
 }
 
 // shownChanges is how many changes of a command are printed.
@@ -203,6 +215,10 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 
 // printNextWhileWaiting prints the next step after a command has made an approval request.
 func (c *Command) printNextWhileWaiting(a *Act) {
+	if a.Excluded != nil {
+		c.PrintNext(a.Excluded.Action)
+		return
+	}
 	again := c.RepeatWithBreakGlass()
 	if again == nil || !a.LacksApprovers() || !api.TakesBreakGlass(a.Act, a.Do) {
 		c.Next(context.Background(), a.Incidents...)

@@ -49,7 +49,9 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 		v.Outcome = WouldNothing
 	}
 	var signoff state.Signoff
+	var subjects []string // of an approval request
 	asks := func(b *entry.AskedBody, takes authority.Answer) {
+		subjects = b.SubjectIDs()
 		v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = takes.Approvals, takes.Approvers, b.Until, takes.Then, takes.Rules
 	}
 	ruled := func(r *entry.Ratification, requesters ...string) {
@@ -78,8 +80,9 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 		}
 	}
 	if v.Approvals > 0 {
-		operators, _ := s.Eligible(signoff)
+		operators, _ := s.Eligible(s.RequireSight(signoff, subjects...))
 		v.CanAnswer, v.ToEnrol = operators.Names()
+		v.Excluded = s.FindExclusion(op, operators, v.Approvals, subjects...)
 	}
 	return v
 }

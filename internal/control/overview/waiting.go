@@ -60,6 +60,9 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 				t.For = words.Either(a.ToEnrol[:min(len(a.ToEnrol), mostNamed)]) + ", who must enroll first"
 			}
 		}
+		if a.Excluded != nil && !t.Yours {
+			t.Says += ". The need-to-know list of " + a.Excluded.Incident + " excludes its approvers"
+		}
 		out = append(out, inExercise(t, a.Exercise))
 	}
 	return out, err

@@ -32,6 +32,7 @@ const (
 type Approvers struct {
 	Ready      []*Operator
 	Unenrolled []*Operator // they can once they have enrolled
+	Excluded   []*Operator // they could if they were allowed to see the act
 }
 
 // Eligible decides who may sign off an act. The commands that approve, ratify, review and release call
@@ -40,10 +41,7 @@ type Approvers struct {
 // whyNot returns "" if the command accepts the caller of a request. It also checks the caller's token,
 // which may allow less than their account.
 func (s *State) Eligible(act Signoff) (operators Approvers, whyNot func(caller *Operator) authority.Refusal) {
-	whyNot = func(caller *Operator) authority.Refusal {
-		if act.Visible != nil && !act.Visible(caller) {
-			return Hidden
-		}
+	whyNotIfVisible := func(caller *Operator) authority.Refusal {
 		if why := act.WhyNot(s.Operators[caller.ID].Person()); why != "" {
 			return why
 		}
@@ -61,12 +59,22 @@ func (s *State) Eligible(act Signoff) (operators Approvers, whyNot func(caller *
 		}
 		return ""
 	}
+	whyNot = func(caller *Operator) authority.Refusal {
+		if act.Visible != nil && !act.Visible(caller) {
+			return Hidden
+		}
+		return whyNotIfVisible(caller)
+	}
 	for _, id := range s.OperatorList {
 		switch op := s.Operators[id]; whyNot(op) {
 		case "":
 			operators.Ready = append(operators.Ready, op)
 		case NotEnrolled:
 			operators.Unenrolled = append(operators.Unenrolled, op)
+		case Hidden:
+			if why := whyNotIfVisible(op); why == "" || why == NotEnrolled {
+				operators.Excluded = append(operators.Excluded, op)
+			}
 		}
 	}
 	return operators, whyNot
@@ -104,6 +112,8 @@ func (act Signoff) Explain(why authority.Refusal) string {
 		return "you received the required role after the request was made"
 	case authority.NotActive:
 		return "you are no longer an operator"
+	case Hidden:
+		return "it belongs to a need-to-know incident, so its reason and effect are hidden from you"
 	case NotEnrolled:
 		return "you have not enrolled yet to replace your initial token"
 	case ForeignToken:
@@ -113,7 +123,7 @@ func (act Signoff) Explain(why authority.Refusal) string {
 }
 
 // Signoff returns the approval of a request that needs takes. It lacks Visible, which depends on
-// incidents; casework.ApprovalOf adds it.
+// incidents; State.RequireSight adds it.
 func (p *PendingAct) Signoff(takes authority.Answer) Signoff {
 	c := p.Consent(takes)
 	for _, a := range p.Answers {

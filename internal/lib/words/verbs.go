@@ -62,6 +62,7 @@ var (
 var (
 	OpenIncident     = NewVerb("incident.create", "incidents", "create")
 	ShowIncident     = NewVerb("incident.show", "incidents", "show")
+	MarkIncident     = NewVerb("incident.mark", "incidents", "mark")
 	SetStatus        = NewVerb("incident.set_status", "incidents", "status")
 	SetTime          = NewVerb("incident.set_time", "incidents", "time")
 	SetSeverity      = NewVerb("incident.set_severity", "incidents", "severity")

@@ -64,6 +64,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	act := casework.ApprovalOf(s, p)
 	operators, whyNot := s.Eligible(act)
 	v.CanAnswer, v.ToEnrol = operators.Names()
+	v.Excluded = casework.FindExcludedApprovers(s, to, p)
 	if to != nil {
 		if why := whyNot(to); why != "" {
 			v.YourWord = "You cannot approve or decline this request, because " + whyNotYou(act, why) + "."

@@ -92,6 +92,10 @@ func answerable(s *state.State, op *state.Operator, action, id string, early tim
 	if i := slices.IndexFunc(p.Answers, func(a api.Answer) bool { return a.By == op.ID }); i >= 0 {
 		return nil, api.NewProblem("approval_twice", fmt.Sprintf("You already responded to approval request %s at %s. Each operator counts only once.", p.ID, p.Answers[i].At.Format(time.RFC3339)))
 	}
+	if why == state.Hidden {
+		return nil, api.NewProblem("forbidden", "You cannot approve or decline request "+p.ID+", because "+act.Explain(why)+
+			". Ask "+s.NameOf(p.By)+" to add you to the incident's need-to-know list.")
+	}
 	if err := op.OwnHand(); err != nil {
 		return nil, err
 	}

@@ -38,8 +38,9 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 
 // ApprovalOf returns the sign-off that a request for approval needs by the rules in force.
 func ApprovalOf(s *state.State, p *state.PendingAct) state.Signoff {
-	act := p.Signoff(core.TakesNow(s, p))
-	act.Visible = func(op *state.Operator) bool { return SeesAct(s, op, p) }
+	act := s.RequireSight(p.Signoff(core.TakesNow(s, p)), p.SubjectIDs()...)
+	seesEffect := act.Visible
+	act.Visible = func(op *state.Operator) bool { return SeesAct(s, op, p) && seesEffect(op) }
 	return act
 }
 

@@ -22,9 +22,16 @@ func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Tim
 
 // stepFor returns a next step for an operator, with who can take it if the operator cannot; nil if nothing is left to do.
 func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step {
+	var exclusion *api.Exclusion
+	if n.Action.Is(words.Approve) {
+		exclusion = FindExcludedApprovers(s, op, s.Approval(n.Action.ID))
+	}
 	switch {
 	case n.Action == nil:
 		return nil
+	case exclusion != nil && op.MayCall(ops.SetMarking.Spec) == nil:
+		n.Says += ", but the need-to-know list excludes its approvers"
+		n.Action = exclusion.Action
 	case n.Action.Is(words.Approve) && whoAnswers(s, op, s.Approval(n.Action.ID)) == words.NoApprover:
 		n.Says += ", but no operator can approve it"
 		n.Action = words.ShowApproval.On(n.Action.ID)

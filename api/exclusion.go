@@ -1,0 +1,20 @@
+package api
+
+import "andon/internal/lib/words"
+
+// Exclusion says that too few operators can approve a change, because an incident's marking hides it from others who
+// could. Only operators who can see the incident get it.
+type Exclusion struct {
+	Incident  string   `json:"incident"`
+	Operators []string `json:"operators"` // names of the operators who could approve if they were on the need-to-know list; at most 20
+	Action    *Action  `json:"action"`    // adds them to the list, and keeps its other entries
+}
+
+// Explain says why the approvers are missing. It returns "" if e is nil.
+func (e *Exclusion) Explain() string {
+	if e == nil {
+		return ""
+	}
+	return "Too few operators can approve changes that belong to " + e.Incident + ", because its need-to-know list excludes " +
+		words.And(e.Operators) + ". Nobody can approve a change that is hidden from them."
+}

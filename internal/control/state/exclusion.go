@@ -1,0 +1,50 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// RequireSight returns a sign-off that accepts only operators from whom none of some records is hidden, because nobody
+// may approve a change whose effect they cannot read.
+func (s *State) RequireSight(act Signoff, ids ...string) Signoff {
+	act.Visible = func(op *Operator) bool { return !s.HiddenFrom(op, ids...) }
+	return act
+}
+
+// FindExclusion tells a reader which incident of some records keeps approvers out. It returns nil if there are enough
+// approvers for the missing approvals, if no marking is to blame, or if the reader may not see that incident.
+func (s *State) FindExclusion(reader *Operator, approvers Approvers, missing int, ids ...string) *api.Exclusion {
+	if reader == nil || len(approvers.Ready)+len(approvers.Unenrolled) >= missing {
+		return nil
+	}
+	for _, in := range s.RestrictedIncidents(ids...) {
+		excluded := slicesx.Filter(approvers.Excluded, func(op *Operator) bool { return !s.Book().Sees(s.ReaderOf(op), in) })
+		if len(excluded) == 0 || !s.Book().Sees(s.ReaderOf(reader), in) {
+			continue
+		}
+		names := slicesx.Map(excluded[:min(len(excluded), MaxNamed)], func(op *Operator) string { return op.Name })
+		return &api.Exclusion{Incident: in.ID, Operators: names, Action: s.suggestMarking(in, names)}
+	}
+	return nil
+}
+
+// suggestMarking returns the command that adds operators to a need-to-know list. It repeats the list, because a new
+// marking replaces the old one.
+func (s *State) suggestMarking(in *incident.Incident, added []string) *words.Action {
+	need := in.Marking.Need
+	listed := slicesx.Map(need.Operators, func(id string) string { return AccountName(s, id) })
+	args := []string{string(in.Marking.Label()), "--operator", strings.Join(slices.Concat(listed, added), ",")}
+	if len(need.Teams) > 0 {
+		args = append(args, "--team", strings.Join(need.Teams, ","))
+	}
+	if len(need.Roles) > 0 {
+		args = append(args, "--role", strings.Join(need.Roles, ","))
+	}
+	return words.MarkIncident.On(in.ID, append(args, "--reason", "the approvers need to know")...)
+}
