@@ -82,6 +82,7 @@ const (
 	clampSeconds         = "session_seconds"
 	clampSpend           = "session_spend"
 	clampParallel        = "session_parallel"
+	clampAgents          = "session_agents"
 )
 
 // clamp describes a clamp and its bounds.
@@ -107,6 +108,7 @@ var clamps = []clamp{
 	{ValueInfo{Name: clampSeconds, Summary: "seconds since an agent session's first request", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampSpend, Summary: "cost of one agent session in US dollars, at the configured prices", Wires: everyWire, Effects: []string{refused}}, 0, maxWhole, false, true},
 	{ValueInfo{Name: clampParallel, Summary: "concurrent requests of one caller, or of one session that the provider stores", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampAgents, Summary: "parallel agents of one session, counted as its concurrent requests", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 }
 
 // sessionClamp reports whether a clamp applies to a session instead of one request.

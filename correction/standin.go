@@ -39,6 +39,7 @@ var meanings = append(fieldMeanings(), []meaning{
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},
+	{NeedsSessionAgents, capsAgents, withoutAgents},
 	{NeedsBuiltin, requiresBuiltin, withoutBuiltin},
 	{NeedsByName, holdsByName, withoutByName},
 	{NeedsDerivedSessions, namesDerivedSession, withoutDerivedSessions},

@@ -2,6 +2,7 @@ package correction
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"regexp/syntax"
 	"slices"
@@ -29,6 +30,30 @@ func sparesTools(c *Correction) bool {
 func withoutTools(c *Correction) string {
 	c.Except = c.Except.MapAlternatives(func(s Scope) (Scope, bool) { return s, !s.namesTools() })
 	return "ignores exceptions for individual tools"
+}
+
+// NeedsSessionAgents is the feature that a gateway needs for the clamp session_agents.
+const NeedsSessionAgents = "clamp.session_agents"
+
+func capsAgents(c *Correction) bool {
+	_, isCapped := c.Params.Clamp[clampAgents]
+	return isCapped
+}
+
+// withoutAgents replaces session_agents by session_parallel, which counts a caller's other sessions too.
+func withoutAgents(c *Correction) string {
+	most, isCapped := c.Params.Clamp[clampAgents]
+	if !isCapped {
+		return ""
+	}
+	clamp := maps.Clone(c.Params.Clamp)
+	delete(clamp, clampAgents)
+	c.Params.Clamp = clamp
+	if parallel, ok := clamp[clampParallel]; ok && parallel <= most {
+		return ""
+	}
+	clamp[clampParallel] = most
+	return "counts all of a caller's parallel requests together, even across sessions"
 }
 
 // blank matches white space of any kind, also as JSON escapes it in a string.

@@ -168,7 +168,7 @@ func refusals() []refusal {
 	const (
 		dims    = "models, versions, surfaces, orgs, users, keys, tiers, ips, countries, attributes, tools, use_cases, sessions, lists, when, all"
 		feats   = "tools, streaming, function_tools, web_search, code_execution, computer_use, file_search, mcp, parallel_tool_calls, image_input, audio_input, file_input, image_output, audio_output, system_prompt, stored_conversations, batch, files, fine_tune_create, fine_tune_serve, embeddings, logprobs, reasoning_effort, structured_output, realtime, shell, tool:NAME"
-		clamps  = "context_tokens, output_tokens, messages, choices, temperature, reasoning_tokens, session_steps, session_tool_calls, session_seconds, session_spend, session_parallel"
+		clamps  = "context_tokens, output_tokens, messages, choices, temperature, reasoning_tokens, session_steps, session_tool_calls, session_seconds, session_spend, session_parallel, session_agents"
 		metrics = "requests, input_tokens, uncached_input_tokens, output_tokens, total_tokens, tool_calls, concurrent, distinct_users, distinct_apps, spend"
 		names   = "model, version, surface, org, user, users, key, tier, country, ip, attributes, use_cases, tools, stream, tools_offered, output_tokens, derivative, features, generates, continues, messages, input_tokens, choices, temperature, reasoning_tokens"
 	)

@@ -19,7 +19,7 @@ func TestNeedToKnow_ExcludedApproversCannotApproveUntilTheyAreAdded(t *testing.T
 	in.says(marked, "need-to-know list excludes", "andon incidents mark i-1 RED --operator first,")
 
 	var preview api.ChangePreview
-	in.command(in.a.OperatorToken, "POST", "/corrections/c-1/preview", `{"lift":{"reason":"fixed"}}`, &preview)
+	in.command(in.a.OperatorToken, "POST", "/corrections/c-1/preview", `{"do":"lift"}`, &preview)
 	if preview.Command.Excluded == nil || len(preview.Command.CanAnswer) > 0 {
 		t.Errorf("the preview of the lift does not blame the marking: %+v", preview.Command)
 	}

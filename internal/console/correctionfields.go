@@ -94,6 +94,7 @@ var correctionActions = []correctionAction{
 		newCapField("temperature", "Temperature"), newCapField("messages", "Messages"), newCapField("choices", "Choices"),
 		newCapField("session_spend", "Dollars per session"), newCapField("session_tool_calls", "Tool calls per session"),
 		newCapField("session_seconds", "Seconds per session"), newCapField("session_parallel", "Session concurrency"),
+		newCapField("session_agents", "Parallel agents per session"),
 	}},
 	instructAction,
 	{Name: "rollback", Label: "Roll back version", Summary: "Serve an earlier version", Icon: "undo", Fields: []correctionField{

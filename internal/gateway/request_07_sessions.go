@@ -60,7 +60,7 @@ type sessionStage struct {
 	names sessionNames // of the current attempt
 
 	work  []work        // its parts in sessions that a correction limits
-	slots []limit.Grant // under session_parallel; see takeSlots
+	slots []limit.Grant // under session_parallel and session_agents; see takeSlots
 	input int64         // estimated input tokens
 	tied  [3]string     // the IDs in its response that were assigned to its session
 }

@@ -17,7 +17,9 @@ const mostSessions = 4
 // work is the part of one call in one session.
 type work struct {
 	of       *autonomy.Session
-	parallel bool // only parallel calls are counted: it stands for the caller, not for a session
+	parallel bool   // only parallel calls are counted: it stands for the caller, not for a session
+	agents   bool   // its parallel calls count under session_agents
+	claim    uint64 // the hashed session ID, if it counts only the agents that send that ID; see countAgents
 	expected autonomy.Use
 }
 
@@ -53,6 +55,9 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 		se.awaitSession(c)
 	}
 	jobs, ok := se.find(c, mono)
+	if ok && (slices.ContainsFunc(rules, capsAgents) || slices.ContainsFunc(shadows, capsAgents)) {
+		jobs, ok = se.countAgents(c, jobs, mono)
+	}
 	if !ok {
 		if len(rules) == 0 {
 			return nil, ""
@@ -73,7 +78,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	se.input = input
 	var would []string
 	for _, w := range jobs {
-		as := autonomy.Call{At: mono, Priced: priced && len(unpriced) == 0, Caller: w.parallel}
+		as := autonomy.Call{At: mono, Priced: priced && len(unpriced) == 0, Caller: w.parallel, Agents: w.agents}
 		for _, r := range shadows {
 			if w.of.Exceeds(r, as) {
 				would = append(would, r.Correction.ID)
@@ -92,9 +97,9 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 		se.work = append(se.work, w)
 		se.share(w, w.expected)
 	}
-	if by := se.takeSlots(c, rules); by != nil {
+	if by, clamp := se.takeSlots(c, rules); by != nil {
 		se.leave(false)
-		return beyondSession(c, rl, by, autonomy.Parallel, priced), c.model.FallbackFor(by)
+		return beyondSession(c, rl, by, clamp, priced), c.model.FallbackFor(by)
 	}
 	end := firstEnding(jobs, rules, rl)
 	x.limits.recordShadows(c, would)

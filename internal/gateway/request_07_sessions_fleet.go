@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -57,31 +58,38 @@ func (se *sessionStage) awaitSession(c *call) {
 	}
 }
 
-// takeSlots counts a call under session_parallel on all gateways, and returns the rule that refuses it, or nil.
-// The sessions have already counted it exactly on this gateway.
-func (se *sessionStage) takeSlots(c *call, rules []*correction.Rule) *correction.Rule {
+// takeSlots counts a call under session_parallel and session_agents on all gateways. It returns the rule that refuses
+// the call and its clamp, or nil. The sessions have already counted the call exactly on this gateway.
+func (se *sessionStage) takeSlots(c *call, rules []*correction.Rule) (by *correction.Rule, clamp string) {
 	if se.x.probe != nil {
-		return nil
+		return nil, ""
 	}
 	for _, r := range rules {
-		most, capped := r.Correction.Params.Clamp[autonomy.Parallel]
-		if !capped {
-			continue
-		}
-		for _, name := range se.listSlotNames(c) {
-			key := limit.Key{Rule: r.Correction.ID, Value: "\x00parallel " + strconv.FormatUint(name, 16)}
-			if !se.takeSlot(c, key, limit.Spec{Limit: int64(min(most, 1<<40))}) {
-				return r
+		for _, clamp := range [...]string{autonomy.Parallel, autonomy.Agents} {
+			most, capped := r.Correction.Params.Clamp[clamp]
+			if !capped {
+				continue
+			}
+			for _, name := range se.listSlotNames(c, clamp) {
+				key := limit.Key{Rule: r.Correction.ID, Value: "\x00" + strings.TrimPrefix(clamp, "session_") + " " + strconv.FormatUint(name, 16)}
+				if !se.takeSlot(c, key, limit.Spec{Limit: int64(min(most, 1<<40))}) {
+					return r, clamp
+				}
 			}
 		}
 	}
-	return nil
+	return nil, ""
 }
 
-// listSlotNames returns the hashes under which the call counts as running. All gateways compute the same ones.
-func (se *sessionStage) listSlotNames(c *call) (names []uint64) {
+// listSlotNames returns the hashes under which the call counts as running for a clamp. All gateways compute the same ones.
+func (se *sessionStage) listSlotNames(c *call, clamp string) (names []uint64) {
 	for _, w := range se.work {
 		switch origin := w.of.Origin(); {
+		case clamp == autonomy.Agents:
+			if name := se.nameAgentSlot(w); name != 0 {
+				names = append(names, name)
+			}
+		case w.claim != 0:
 		case w.parallel:
 			names = append(names, se.callerHash(c))
 		case len(se.x.env.Session) > 0:
@@ -116,7 +124,7 @@ func (se *sessionStage) takeSlot(c *call, key limit.Key, spec limit.Spec) bool {
 	}
 }
 
-// freeSlots ends the call's part under session_parallel.
+// freeSlots ends the call's part under session_parallel and session_agents.
 func (se *sessionStage) freeSlots(mono int64) {
 	for i := range se.slots {
 		se.slots[i].Free(se.x.g.limits.Now(mono))

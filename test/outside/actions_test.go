@@ -144,6 +144,11 @@ var actions = []*action{
 		isBroken: exceeds(3, findSession, func(delivery) int { return 1 }),
 	},
 	{
+		name: "agent cap", command: "clamp session_agents=2", fields: describeCapability(object{"clamp": object{"session_agents": 2}}),
+		tempts: content{inSession: true, slow: true}, promise: "an agent session has at most 2 running requests", counts: true, isRecent: true,
+		isBroken: runsBesideTwoAgents,
+	},
+	{
 		name: "output token cap", command: "clamp output_tokens=17", fields: describeCapability(object{"clamp": object{"output_tokens": 17}}),
 		promise:  "the provider is asked for at most 17 tokens",
 		isBroken: delivers(func(d delivery) bool { return d.maxTokens == 0 || d.maxTokens > 17 }),
@@ -325,6 +330,12 @@ func exceedsByExchange(limit int, findBucket func(*exchange) string, measure fun
 		}
 	}
 	return total > limit
+}
+
+// runsBesideTwoAgents reports whether the provider worked on three requests of one session at the same time.
+func runsBesideTwoAgents(c *correction, x *exchange, earlier []*exchange) bool {
+	isOfOtherSession := func(other *exchange) bool { return other.caller != x.caller || findSession(other) != findSession(x) }
+	return runsBesideTwoOthers(c, x, slices.DeleteFunc(slices.Clone(earlier), isOfOtherSession))
 }
 
 // runsBesideTwoOthers reports whether the provider worked on three requests of one organization at the same time.

@@ -147,8 +147,9 @@ Gateways lower output_tokens, choices, temperature and reasoning_tokens to the c
 requests that exceed any other cap with status 422. For details, run "andon corrections kinds".
 If a request does not mention reasoning, reasoning_tokens applies only to Gemini models.
 
-All gateways share the usage of a session. session_parallel counts all of a caller's requests together,
-even across sessions, unless they continue a response or conversation that the provider stores.
+All gateways share the usage of a session. session_agents caps the requests that one session runs at the
+same time. session_parallel counts all of a caller's requests together, even across sessions, unless
+they continue a response or conversation that the provider stores.
 session_spend is in US dollars. To end a session immediately, use "andon stop --session".`,
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,

@@ -15,6 +15,7 @@ const (
 	Seconds   = "session_seconds"
 	Spend     = "session_spend"
 	Parallel  = "session_parallel"
+	Agents    = "session_agents"
 )
 
 // OnlySessions reports whether a rule clamps sessions only.
@@ -72,6 +73,7 @@ type Call struct {
 	At     int64 // monotonic
 	Priced bool  // its model has a price; otherwise every clamp on spend refuses it
 	Caller bool  // the session stands for its caller, so only parallel calls are limited
+	Agents bool  // the session's parallel calls are the agents of the call's session
 }
 
 // Use is an amount that is added to a session's counts. Negative values take it back.
@@ -134,7 +136,7 @@ func (a *Session) addLocked(u Use) {
 func (a *Session) Set(used map[string]float64, mono int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.steps, a.toolCalls, a.parallel, a.spend = int64(used[Steps]), int64(used[ToolCalls]), int64(used[Parallel]), used[Spend]
+	a.steps, a.toolCalls, a.parallel, a.spend = int64(used[Steps]), int64(used[ToolCalls]), int64(max(used[Parallel], used[Agents])), used[Spend]
 	a.began = mono - int64(min(used[Seconds], 1<<32)*1e9)
 }
 
@@ -160,7 +162,7 @@ func (a *Session) Exceeds(r *correction.Rule, c Call) bool {
 func (a *Session) refusalLocked(rules []*correction.Rule, c Call, others int64) (*correction.Rule, string) {
 	for _, r := range rules {
 		if name := a.overLocked(r, c, others); name != "" {
-			a.full = name != Parallel
+			a.full = name != Parallel && name != Agents
 			return r, name
 		}
 	}
@@ -172,6 +174,9 @@ func (a *Session) overLocked(r *correction.Rule, c Call, others int64) string {
 	clamp := r.Correction.Params.Clamp
 	if n, ok := clamp[Parallel]; ok && float64(others) >= n {
 		return Parallel
+	}
+	if n, ok := clamp[Agents]; ok && c.Agents && float64(others) >= n {
+		return Agents
 	}
 	if c.Caller {
 		return ""

@@ -1,5 +1,5 @@
 // Package autonomy counts what sessions of agents use, under the clamps session_steps,
-// session_tool_calls, session_seconds, session_spend and session_parallel. A step is a call;
+// session_tool_calls, session_seconds, session_spend, session_parallel and session_agents. A step is a call;
 // tool calls are those that begin in answers; seconds run from the session's first call; spend
 // is tokens at the configured prices.
 //

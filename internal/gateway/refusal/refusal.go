@@ -147,6 +147,8 @@ func BeyondClamps(c *correction.Correction, names []string) string {
 		text += " Shorten the conversation, or start a new one."
 	case slices.Contains(names, "session_parallel"):
 		text += " Your requests can count together even if they belong to different sessions, so wait for one of them to finish."
+	case slices.Contains(names, "session_agents"):
+		text += " Wait for another request of this session to finish."
 	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
 		text += " The limit applies to each session separately."
 	}
@@ -173,6 +175,8 @@ func describeClamp(name string, bound float64) string {
 		return amount + " for temperature"
 	case "spend":
 		unit = "US dollars"
+	case "agents":
+		unit = "parallel agents"
 	case "parallel":
 		unit = "parallel requests"
 		perSession = false // Most requests count for their caller.

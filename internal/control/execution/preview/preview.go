@@ -297,7 +297,8 @@ func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
 	c.View(func(s *state.State) {
 		needs := correction.NeedsOf(cor)
 		_, reasoning := cor.Params.Clamp["reasoning_tokens"]
-		if !reasoning && !slices.ContainsFunc(needs, func(n string) bool { return n != "rate.uncached" }) && // that one counts more
+		mayMissCalls := func(need string) bool { return need != "rate.uncached" && need != correction.NeedsSessionAgents } // Their substitutes count more.
+		if !reasoning && !slices.ContainsFunc(needs, mayMissCalls) &&
 			!cor.ListsPseudonyms(s.ListsPseudonyms) && !slices.Contains(c.fleet.NeedsLocked(s, cor), correction.NeedsVerifiedLists) {
 			return
 		}

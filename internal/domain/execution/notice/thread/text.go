@@ -23,6 +23,7 @@ var readerWords = map[string]string{
 	"batch": "batch processing", "files": "file storage", "fine_tune_create": "fine-tuning", "fine_tune_serve": "the use of fine-tuned models",
 	"embeddings": "the creation of embeddings", "logprobs": "the output of token probabilities", "reasoning_effort": "reasoning", "realtime": "the realtime API",
 	"concurrent": "concurrent requests", "distinct_users": "users", "distinct_apps": "applications", "choices": "responses per request", "session_spend": "US dollars per session",
+	"session_agents": "parallel agents per session",
 }
 
 var windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "minute", time.Hour: "hour", 24 * time.Hour: "day"}
