@@ -141,6 +141,9 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	if d.mayDescribeIncident(t) {
 		f.Title, f.Severity, f.Harms = t.facts.title, t.facts.severity, t.facts.harms
+		if d.Audience != notice.Staff {
+			f.Title = t.HideInternalModels(f.Title, d.Models)
+		}
 	}
 	f = f.Without(redact...)
 	if slices.Contains(redact, "Model") {

@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -103,6 +104,26 @@ func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*R
 func (s *Situation) NarrowToNamed(r *Restriction, named []string) *Restriction {
 	r = r.withAllNames()
 	return s.narrow(r, s.chooseNames(r, named), false)
+}
+
+// HideInternalModels replaces the names of internal models in a text such as an incident's title, except those of the
+// models that the message names anyway.
+func (s *Situation) HideInternalModels(text string, named []string) string {
+	secret := slices.DeleteFunc(s.Plan.ListInternalNames(), func(name string) bool {
+		return slices.ContainsFunc(named, s.Plan.FindOwner(name).Called)
+	})
+	if len(secret) == 0 {
+		return text
+	}
+	names := slices.Concat(secret, s.Plan.ModelNames()) // A longer name of another model must stay whole.
+	pattern := regexp.MustCompile("(?i)" + strings.Join(slicesx.Map(names, regexp.QuoteMeta), "|"))
+	pattern.Longest()
+	return pattern.ReplaceAllStringFunc(text, func(found string) string {
+		if slices.ContainsFunc(secret, func(name string) bool { return strings.EqualFold(name, found) }) {
+			return unnamedInternal
+		}
+		return found
+	})
 }
 
 // listUsed returns the models that a reader is known to use, from the plan, the recorded requests and earlier messages.

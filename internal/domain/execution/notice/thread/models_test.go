@@ -121,3 +121,16 @@ func TestNarrow_HidesVersionsAndFallbacks(t *testing.T) {
 		t.Errorf("a stop of an internal version reads %q", what(got))
 	}
 }
+
+func TestHideInternalModels(t *testing.T) {
+	t.Parallel()
+	s, _ := newSecretStory(t)
+	s.Plan.Models = append(s.Plan.Models, plan.Model{Name: "preview-mini", Surfaces: []string{"api"}})
+	const title = "Flaw in large, Preview and preview-mini"
+	if got := s.HideInternalModels(title, nil); got != "Flaw in large, an internal model and preview-mini" {
+		t.Errorf("an outsider reads %q", got)
+	}
+	if got := s.HideInternalModels(title, []string{"preview"}); got != title {
+		t.Errorf("a user of the internal model reads %q", got)
+	}
+}
