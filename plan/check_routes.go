@@ -65,9 +65,7 @@ func (g *gate) model(i int) {
 		return
 	}
 	g.ask(ruleUnservedModel, subject, ref("models", i, "name"), !g.isServed(m), "Model %s is in the plan, but no gateway serves it", m.Name)
-	for j, d := range m.Derivatives {
-		g.askWithCause(g.findModelCause(m.Name), ruleDerivative, "derivative/"+d.Name, ref("models", i, "derivatives")+index(j)+".name", g.served[d.Name] == nil && !g.isReachedByHooks(m) && !g.versioned(m.Name, d.Name), "The plan lists %s as a derivative of %s, but no gateway serves it", d.Name, m.Name)
-	}
+	g.checkDerivatives(i)
 	for _, v := range g.seen.listVersions(m.Name) {
 		g.ask(ruleVersion, subject+"/"+v, ref("models", i, "versions"), !slices.Contains(m.Versions, v), "Version %s of %s is served but missing from the plan", v, m.Name)
 	}

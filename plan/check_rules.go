@@ -66,6 +66,8 @@ const (
 	ruleSourceBypass    = "ANDON-PLAN-117"
 	ruleUnservedSurface = "ANDON-PLAN-120"
 
+	ruleUnlinkedDerivative = "ANDON-PLAN-130"
+
 	ruleNoPlaybook   = "ANDON-PLAN-201"
 	ruleEmptyRow     = "ANDON-PLAN-202"
 	ruleOnlyStop     = "ANDON-PLAN-203"
@@ -181,6 +183,8 @@ var rules = []Rule{
 	{ruleNoUsageSource, Warning, "A usage source counts the tokens of each served model", "Add the model's server or provider to control.usage_sources, and restart Andon. See docs/guides/detect-bypasses.md.", needsServer},
 	{ruleSourceBypass, Blocking, "No usage source has an open case about requests that bypass the gateways", "Close the route, and then close the case or its incident.", needsWatchers},
 	{ruleUnservedSurface, Warning, "A gateway or an API key has each surface in the plan", "Set gateway.surface to the surface's name, create its API keys with --surface, or rename the surface in the plan. Until then, a correction for this surface matches no requests.", needsServer},
+
+	{ruleUnlinkedDerivative, Warning, "A stop of a model also reaches its derivatives", "Set the derivative's base to the plan's model in the configuration of every gateway, or list an alias under that model's aliases.", needsBases},
 
 	{ruleNoPlaybook, Blocking, "Each threat has a playbook", "Write a playbook for the threat, and list it in the threat's playbooks field.", nil},
 	{ruleEmptyRow, Blocking, "Each threat has a correction that can be enforced", "Add a correction that your gateways can enforce to one of the threat's playbooks.", nil},

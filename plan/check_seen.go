@@ -30,6 +30,8 @@ type Observed struct {
 
 	Bypasses []Bypass `json:"bypasses,omitempty"` // what usage sources have detected, while its case is open
 
+	Bases map[string]string `json:"bases,omitzero"` // for each served name, including aliases, the model whose corrections apply to it; missing: the control plane runs an older release
+
 	LastKey int `json:"last_key,omitzero"` // the highest number in the ID of an API key, as 7 in k-7
 
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind

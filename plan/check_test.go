@@ -128,6 +128,8 @@ func goodSeen() Observed {
 	o.Drills = []Drill{{"jailbreak", answered}}
 	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: checkedAt.Add(-maxBackupAge)}
 	o.Watchers = []Watcher{{Subject: "monitor/guard"}, {Subject: "source/own"}}
+	o.Watchers = []Watcher{{Subject: "monitor/guard"}}
+	o.Bases = map[string]string{"large": "large", "small": "small", "large-tuned": "large"}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
@@ -227,7 +229,12 @@ var gapCases = []struct {
 	{ruleUnplannedModel, "model/secret", "secret is served but missing from the plan", "models", func(w world) { w.o.Models = append(w.o.Models, Served{Name: "secret"}) }},
 	{ruleNoUsageSource, "usage-sources", "No usage source counts the tokens of small,", "models", func(w world) { w.o.Models[1].UsageSources = "" }},
 	{ruleUnservedModel, "model/large", "no gateway serves it", "  - {name: large", func(w world) { w.o.Models = w.o.Models[1:] }},
-	{ruleDerivative, "derivative/large-tuned", "The plan lists large-tuned as a derivative of large, but no gateway serves it", "  - {name: large", func(w world) { w.o.Models = w.o.Models[:2] }},
+	{ruleDerivative, "derivative/large-tuned", "The plan lists large-tuned as a derivative of large, but no gateway serves it", "  - {name: large", func(w world) {
+		w.o.Models = w.o.Models[:2]
+		delete(w.o.Bases, "large-tuned")
+	}},
+	{ruleUnlinkedDerivative, "derivative/large-tuned", "so a stop of large does not reach it", "  - {name: large", func(w world) { w.o.Bases["large-tuned"] = "large-tuned" }},
+	{ruleUnlinkedDerivative, "derivative/large-tuned", "without that base", "  - {name: large", func(w world) { w.o.Bases["large-tuned"] = "small" }},
 	{ruleVersion, "model/large/large-2", "large-2", "  - {name: large", func(w world) { w.o.Gateways[0].Versions["large"] = []string{"large-1", "large-2"} }},
 	{ruleUnplannedPoint, "gateway/gw-3", "Gateway gw-3 is known to the control plane but missing from the plan", "surfaces", func(w world) { w.o.Gateways = append(w.o.Gateways, Gateway{Name: "gw-3", State: "synced"}) }},
 	{ruleBypassed, "surface/api", "a provider answers", "  - {name: api", func(w world) {

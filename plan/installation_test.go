@@ -18,6 +18,7 @@ func observeSmallInstallation(models []string, others ...Account) Observed {
 		Gateways: []Gateway{{Name: "gw-1", State: "synced", Features: allFeatures, Models: models}},
 		Models:   slicesx.Map(models, func(name string) Served { return Served{Name: name, Configured: true} }),
 		Accounts: append([]Account{{"first", []authority.Role{authority.Administrator}}}, others...),
+		Bases:    map[string]string{},
 		Setup:    &Setup{Paging: Paging{HasEndpoint: true}},
 	}
 }

@@ -29,7 +29,7 @@ func NotImplemented(p *Plan) []Unused {
 		add("dependants.fallback", "a dependent system gets its own fallback only with \"fallback_first: true\", and otherwise gets the stopped model's fallback", d.Name, d.Fallback != "" && !d.HoldDown)
 	}
 	for _, x := range p.Partners {
-		add("partners.controls", "Andon does not ask partners to apply corrections, so an operator must contact them", x.Name, len(x.Controls) > 0 || x.Within != 0)
+		add("partners.controls", "Andon drafts a request to a partner only for a stop at L4, so an operator must ask for other corrections", x.Name, len(x.Controls) > 0)
 	}
 	for _, t := range p.Teams {
 		add("teams.roles", "operators get their roles from an administrator or the identity provider, not from the plan", t.Name, len(t.Roles) > 0)

@@ -34,7 +34,12 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	configured := core.Read(c.Core, func(*state.State) []api.Model {
 		return c.Cfg.Models
 	})
-	for name, m := range c.fleet.Models() {
+	names := c.fleet.ModelNames()
+	o.Bases = map[string]string{}
+	for name, m := range names.Models {
+		for _, called := range slices.Concat([]string{name}, m.Aliases, slices.Collect(maps.Keys(m.Versions))) {
+			o.Bases[called] = names.FindBase(called)
+		}
 		o.Models = append(o.Models, plan.Served{Name: name, Version: m.Version, Fallback: m.Fallback, Upstream: m.Upstream,
 			Configured: slices.ContainsFunc(configured, func(i api.Model) bool { return i.Name == name })})
 	}
