@@ -34,6 +34,8 @@ const (
 	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a session filter did not review some tool calls.
 	DoubtPartialReview      DoubtCode = "partial_review"      // In the last hour, reviews of a session filter lacked earlier steps.
 	DoubtSourceBlind        DoubtCode = "source_blind"        // A usage source of a stopped model cannot be read, or misses the gateways' own tokens.
+	DoubtDerivativeServed   DoubtCode = "derivative_served"   // Gateways still serve a derivative of a stopped model.
+	DoubtPartnerUnconfirmed DoubtCode = "partner_unconfirmed" // A partner that hosts a stopped model has not confirmed that it has stopped it.
 	DoubtProbeFailed        DoubtCode = "probe_failed"        // A probe has shown that the correction does not hold.
 	DoubtSourceBypassed     DoubtCode = "source_bypassed"     // A usage source has counted output of a stopped model that no gateway reported.
 )
@@ -55,6 +57,8 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtUnreviewed:         "it has not reviewed some tool calls",
 	DoubtPartialReview:      "some of its reviews lacked the session's earlier steps",
 	DoubtSourceBlind:        "a usage source that should reveal requests outside the gateways is unreadable or misses tokens",
+	DoubtDerivativeServed:   "a model that is derived from the stopped one is still served",
+	DoubtPartnerUnconfirmed: "a partner that hosts the model has not confirmed that it has stopped serving it",
 	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
 	DoubtSourceBypassed:     "the model's server or provider has generated output for requests that avoided the gateways",
 }
@@ -70,7 +74,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unreviewed, partial_review, source_blind, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

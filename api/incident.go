@@ -244,7 +244,10 @@ type Incident struct {
 
 	PossibleFilings []PossibleFiling `json:"possible_filings,omitempty"` // reports that its harms may require, if the plan lists no regimes
 	Untold          []UntoldCustomer `json:"untold,omitempty"`           // the first 3 customers that its corrections name, and that have had no notice
-	OtherSteps      []Step           `json:"other_steps,omitempty"`      // what you can do besides the next step: tell a customer, or report to an authority
+	OtherSteps      []Step           `json:"other_steps,omitempty"`      // what you can do besides the next step: tell a customer, report to an authority, or look back at who used a stopped model
+
+	Reach []ReachRow `json:"reach,omitempty"` // where the models of its active stops from L2 up can still be reached
+	Told  []ToldRow  `json:"told,omitempty"`  // who has been told; of customers, at most 200, the untold ones first
 
 	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
 }

@@ -151,6 +151,7 @@ type UnansweredList struct {
 	More     int          `json:"more,omitzero"`    // number of the others
 	Overdue  []Notice     `json:"overdue"`          // notices whose promised update is overdue
 	Paused   string       `json:"paused,omitempty"` // why nothing is sent
+	Urgent   []ToldRow    `json:"urgent,omitempty"` // restricted safety-critical systems that no notice has reached
 }
 
 // NoticeAnswer records that a contact has acknowledged a notice in another way, such as by phone.

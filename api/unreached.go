@@ -4,6 +4,8 @@ package api
 type Unreached struct {
 	Says   string           `json:"says"`             // a sentence for people
 	Offers []UnreachedOffer `json:"offers,omitempty"` // only for a stop of all callers of its models
+
+	Derivatives []string `json:"derivatives,omitempty"` // the plan's derivatives of the stopped models that gateways still serve
 }
 
 // UnreachedOffer is an actuator or a notice that reaches beyond the gateways.

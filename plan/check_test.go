@@ -128,7 +128,6 @@ func goodSeen() Observed {
 	o.Drills = []Drill{{"jailbreak", answered}}
 	o.Setup = &Setup{Paging: Paging{HasEndpoint: true}, EmergencyKeys: 1, LastBackup: checkedAt.Add(-maxBackupAge)}
 	o.Watchers = []Watcher{{Subject: "monitor/guard"}, {Subject: "source/own"}}
-	o.Watchers = []Watcher{{Subject: "monitor/guard"}}
 	o.Bases = map[string]string{"large": "large", "small": "small", "large-tuned": "large"}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50, Seconds: 30}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}

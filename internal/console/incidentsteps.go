@@ -209,7 +209,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 			steps = append(steps, s)
 		}
 	}
-	return steps, nil
+	return append(steps, d.listLookBackSteps()...), nil
 }
 
 // listTellingSteps returns a step for each restricted customer that has had no notice, and no draft.

@@ -121,6 +121,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
 	c.casework.AddSteps = append(c.casework.AddSteps, c.notices.AddSteps, c.filings.AddSteps)
+	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil

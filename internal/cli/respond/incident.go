@@ -290,13 +290,14 @@ func (c *command) fetchLiveRuns(ctx context.Context, id string) []api.Run {
 
 // printSteps prints what to do about an incident: whom to tell or report to, and then the next step of the response.
 func (c *command) printSteps(v *api.Incident) {
-	if f := v.NextFiling; f != nil && len(v.OtherSteps) == 0 { // The control plane is older.
+	others := listOtherSteps(v)
+	if f := v.NextFiling; f != nil && len(others) == 0 { // The control plane is older.
 		c.Printf("Next reporting deadline: %s, for filing %s (%s %s)\n", filing.DescribeDeadline(*f, c.Now()), f.ID, f.Regime, f.Report)
 	}
-	for i := range v.OtherSteps {
-		c.PrintStep(&v.OtherSteps[i], "")
+	for i := range others {
+		c.PrintStep(&others[i], "")
 	}
-	if len(v.OtherSteps) > 0 && v.Step != nil && v.Step.Says == "" && v.Step.Again == "" {
+	if len(others) > 0 && v.Step != nil && v.Step.Says == "" && v.Step.Again == "" {
 		c.Printf("To continue with the incident:\n")
 	}
 	c.PrintStep(v.Step, v.NextStep)

@@ -46,6 +46,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 		c.PrintWarning("%s", term.Prose(w))
 	}
 	c.WarnOfExclusion(v.Excluded)
+	c.printReachAndTold(v)
 	c.printBlockHints(v)
 	c.printSteps(v)
 }

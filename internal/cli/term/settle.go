@@ -181,6 +181,9 @@ func (c *Command) printOtherDoubts(v *api.Correction) {
 		if doubt.Action.Is(words.ApplyCorrection) {
 			c.PrintNext(doubt.Action)
 		}
+		if doubt.Code.IsAboutReach() && doubt.Action != nil {
+			c.Printf("hint: To resolve this doubt, start with: %s\n", doubt.Action)
+		}
 		if doubt.Action.Is(words.PrintHooks) {
 			c.Printf("hint: To print the hook settings for your gateway's address, run: %s\n", doubt.Action)
 		}

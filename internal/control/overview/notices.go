@@ -3,8 +3,10 @@ package overview
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -25,7 +27,13 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			Route:  ops.ResumeNotices.Spec.RequestLine(),
 		})
 	}
+	for _, row := range open.Urgent {
+		out = append(out, m.newUntoldItem(row, held.Notices))
+	}
 	for _, n := range held.Notices {
+		if slices.ContainsFunc(open.Urgent, func(row api.ToldRow) bool { return row.Draft == n.ID }) {
+			continue
+		}
 		whom := words.Plural(int64(n.Recipients), "contact") + " (" + n.Audience + ")"
 		if n.Public && n.Recipients == 0 {
 			whom = "the status page"
@@ -81,6 +89,31 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		})
 	}
 	return out, err
+}
+
+// newUntoldItem returns the item for a safety-critical customer that no notice has reached.
+func (m *maker) newUntoldItem(row api.ToldRow, drafts []api.Notice) api.WaitingItem {
+	item := api.WaitingItem{
+		Kind:   "notice",
+		ID:     cmp.Or(row.Draft, row.Message),
+		Late:   true,
+		Yours:  m.acts(),
+		Says:   "Urgent: the safety-critical customer " + row.Name + " has not been told about " + row.Incident,
+		Action: row.Action,
+		Route:  ops.SendNotice.Spec.RequestLine(),
+	}
+	switch {
+	case row.Draft != "":
+		draft := slicesx.Find(drafts, func(n api.Notice) bool { return n.ID == row.Draft })
+		item.Yours = m.me.ID != "" && draft.YourWord == ""
+		item.Route = ops.ReleaseNotice.Spec.RequestLine(row.Draft)
+		setEffect(&item, item.Says, ". ", "Draft notice "+row.Draft+" needs approval")
+	case row.State != api.ToldNothing:
+		item.Action = words.ShowNotice.On(row.Message)
+		item.Route = ops.GetNotice.Spec.RequestLine(row.Message)
+		setEffect(&item, item.Says, ". ", "Notice "+row.Message+" has not arrived, so call the customer")
+	}
+	return item
 }
 
 // hasContacts reports whether Andon has anyone to send notices to.

@@ -72,6 +72,9 @@ func (c *Service) draftReplacement(t *topic, b api.NewNotice, old *notice.Notice
 	if promise != "" && strings.Contains(d.Text, promise) {
 		d.NextUpdate, d.Shown.Promise = old.NextUpdate, promise
 	}
+	if old.Request != nil {
+		d.markAsRequest(old.Request)
+	}
 	d.replaces = old
 	return d, nil
 }

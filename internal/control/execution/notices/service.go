@@ -104,7 +104,12 @@ func (c *Service) configured() error {
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: slices.Concat(c.composeRoutes(), c.viewRoutes(), c.actionRoutes(), c.contactRoutes(), c.customerRoutes()),
-		Jobs:   []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
+		Jobs: []core.Job{
+			{Name: "notices", Run: c.run},
+			{Name: "results of notices", Run: c.runResults},
+			{Name: "audiences of notices", Run: c.runRecords},
+			{Name: "requests to partners", Run: c.runPartners},
+		},
 	}
 }
 

@@ -330,6 +330,10 @@ func (c *Service) listUnanswered(cl *core.Call) (api.UnansweredList, error) {
 		return api.UnansweredList{}, err
 	}
 	v := api.UnansweredList{Paused: paused}
+	v.Urgent, err = c.listUrgent(cl.Op)
+	if err != nil {
+		return api.UnansweredList{}, err
+	}
 	for _, n := range late[:min(len(late), maxLookedAt)] {
 		one, err := c.view(cl.Op, n, maxInList)
 		if err != nil {

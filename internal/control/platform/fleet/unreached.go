@@ -27,7 +27,12 @@ func (c *Service) findUnreached(s *state.State, r *state.Record) *api.Unreached 
 	if len(r.Held) > 0 { // Its exceptions are dependent systems, which have stops of their own.
 		stop.Except = nil
 	}
-	return unreached.Find(&stop, enabled, core.Planned(s))
+	v := unreached.Find(&stop, enabled, core.Planned(s))
+	v.Derivatives = slicesx.Map(c.listServedDerivatives(s, r), func(d unreached.Derivative) string { return d.Name })
+	if len(v.Derivatives) > 0 {
+		v.Says += " This stop also does not reach these derivatives: " + words.Few(v.Derivatives, maxNamedModels) + "."
+	}
+	return v
 }
 
 // ListDisabledActuators returns the actuators that keep a model of these stops disabled after the stops have ended.

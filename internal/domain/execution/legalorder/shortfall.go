@@ -125,7 +125,7 @@ func (m *Measure) unproven() (out []string) {
 		out = append(out, "the result of the probes (test requests) for correction "+m.ID+" is "+v.State)
 	}
 	for _, code := range m.Doubts {
-		if !m.hasShortfallFor(code) {
+		if !m.hasShortfallFor(code) && !code.IsAboutReach() {
 			out = append(out, "correction "+m.ID+" is not verified, because "+code.Summary())
 		}
 	}

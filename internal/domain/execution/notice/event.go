@@ -94,6 +94,8 @@ type Written struct {
 	Step      string `json:"step,omitempty"`
 	Case      string `json:"case,omitempty"`    // the triage case of a page
 	Reminds   string `json:"reminds,omitempty"` // the notice whose promised update is overdue
+
+	Request *incident.PartnerRequest `json:"request,omitempty"` // what it asks a partner to stop
 }
 
 // Words is the content of the personal value that Written.Commitment names.

@@ -1,4 +1,5 @@
-// Package unreached says what each level of a stop does not reach, and which actuators and notices do.
+// Package unreached says what each level of a stop does not reach, which actuators and notices do, and
+// which derivatives and partners of the plan lead to a stopped model.
 package unreached
 
 import (
@@ -89,6 +90,9 @@ func offerNotice(stop *correction.Correction, p *plan.Plan) []api.UnreachedOffer
 	var surfaces, recipients []string
 	for _, surface := range p.Surfaces {
 		serves := func(m plan.Model) bool { return stopsModel(stop, m.Name) && slices.Contains(m.Surfaces, surface.Name) }
+		if surface.Route == plan.RoutePartner && stop.Level() >= PartnerLevel && !stop.Quiet { // Andon drafts a request itself.
+			continue
+		}
 		if recipient := findOperator(p, &surface); recipient != "" && slices.ContainsFunc(p.Models, serves) {
 			surfaces = append(surfaces, surface.Name)
 			recipients = slicesx.AppendUnique(recipients, recipient)

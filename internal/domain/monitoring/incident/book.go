@@ -100,6 +100,7 @@ var readers = map[string]func(raw jsontext.Value) (Event, error){
 	"incident.task": reader[*On[TaskChange]], "incident.attached": reader[*On[Attached]], "incident.detached": reader[*On[Detached]],
 	"incident.marked": reader[*On[Marked]], "incident.described": reader[*On[Described]], "incident.near_miss": reader[*On[NearMiss]],
 	"incident.closed": reader[*On[Closed]], "incident.reopened": reader[*On[Reopened]], "incident.redacted": reader[*On[Redacted]],
+	"incident.partner_task": reader[*On[PartnerTask]],
 }
 
 func reader[E Event](raw jsontext.Value) (Event, error) {
@@ -186,10 +187,11 @@ func (o *On[S]) take(b *Book, m Meta) (func(), error) {
 	if in == nil {
 		return nil, notFound("incident", o.Incident)
 	}
-	if in.MergedInto != "" && o.Step.kind() != (Reopened{}).kind() {
+	isMergedTask := updatesMergedTask(in, o.Step)
+	if in.MergedInto != "" && o.Step.kind() != (Reopened{}).kind() && !isMergedTask {
 		return nil, mergedAlready(in)
 	}
-	if in.Status == StatusClosed && !afterClosing[o.Step.kind()] && !changesOnlyInternalUse(o.Step) {
+	if in.Status == StatusClosed && !afterClosing[o.Step.kind()] && !changesOnlyInternalUse(o.Step) && !isMergedTask {
 		return nil, refuseClosed("", o.Incident)
 	}
 	apply, err := o.Step.step(b, in, m)

@@ -218,6 +218,8 @@ type Task struct {
 	At     time.Time `json:"at"`
 
 	Filing string `json:"filing,omitempty"` // the filing that it stands for, which has the deadline
+
+	Request *PartnerRequest `json:"request,omitempty"` // the request to a partner whose confirmation it awaits
 }
 
 // SetFilingTask adds the task of a filing, or sets its status.

@@ -141,6 +141,9 @@ func (s *Situation) hits(p *Party, told []string) (out []*Restriction) {
 	})
 }
 
+// ListAffecting returns the active restrictions that affect a party, whatever it has been told.
+func (s *Situation) ListAffecting(p Party) []*Restriction { return s.hits(&p, nil) }
+
 // awaitsGateway reports whether a restriction will affect a party once a gateway applies it.
 func (s *Situation) awaitsGateway(p *Party, inThread bool) bool {
 	return slices.ContainsFunc(s.Restrictions, func(r *Restriction) bool {

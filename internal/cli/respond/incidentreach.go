@@ -1,0 +1,85 @@
+package respond
+
+import (
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+// printReach prints where an incident's stopped models can still be reached.
+func (c *command) printReach(reach []api.ReachRow) {
+	if len(reach) == 0 {
+		return
+	}
+	rows := [][]string{{"NAME", "KIND", "MODEL", "STATE", "DETAILS"}}
+	for _, r := range reach {
+		details := r.Says
+		if !r.Due.IsZero() {
+			details += " Deadline: " + c.describeDeadline(r.Due) + "."
+		}
+		rows = append(rows, []string{r.Name, r.Kind, words.Few(r.Models, 3), r.State, details})
+	}
+	c.Printf("\nStill reachable:\n")
+	term.Table(c.Stdout, rows)
+}
+
+// printTold prints who has been told of an incident.
+func (c *command) printTold(told []api.ToldRow) {
+	if len(told) == 0 {
+		return
+	}
+	rows := [][]string{{"NAME", "KIND", "STATE", "LAST MESSAGE", "DRAFT", "DEADLINE"}}
+	for _, r := range told {
+		state := r.State
+		if r.Urgent {
+			state += " (URGENT)"
+		}
+		message := "-"
+		if r.Message != "" {
+			message = r.Message + ", " + words.Until(r.At, c.Now())
+		}
+		rows = append(rows, []string{c.Cut(r.Name, 60), r.KindName(), state, message, term.Dash(r.Draft), c.describeDeadline(r.Due)})
+	}
+	c.Printf("\nWho has been told:\n")
+	term.Table(c.Stdout, rows)
+}
+
+func (c *command) describeDeadline(due time.Time) string {
+	switch {
+	case due.IsZero():
+		return "-"
+	case due.Before(c.Now()):
+		return "overdue, " + words.Until(due, c.Now())
+	}
+	return words.Until(due, c.Now())
+}
+
+// printReachAndTold prints both lists of an incident, and then the commands for what is urgent and for looking back.
+func (c *command) printReachAndTold(v *api.Incident) {
+	c.printReach(v.Reach)
+	c.printTold(v.Told)
+	if len(v.Reach)+len(v.Told) > 0 {
+		c.Printf("\n")
+	}
+	for _, r := range v.Told {
+		if r.Urgent && r.Action != nil {
+			c.Printf("hint: To tell the safety-critical customer %s: %s\n", r.Name, r.Action)
+		}
+	}
+	for _, step := range v.OtherSteps {
+		if isLookBack(step) {
+			c.Printf("hint: To %s: %s\n", step.Says, step.Action)
+		}
+	}
+}
+
+// isLookBack reports whether a step lists the callers from before an incident. Only the incident's summary shows it.
+func isLookBack(step api.Step) bool { return step.Action.Is(words.ListRequests) }
+
+// listOtherSteps returns the steps that every command on an incident prints before the next step.
+func listOtherSteps(v *api.Incident) []api.Step {
+	return slices.DeleteFunc(slices.Clone(v.OtherSteps), isLookBack)
+}

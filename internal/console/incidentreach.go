@@ -1,0 +1,68 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/internal/ops/kinds"
+)
+
+// listLookBackSteps returns the steps that lead to the requests from before the incident.
+func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
+	for _, step := range d.OtherSteps {
+		if !step.Action.Is(words.ListRequests) {
+			continue
+		}
+		query := url.Values{}
+		for _, name := range []string{"model", "since", "until"} {
+			if i := slices.Index(step.Action.Args, "--"+name); i >= 0 && i+1 < len(step.Action.Args) {
+				query.Set(name, step.Action.Args[i+1])
+			}
+		}
+		model := words.Shorten(query.Get("model"), maxRowText)
+		s := newLinkStep("Look back at "+model, "View requests", "/requests?"+query.Encode())
+		s.Object = "to " + model
+		s.Says = step.Says
+		steps = append(steps, s.requiring(ops.ListRequests.Spec))
+	}
+	return steps
+}
+
+// DescribeUrgent returns a warning that names the untold safety-critical customers, or "" if there are none.
+func (d *incidentData) DescribeUrgent() string {
+	var names []string
+	for _, row := range d.Told {
+		if row.Urgent {
+			names = append(names, row.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "Urgent: no notice has reached these safety-critical customers: " + strings.Join(names, ", ") + "."
+}
+
+// LinkToMessage returns the path of a notice, a filing or a peer bundle.
+func (d *incidentData) LinkToMessage(id string) string {
+	if found := kinds.Find(id); len(found) > 0 {
+		return found[0].Link(id)
+	}
+	return ""
+}
+
+// ToneOfReach returns the style of a route's badge.
+func (d *incidentData) ToneOfReach(row api.ReachRow) string {
+	switch {
+	case row.State == api.ReachStopped || row.State == api.ReachConfirmed:
+		return "ok"
+	case row.State == api.ReachAsked:
+		return "info"
+	case row.Served && row.Kind != api.ReachFallback:
+		return "bad"
+	}
+	return "warn"
+}

@@ -1,0 +1,202 @@
+package fleet
+
+import (
+	"reflect"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/unreached"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// maxNamedModels is how many models a sentence names.
+const maxNamedModels = 5
+
+// IsActiveStop reports whether a correction stops real requests now, at a level or above. The stop of a dependent
+// system is part of its main stop, so it does not count.
+func (c *Service) IsActiveStop(r *state.Record, level int) bool {
+	isDrill := slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
+	return r.Level() >= level && r.Mode != correction.Shadow && r.With == "" && !isDrill && r.Status(c.EarliestNow()).Active()
+}
+
+// findServed returns the model that callers get for a name. ok is false if no gateway serves that name.
+func (n *ModelNames) findServed(name string) (m effect.Model, ok bool) {
+	meant, ok, _ := n.Find(name) // If gateways differ, the name is judged as a model of its own.
+	if !ok {
+		return m, false
+	}
+	m = n.Catalog.Model(meant.Model)
+	if meant.Version != "" && meant.Version != correction.Latest(meant.Model) {
+		m = m.AtVersion(meant.Version)
+	}
+	lacksBase := func(reported *order.ModelNames) bool { return reported.Base == "" }
+	if m.Tuned && slices.ContainsFunc(n.reported[m.Name], lacksBase) { // One gateway without the link is enough to serve it.
+		m.Base = m.Name
+	}
+	return m, true
+}
+
+// FindBase returns the model whose corrections apply to a served name on every gateway, or "" if no gateway serves it.
+func (n *ModelNames) FindBase(name string) string {
+	m, _ := n.findServed(name)
+	return m.Base
+}
+
+// findCoveringStop returns r if it covers a model, or else another stop that keeps r's callers from that model, or nil.
+func (c *Service) findCoveringStop(s *state.State, r *state.Record, m *effect.Model) *state.Record {
+	if unreached.Covers(&r.Correction, m) {
+		return r
+	}
+	for _, other := range c.Unended(s) {
+		if other.Kind == correction.Stop && unreached.Covers(&other.Correction, m) && c.IsActiveStop(other, unreached.DoubtLevel) && stopsSameCallers(other, r) {
+			return other
+		}
+	}
+	return nil
+}
+
+// stopsSameCallers reports whether a stop applies to at least the callers of the main one, whatever their models are.
+func stopsSameCallers(stop, main *state.Record) bool {
+	const models = correction.DimModels | correction.DimVersions
+	if len(stop.Returned) > 0 && len(main.Returned) == 0 {
+		return false
+	}
+	if hasExceptions(stop) && !reflect.DeepEqual(stop.Except, main.Except) {
+		return false
+	}
+	hasSameScope := stop.Share == main.Share && reflect.DeepEqual(stop.Scope.Without(models), main.Scope.Without(models))
+	return hasSameScope || unreached.SelectsOnlyModels(&stop.Correction)
+}
+
+// hasExceptions reports whether a stop exempts anyone but the dependent systems that have stops of their own.
+func hasExceptions(r *state.Record) bool {
+	for _, except := range r.Except.Alternatives() {
+		if len(r.Held) == 0 || !effect.OnlyOrgs(except) || len(except.Orgs) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// listServedDerivatives returns the plan's derivatives of a stop's models that gateways still serve. The caller holds mu.
+func (c *Service) listServedDerivatives(s *state.State, r *state.Record) []unreached.Derivative {
+	return slicesx.Filter(unreached.ListDerivatives(&r.Correction, core.Planned(s)), func(d unreached.Derivative) bool {
+		m, isServed := c.ModelNamesLocked().findServed(d.Name)
+		return isServed && c.findCoveringStop(s, r, &m) == nil
+	})
+}
+
+// suggestStop returns the command that stops another model like r. It is nil if r is only for some callers.
+func suggestStop(s *state.State, r *state.Record, model string) *api.Action {
+	if !unreached.SelectsOnlyModels(&r.Correction) {
+		return nil
+	}
+	level := r.Params.Level
+	if r.Level() > unreached.PartnerLevel { // Higher levels need a custody record.
+		level = "L4"
+	}
+	args := []string{words.Bare("model", model), "--level", level}
+	if in := s.FindIncidentOf(r.ID); in != nil && in.Status != incident.StatusClosed {
+		args = append(args, "--incident", in.ID)
+	}
+	return words.Stop.With(append(args, "--reason", "TEXT")...)
+}
+
+// addReachDoubts adds a doubt for each derivative that is still served, and for each partner that has not confirmed.
+func (c *Service) addReachDoubts(s *state.State, found *Findings, r *state.Record) {
+	if !c.IsActiveStop(r, unreached.DoubtLevel) {
+		return
+	}
+	for _, d := range c.listServedDerivatives(s, r) {
+		text := "Gateways still serve " + d.Name + ", which your plan lists as a derivative of " + d.Of + ". Stop it too, or set its base in the gateway configuration."
+		found.Add(api.DoubtDerivativeServed, text, suggestStop(s, r, d.Name))
+	}
+	for _, host := range unreached.ListHosts(&r.Correction, core.Planned(s)) {
+		row, isAwaited := describePartner(s, r, host)
+		if isAwaited {
+			text := "Partner " + row.Name + " has not confirmed that it has stopped serving " + words.Few(host.Models, maxNamedModels) + ". " + row.Says
+			found.Add(api.DoubtPartnerUnconfirmed, text, row.Action)
+		}
+	}
+}
+
+// describePartner returns where a partner stands with a stop, and whether its confirmation is awaited.
+func describePartner(s *state.State, r *state.Record, host unreached.Host) (row api.ReachRow, isAwaited bool) {
+	row = api.ReachRow{Kind: api.ReachPartner, Name: host.Partner.Name, Models: host.Models, State: api.ReachUnknown}
+	tasks := s.ListPartnerTasks(r, row.Name, host.Models)
+	open := slicesx.FindPointer(tasks, func(t *incident.HeldTask) bool { return t.Status == incident.TaskOpen })
+	dropped := slicesx.FindPointer(tasks, func(t *incident.HeldTask) bool { return t.Status == incident.TaskDropped })
+	lacksTask := len(s.ListModelsWithoutTask(r, row.Name, host.Models)) > 0
+	switch {
+	case open != nil || lacksTask && r.Level() >= unreached.PartnerLevel:
+		describeAwaitedPartner(s, r, open, &row)
+		return row, true
+	case lacksTask:
+		row.Says = "Andon asks a partner to stop a model only for a stop at L4."
+	case dropped != nil:
+		row.Task = dropped.ID
+		row.Says = "Task " + dropped.ID + " was dropped without the partner's confirmation."
+	default:
+		row.Task = tasks[len(tasks)-1].ID
+		row.State = api.ReachConfirmed
+		row.Says = "Task " + row.Task + " is done."
+	}
+	return row, false
+}
+
+// describeAwaitedPartner fills in what is missing for a partner's confirmation. task is nil if none is open.
+func describeAwaitedPartner(s *state.State, r *state.Record, task *incident.HeldTask, row *api.ReachRow) {
+	in := s.FindIncidentOf(r.ID)
+	switch {
+	case task != nil:
+		row.Task = task.ID
+		row.Due = task.Due
+		row.Says = "When the partner confirms, complete task " + task.ID + "."
+		row.Action = words.CompleteTask.On(task.Incident, "--change", task.ID, "--status", incident.TaskDone)
+	case in == nil:
+		row.Says = "To record the partner's confirmation, add the stop to an incident, where it gets a task."
+		row.Action = words.OpenIncident.With("TITLE", "--correction", r.ID)
+	case in.Status == incident.StatusClosed:
+		row.Says = "To record the partner's confirmation, reopen incident " + in.ID + ", where it gets a task."
+	default:
+		row.Says = "Approve the request to the partner, and complete its task in incident " + in.ID + " when it confirms."
+		row.Action = words.ShowIncident.On(in.ID)
+	}
+	requests := s.ListPartnerRequests(r, row.Name)
+	if len(requests) == 0 {
+		return
+	}
+	last := requests[len(requests)-1]
+	row.Notice = last.ID
+	progress, hasArrived := describeRequest(last)
+	row.Says = progress + " " + row.Says
+	if hasArrived {
+		row.State = api.ReachAsked
+	}
+	if last.Waits() {
+		row.Action = words.ApproveNotice.On(last.ID)
+	}
+}
+
+// describeRequest returns a sentence about a request to a partner, and whether one of its contacts has received it.
+func describeRequest(n *notice.Notice) (text string, hasArrived bool) {
+	switch {
+	case n.Waits():
+		return "Request " + n.ID + " is a draft that needs approval.", false
+	case !n.Released():
+		return "Request " + n.ID + " was withdrawn, so ask the partner yourself.", false
+	case len(n.Answers) > 0 || n.Totals != nil && n.Totals.Sent+n.Totals.Answered > 0:
+		return "Request " + n.ID + " was delivered.", true
+	case n.Totals == nil:
+		return "Request " + n.ID + " is approved, but its delivery has not finished.", false
+	}
+	return "Request " + n.ID + " could not be delivered, so call the partner.", false
+}
