@@ -72,7 +72,8 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	for i := range all {
 		all[i].Orgs = t.listOrgs(all[i])
 	}
-	about = t.Narrow(t.Offered(about, all...), t.told, all...)
+	offered := t.Offered(about, all...)
+	about = t.Narrow(offered, t.told, all...)
 	if t.Thread != "" && t.Closed && !slices.ContainsFunc(about, func(r *thread.Restriction) bool { return !r.Ended }) {
 		kind = notice.Last // nothing can follow
 	}
@@ -95,7 +96,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	if b.Text == "" {
 		var before *notice.Notice
 		if d.Kind == notice.Last {
-			about = t.AsApplied(about, all...)
+			about = t.Narrow(t.AsApplied(offered, all...), t.told, all...)
 		}
 		if d.Kind == notice.Update && len(b.Redact) == 0 { // the changes would repeat what is left out
 			before = t.Before(t.told, all, about)
