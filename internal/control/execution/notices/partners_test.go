@@ -287,3 +287,23 @@ func TestTold_FailedNoticeStaysUrgent(t *testing.T) {
 	w.until("the notice has failed", func() bool { return w.findTold("support").State == api.ToldFailed })
 	w.says("/overview", urgentItem)
 }
+
+func TestPartner_IsAskedOnceWhenAStopIsRaisedToL4(t *testing.T) {
+	w := newHostedWorld(t)
+	w.stopAt("L3", inIncident)
+	setLevel := func(level string) {
+		w.do(200, "POST /corrections/c-1/level", `{"level":"`+level+`","reason":"a test"}`, nil)
+	}
+	setLevel("L4")
+	w.held("partners")
+	w.awaitTasks(incident.TaskOpen)
+	setLevel("L3")
+	if !w.hasDoubt("c-1", api.DoubtPartnerUnconfirmed) {
+		t.Error("lowering the stop has ended the doubt")
+	}
+	w.do(200, "POST /incidents/i-1/tasks", `{"id":"k-1","status":"done"}`, nil)
+	setLevel("L4")
+	if w.hasDoubt("c-1", api.DoubtPartnerUnconfirmed) || w.countRequests() != 1 {
+		t.Errorf("the partner is asked again, with %d requests", w.countRequests())
+	}
+}

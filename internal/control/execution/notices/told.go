@@ -105,7 +105,6 @@ type toldList struct {
 	now        time.Time
 	byContact  map[string][]addressed
 	byOrg      map[string][]addressed // to customers
-	created    map[string]time.Time   // by correction
 	untoldOrgs []string               // those that its active corrections name
 }
 
@@ -118,15 +117,11 @@ func (c *Service) readToldList(root string) (*toldList, error) {
 	l := &toldList{
 		topic:     &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir},
 		now:       c.Cfg.Now(),
-		created:   map[string]time.Time{},
 		byContact: map[string][]addressed{},
 		byOrg:     map[string][]addressed{},
 	}
 	c.View(func(s *state.State) {
 		c.readTopic(s, l.topic)
-		for _, r := range l.Restrictions {
-			l.created[r.ID] = s.Correction(r.ID).Created()
-		}
 		if in := s.Book().Incident(root); in != nil {
 			l.untoldOrgs = c.listUntoldOrgs(s, in)
 		}
@@ -229,7 +224,7 @@ func (l *toldList) listDependents() (rows []api.ToldRow) {
 		}
 		row := l.newToldRow(api.ToldDependent, d.Name, messages, len(hits) > 0)
 		if len(hits) > 0 && !row.IsTold() && !hasReceivedAny(messages) {
-			row.Due = l.findNoticeDeadline(d, hits)
+			row.Due = findNoticeDeadline(d, hits)
 			isOnItsWay := row.State == api.ToldQueued && l.now.Sub(row.At) < deliveryGrace
 			row.Urgent = isSafetyCritical(d) && !isOnItsWay
 			l.suggestNotice(&row, []string{d.Name})
@@ -253,12 +248,12 @@ func hasReceivedAny(messages []addressed) bool {
 }
 
 // findNoticeDeadline returns when a system that was promised advance notice should have had it, or zero.
-func (l *toldList) findNoticeDeadline(d *plan.Dependant, hits []*thread.Restriction) time.Time {
+func findNoticeDeadline(d *plan.Dependant, hits []*thread.Restriction) time.Time {
 	if d.Notice == 0 {
 		return time.Time{}
 	}
 	deadlines := slicesx.Map(hits, func(r *thread.Restriction) time.Time {
-		return timex.Later(l.created[r.ID], r.StartsAt.Add(-time.Duration(d.Notice)))
+		return timex.Later(r.AppliedAt, r.StartsAt.Add(-time.Duration(d.Notice)))
 	})
 	return slices.MinFunc(deadlines, time.Time.Compare)
 }
