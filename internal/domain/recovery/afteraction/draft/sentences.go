@@ -142,7 +142,9 @@ func isDecision(e *Entry) bool {
 func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluation.") }
 
 // isRoutine reports whether an entry only records a measurement, or the progress of a notice, a snapshot or a filing.
-func isRoutine(e *Entry) bool { return hasPrefix(e, "effect.", "notice.", "evidence.due", "filing.written") }
+func isRoutine(e *Entry) bool {
+	return hasPrefix(e, "effect.", "notice.", "evidence.due", "filing.written")
+}
 
 // DescribeEvents returns the timeline without its routine entries, which other sections sum up.
 func (f *Facts) DescribeEvents() []api.Sentence {
