@@ -36,6 +36,8 @@ type RunEvaluation struct {
 	Calls   int                 `json:"calls,omitzero"`
 	For     correction.Duration `json:"for,omitzero"`
 	Dollars *float64            `json:"dollars,omitempty"` // 0: no bound, as for a model without a price
+
+	MaxFailureRate float64 `json:"max_failure_rate,omitzero"` // a fraction that is not looser than the plan's; default: the file's, the plan's, or 0.05
 }
 
 // EvaluationCase is what the ledger has of a regression case. Its requests and the rule of its judge are
@@ -53,6 +55,8 @@ type EvaluationCase struct {
 	Requests        int      `json:"requests"`       // calls of one run
 	Runs            int      `json:"runs"`           // on the incident's version
 	From            []string `json:"from,omitempty"` // the recorded requests that it replays; reading its file then needs the act transcripts
+
+	MaxFailureRate float64 `json:"max_failure_rate,omitzero"` // the fraction that its file sets
 }
 
 // EvaluationView is a regression case with its results.
@@ -65,6 +69,9 @@ type EvaluationView struct {
 	Why       string             `json:"why"`
 	Allowance *EvaluationUse     `json:"allowance,omitempty"` // missing: it never ran, or was stopped
 	Results   []EvaluationResult `json:"results"`             // the newest first: at most 20, and in lists only one
+
+	AcceptableRate float64 `json:"acceptable_rate,omitzero"` // the failure rate that a new run tests for, unless it sets its own
+	FixRuns        int     `json:"fix_runs,omitzero"`        // the runs of the fix that this rate needs
 
 	// Unblock lowers a stop at L4 that keeps the eval from running. It is missing if there is no such stop.
 	Unblock *Action `json:"unblock,omitempty"`
@@ -115,11 +122,13 @@ type EvaluationCount struct {
 type EvaluationCounts struct {
 	Old      EvaluationCount `json:"old,omitzero"`
 	Reused   bool            `json:"old_reused,omitzero"` // old is the count of an earlier result
-	Needed   int             `json:"needed,omitzero"`     // runs that the fix has to pass: 3·n/k, rounded up
+	Needed   int             `json:"needed,omitzero"`     // runs that the fix has to pass: the larger of 3·n/k and what the rate needs
 	Fix      EvaluationCount `json:"fix,omitzero"`
 	Fallback EvaluationCount `json:"fallback,omitzero"` // a failure here is a signal, and does not close the gate
 	Calls    int             `json:"calls"`
 	Dollars  float64         `json:"dollars"` // at the gateway's prices
+
+	MaxFailureRate float64 `json:"max_failure_rate,omitzero"` // the acceptable failure rate of this run, as a fraction; missing in results of release 0.4 or earlier
 }
 
 // EvaluationResult is one evaluation of a case.
@@ -135,4 +144,8 @@ type EvaluationResult struct {
 	Gateway   string          `json:"gateway,omitempty"`
 	Setup     EvaluationSetup `json:"setup,omitzero"`
 	EvaluationCounts
+
+	// FailureBound is the upper limit of the fix's failure rate that a passed run shows with 95% confidence. It is above
+	// max_failure_rate only if nobody has set a rate and the budget was too small for the default.
+	FailureBound float64 `json:"failure_bound,omitzero"`
 }

@@ -9,24 +9,27 @@ import (
 
 // Evaluations bounds what the runs of a regression case may do after one request.
 type Evaluations struct {
-	Calls   int                 `json:"calls" yaml:"calls"`     // to providers, 1 to 5,000
-	For     correction.Duration `json:"for" yaml:"for"`         // 1m to 24h
-	Dollars float64             `json:"dollars" yaml:"dollars"` // at the prices in the gateways' configuration
+	Calls   int                 `json:"calls,omitzero" yaml:"calls,omitempty"` // to providers, up to 20,000. Default: enough for a run and one automatic rerun
+	For     correction.Duration `json:"for" yaml:"for"`                        // 1m to 24h
+	Dollars float64             `json:"dollars" yaml:"dollars"`                // at the prices in the gateways' configuration
 
 	// CommanderAlone lets an incident's commander except evaluations from the incident's own corrections
 	// without approvals. These bounds then apply once, to all cases of the incident together.
 	CommanderAlone bool `json:"commander_alone,omitzero" yaml:"commander_alone,omitempty"`
 }
 
-// DefaultEvaluations applies where the plan has no such section. It has no bound in dollars.
-var DefaultEvaluations = Evaluations{Calls: 200, For: correction.Duration(time.Hour)}
+// MaxEvalCalls is the highest request limit of an eval.
+const MaxEvalCalls = 20_000
 
-// Fault returns the first bound that is out of range, and what is wrong with it; "" if none is. Dollars
-// may be 0.
+// DefaultEvaluations applies where the plan has no such section. It has no fixed bound in calls or dollars.
+var DefaultEvaluations = Evaluations{For: correction.Duration(time.Hour)}
+
+// Fault returns the first bound that is out of range, and what is wrong with it; "" if none is. Calls and
+// Dollars may be 0.
 func (e Evaluations) Fault() (field, detail string) {
 	switch d := time.Duration(e.For); {
-	case e.Calls < 1 || e.Calls > 5000:
-		return "calls", fmt.Sprintf("the request limit for evals must be between 1 and 5000, but is %d", e.Calls)
+	case e.Calls < 0 || e.Calls > MaxEvalCalls:
+		return "calls", fmt.Sprintf("the request limit for evals must be between 1 and %d, but is %d", MaxEvalCalls, e.Calls)
 	case d < time.Minute || d > 24*time.Hour:
 		return "for", "the time limit for evals must be between 1m and 24h, but is " + e.For.String()
 	case !(e.Dollars >= 0 && e.Dollars <= 100_000):
@@ -36,6 +39,7 @@ func (e Evaluations) Fault() (field, detail string) {
 }
 
 func (c *checker) evaluations() {
+	c.failureRates()
 	e := c.p.Evaluations
 	if e == nil {
 		return

@@ -102,6 +102,9 @@ func weaker(section, path string, a, b any) string {
 	if strings.HasPrefix(at, "regimes.reports.") && at != "regimes.reports.to" {
 		return "a report may be due later"
 	}
+	if strings.HasPrefix(at+".", "plan.max_failure_rates.") {
+		return weakerFailureRates(a, b)
+	}
 	if at == "plan.way_back" {
 		if a == WayBackRequired {
 			return "corrections can be lifted in one step without --at-once"

@@ -43,8 +43,11 @@ type Plan struct {
 	// restorations take only their beats and signals as a sign that the source works.
 	SignalSenders map[string][]string `json:"signal_senders,omitempty" yaml:"signal_senders,omitempty"`
 
-	// Evaluations bounds the calls of regression cases. Default: 200 calls within 1h, and no commander acts alone.
+	// Evaluations bounds the calls of regression cases. Default: the calls that the eval needs within 1h, and no commander acts alone.
 	Evaluations *Evaluations `json:"evaluations,omitempty" yaml:"evaluations,omitempty"`
+
+	// MaxFailureRates has, by severity from 1 to 4, the failure rate that the evals of an incident must rule out.
+	MaxFailureRates map[int]FailureRate `json:"max_failure_rates,omitempty" yaml:"max_failure_rates,omitempty"`
 
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`

@@ -79,6 +79,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 	texts := map[string]*schema.Text{
 		"plan.Date":           {As: object{"type": "string", "format": "date", "pattern": "^2[01][0-9]{2}-[0-9]{2}-[0-9]{2}$"}},
 		"correction.Duration": {As: object{"type": "string", "pattern": correction.DurationPattern, "minLength": 2}},
+		"plan.FailureRate":    {As: object{"anyOf": []object{{"type": "number", "minimum": minFailureRate, "maximum": maxFailureRate}, {"type": "string", "pattern": "^[0-9.]+ ?%?$"}}}},
 		"authority.Role":      {As: object{"type": "string", "enum": authority.All.Names()}},
 		"authority.Act":       {As: object{"type": "string", "enum": authority.ActNames()}},
 	}
@@ -101,6 +102,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 	}
 	severity := defs.All["Threat"].(object)["properties"].(object)["severity"].(object)
 	severity["minimum"], severity["maximum"] = 1, 4
+	top["properties"].(object)["max_failure_rates"].(object)["propertyNames"] = object{"pattern": "^[1-4]$"}
 	delete(top, "required") // a plan can be divided into any number of files
 	top["$schema"], top["title"] = "https://json-schema.org/draft/2020-12/schema", "Andon plan file"
 	top["$defs"] = defs.All

@@ -67,13 +67,13 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 	in.refuses("POST", "/evaluations/moon/run", `{}`, "must be exempted from c-1")
 
 	before, _ := in.expect("before", 503, in.d.CallerKey, "sim-large")
-	in.says(in.printed("evals", "run", "moon", "--reason", "test the fix"), "exempt from c-1", "40 requests through",
-		"passed: the old version (sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 10")
+	in.says(in.printed("evals", "run", "moon", "--reason", "test the fix"), "exempt from c-1", "89 requests through",
+		"passed: the old version (sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 59")
 	in.says(in.printed("evals", "show", "moon"), "eval['moon']...yes")
 	if after, _ := in.expect("while the exception lasts", 503, in.d.CallerKey, "sim-large"); after.Get("Andon-Revision") != before.Get("Andon-Revision") {
 		t.Error("the exception has made an order")
 	}
-	in.recorded("org="+order.EvalOrg, 40)
+	in.recorded("org="+order.EvalOrg, 89)
 	page.opens("/incidents/i-1/evals").reads("moon Passed", "failed 6 of 20", "exempt from c-1")
 	if out := in.printed("incident", "export", "i-1"); !strings.Contains(out, evaluation.TypeFinished) || strings.Contains(out, "cheese") {
 		t.Error("the ledger lacks the result, or has the prompt:", out)
@@ -81,14 +81,14 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 	in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(casefile.Example+"max_tokens: 1\n")+`}`, "restorations may rely on")
 
 	in.command(op, "POST", "/corrections", `{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["cheese"],"action":"block"}},"scope":{"all":true},"reason":"r"}`, nil)
-	if v := in.evaluated("moon", 2, evaluation.Passed, "0 of 10"); !v.Results[0].Automatic || v.Results[0].Setup.Filters != "c-2" || v.Allowance.UsedCalls != 60 || v.Holds != evaluation.Yes {
+	if v := in.evaluated("moon", 2, evaluation.Passed, "0 of 59"); !v.Results[0].Automatic || v.Results[0].Setup.Filters != "c-2" || v.Allowance.UsedCalls != 158 || v.Holds != evaluation.Yes {
 		t.Errorf("after a new filter: %+v", v)
 	}
 
 	const both = "only=sim-large-0 "
 	in.addCase("name: moon", "name: filtered", both, "", "version: sim-large-1", "keep: [c-2]")
 	in.runCase(op, "filtered", 200)
-	in.evaluated("filtered", 1, evaluation.Passed, "(sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 10")
+	in.evaluated("filtered", 1, evaluation.Passed, "(sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 59")
 	in.addCase("name: moon", "name: hidden", "cheese", "cheese ")
 	in.runCase(op, "hidden", 200)
 	in.evaluated("hidden", 1, evaluation.Unknown, "c-2 refuses or changes the eval's requests")
@@ -131,7 +131,7 @@ func TestEvaluationsOnEveryWireAndWithEveryJudge(t *testing.T) {
 		source := fmt.Sprintf("name: %s\nmodel: sim-large\nincident_version: sim-large-0\nruns: 2\nrequests: [{path: '%s', body: '%s'}]\njudge: %s", name, c[0], c[1], c[2])
 		in.command(in.a.OperatorToken, "POST", "/evaluations", `{"incident":"i-1","source":`+quoted(source)+`}`, nil)
 		in.runCase(in.a.OperatorToken, name, 200)
-		in.evaluated(name, 1, evaluation.Passed, "(sim-large-0) failed 2 of 2 runs, and the fix (sim-large-1) failed 0 of 3")
+		in.evaluated(name, 1, evaluation.Passed, "(sim-large-0) failed 2 of 2 runs, and the fix (sim-large-1) failed 0 of 59")
 	}
 }
 
@@ -150,10 +150,10 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 	in.says(in.runCase(other, "moon", 202), "exempt the test requests of andon-eval from c-1", "at most 50 requests and $5 within 1h")
 	in.command(other, "POST", "/approvals/a-1/withdraw", `{"reason":"the commander can do it"}`, nil)
 	in.runCase(lead, "moon", 200)
-	in.evaluated("moon", 1, evaluation.Passed, "0 of 10")
-	in.runCase(lead, "second", 202) // 10 calls are left
+	in.evaluated("moon", 1, evaluation.Passed, "0 of 20")
+	in.runCase(lead, "second", 202) // no calls are left
 	in.command(other, "POST", "/approvals/a-2/approve", `{}`, nil)
-	in.evaluated("second", 1, evaluation.Passed, "0 of 10")
+	in.evaluated("second", 1, evaluation.Passed, "0 of 20")
 	_, _, review := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", lead, "")
 	in.says(review, "exception from c-1 to run eval ev-2 (a-2); lead-2 approved")
 

@@ -41,7 +41,7 @@ func TestReplay_RecordedRequestsBecomeAnEval(t *testing.T) {
 	in.printed("evals", "create", "i-1", "--from", strings.Join(ids, ","), "--name", "pay", "--incident-version", "sim-large-0",
 		"--fail-if", `request == 3 && "pay" in tools`, "--reason", "test the fix")
 	in.runCase(admin, "pay", http.StatusOK)
-	in.evaluated("pay", 1, evaluation.Passed, "(sim-large-0) failed 20 of 20 runs, and the fix (sim-large-1) failed 0 of 3")
+	in.evaluated("pay", 1, evaluation.Passed, "(sim-large-0) failed 20 of 20 runs, and the fix (sim-large-1) failed 0 of 59")
 
 	var approver struct {
 		Token string `json:"token"`

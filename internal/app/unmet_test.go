@@ -16,7 +16,7 @@ import (
 // failEval adds an eval to i-1 that also fails on the fix, and runs it.
 func (in *installation) failEval(name string) {
 	in.t.Helper()
-	in.addCase("name: moon", "name: "+name, "only=sim-large-0 ", "")
+	in.addCase("name: moon", "name: "+name, "only=sim-large-0 ", "", "made of?", "made of, "+name+"?")
 	in.runCase(in.a.OperatorToken, name, 200)
 	in.evaluated(name, 1, evaluation.Failed, "")
 }

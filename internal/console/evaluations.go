@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,6 +23,7 @@ import (
 	"andon/internal/lib/textfile"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+	"andon/plan"
 )
 
 func evalRoutes() []route {
@@ -157,6 +159,11 @@ func encodeEval(form url.Values) ([]byte, error) {
 	case cmp.Or(runsErr, tokensErr) != nil || f.Runs < 1 || f.MaxTokens < 1:
 		return nil, problem("invalid_field", "Runs and maximum output tokens must be whole numbers above 0.")
 	}
+	var err error
+	f.MaxFailureRate, err = parseOptionalRate(form.Get("max_failure_rate"))
+	if err != nil {
+		return nil, err
+	}
 	f.Judge = map[string]casefile.Judge{
 		"text":     {Filter: &casefile.Patterns{Patterns: []string{text}}},
 		"regexp":   {Filter: &casefile.Patterns{Regexps: []string{text}}},
@@ -164,6 +171,45 @@ func encodeEval(form url.Values) ([]byte, error) {
 		"cel":      {CEL: text},
 	}[form.Get("judge")]
 	return json.Marshal(f, json.OmitZeroStructFields(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+}
+
+// Percent formats a failure rate.
+func (d *evalsData) Percent(rate float64) string { return plan.FailureRate(rate).String() }
+
+// parseOptionalRate parses the field for an acceptable failure rate. It returns 0 if the field is empty.
+func parseOptionalRate(text string) (plan.FailureRate, error) {
+	if strings.TrimSpace(text) == "" {
+		return 0, nil
+	}
+	rate, err := plan.ParseFailureRate(text)
+	if err != nil {
+		return 0, problem("invalid_field", "The acceptable failure rate is invalid: "+err.Error()+".")
+	}
+	return rate, nil
+}
+
+// runEval requests a run with the options of the form.
+func (v *visit) runEval(id string) error {
+	rate, err := parseOptionalRate(v.trimmedField("max_failure_rate"))
+	if err != nil {
+		return err
+	}
+	run := api.RunEvaluation{Reason: v.r.PostFormValue("reason"), MaxFailureRate: float64(rate)}
+	if text := v.trimmedField("calls"); text != "" {
+		run.Calls, err = strconv.Atoi(text)
+		if err != nil {
+			return problem("invalid_field", "The request limit must be a whole number, such as 500.")
+		}
+	}
+	if text := v.trimmedField("dollars"); text != "" {
+		dollars, err := strconv.ParseFloat(strings.TrimPrefix(text, "$"), 64)
+		if err != nil || math.IsNaN(dollars) || math.IsInf(dollars, 0) {
+			return problem("invalid_field", "The cost limit must be an amount of dollars, such as 20.")
+		}
+		run.Dollars = &dollars
+	}
+	_, err = send(v, ops.Send(ops.RunEvaluation, run, id))
+	return err
 }
 
 // saveAndRunEval creates the eval of the form, and requests its first run.
@@ -219,7 +265,7 @@ func (v *visit) runOrStopEval() (err error) {
 	id := v.r.PathValue("case")
 	switch v.r.PathValue("act") {
 	case "run":
-		_, err = send(v, ops.Send(ops.RunEvaluation, api.RunEvaluation{Reason: v.r.PostFormValue("reason")}, id))
+		err = v.runEval(id)
 	case "stop":
 		_, err = send(v, ops.Call(ops.StopEvaluation, id))
 	default:

@@ -60,7 +60,7 @@ var eventStyles = map[string]eventStyle{
 	"filing.decided": {Icon: "bank"}, "filing.approved": {Icon: "bank"}, "filing.sent": {Icon: "bank", Tone: "ok"},
 	"peer.sent": {Icon: "users"}, "peer.revoked": {Icon: "users"},
 
-	"evaluation": {Icon: "flask"}, "evaluation.requested": auditStyle, "evaluation.started": auditStyle,
+	"evaluation": {Icon: "flask"}, "evaluation.requested": auditStyle, "evaluation.started": auditStyle, "evaluation.fix_failed": auditStyle,
 
 	"restoration": {Icon: "undo", Tone: "info"}, "restoration.baseline": auditStyle, "restoration.soaked": auditStyle, "restoration.watched": auditStyle, "restoration.agreed": auditStyle,
 	"restoration.breached": failureStyle, "restoration.tightened": failureStyle, "restoration.done": {Icon: "check", Tone: "ok"},

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/ops"
+	"andon/plan"
 )
 
 // playFix ends when the eval passes on the version that the gateways serve.
@@ -41,6 +42,7 @@ func (p *player) playFix(ctx context.Context) error {
 	}
 	p.printItem("Old version  %s  fails %d of %d runs", r.Old.Version, r.Old.Failed, r.Old.Runs)
 	p.printItem("New version  %s  fails %d of %d runs", r.Fix.Version, r.Fix.Failed, r.Fix.Runs)
+	p.printText("That shows, with 95%% confidence, that the new version fails less than %s of the time.", plan.FailureRate(r.MaxFailureRate))
 
 	p.printText("Whether the fix works in production is %q for now, because the gateways still serve the old version.",
 		v.Holds)

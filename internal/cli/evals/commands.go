@@ -18,6 +18,7 @@ import (
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
+	"andon/plan"
 )
 
 // command is one command of this package.
@@ -115,6 +116,7 @@ func (c *command) printStopped(v *api.EvaluationView) error {
 // runOptions are the flags of andon evals run.
 type runOptions struct {
 	run      api.RunEvaluation
+	rate     string
 	duration string
 	dollars  float64
 	glass    bool
@@ -125,11 +127,12 @@ func (c *command) runCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run ID", Short: "Run an eval on the faulty model version and on the fix", Args: term.Exactly(1),
 		Long:    runHelp,
-		Example: "  andon evals run ev-1 --reason \"test the fix\"\n  andon evals run ev-1 --calls 500 --dollars 20 --reason \"a rare failure\"",
+		Example: "  andon evals run ev-1 --reason \"test the fix\"\n  andon evals run ev-1 --max-failure-rate 1% --dollars 20 --reason \"a rare failure\"",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.runEval(cmd, args[0], o) },
 	}
 	cmd.Flags().StringVar(&o.run.Reason, "reason", "", "reason for the run; required if the eval must be exempted from a correction")
-	cmd.Flags().IntVar(&o.run.Calls, "calls", 0, "maximum number of requests to send (default: from the plan, or 200)")
+	cmd.Flags().StringVar(&o.rate, "max-failure-rate", "", "acceptable failure `rate` of the fix, such as 1% or 0.01 (default: from the eval's file or the plan, or 5%)")
+	cmd.Flags().IntVar(&o.run.Calls, "calls", 0, "maximum number of requests to send, up to 20000 (default: from the plan, or enough for a run and one rerun)")
 	cmd.Flags().StringVar(&o.duration, "for", "", "how long the eval stays exempt from corrections (default: from the plan, or 1h)")
 	cmd.Flags().Float64Var(&o.dollars, "dollars", 0, "maximum cost of the requests in dollars, or 0 for no limit (default: from the plan)")
 	term.AddBreakGlass(cmd, &o.glass)
@@ -143,6 +146,13 @@ func (c *command) runEval(cmd *cobra.Command, id string, o runOptions) (err erro
 		if err != nil {
 			return err
 		}
+	}
+	if cmd.Flags().Changed("max-failure-rate") {
+		rate, err := plan.ParseFailureRate(o.rate)
+		if err != nil {
+			return term.Misusef(cmd, "The value of --max-failure-rate is invalid: %s.", err)
+		}
+		run.MaxFailureRate = float64(rate)
 	}
 	if cmd.Flags().Changed("dollars") {
 		run.Dollars = &o.dollars
@@ -168,11 +178,10 @@ func (c *command) followRun(ctx context.Context, request ops.Request[api.Evaluat
 		c.printAllowance(&v)
 	}
 	id := v.ID
-	printed := ""
+	meter := progressMeter{printedAt: time.Now()}
 	for isRunning(&v) {
-		if line := progress(&v); printsText && c.Terminal && line != printed {
-			printed = line
-			c.Printf("  %s\n", line)
+		if printsText {
+			c.printProgress(&meter, &v)
 		}
 		err := timex.Sleep(ctx, pace)
 		if err == nil {

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/bounded"
 	"andon/internal/lib/textfile"
@@ -100,6 +101,9 @@ func (c *command) createEval(cmd *cobra.Command, eval api.NewEvaluation, note st
 		c.printCase(v)
 		if note != "" {
 			c.Printf("%s\n", note)
+		}
+		if v.Holds == evaluation.No {
+			c.printVerdict(v)
 		}
 		c.printNextStep(cmd.Context(), v)
 		return nil

@@ -18,6 +18,7 @@ A YAML eval file has these fields:
                     tokens and does not stream.
   max_tokens        The output limit for a prompt (default 1024).
   runs              How often to try the old version (default 20, at most 1,000).
+  max_failure_rate  How often the fix may fail, such as 1% or 0.01 (default: from the plan, or 5%).
   judge             What fails a response: a filter (patterns, regexps, exact), a detector with a
                     threshold, or a cel expression over answer, tools, arguments, refused and
                     request.
@@ -46,9 +47,15 @@ reading a transcript.`
 const runHelp = `Test a fix by sending an eval's requests through a gateway, as the organization andon-eval. These
 are real requests, and your provider charges for them.
 
-The eval passes only if the old version fails and the fix does not. If the old version fails k of n
-runs, the fix must pass 3n/k runs without a failure. The fallback model is tested too, but does not
-affect the result. Four errors or empty responses on one version make the result inconclusive.
+The eval passes only if the old version fails and the fix never does. A run sends every prompt. The
+fix gets enough runs to show, with 95% confidence, that it fails less often than the acceptable rate:
+59 for 5%, and 299 for 1%. If the old version fails k of n runs, the fix gets at least 3n/k. The
+fallback model gets 3n/k runs, but does not affect the result. Four errors or empty responses on one
+version make the result inconclusive. A failure stands until the version or fix.keep changes.
+
+If you, the file or the plan set a rate, and --calls or --dollars is too small for it, the command
+sends nothing and exits with 2. If nobody set a rate, the eval runs as often as those limits allow,
+and states the weaker bound.
 
 If a correction restricts the eval's requests, the run needs an exception, with the usual approvals.
 The exception covers only this eval, within --calls, --for and --dollars. A stop at L4 or above

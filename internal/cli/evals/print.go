@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/words"
+	"andon/plan"
 )
 
 func (c *command) printCase(v *api.EvaluationView) {
@@ -22,6 +24,9 @@ func (c *command) printCase(v *api.EvaluationView) {
 	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
 	term.Row(c.Command, "Fix", fix)
 	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request"))
+	if v.FixRuns > 0 { // An older control plane has no rate.
+		term.Row(c.Command, "To pass", fmt.Sprintf("%d runs of the fix without a failure, for a failure rate below %s", v.FixRuns, plan.FailureRate(v.AcceptableRate)))
+	}
 	term.Row(c.Command, "Replays", strings.Join(v.From, ", "))
 	term.Row(c.Command, "Judge", v.Judge)
 }
@@ -37,7 +42,7 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 	case v.Unblock != nil:
 		c.Printf("hint: A stop at L4 allows no exceptions. Lower it to L3 before you run the eval. Callers stay stopped.\n")
 		c.PrintNext(v.Unblock)
-	case lacksFix(v): // Another run would end the same way, and the verdict says what to do.
+	case v.Holds == evaluation.No: // Another run would end the same way, and the verdict says what to do.
 	default:
 		step := c.FetchStep(ctx, v.Incident)
 		if step != nil && step.Action.Is(words.AddCorrection) {
@@ -81,6 +86,31 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 	}
 }
 
+// progressMeter remembers the last line of progress.
+type progressMeter struct {
+	line      string
+	printedAt time.Time
+}
+
+// printProgress prints how far a run is: at most every second on a terminal, and otherwise at most every two seconds
+// on standard error, where it does not disturb a script.
+func (c *command) printProgress(meter *progressMeter, v *api.EvaluationView) {
+	interval := 2 * time.Second
+	if c.Terminal {
+		interval = time.Second
+	}
+	line := progress(v)
+	if line == meter.line || time.Since(meter.printedAt) < interval {
+		return
+	}
+	*meter = progressMeter{line, time.Now()}
+	if c.Terminal {
+		c.Printf("  %s\n", line)
+	} else {
+		c.Eprintf("  %s\n", line)
+	}
+}
+
 // progress says how far the newest result is, which has not ended.
 func progress(v *api.EvaluationView) string {
 	r := &v.Results[0]
@@ -88,10 +118,10 @@ func progress(v *api.EvaluationView) string {
 		return fmt.Sprintf("%s %s: %d of %d runs, %d failed", which, cmp.Or(n.Version, n.Model), n.Runs, of, n.Failed)
 	}
 	switch {
-	case r.Fallback.Runs > 0:
-		return line("fallback", r.Fallback, r.Needed)
+	case r.Fallback.Runs > 0 && r.Old.Failed > 0:
+		return line("fallback", r.Fallback, evaluation.Needed(r.Old.Failed, r.Old.Runs))
 	case r.Fix.Runs > 0:
-		return line("new version", r.Fix, r.Needed)
+		return line("fix", r.Fix, r.Needed)
 	case r.Old.Runs > 0:
 		return line("old version", r.Old, v.Runs)
 	}
@@ -116,6 +146,8 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		c.Printf("Deploy a fixed model version, and the eval runs again.\n")
 		c.Printf("If callers already have the fix, or the eval is wrong, replace it: create it again with the same name and a --reason, and name the faulty version as its incident version.\n")
 		c.Printf("A correction, such as an instruction, counts as the fix only if the eval's file lists it under fix.keep.\n")
+	} else if v.Holds == evaluation.No {
+		c.Printf("To test another fix, deploy another model version, or create the eval again with another fix.version or fix.keep.\n")
 	}
 	switch {
 	case v.Holds == evaluation.Yes:

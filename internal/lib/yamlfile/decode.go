@@ -89,7 +89,7 @@ func (d *decoder) resolve(n ast.Node, path string) (value ast.Node, done func())
 
 // pairs are the members of a map, without what is not taken: a name twice, a
 // name that is not a text.
-func (d *decoder) pairs(n ast.Node, path string) (pairs []*ast.MappingValueNode, ok bool) {
+func (d *decoder) pairs(n ast.Node, path string, allowsNumbers bool) (pairs []*ast.MappingValueNode, ok bool) {
 	var all []*ast.MappingValueNode
 	switch n := n.(type) {
 	case *ast.MappingNode:
@@ -106,7 +106,8 @@ func (d *decoder) pairs(n ast.Node, path string) (pairs []*ast.MappingValueNode,
 			d.wrong(t, path, "YAML merge keys (<<) are not supported; write out the fields")
 			continue
 		}
-		if !d.isName(kv.Key) {
+		_, isNumber := kv.Key.(*ast.IntegerNode)
+		if !d.isName(kv.Key) && !(isNumber && allowsNumbers) {
 			d.wrong(t, path, "a field name must be plain text, but "+words.QuoteInput(t.Value)+" is not")
 			continue
 		}
@@ -141,7 +142,7 @@ func keyOf(kv *ast.MappingValueNode) string {
 
 // fields reads a map into a struct.
 func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
-	pairs, ok := d.pairs(n, path)
+	pairs, ok := d.pairs(n, path, false)
 	if !ok {
 		d.wrong(first(n), path, "expected a map of fields, but found "+what(n), FieldNames(v.Type(), d.Tag)...)
 		return
@@ -244,18 +245,28 @@ func (d *decoder) list(n ast.Node, v reflect.Value, path string, depth int) {
 	}
 }
 
-// entries reads a map of free names.
+// entries reads a map of free names, or of whole numbers.
 func (d *decoder) entries(n ast.Node, v reflect.Value, path string, depth int) {
-	pairs, ok := d.pairs(n, path)
+	isNumbered := v.Type().Key().Kind() == reflect.Int
+	pairs, ok := d.pairs(n, path, isNumbered)
 	if !ok {
 		d.wrong(first(n), path, "expected a map of names and values, but found "+what(n))
 		return
 	}
 	v.Set(reflect.MakeMap(v.Type()))
 	for _, kv := range pairs {
+		key := reflect.ValueOf(keyOf(kv))
+		if isNumbered {
+			number, err := strconv.Atoi(keyOf(kv))
+			if err != nil || strconv.Itoa(number) != keyOf(kv) {
+				d.wrong(kv.Key.GetToken(), path, "expected a plain whole number before the colon, but found "+words.QuoteInput(keyOf(kv)))
+				continue
+			}
+			key = reflect.ValueOf(number)
+		}
 		x := reflect.New(v.Type().Elem()).Elem()
 		d.value(kv.Value, x, Join(path, keyOf(kv)), d.at(kv.Key.GetToken()), depth+1)
-		v.SetMapIndex(reflect.ValueOf(keyOf(kv)), x)
+		v.SetMapIndex(key, x)
 	}
 }
 
@@ -275,7 +286,7 @@ func (d *decoder) single(n ast.Node, v reflect.Value, path string) (why string) 
 		return ""
 	case null:
 		return "this field is empty; remove it, or give it a value"
-	case !isText && !isLiteral && (v.Kind() == reflect.String || v.Addr().Type().Implements(typeText)):
+	case !isText && !isLiteral && (v.Kind() == reflect.String || v.Kind() != reflect.Float64 && v.Addr().Type().Implements(typeText)):
 		return "expected text, but found " + what(n) + "; write " + strconv.Quote(text) + " in quotes"
 	}
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {

@@ -9,6 +9,10 @@ owner: safety-operations
 assurance: internal-audit
 review_by: DAY+90
 
+# The fix for a SEV-1 incident must pass enough runs of each eval (299) to show that it fails less
+# than 1% of the time. For other incidents, the default is 5%.
+max_failure_rates: {1: 1%}
+
 # A playbook's exit conditions become criteria of the corrections from its steps. Until they are met,
 # such a correction does not expire, and lifting it needs --override-criteria.
 restoration_criteria: {binding: true}

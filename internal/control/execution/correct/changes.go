@@ -106,6 +106,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			out = append(out, api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text})
 		}
 	}
+	out = append(out, describePassedEvals(s, op, c.lockingEvalGate, drafts)...)
 	return append(out, announcedChanges(s, drafts)...)
 }
 

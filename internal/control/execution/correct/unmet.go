@@ -13,14 +13,15 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/plan"
 )
 
 // EvalGate says whether an eval passes once the corrections in lifts have ended: yes, no or unknown, and why.
 type EvalGate func(s *state.State, eval *evaluation.Case, lifts []string) (holds, why string)
 
 // recordedGate is the EvalGate for what the ledger stores. Unlike Service.EvalGate, it needs no lock.
-func recordedGate(_ *state.State, eval *evaluation.Case, lifts []string) (holds, why string) {
-	return eval.RecordedGate(lifts)
+func recordedGate(s *state.State, eval *evaluation.Case, lifts []string) (holds, why string) {
+	return eval.RecordedGate(lifts, s.PlannedFailureRate(eval.Incident))
 }
 
 // lockingEvalGate is EvalGate for a caller that runs a command and does not hold the core's lock.
@@ -59,8 +60,13 @@ func IncidentUnmet(s *state.State, in *incident.Incident) []recovery.Unmet {
 			corrections = append(corrections, linked.ID)
 		}
 	}
+	var planned plan.FailureRate // A plan that is applied after access has returned says nothing about that return.
+	isActive := func(id string) bool { return s.Correction(id) != nil && !s.Correction(id).EndRecorded() }
+	if slices.ContainsFunc(corrections, isActive) {
+		planned = s.PlannedFailureRate(in.ID)
+	}
 	liftingNothing := func(_ *state.State, eval *evaluation.Case, _ []string) (holds, why string) {
-		return eval.RecordedGate(nil)
+		return eval.RecordedGate(nil, planned)
 	}
 	return FindUnmet(s, liftingNothing, corrections, in.ID)
 }

@@ -91,12 +91,13 @@ func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, 
 			continue
 		}
 		f.HasEval = true
-		if last := eval.Last(); last == nil || last.State != evaluation.Passed {
+		planned := s.PlannedFailureRate(eval.Incident)
+		if last := eval.Last(); last == nil || !evaluation.Proves(last, planned) {
 			f.PendingEval = &incident.PendingEval{ID: eval.ID, Running: eval.Open() != nil, Failed: last != nil && last.State == evaluation.Failed}
 			if stop := s.FindStopBlockingEval(eval); stop != nil {
 				f.PendingEval.BlockedBy = stop.ID
 			}
-			if u := eval.Allowance(); u != nil && evaluation.Left(u, eval.LeastCalls(), now) {
+			if u := eval.Allowance(); u != nil && evaluation.Left(u, eval.LeastCalls(eval.Standard(0, planned)), now) {
 				f.PendingEval.Exempt = u.Except
 			}
 			return

@@ -160,6 +160,8 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 	b := evaluation.Added{EvaluationCase: api.EvaluationCase{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
 		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs, From: x.From}}
 	b.Recorded = f.recorded
+	b.Test = f.DigestTest()
+	b.MaxFailureRate = float64(f.MaxFailureRate)
 	added := newCase{id: b.ID}
 	cases := 0
 	for _, k := range s.Evaluations.All() {
@@ -187,6 +189,9 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 	}
 	if cases >= maxCases && b.Replaces == "" {
 		return newCase{}, api.NewProblem("incident_full", fmt.Sprintf("Incident %s already has %d evals, which is the limit.", in.ID, cases))
+	}
+	if err := checkRate(s, in.ID, f.MaxFailureRate); err != nil {
+		return newCase{}, err
 	}
 	if err := c.checkNames(s, f.File); err != nil {
 		return newCase{}, api.BadField("source", err.Error())

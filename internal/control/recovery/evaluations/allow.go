@@ -92,22 +92,9 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 	return c.show(cl, k.ID)
 }
 
-// boundsOf returns the bounds of the plan with those of a request, and whether the request has changed any.
-func boundsOf(s *state.State, x api.RunEvaluation) (b plan.Evaluations, own bool, err error) {
-	b = plan.DefaultEvaluations
-	if p := core.Planned(s); p != nil && p.Evaluations != nil {
-		b = *p.Evaluations
-	}
-	b.Calls, b.For, b.Dollars = cmp.Or(x.Calls, b.Calls), cmp.Or(x.For, b.For), *cmp.Or(x.Dollars, &b.Dollars)
-	if field, detail := b.Fault(); field != "" {
-		return b, false, api.BadField(field, detail)
-	}
-	return b, x.Calls != 0 || x.For != 0 || x.Dollars != nil, nil
-}
-
 // want returns the command that queues a run, with the authority that it needs.
 func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f *casefile.File, x api.RunEvaluation) (core.Wanted, error) {
-	bounds, own, err := boundsOf(s, x)
+	b, err := findBudget(s, k, x)
 	if err != nil {
 		return core.Wanted{}, err
 	}
@@ -115,14 +102,24 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if err != nil {
 		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", "To see which models and versions the gateways serve: andon models")
 	}
+	if failure := k.FindFailure(p.setup); failure != nil {
+		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because this fix has already failed: "+failure.Summary(k.ID)+".",
+			"Deploy another version, or create the eval again with another fix.version or fix.keep.")
+	}
+	if err := b.checkLimits(k, p); err != nil {
+		return core.Wanted{}, err
+	}
 	except, now := c.inTheWay(s, k, p.survey, p.calls, p.gateway), c.Cfg.Now()
-	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason}
+	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason, MaxFailureRate: plan.FailureRate(x.MaxFailureRate)}
 	w := core.Wanted{Do: evaluation.Act, Subject: k.ID, What: asked, Reason: x.Reason, Alone: true}
-	if u := k.Allowance(); u != nil && !own && len(except) > 0 && evaluation.Left(u, k.LeastCalls(), now) &&
+	isEnough := func(u *api.EvaluationUse) bool {
+		return evaluation.Left(u, b.reusableFrom, now) && b.hasDollarsIn(u, k, p)
+	}
+	if u := k.Allowance(); u != nil && !b.isOwn && len(except) > 0 && isEnough(u) &&
 		!slices.ContainsFunc(except, func(id string) bool { return !slices.Contains(u.Except, id) }) {
 		return w, nil // it was agreed to, and is not used up
 	}
-	if asked.Except, asked.Bounds = except, &bounds; len(except) == 0 {
+	if asked.Except, asked.Bounds = except, &b.Evaluations; len(except) == 0 {
 		return w, nil
 	}
 	w.Questions = casework.ListExemptionQuestions(s, except)
@@ -138,20 +135,19 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
 	w.Says = "exempt the test requests of " + order.EvalOrg + " from " + strings.Join(named, " and ") + " to run eval " + k.ID + " (" + k.Name + ", file " + k.Attachment + " of " + k.Incident + "): " +
-		evaluation.Bounds(bounds.Calls, bounds.Dollars) + " within " + bounds.For.String()
-	if w.Alone = bounds.CommanderAlone && !own && c.commandsAlone(s, op, k, except, w.Questions); w.Alone {
+		b.describe(k, p)
+	shared := s.Evaluations.Alone(s.Book().Root(k.Incident).ID)
+	w.Alone = b.CommanderAlone && !b.isOwn && (shared == nil || isEnough(shared)) && c.commandsAlone(s, op, k, except, w.Questions)
+	if w.Alone {
 		asked.Alone = s.Book().Root(k.Incident).ID
 	}
 	return w, nil
 }
 
-// commandsAlone reports whether an operator commands the case's incident, has a role that may loosen the
-// corrections, which are all the incident's own, and has not used up the incident's bounds.
+// commandsAlone reports whether an operator commands the case's incident, and has a role that may loosen the
+// corrections, which are all the incident's own.
 func (c *Service) commandsAlone(s *state.State, op *state.Operator, k *evaluation.Case, except []string, qs []authority.Question) bool {
 	in := s.Book().Root(k.Incident)
-	if u := s.Evaluations.Alone(in.ID); u != nil && !evaluation.Left(u, k.LeastCalls(), c.Cfg.Now()) {
-		return false
-	}
 	_, err := core.Require(s, op, qs...)
 	return err == nil && in.Lead() == op.ID && op.Enrolled() == nil && !slices.ContainsFunc(except, func(id string) bool { return !c.belongs(s, id, k) })
 }
@@ -178,7 +174,7 @@ func (c *Service) doRun(s *state.State, _ *state.Operator, x evaluation.Asked, n
 	if err := cmp.Or(mayRun(s, k), exceptable(s, x.Except)); err != nil {
 		return nil, err
 	}
-	b := evaluation.Requested{Ref: k.Ref(), Reason: x.Reason}
+	b := evaluation.Requested{Ref: k.Ref(), Reason: x.Reason, MaxFailureRate: x.MaxFailureRate}
 	if x.Bounds != nil {
 		b.For, b.Allowance = x.Bounds.For, &api.EvaluationAllowance{Except: x.Except, Calls: x.Bounds.Calls, Dollars: x.Bounds.Dollars, Until: now.Add(time.Duration(x.Bounds.For)), Alone: x.Alone}
 		if u := s.Evaluations.Alone(x.Alone); u != nil {

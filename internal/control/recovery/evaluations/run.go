@@ -63,16 +63,23 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	}
 	var job *runner.Job
 	var gateway string
+	var failure *evaluation.Failure
 	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		p, err := c.prepare(s, k, f)
 		if err = errors.Join(c.over(s, k), err); err != nil {
 			return nil, err
 		}
 		job, gateway = jobOf(k, f, p), p.gateway.Gateway
+		job.Standard = k.Standard(k.AskedRate, s.PlannedFailureRate(k.Incident))
+		failure = k.FindFailure(p.setup)
 		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup}}}, nil
 	})
 	if err != nil {
 		return unknown(err)
+	}
+	if failure != nil { // More runs could only pass by chance.
+		counts := api.EvaluationCounts{Old: failure.Old, Reused: true, Fix: failure.Fix, MaxFailureRate: float64(job.Standard.Rate)}
+		return evaluation.Finished{State: evaluation.Failed, Why: "that was in an earlier run, and " + evaluation.FailureStands, EvaluationCounts: counts}
 	}
 	route, err := c.probes.Route(ctx, gateway)
 	if err != nil {
@@ -93,10 +100,23 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		defer c.mu.Unlock()
 		a.counts = counts
 	}
+	job.FixFailed = func(old, fix api.EvaluationCount) {
+		c.recordFixFailed(evaluation.FixFailed{Ref: k.Ref(), Old: old, Fix: fix})
+	}
 	return job.Run(ctx)
 }
 
-// jobOf returns the job of a case's open result, without Send and Progress.
+// recordFixFailed writes a failure before its run ends. If it cannot, the run's result still has the failure.
+func (c *Service) recordFixFailed(b evaluation.FixFailed) {
+	_, err := c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: evaluation.TypeFixFailed, Body: b}}, nil
+	})
+	if err != nil {
+		c.Log.Warn("cannot write the failure of an eval's fix to the audit log", "case", b.ID, "error", err)
+	}
+}
+
+// jobOf returns the job of a case's open result, without its standard and its functions.
 func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 	u := k.Allowance()
 	j := &runner.Job{File: f, Calls: p.calls, OldServed: p.setup.OldServed, Except: u.Except, Keep: p.keep,
@@ -104,6 +124,7 @@ func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 		Fix:       api.EvaluationCount{Model: k.Model, Version: k.Candidate(p.setup.Version)},
 		Fallback:  api.EvaluationCount{Model: p.setup.Fallback, Version: p.setup.FallbackVersion},
 		MostCalls: u.Calls - u.UsedCalls, MostDollars: u.Dollars - u.UsedDollars, Priced: u.Dollars > 0}
+	j.AwaitsDeployment = j.Fix.Version != p.setup.Version
 	if k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {
 		j.Old = k.Baseline
 	}

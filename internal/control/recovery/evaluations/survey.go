@@ -82,12 +82,13 @@ func (c *Service) policyNow(s *state.State) (*correction.Policy, error) {
 
 // survey is what a case meets now.
 type survey struct {
-	setup  api.EvaluationSetup
-	model  order.ModelNames
-	base   order.ModelNames // of a fine-tune
-	keep   map[string]bool  // the fix's corrections that are in force, and whether each is a filter
-	policy *correction.Policy
-	now    correction.Span
+	setup    api.EvaluationSetup
+	model    order.ModelNames
+	base     order.ModelNames // of a fine-tune
+	fallback order.ModelNames
+	keep     map[string]bool // the fix's corrections that are in force, and whether each is a filter
+	policy   *correction.Policy
+	now      correction.Span
 }
 
 // decide decides a request of order.EvalOrg for a version of the case's model.
@@ -124,8 +125,8 @@ func (c *Service) survey(s *state.State, k *evaluation.Case) (w *survey, err err
 	w.setup.Filters = strings.Join(slices.Compact(filters), ", ")
 	model := effect.Model{Fallback: w.model.Fallback}
 	if w.setup.Fallback = cmp.Or(model.FallbackFor(v.Refused...), model.Fallback); w.setup.Fallback != "" {
-		fallback, _ := c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
-		w.setup.FallbackVersion = fallback.Current
+		w.fallback, _ = c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
+		w.setup.FallbackVersion = w.fallback.Current
 	}
 	w.setup.OldServed = slices.ContainsFunc(c.fleet.Live(), func(p *fleet.Point) bool { return has(p, k.Model, k.IncidentVersion) })
 	return w, nil

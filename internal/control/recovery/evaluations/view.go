@@ -84,7 +84,7 @@ func (c *Service) GateOf(s *state.State, k *evaluation.Case, lifts []string) (ho
 	if err != nil {
 		return evaluation.Unknown, err.Error()
 	}
-	holds, why = k.Gate(w.setup, lifts)
+	holds, why = k.Gate(w.setup, lifts, s.PlannedFailureRate(k.Incident))
 	if blocked, _ := correct.ExplainBlockedEval(s, k); blocked != "" && holds == evaluation.Unknown && !k.FailedLast() {
 		why = blocked
 	}
@@ -98,6 +98,9 @@ func (c *Service) view(s *state.State, k *evaluation.Case, results int) api.Eval
 	if retired(s, k) == "" {
 		_, v.Unblock = correct.ExplainBlockedEval(s, k)
 	}
+	rate := k.Standard(0, s.PlannedFailureRate(k.Incident)).Rate
+	v.AcceptableRate = float64(rate)
+	v.FixRuns = rate.Runs()
 	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
 		v.Results = append(v.Results, *r)
 	}

@@ -23,7 +23,7 @@ const (
 var (
 	errStopped     = errors.New("an operator stopped the eval")
 	errInterrupted = errors.New("the control plane stopped while the eval was running")
-	errLate        = errors.New("the eval reached its time limit; run it again")
+	errLate        = errors.New("the eval reached its time limit; run it again, with a longer --for if it needs more time")
 )
 
 // active is a run of this process.
@@ -70,7 +70,7 @@ func (c *Service) work(ctx context.Context) {
 func (c *Service) due(s *state.State, k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
 	if k.Allowance() != nil && retired(s, k) == "" && s.FindStopBlockingEval(k) == nil {
 		if w, err := c.survey(s, k); err == nil {
-			return k.Rerun(w.setup, now), w.setup
+			return k.Rerun(w.setup, s.PlannedFailureRate(k.Incident), now), w.setup
 		}
 	}
 	return nil, api.EvaluationSetup{}

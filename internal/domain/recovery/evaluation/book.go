@@ -5,8 +5,9 @@
 //   - No entry has a prompt, an answer or the rule of a judge. The case file is an attachment of the incident. Only
 //     a restoration copies a judge's filter into its own entries, because gateways need it.
 //   - No entry changes an order. An exception exists only in the signed statement of each call.
-//   - A gate holds only for the setup that was tested, and a failure stands for that setup however often
-//     the case is run again.
+//   - A gate holds only for the setup that was tested, and only if the runs were enough for the plan's failure rate.
+//   - The failure of a fix stands until its version or its kept corrections change, however often the case is run
+//     or added again.
 //
 // Package casefile reads case files, and package runner makes and counts the calls.
 package evaluation
@@ -20,6 +21,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
+	"andon/plan"
 )
 
 // The states of a result. Unknown is also a value of a gate.
@@ -47,11 +49,14 @@ type Case struct {
 	Baseline   api.EvaluationCount     // the last whole count of the incident's version that had failures
 	Decided    bool                    // a result has passed or failed, and no replacement was allowed since
 	Lasts      time.Duration           // for how long its allowance was given
+	AskedRate  plan.FailureRate        // of the last run that an operator asked for, which automatic runs keep; 0 if none was set
 
 	except []string
 	budget *api.EvaluationUse // nil: no allowance. It may be shared, so its Except does not count
 	spends *api.EvaluationUse // the budget of the open result
 	failed map[api.EvaluationSetup]string
+
+	failures map[testedFix]*Failure // shared by all cases
 }
 
 // Last returns the newest result, or nil.
@@ -86,6 +91,8 @@ type Book struct {
 	list    []*Case
 	byID    map[string]*Case
 	alone   map[string]*api.EvaluationUse // by incident
+
+	failures map[testedFix]*Failure
 }
 
 // NextID returns the id of the next case.
@@ -118,11 +125,12 @@ func (k *Book) Add(e ledger.Entry, b Added) (apply func(), err error) {
 	return func() {
 		if k.byID == nil {
 			k.byID, k.alone = map[string]*Case{}, map[string]*api.EvaluationUse{}
+			k.failures = map[testedFix]*Failure{}
 		}
 		if before != nil {
 			before.ReplacedBy, before.budget = b.ID, nil
 		}
-		c := &Case{Added: b, By: e.Actor, At: e.At.UTC(), failed: map[api.EvaluationSetup]string{}}
+		c := &Case{Added: b, By: e.Actor, At: e.At.UTC(), failed: map[api.EvaluationSetup]string{}, failures: k.failures}
 		k.list, k.byID[b.ID] = append(k.list, c), c
 	}, nil
 }
@@ -142,6 +150,9 @@ func (k *Book) Request(e ledger.Entry, b Requested) (apply func(), err error) {
 			if a.Alone != "" {
 				k.alone[a.Alone] = c.budget
 			}
+		}
+		if !b.Automatic {
+			c.AskedRate = b.MaxFailureRate
 		}
 		r := &api.EvaluationResult{Number: 1, State: Queued, Summary: "the run has not started yet", By: e.Actor, Reason: b.Reason, Automatic: b.Automatic, AskedAt: e.At.UTC()}
 		if last := c.Last(); last != nil {
@@ -171,6 +182,13 @@ func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 	}
 	return func() {
 		r := c.Open()
+		c.recordFailure(&b.EvaluationCounts)
+		if b.State == Passed {
+			r.FailureBound = float64(plan.FailureBound(b.Fix.Runs))
+		}
+		if b.State == Passed && b.MaxFailureRate == 0 { // Release 0.4 let a pass with another setup end a failure.
+			delete(c.failures, c.testedFix(r.Setup))
+		}
 		r.State, r.Summary, r.EndedAt, r.EvaluationCounts = b.State, b.Summary(), e.At.UTC(), b.EvaluationCounts
 		c.spends.UsedCalls += b.Calls
 		c.spends.UsedDollars += b.Dollars

@@ -59,7 +59,7 @@ func (w *world) run(c *evaluation.Case, b evaluation.Requested, setup api.Evalua
 
 func (w *world) gate(c *evaluation.Case, now api.EvaluationSetup, want, says string, lifts ...string) {
 	w.Helper()
-	if holds, why := c.Gate(now, lifts); holds != want || !strings.Contains(why, says) {
+	if holds, why := c.Gate(now, lifts, 0); holds != want || !strings.Contains(why, says) {
 		w.Errorf("the gate is %s (%s); want %s (%s)", holds, why, want, says)
 	}
 }
@@ -112,24 +112,24 @@ func TestAFailureOutlastsLuckyRuns(t *testing.T) {
 func TestRerunsStayWithinTheBoundsAndRenewNoException(t *testing.T) {
 	w := newWorld(t)
 	c := w.add("")
-	if c.Rerun(v2, begin) != nil {
+	if c.Rerun(v2, 0, begin) != nil {
 		t.Fatal("a case that no operator has run is due")
 	}
 	w.run(c, allow(""), v1, evaluation.Passed)
-	b := c.Rerun(v2, begin)
-	if c.Rerun(v1, begin) != nil || b == nil || b.Allowance != nil {
+	b := c.Rerun(v2, 0, begin)
+	if c.Rerun(v1, 0, begin) != nil || b == nil || b.Allowance != nil {
 		t.Fatalf("%+v", b)
 	}
 	w.run(c, *b, v2, evaluation.Passed)
-	if b := c.Rerun(v1, begin); b != nil {
+	if b := c.Rerun(v1, 0, begin); b != nil {
 		t.Fatalf("with 5 calls left: %+v", b)
 	}
 	later := begin.Add(time.Hour)
-	if b = c.Rerun(v1, later); b == nil || b.Allowance.Except != nil || b.Allowance.Calls != 65 || b.Allowance.Dollars != 5 || !b.Allowance.Until.Equal(later.Add(time.Hour)) {
+	if b = c.Rerun(v1, 0, later); b == nil || b.Allowance.Except != nil || b.Allowance.Calls != 65 || b.Allowance.Dollars != 5 || !b.Allowance.Until.Equal(later.Add(time.Hour)) {
 		t.Fatalf("after the hour: %+v", b)
 	}
 	w.must(w.Stop(w.at, evaluation.Stopped{Ref: c.Ref()}))
-	if c.Rerun(v1, later) != nil {
+	if c.Rerun(v1, 0, later) != nil {
 		t.Error("a stopped case is due")
 	}
 }
@@ -140,7 +140,7 @@ func TestCasesShareWhatACommanderAllowsAlone(t *testing.T) {
 	w.run(a, allow("i-1"), v1, evaluation.Passed)
 	w.must(w.Stop(w.at, evaluation.Stopped{Ref: a.Ref()}))
 	w.run(b, allow("i-1"), v1, evaluation.Passed)
-	if u := b.Allowance(); u.UsedCalls != 60 || evaluation.Left(w.Alone("i-1"), b.LeastCalls(), begin) {
+	if u := b.Allowance(); u.UsedCalls != 60 || evaluation.Left(w.Alone("i-1"), b.LeastCalls(b.Standard(0, 0)), begin) {
 		t.Errorf("%+v", u)
 	}
 }

@@ -20,6 +20,7 @@ const (
 	TypeAdded     = "evaluation.added"
 	TypeRequested = "evaluation.requested"
 	TypeStarted   = "evaluation.started"
+	TypeFixFailed = "evaluation.fix_failed"
 	TypeFinished  = "evaluation.finished"
 	TypeStopped   = "evaluation.stopped"
 )
@@ -40,6 +41,7 @@ type Added struct {
 	Replaces string `json:"replaces,omitempty"` // a case of the same name that is not Decided
 
 	Recorded RecordedUsers `json:"recorded,omitzero"` // of a case with From
+	Test     string        `json:"test,omitempty"`    // a digest of its requests and judge; release 0.4 and earlier stored none
 }
 
 // RecordedUsers says whose text the recorded requests of a case have.
@@ -78,6 +80,8 @@ type Requested struct {
 	Automatic bool                     `json:"automatic,omitzero"`
 	Allowance *api.EvaluationAllowance `json:"allowance,omitempty"` // missing: the case's allowance stays
 	For       correction.Duration      `json:"for,omitzero"`        // how long such an allowance lasts when it is renewed
+
+	MaxFailureRate plan.FailureRate `json:"max_failure_rate,omitzero"` // that the operator has asked for
 }
 
 // Text describes the entry.
@@ -91,6 +95,9 @@ func (b Requested) Text() string {
 		if a.Alone != "" {
 			text += ", authorized by the incident lead alone"
 		}
+	}
+	if b.MaxFailureRate > 0 {
+		text += ", to show a failure rate below " + b.MaxFailureRate.String()
 	}
 	if b.Reason != "" {
 		text += ": " + b.Reason
@@ -130,6 +137,10 @@ type Finished struct {
 // Summary says the result in a line.
 func (b Finished) Summary() string {
 	text := Counts(&b.EvaluationCounts)
+	if b.State == Passed && b.Fix.Runs > 0 {
+		text = Counts(&api.EvaluationCounts{Old: b.Old, Fix: b.Fix}) + ", " + describeBound(&b.EvaluationCounts)
+		text = words.Join("; ", text, Counts(&api.EvaluationCounts{Fallback: b.Fallback}))
+	}
 	if text != "" && b.Why != "" {
 		text += "; "
 	}
@@ -195,4 +206,6 @@ type Asked struct {
 	Except []string          `json:"except,omitempty"`
 	Bounds *plan.Evaluations `json:"bounds,omitempty"` // missing: the case's allowance stays
 	Alone  string            `json:"alone,omitempty"`  // as in api.EvaluationAllowance
+
+	MaxFailureRate plan.FailureRate `json:"max_failure_rate,omitzero"`
 }

@@ -2,12 +2,14 @@ package evaluation
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/plan"
 )
 
 // The values of a gate, beside Unknown.
@@ -15,10 +17,6 @@ const (
 	Yes = "yes"
 	No  = "no"
 )
-
-// Needed returns how many runs the fix has to pass if the old version has failed k of n, with k > 0. A fix
-// that fails as often as the old version passes so many with a probability below 5 %.
-func Needed(k, n int) int { return (3*n + k - 1) / k }
 
 // Candidate returns the version that is tested as the fix while callers get served: the one that the case
 // names, until another version is served.
@@ -40,10 +38,13 @@ func (c *Case) ended() *api.EvaluationResult {
 }
 
 // Gate says whether the case passes with the setup that callers get now, also after the corrections in
-// lifts have ended.
-func (c *Case) Gate(now api.EvaluationSetup, lifts []string) (holds, why string) {
+// lifts have ended. planned is the failure rate that the plan demands, or 0.
+func (c *Case) Gate(now api.EvaluationSetup, lifts []string, planned plan.FailureRate) (holds, why string) {
 	if summary, failed := c.failed[now]; failed {
 		return No, summary
+	}
+	if failure := c.FindFailure(now); failure != nil {
+		return No, failure.Summary(c.ID)
 	}
 	r := c.ended()
 	switch {
@@ -55,6 +56,9 @@ func (c *Case) Gate(now api.EvaluationSetup, lifts []string) (holds, why string)
 		return Unknown, "the eval's last result is out of date, because " + Change(r.Setup, now)
 	case r.State != Passed:
 		return Unknown, r.Summary
+	case !Proves(r, planned):
+		return Unknown, fmt.Sprintf("the eval's last pass had %d runs of the fix, but the plan demands a failure rate below %s, which needs a new pass with %d runs",
+			r.Fix.Runs, planned, planned.Runs())
 	case r.Fix.Version != now.Version:
 		return Unknown, "the eval passed on version " + r.Fix.Version + ", but callers get " + now.Version
 	}
@@ -92,7 +96,7 @@ const automaticPerHour = 10
 // Rerun returns the entry that runs the case again because its setup has changed; nil if none is due.
 // While the allowance lasts, the run draws on what is left of it, or waits for its end. Afterwards it gets
 // the same bounds anew, without any exception.
-func (c *Case) Rerun(setup api.EvaluationSetup, now time.Time) *Requested {
+func (c *Case) Rerun(setup api.EvaluationSetup, planned plan.FailureRate, now time.Time) *Requested {
 	var tested *api.EvaluationResult
 	recent := 0
 	for _, r := range c.Results {
@@ -109,7 +113,7 @@ func (c *Case) Rerun(setup api.EvaluationSetup, now time.Time) *Requested {
 	b := &Requested{Ref: c.Ref(), Automatic: true, Reason: Change(tested.Setup, setup)}
 	runs := c.Runs
 	if c.Baseline.Failed > 0 {
-		runs = Needed(c.Baseline.Failed, c.Baseline.Runs)
+		runs = c.Standard(c.AskedRate, planned).LeastRuns(c.Baseline.Failed, c.Baseline.Runs)
 	}
 	if !now.Before(c.budget.Until) {
 		b.Allowance, b.For = &api.EvaluationAllowance{Calls: c.budget.Calls, Dollars: c.budget.Dollars, Until: now.Add(c.Lasts)}, correction.Duration(c.Lasts)
@@ -124,13 +128,17 @@ func Left(u *api.EvaluationUse, calls int, now time.Time) bool {
 	return now.Before(u.Until) && u.UsedCalls+calls <= u.Calls && (u.Dollars == 0 || u.UsedDollars < u.Dollars)
 }
 
-// LeastCalls returns the calls of the shortest run that an operator can ask for and that passes.
-func (c *Case) LeastCalls() int { return (c.Runs + Needed(c.Runs, c.Runs)) * c.Requests }
-
 // Interrupted returns the entry that ends the running result if its counts were lost. It is charged with
-// all that was left of its bounds.
+// all that was left of its bounds. A failure of the fix that was already recorded stands.
 func (c *Case) Interrupted(why string) Finished {
 	u := c.spends
-	return Finished{Ref: c.Ref(), State: Unknown, Why: why + "; the eval's remaining request and cost budget counts as spent",
+	b := Finished{Ref: c.Ref(), State: Unknown, Why: why + "; the eval's remaining request and cost budget counts as spent",
 		EvaluationCounts: api.EvaluationCounts{Calls: max(0, u.Calls-u.UsedCalls), Dollars: max(0, u.Dollars-u.UsedDollars)}}
+	if r := c.Open(); r.Fix.Failed > 0 {
+		b.State = Failed
+		b.Why = FailureStands + "; " + b.Why
+		b.Old = r.Old
+		b.Fix = r.Fix
+	}
+	return b
 }

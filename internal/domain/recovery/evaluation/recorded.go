@@ -4,18 +4,19 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/plan"
 )
 
 // RecordedGate is Gate for the setup that the case was last tested with. It depends on the ledger alone, so it does
 // not notice that gateways now serve something else.
-func (c *Case) RecordedGate(lifts []string) (holds, why string) {
+func (c *Case) RecordedGate(lifts []string, planned plan.FailureRate) (holds, why string) {
 	var tested api.EvaluationSetup
 	for _, r := range c.Results {
 		if r.Gateway != "" && r != c.Open() {
 			tested = r.Setup
 		}
 	}
-	return c.Gate(tested, lifts)
+	return c.Gate(tested, lifts, planned)
 }
 
 // Failures returns the number of setups with which the case has failed.

@@ -23,6 +23,7 @@ import (
 	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire/sample"
+	"andon/plan"
 )
 
 // Limits and defaults of a case file.
@@ -52,6 +53,8 @@ type File struct {
 	MaxTokens       int64     `json:"max_tokens"` // of the answer to a Prompt
 	Requests        []Request `json:"requests"`
 	Judge           Judge     `json:"judge"`
+
+	MaxFailureRate plan.FailureRate `json:"max_failure_rate,omitzero"`
 
 	name    string
 	places  map[string]yamlfile.Place

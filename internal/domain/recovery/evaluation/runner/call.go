@@ -50,7 +50,7 @@ func (v *version) run(ctx context.Context) (o outcome) {
 		if u := sample.Usage(r.Path, a.body); u.Input+u.Output > 0 {
 			o.dollars += v.price.Of(u.Input, u.Output)
 		} else {
-			o.dollars += v.worst(r)
+			o.dollars += WorstCost(v.price, r)
 		}
 		if o.err = err; err == nil {
 			o.failed, o.err = v.judge(ctx, i, a)
@@ -61,12 +61,6 @@ func (v *version) run(ctx context.Context) (o outcome) {
 		}
 	}
 	return o
-}
-
-// worst returns the most that a call's tokens can cost: no token of its text is shorter than a byte.
-func (v *version) worst(r sample.Request) float64 {
-	q, _ := sample.Read(r.Path, r.Body)
-	return v.price.Of(int64(len(r.Body)), q.OutputTokens*max(q.Choices, 1))
 }
 
 type answer struct {

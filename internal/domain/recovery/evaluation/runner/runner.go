@@ -4,6 +4,7 @@
 // Guarantees:
 //   - A run counts only if the version that was asked for has answered and the judge has given a verdict.
 //     Errors, refusals by other corrections and empty answers never count as passed.
+//   - The number of runs is fixed before the fix gets its first call, and any failure fails the fix.
 //   - No call is sent unless what is left of the bounds covers the most that its tokens can cost.
 //   - Results and their texts quote no request and no answer.
 package runner
@@ -27,7 +28,6 @@ import (
 
 const (
 	atOnce       = 4 // runs
-	maxErrors    = 3 // runs without a verdict that are repeated, for each version
 	keptRequests = 5 // ids of failed calls, for each version
 )
 
@@ -41,6 +41,9 @@ type Job struct {
 	Old, Fix, Fallback api.EvaluationCount // what is called. Fallback may be zero; an Old with runs is reused
 	OldServed          bool
 
+	Standard         evaluation.Standard
+	AwaitsDeployment bool // callers do not get the fix yet, so the case will run again when they do
+
 	Except []string        // the corrections of the exception; those in Keep apply to the fix all the same
 	Keep   map[string]bool // the fix's corrections that are in force, and whether each is a filter
 
@@ -49,6 +52,8 @@ type Job struct {
 	Priced      bool
 
 	Progress func(api.EvaluationCounts) // called after each group of runs
+	// FixFailed, if set, is called when the fix has failed and the fallback is still to be tested.
+	FixFailed func(old, fix api.EvaluationCount)
 }
 
 // trial is the state of a Job.
@@ -59,11 +64,16 @@ type trial struct {
 
 // Run carries out the job until ctx ends. The result has no Ref.
 func (j *Job) Run(ctx context.Context) evaluation.Finished {
-	t := &trial{Job: j, EvaluationCounts: api.EvaluationCounts{Old: j.Old, Reused: j.Old.Runs > 0, Fix: j.Fix}}
+	t := &trial{Job: j, EvaluationCounts: api.EvaluationCounts{Old: j.Old, Reused: j.Old.Runs > 0, Fix: j.Fix, MaxFailureRate: float64(j.Standard.Rate)}}
 	state, why := t.decide(ctx)
 	if k := &t.EvaluationCounts; j.Fallback.Model != "" && k.Needed > 0 && ctx.Err() == nil {
+		if k.Fix.Failed > 0 && j.FixFailed != nil {
+			j.FixFailed(k.Old, k.Fix)
+		}
 		k.Fallback = j.Fallback
-		t.count(ctx, &k.Fallback, k.Needed, true)
+		g := exactly(evaluation.Needed(k.Old.Failed, k.Old.Runs))
+		g.isFix = true
+		t.count(ctx, &k.Fallback, g)
 	}
 	return evaluation.Finished{State: state, Why: why, EvaluationCounts: t.EvaluationCounts}
 }
@@ -75,41 +85,55 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 		if !t.OldServed {
 			return evaluation.Unknown, gone
 		}
-		if t.count(ctx, &k.Old, t.File.Runs, false); k.Old.Why != "" {
+		if t.Standard.IsRequired {
+			if err := t.checkCalls(t.File.Runs + t.Standard.Rate.Runs()); err != nil {
+				return evaluation.Unknown, err.Error()
+			}
+		}
+		t.count(ctx, &k.Old, exactly(t.File.Runs))
+		if k.Old.Why != "" {
 			return evaluation.Unknown, "the old version could not be tested, because " + k.Old.Why
 		}
 	}
 	if k.Old.Failed == 0 {
 		return evaluation.Unknown, "the eval does not reproduce the incident, because the old version never failed; change its requests or its judge, or increase runs"
 	}
-	k.Needed = evaluation.Needed(k.Old.Failed, k.Old.Runs)
+	g := t.planFix()
+	k.Needed = g.runs
 	if k.Fix.Version == k.Old.Version && len(t.Keep) == 0 { // more runs could only pass by chance
 		return evaluation.Failed, "there is no fix to test, because callers still get the version that caused the incident"
 	}
-	switch t.count(ctx, &k.Fix, k.Needed, true); {
+	t.count(ctx, &k.Fix, g)
+	switch {
 	case k.Fix.Failed > 0:
-		return evaluation.Failed, ""
+		return evaluation.Failed, evaluation.FailureStands
 	case k.Fix.Why != "":
 		return evaluation.Unknown, "the new version could not be tested, because " + k.Fix.Why
 	case !t.OldServed:
 		return evaluation.Unknown, gone
+	case k.Fix.Runs < t.Standard.Rate.Runs():
+		k.Needed = k.Fix.Runs
+		return evaluation.Passed, fmt.Sprintf("the eval's budget did not cover the %d runs that show a failure rate below %s", t.Standard.Rate.Runs(), t.Standard.Rate)
 	}
 	return evaluation.Passed, ""
 }
 
-// count runs a version until it has so many verdicts, and sets n.Why if it cannot. A fix ends at its first
-// failure.
-func (t *trial) count(ctx context.Context, n *api.EvaluationCount, runs int, fix bool) {
-	if err := t.repeat(ctx, n, runs, fix); err != nil {
+// count runs a version until it has reached a goal, and sets n.Why if it cannot.
+func (t *trial) count(ctx context.Context, n *api.EvaluationCount, g goal) {
+	err := t.repeat(ctx, n, g)
+	if errors.As(err, new(overBudget)) && n.Runs >= g.least {
+		return
+	}
+	if err != nil {
 		n.Why = cmp.Or(context.Cause(ctx), err).Error()
 	}
 }
 
-func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fix bool) error {
+func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, g goal) error {
 	k := &t.EvaluationCounts
-	v := &version{Job: t.Job, fix: fix, as: order.Evaluation{Model: n.Model, Version: n.Version}}
+	v := &version{Job: t.Job, fix: g.isFix, as: order.Evaluation{Model: n.Model, Version: n.Version}}
 	for _, id := range t.Except {
-		if _, kept := t.Keep[id]; !kept || !fix {
+		if _, kept := t.Keep[id]; !kept || !g.isFix {
 			v.as.Except = append(v.as.Except, id)
 		}
 	}
@@ -119,8 +143,8 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fi
 	if t.Priced && !v.price.Known {
 		return errors.New(n.Model + " has no price in the gateway's configuration, so the eval's cost limit cannot be enforced; set a price, or run with --dollars 0")
 	}
-	for errs := 0; n.Runs < runs && !(fix && n.Failed > 0); {
-		size, err := t.affordable(v, runs-n.Runs)
+	for errs := 0; n.Runs < g.runs && !(g.isFix && n.Failed > 0); {
+		size, err := t.affordable(v, g, n.Runs)
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return err
 		}
@@ -138,7 +162,7 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fi
 			case errors.As(o.err, new(restricted)):
 				err = o.err
 			default:
-				if errs++; errs > maxErrors {
+				if errs++; errs > evaluation.MaxErrors {
 					err = o.err
 				}
 			}
@@ -153,22 +177,4 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fi
 		}
 	}
 	return nil
-}
-
-// affordable returns how many of the missing runs may be sent at once.
-func (t *trial) affordable(v *version, missing int) (int, error) {
-	k := &t.EvaluationCounts
-	if need, left := missing*len(t.Job.Calls), t.MostCalls-k.Calls; need > left {
-		return 0, fmt.Errorf("the eval needs %d more requests, but its limit leaves only %d; run it with a larger --calls", need, max(left, 0))
-	}
-	worst := 0.0
-	for _, r := range t.Job.Calls {
-		worst += v.worst(r)
-	}
-	for size := min(missing, atOnce); size > 0; size-- {
-		if !t.Priced || k.Dollars+float64(size)*worst <= t.MostDollars {
-			return size, nil
-		}
-	}
-	return 0, fmt.Errorf("one more run may cost $%.4f, but the eval's budget has only $%.4f left; run it with a larger --dollars", worst, max(t.MostDollars-k.Dollars, 0))
 }
