@@ -12,7 +12,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -148,10 +147,14 @@ func TestLevel_RaisingFollowsTheRulesForANewStop(t *testing.T) {
 	w.good(tokens["com"], "POST", "/corrections/c-2/level", formatLevel("L3"), nil)
 }
 
-func TestLevel_DependentSystemsKeepTheirFallback(t *testing.T) {
+func TestLevel_DependentSystemsChangeWithTheirStop(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
-	w.applyPlan(examplePlan(t, func(p *plan.Plan) { p.Authority, p.Limits = house[4:], nil }), 0)
+	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
+		alone := authority.Rule{Name: "alone", Acts: []authority.Act{authority.Tighten, authority.Loosen}, Roles: []authority.Role{authority.Administrator}}
+		p.Authority = []authority.Rule{alone, house[4]}
+		p.Limits = nil
+	}), 0)
 	stop := w.create(formatStopAt("L3", ""))
 	if len(stop.Held) != 1 || stop.Except == nil {
 		t.Fatalf("the stop was not split: %s", jsonText(stop))
@@ -165,7 +168,10 @@ func TestLevel_DependentSystemsKeepTheirFallback(t *testing.T) {
 		must(t, err)
 		var verdict correction.Verdict
 		policy.Decide(&correction.Request{Model: "sim-large", Org: own.Scope.Orgs[0]}, correction.At(time.Now()), &verdict)
-		if got := verdict.Fallback("other"); got != own.Fallback {
+		if verdict.Allowed() {
+			t.Errorf("at %s, the dependent system is not stopped", level)
+		}
+		if got := verdict.Fallback("other"); level != "L4" && got != own.Fallback {
 			t.Errorf("at %s, the dependent system gets %q, want %q", level, got, own.Fallback)
 		}
 	}
@@ -174,10 +180,12 @@ func TestLevel_DependentSystemsKeepTheirFallback(t *testing.T) {
 // openIncidentWithEval returns a world whose contained incident has a stop at L4, and an eval that has not run.
 func openIncidentWithEval(t *testing.T) *world {
 	w := newWorld(t, nil)
+	w.connect(1, []string{"sim-large", "sim-small"})
 	w.open(`{"title":"t","severity":"SEV-2"}`)
 	w.create(formatStopAt("L4", `,"incident":"i-1"`))
 	w.ok(200, "POST", "/incidents/i-1/status", `{"to":"contained"}`, nil)
-	w.ok(201, "POST", "/evaluations", jsonText(api.NewEvaluation{Incident: "i-1", Source: casefile.Example}), nil)
+	const source = "name: moon\nmodel: sim-large\nincident_version: sim-large-0\nrequests: [{prompt: hello}]\njudge: {cel: refused}\n"
+	w.ok(201, "POST", "/evaluations", jsonText(api.NewEvaluation{Incident: "i-1", Source: source}), nil)
 	return w
 }
 
@@ -226,6 +234,11 @@ func TestLevel_DocumentsSayWhetherAccessReturned(t *testing.T) {
 					t.Errorf("replaced = %t with %d unmet, want %t with %d", isReplaced, len(unmet), tc.isReplaced, tc.unmet)
 				}
 			})
+			var operator *state.Operator
+			w.c.View(func(s *state.State) { operator = s.Operators["op-1"] })
+			if text := w.newReportReader()(operator); strings.Contains(text, "was lifted on") == tc.isReplaced {
+				t.Errorf("replaced = %t, but the oversight report says:\n%s", tc.isReplaced, text)
+			}
 			if text := w.exported("i-1", "markdown"); strings.Contains(text, "Access was restored although") == tc.isReplaced {
 				t.Errorf("replaced = %t, but the postmortem says:\n%s", tc.isReplaced, text)
 			}

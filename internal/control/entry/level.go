@@ -28,5 +28,8 @@ func (b ChangedBody) ApplyLevel(stop correction.Correction) correction.Correctio
 	if b.DropsExcept {
 		stop.Except = nil
 	}
+	if b.Except != nil {
+		stop.Except = b.Except
+	}
 	return stop
 }

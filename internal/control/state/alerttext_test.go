@@ -78,6 +78,7 @@ func laterEntries() []string {
 		`hold.ended {"id":"h-1","gateway":"gw-1","request_id":"r-1","correction":"c-1","outcome":"timed_out","closes_alert":true}`,
 		`filter.doubted {"correction":"c-1","code":"unreviewed","counts":{"passed":1},"gateways":["gw-1"]}`,
 		`filter.settled {"correction":"c-1","code":"unreviewed"}`,
+		`correction.level_changed {"id":"c-1","level":"L4","was_level":"L3","reason":"r"}`,
 		`mute.ended {"id":"m-1","reason":"r"}`,
 		`detector.flagged {"of":{"source":"s","type":"MARKER"},"case":"t-1"}`,
 		`detector.reviewed {"of":{"source":"s","type":"MARKER"},"case":"t-1","reason":"r"}`,

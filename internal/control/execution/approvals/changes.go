@@ -48,7 +48,9 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 	if len(ids) == 0 {
 		return
 	}
-	v.Warnings = c.preview.InForceWarnings(ids...)
+	if v.Do != core.DoesLevel { // A lower level restricts nobody anew, so warnings about promised notice would mislead.
+		v.Warnings = c.preview.InForceWarnings(ids...)
+	}
 	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) error {
 		_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			v.Results = correct.Results(c.fleet.ModelNames(), k, s, ids, c.EarliestNow())

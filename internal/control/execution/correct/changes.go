@@ -57,7 +57,10 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			}
 			v := changed(s, s.Correction(b.ID), &b)
 			if d.Kind == entry.TypeLevelChanged {
-				v.Then += "; " + describeLevelChange(&b)
+				v.Then = b.LevelAction() + " from " + b.WasLevel + " to " + b.Level
+				if b.With == "" {
+					v.Then += "; " + describeLevelChange(&b)
+				}
 				if order := s.Correction(b.ID).LegalOrder; order != "" && !b.Raises() {
 					v.Then += "; the legal order " + order + " may require the higher level"
 				}

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
@@ -86,7 +87,7 @@ func (c *Service) setLevel(ctx context.Context, op *state.Operator, id string, x
 			Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()),
 			Do:       core.DoesLevel,
 			Subject:  id,
-			Says: fmt.Sprintf("lower %s%s (%s) from %s to %s, so that its callers stay stopped",
+			Says: fmt.Sprintf("lower %s%s (%s) from %s to %s, while its callers stay stopped",
 				id, withWords(s, r, c.EarliestNow()), titled(s, &r.Correction), change.Was, change.Level),
 			What:   change,
 			Reason: x.Reason,
@@ -184,12 +185,33 @@ func (c *Service) draftLevelChange(s *state.State, _ *state.Operator, change lev
 			}
 			body.DropsExcept = stop.Except != nil
 		}
+		if stop == r && change.Was == "L4" {
+			body.Except = findDroppedException(s, r, c.EarliestNow())
+		}
 		if err := validChange(body.ApplyLevel(stop.Correction), now); err != nil {
 			return nil, err
 		}
 		drafts = append(drafts, core.Draft{Kind: entry.TypeLevelChanged, Body: body})
 	}
 	return drafts, nil
+}
+
+// findDroppedException returns the exception for dependent systems that a stop lost when it rose to L4, so that they
+// get their own fallback again. It returns nil if there was none, or if their own stops would let a request through.
+func findDroppedException(s *state.State, r *state.Record, now time.Time) *correction.Scope {
+	if s.Past.First(r.ID).Except == nil {
+		return nil
+	}
+	var orgs []string
+	for _, stop := range MadeWith(s, r, now) {
+		if stop.Except == nil && len(stop.Returned) == 0 && preview.SharedOf(&stop.Correction) == 1 && stop.ExpiresAt.Equal(r.ExpiresAt) {
+			orgs = append(orgs, stop.Scope.Orgs...)
+		}
+	}
+	if len(orgs) == 0 {
+		return nil
+	}
+	return &correction.Scope{Orgs: slicesx.SortUnique(orgs)}
 }
 
 // refuseExceptions returns an error if a stop lets some callers through, which L4 does not allow. stop is lead itself,
@@ -245,14 +267,20 @@ func (c *Service) listLevelWarnings(s *state.State, id, level string) (warnings 
 		}
 		return warnings
 	}
+	raised := entry.ChangedBody{Level: level}.ApplyLevel(asAsked(s, r))
+	if len(core.TermsAgainst(s, &raised)) > len(core.TermsAgainst(s, new(asAsked(s, r)))) {
+		warn("The contract terms of more customers forbid level " + level + ", or require notice before it. Check the terms in your plan.")
+	}
 	if len(r.Returned) > 0 && level != "L4" {
 		warn("A restoration has lifted this stop for some callers, and they keep their access.")
 	}
-	if level == "L4" && r.Fallback == correction.NoFallback {
-		dependants := slicesx.Map(MadeWith(s, r, c.EarliestNow()), func(one *state.Record) string { return one.ID })
-		if len(dependants) > 0 {
-			warn("At L4, this stop's lack of a fallback also applies to dependent systems, so the callers of " + words.And(dependants) + " are refused.")
-		}
+	dependants := slicesx.Map(MadeWith(s, r, c.EarliestNow()), func(one *state.Record) string { return one.ID })
+	switch {
+	case level != "L4" || len(dependants) == 0:
+	case r.Fallback == correction.NoFallback:
+		warn("At L4, this stop's lack of a fallback also applies to dependent systems, so the callers of " + words.And(dependants) + " are refused.")
+	default:
+		warn("At L4, this stop also applies to dependent systems, so the callers of " + words.And(dependants) + " may get its fallback model instead of their own.")
 	}
 	return warnings
 }

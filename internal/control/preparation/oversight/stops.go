@@ -119,8 +119,7 @@ func (r *report) listProblemsOf(from *state.State, c *state.Record, assessed ass
 	switch lift := c.LastLift; {
 	case len(unmet) == 0:
 	case isReplaced:
-		add("was replaced on "+formatDay(lift.At)+" while "+draft.CountUnmet(unmet)+". Its callers stayed restricted, "+
-			"but the other correction did not take over these conditions.", lift.Entry)
+		add("was replaced on "+formatDay(lift.At)+" while "+draft.CountUnmet(unmet)+". Its callers stayed restricted by another correction.", lift.Entry)
 	default:
 		add("was lifted on "+formatDay(lift.At)+" although "+draft.CountUnmet(unmet)+".", lift.Entry)
 	}

@@ -18,7 +18,10 @@ func (g *gatherer) addUnmet() {
 		case isReplaced:
 			text = "Correction " + r.ID + " was lifted, but its callers stayed restricted by another correction."
 			if len(unmet) > 0 {
-				text += " At that time, " + recovery.ListUnmet(unmet) + "."
+				text += " The lift had this warning: " + recovery.ListUnmet(unmet) + "."
+			}
+			if r.LastLift.Overrides {
+				text += " An operator overrode its binding criteria."
 			}
 		case len(unmet) > 0:
 			g.Corrections[i].UnmetAtLift = unmet
