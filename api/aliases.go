@@ -20,22 +20,23 @@ type (
 
 // The parts of an incident.
 type (
-	IncidentAttachment = incident.Attachment // a file that belongs to an incident
-	IncidentFact       = incident.Fact       // a kind of harm, and how certain it is
-	IncidentKind       = incident.Kind       // whether an incident is real or an exercise
-	IncidentRole       = incident.Role       // an operator's role in an incident
-	IncidentRoleHeld   = incident.RoleHeld   // a period in which an operator had a role
-	IncidentStatus     = incident.Status     // how far the response has come
-	IncidentSubject    = incident.Subject    // what a signal, a case or an incident is about
-	IncidentTask       = incident.Task       // work that has to be done before an incident is closed
-	IncidentTimeHeld   = incident.TimeHeld   // a time, with every value that it has had
-	IncidentTimeSet    = incident.TimeSet    // one value of a time, with its author and reason
-	Harm               = incident.Harm       // a kind of harm that counts for severity
-	Hypothesis         = incident.Hypothesis // a possible cause
-	HypothesisEvidence = incident.Evidence   // evidence for or against a hypothesis
-	NearMiss           = incident.NearMiss   // why an incident did no harm
-	NearMissPattern    = incident.Pattern    // a kind of near miss, with its incidents
-	Severity           = incident.Severity   // from SEV-1, the worst, to SEV-4
+	IncidentAttachment = incident.Attachment     // a file that belongs to an incident
+	IncidentFact       = incident.Fact           // a kind of harm, and how certain it is
+	IncidentKind       = incident.Kind           // whether an incident is real or an exercise
+	IncidentRole       = incident.Role           // an operator's role in an incident
+	IncidentRoleHeld   = incident.RoleHeld       // a period in which an operator had a role
+	IncidentStatus     = incident.Status         // how far the response has come
+	IncidentSubject    = incident.Subject        // what a signal, a case or an incident is about
+	IncidentTask       = incident.Task           // work that has to be done before an incident is closed
+	PartnerRequest     = incident.PartnerRequest // what a partner is asked to stop
+	IncidentTimeHeld   = incident.TimeHeld       // a time, with every value that it has had
+	IncidentTimeSet    = incident.TimeSet        // one value of a time, with its author and reason
+	Harm               = incident.Harm           // a kind of harm that counts for severity
+	Hypothesis         = incident.Hypothesis     // a possible cause
+	HypothesisEvidence = incident.Evidence       // evidence for or against a hypothesis
+	NearMiss           = incident.NearMiss       // why an incident did no harm
+	NearMissPattern    = incident.Pattern        // a kind of near miss, with its incidents
+	Severity           = incident.Severity       // from SEV-1, the worst, to SEV-4
 )
 
 // The kinds of incident.

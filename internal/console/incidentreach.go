@@ -24,9 +24,9 @@ func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
 			}
 		}
 		model := words.Shorten(query.Get("model"), maxRowText)
-		s := newLinkStep("Look back at "+model, "View requests", "/requests?"+query.Encode())
+		s := newLinkStep("Check who used "+model, "View requests", "/requests?"+query.Encode())
 		s.Object = "to " + model
-		s.Says = step.Says
+		s.Advice = "Callers may have used the capability before anyone noticed it."
 		steps = append(steps, s.requiring(ops.ListRequests.Spec))
 	}
 	return steps

@@ -152,11 +152,6 @@ func (c *command) printStatement(s *legalorder.Statement) {
 			}
 			c.printTextRow("", term.TextOf(term.Prose(p.String())))
 		}
-		for _, code := range m.Doubts {
-			if code.IsAboutReach() { // These are no shortfalls, because they lie outside the correction's scope.
-				c.row("Doubt", words.Capital(code.Summary())+".")
-			}
-		}
 	}
 	if len(s.Shortfalls) == 0 {
 		c.Printf("No shortfalls. The legal order was enforced on time on every gateway, and test requests confirmed it.\n")

@@ -244,7 +244,11 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 		d.ReleaseAt = releaseAt
 	}
 	d.unlisted = m.Unlisted
-	c.render(t, d, m.Restrictions, m.Before, "", nil)
+	if len(m.Resumes) > 0 {
+		d.wordResumption(t, m.Resumes)
+	} else {
+		c.render(t, d, m.Restrictions, m.Before, "", nil)
+	}
 	d.label(t)
 	return d, nil
 }

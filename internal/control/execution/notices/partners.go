@@ -235,3 +235,15 @@ func wordRequest(request dueRequest) (subject, text string) {
 		"Tell us as soon as you have done so, and do not resume until you hear from us."
 	return subject, text
 }
+
+// wordResumption gives a draft the text that ends a request.
+func (d *draft) wordResumption(t *topic, models []string) {
+	names := words.And(models)
+	text := "Hello " + notice.YouMark + ",\n\n" +
+		"We asked you to stop serving " + names + ". Our own stop has ended, so you may resume.\n\n" +
+		"If we have sent you a new version or other conditions, please apply those first."
+	redactions := selectRedactions(t.facts.redactions, d.to)
+	d.Models = models
+	d.Subject = redactions.Apply("You may resume serving " + names)
+	d.Text = redactions.Apply(text)
+}

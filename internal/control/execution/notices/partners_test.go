@@ -117,7 +117,13 @@ func TestPartner_IsAskedOnceAndConfirmsThroughItsTask(t *testing.T) {
 		t.Errorf("after the confirmation there are %d requests, and the tasks %v", w.countRequests(), w.readIncident().Tasks)
 	}
 
+	w.do(201, "POST /corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["preview"]},"reason":"internal"`+inIncident+`}`, nil)
 	w.lift("c-1")
+	resumption := w.held("partners") // although the incident still has a stop
+	if !strings.Contains(resumption.Subject, "You may resume serving large") {
+		t.Errorf("the draft is %s", resumption.Subject)
+	}
+	w.do(200, "POST /notices/"+resumption.ID+"/release", "", nil)
 	if last := w.hears("cloud-desk", "first", "last"); strings.Contains(last.Subject+last.Text+strings.Join(last.Models, " "), "preview") {
 		t.Errorf("the last notice names a model that the partner does not host: %+v", last)
 	}
@@ -261,7 +267,7 @@ const urgentItem = "Urgent: the safety-critical customer support has not been to
 
 func TestTold_UntoldSafetyCriticalCustomerIsUrgent(t *testing.T) {
 	w := newHostedWorld(t)
-	w.do(200, "POST /incidents/i-1/marking", `{"marking":{"tlp":"RED"}}`, nil)
+	w.do(200, "POST /incidents/i-1/marking", `{"marking":{"tlp":"AMBER+STRICT"}}`, nil)
 	w.stopAt("L3", inIncident)
 	draft := w.held("dependants")
 	row := w.findTold("support")
@@ -306,4 +312,11 @@ func TestPartner_IsAskedOnceWhenAStopIsRaisedToL4(t *testing.T) {
 	if w.hasDoubt("c-1", api.DoubtPartnerUnconfirmed) || w.countRequests() != 1 {
 		t.Errorf("the partner is asked again, with %d requests", w.countRequests())
 	}
+}
+
+func TestReach_StopWithAnExceptionIsNotStopped(t *testing.T) {
+	w := newHostedWorld(t)
+	w.stopAt("L3", `,"except":{"orgs":["initech"]}`+inIncident)
+	w.says("/incidents/i-1", "Stop c-1 covers it, but has exceptions.")
+	w.awaitReach("api", api.ReachUnknown)
 }

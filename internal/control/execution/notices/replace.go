@@ -75,6 +75,9 @@ func (c *Service) draftReplacement(t *topic, b api.NewNotice, old *notice.Notice
 	if old.Request != nil {
 		d.markAsRequest(old.Request)
 	}
+	if old.Kind == notice.Last && old.Audience == notice.Partners { // A partner reads only of the models that it hosts.
+		d.Models = old.Models
+	}
 	d.replaces = old
 	return d, nil
 }

@@ -200,7 +200,7 @@ func (l *reachList) describeStop(stop *state.Record, row *api.ReachRow) {
 		row.Says = name + " covers it, but is not known to hold on every gateway."
 	case len(stop.Returned) > 0:
 		row.Says = name + " covers it, but access is returning in stages."
-	case hasExceptions(stop):
+	case hasExceptions(l.s, stop):
 		row.Says = name + " covers it, but has exceptions."
 	default:
 		row.State = api.ReachStopped

@@ -56,7 +56,7 @@ func (c *Service) findCoveringStop(s *state.State, r *state.Record, m *effect.Mo
 		return r
 	}
 	for _, other := range c.Unended(s) {
-		if other.Kind == correction.Stop && unreached.Covers(&other.Correction, m) && c.IsActiveStop(other, unreached.DoubtLevel) && stopsSameCallers(other, r) {
+		if other.Kind == correction.Stop && unreached.Covers(&other.Correction, m) && c.IsActiveStop(other, unreached.DoubtLevel) && stopsSameCallers(s, other, r) {
 			return other
 		}
 	}
@@ -64,22 +64,30 @@ func (c *Service) findCoveringStop(s *state.State, r *state.Record, m *effect.Mo
 }
 
 // stopsSameCallers reports whether a stop applies to at least the callers of the main one, whatever their models are.
-func stopsSameCallers(stop, main *state.Record) bool {
+func stopsSameCallers(s *state.State, stop, main *state.Record) bool {
 	const models = correction.DimModels | correction.DimVersions
 	if len(stop.Returned) > 0 && len(main.Returned) == 0 {
 		return false
 	}
-	if hasExceptions(stop) && !reflect.DeepEqual(stop.Except, main.Except) {
+	if hasExceptions(s, stop) && !reflect.DeepEqual(stop.Except, main.Except) {
 		return false
 	}
 	hasSameScope := stop.Share == main.Share && reflect.DeepEqual(stop.Scope.Without(models), main.Scope.Without(models))
 	return hasSameScope || unreached.SelectsOnlyModels(&stop.Correction)
 }
 
-// hasExceptions reports whether a stop exempts anyone but the dependent systems that have stops of their own.
-func hasExceptions(r *state.Record) bool {
+// hasExceptions reports whether a stop exempts anyone but the dependent systems that their own stops still refuse.
+func hasExceptions(s *state.State, r *state.Record) bool {
+	var stopped []string
+	for _, id := range r.Held {
+		own := s.Correction(id)
+		if own != nil && !own.EndRecorded() && own.Except == nil && len(own.Returned) == 0 {
+			stopped = append(stopped, own.Scope.Orgs...)
+		}
+	}
+	isServed := func(org string) bool { return !slices.Contains(stopped, org) }
 	for _, except := range r.Except.Alternatives() {
-		if len(r.Held) == 0 || !effect.OnlyOrgs(except) || len(except.Orgs) == 0 {
+		if len(except.Orgs) == 0 || slices.ContainsFunc(except.Orgs, isServed) {
 			return true
 		}
 	}
@@ -163,15 +171,22 @@ func describeAwaitedPartner(s *state.State, r *state.Record, task *incident.Held
 		row.Action = words.CompleteTask.On(task.Incident, "--change", task.ID, "--status", incident.TaskDone)
 	case in == nil:
 		row.Says = "To record the partner's confirmation, add the stop to an incident, where it gets a task."
-		row.Action = words.OpenIncident.With("TITLE", "--correction", r.ID)
+		row.Action = words.OpenIncident.With("Stop "+r.ID, "--correction", r.ID)
 	case in.Status == incident.StatusClosed:
 		row.Says = "To record the partner's confirmation, reopen incident " + in.ID + ", where it gets a task."
 	default:
-		row.Says = "Approve the request to the partner, and complete its task in incident " + in.ID + " when it confirms."
+		row.Says = "When the partner confirms, complete its task in incident " + in.ID + "."
 		row.Action = words.ShowIncident.On(in.ID)
 	}
 	requests := s.ListPartnerRequests(r, row.Name)
+	if len(requests) == 0 && task != nil { // The task may be that of a stop which this one has replaced.
+		requests = s.ListPartnerRequests(s.Correction(task.Request.Correction), row.Name)
+	}
 	if len(requests) == 0 {
+		row.Says = "Andon has not sent it a request. " + row.Says
+		if task != nil { // Completing the task must not look like the first step.
+			row.Action = words.ShowIncident.On(in.ID)
+		}
 		return
 	}
 	last := requests[len(requests)-1]

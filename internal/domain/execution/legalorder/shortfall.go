@@ -125,7 +125,7 @@ func (m *Measure) unproven() (out []string) {
 		out = append(out, "the result of the probes (test requests) for correction "+m.ID+" is "+v.State)
 	}
 	for _, code := range m.Doubts {
-		if !m.hasShortfallFor(code) && !code.IsAboutReach() {
+		if !m.hasShortfallFor(code) {
 			out = append(out, "correction "+m.ID+" is not verified, because "+code.Summary())
 		}
 	}
@@ -197,9 +197,6 @@ func (m *Measure) differed(o *Recorded) (out []string) {
 	}
 	if when := m.first("staged"); when != "" {
 		out = append(out, "a staged restoration of access suspended correction "+m.ID+" for some or all callers, first at "+when)
-	}
-	if when := m.first("lowered"); when != "" {
-		out = append(out, "correction "+m.ID+" stayed active, but its stop level was lowered, first at "+when)
 	}
 	if when := m.first("shared"); when != "" && !m.partial() {
 		out = append(out, "correction "+m.ID+" temporarily applied to only a percentage of the callers in its scope (first changed at "+when+")")

@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 )
 
@@ -28,6 +29,8 @@ type Heard struct {
 	situation   string           // of the latest message that Andon wrote; "": an operator's was later
 	named       []string         // the models that its messages have named
 	got         []*notice.Notice // the newest first, back to the latest that Andon wrote
+
+	requests []*incident.PartnerRequest // what it was asked to stop, if it is a partner
 }
 
 // listing returns the latest message that has described any of the restrictions to the contact, or nil.
@@ -49,8 +52,12 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 	}
 	for i, p := range recipients {
 		key := [2]string{p.Contact, p.Thread}
-		h := &Heard{p, n, i, n.Corrections, n.Situation, n.Models, []*notice.Notice{n}}
+		h := &Heard{p, n, i, n.Corrections, n.Situation, n.Models, []*notice.Notice{n}, nil}
+		if n.Request != nil {
+			h.requests = append(h.requests, n.Request)
+		}
 		if was := t[key]; was != nil && !was.Over() {
+			h.requests = slices.Concat(was.requests, h.requests)
 			h.named = slicesx.Union(was.named, h.named)
 			if n.Situation == "" {
 				h.got = append(h.got, was.got...)
@@ -92,6 +99,7 @@ type Message struct {
 	Needs          int            // operators who have to release it
 	Unlisted       bool           // a last message that does not list the restrictions, since no earlier one did
 	Timed          bool           // it is released after AutoReleaseAfter without them
+	Resumes        []string       // the models that a partner may serve again
 }
 
 // Due returns the messages that bring every contact up to date. Contacts that get the same text
@@ -152,6 +160,9 @@ type comparison struct {
 // follow adds what is due for a contact that has been told, and reports whether anything is. planned
 // is the contact as the plan has it now, or nil.
 func (d *drafts) follow(h *Heard, planned *Party) bool {
+	if len(h.requests) > 0 && !h.Follows {
+		return d.followPartner(h)
+	}
 	p, known := h.Party, h.Corrections
 	if !p.Follows && !d.Quiet && planned != nil && len(d.hits(planned, nil)) > 0 {
 		p, known = *planned, nil
