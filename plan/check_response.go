@@ -105,7 +105,7 @@ func (g *gate) checkOnCallCanStop() {
 			barred = append(barred, person)
 		}
 		g.ask(ruleCannotStop, "roster/"+r.Name, ref("rosters", i, "role"), len(barred) > 0,
-			"On roster %s, %s cannot stop a model %s", r.Name, words.Few(barred, shownNames), first)
+			"People on roster %s (%s) cannot stop a model %s", r.Name, words.Few(barred, shownNames), first)
 	}
 }
 

@@ -146,7 +146,7 @@ func TestPeers_Sending(t *testing.T) {
 	in.post("/incidents", `{"title":"Practice","kind":"exercise"}`)
 	in.post("/incidents", `{"title":"Secret","marking":{"need_to_know":{"operators":["first","lead-1","lead-2"]}}}`)
 	const common = `{"title":"Leak","text":"Details.","to":"initech",`
-	for rest, want := range map[string]string{`"i-2"`: "exercise", `"i-1","tlp":"red"`: "TLP:RED", `"i-1","advise":"c-1"`: "only a filter", `"i-1","indicators":[" "]`: "empty"} {
+	for rest, want := range map[string]string{`"i-2"`: "exercise", `"i-1","tlp":"red"`: "TLP:RED", `"i-1","advise":"c-99"`: "no correction", `"i-1","indicators":[" "]`: "empty"} {
 		in.refuses("POST", "/peers/bundles", common+`"incident":`+rest+"}", want)
 	}
 

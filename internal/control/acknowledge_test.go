@@ -91,7 +91,7 @@ func TestWarnings(t *testing.T) {
 	_, err = g.bus.Request(t.Context(), order.SubjectBeat, data)
 	must(t, err)
 	for body, want := range map[string]string{
-		`{"kind":"use","params":{"use_case":"cyber/malware"},"scope":{"all":true},"reason":"r"}`:                                                                                                 "",
+		`{"kind":"use","params":{"use_case":"cyber/malware"},"scope":{"all":true},"reason":"r"}`:                                                                                                 "declared_only params.basis",
 		`{"kind":"use","params":{"use_case":"cyber/malwar"},"scope":{"all":true},"reason":"r"}`:                                                                                                  "unknown_use_case params.use_case",
 		`{"kind":"access","params":{"mode":"block"},"scope":{"use_cases":["cyber","of our own"]},"reason":"r"}`:                                                                                  "unknown_use_case scope.use_cases[1]",
 		`{"kind":"capability","params":{"pin":"v2"},"scope":{"models":["sim-large"]},"reason":"r"}`:                                                                                              "",

@@ -31,6 +31,8 @@ func newFrontierWorld(t *testing.T, change func(*plan.Plan)) (w *world, responde
 	}
 	w = newWorld(t, nil)
 	responder = w.member("safety-1", "responder")
+	w.member("approver-1", "approver")
+	w.member("approver-2", "approver")
 	w.applyPlan(p, 0)
 	return w, responder
 }
@@ -119,5 +121,43 @@ func TestFirstMinutes_FilingsAskAboutAnImminentRisk(t *testing.T) {
 	in = w.step("i-1/times", `{"name":"imminent_risk_found_at","status":"unknown","reason":"there is none"}`)
 	if suggests(in.OtherSteps, words.SetTime) {
 		t.Error("the question is asked again")
+	}
+}
+
+func TestFirstMinutes_TheRunLeadsToTheStop(t *testing.T) {
+	t.Parallel()
+	w, _ := newFrontierWorld(t, func(p *plan.Plan) {
+		b := p.Playbook("withdraw-a-capability")
+		b.Steps = b.Steps[2:] // It begins with the decision.
+		b.Steps[0].After = nil
+	})
+	expectRun := func(step string) {
+		t.Helper()
+		var in api.Incident
+		w.ok(200, "GET", "/incidents/i-1", "", &in)
+		if !in.Step.Action.Is(words.ShowRun) || !strings.Contains(in.Step.Says, step) {
+			t.Errorf("the next step is %s", in.Step.Line())
+		}
+	}
+	w.open(`{"title":"t"}`)
+	w.ok(201, "POST", "/runs", `{"playbook":"withdraw-a-capability","incident":"i-1","reason":"r"}`, nil)
+	expectRun("what now")
+	w.ok(200, "POST", "/runs/r-1/decide", `{"step":"what now","choice":"take it away","reason":"r"}`, nil)
+	expectRun("take it away")
+}
+
+func TestFirstMinutes_AnInternalModelIsNoCustomersConcern(t *testing.T) {
+	t.Parallel()
+	w, _ := newFrontierWorld(t, nil)
+	preview := w.create(strings.Replace(stopGlobex, "globex-3", "globex-4-preview", 1))
+	if strings.Contains(jsonText(preview.Warnings), "hospital-network") {
+		t.Errorf("got the warnings %+v", preview.Warnings)
+	}
+	both := w.create(`{"kind":"stop","params":{"level":"L4"},"scope":{"models":["globex-3","globex-4-preview"]},"reason":"r"}`)
+	if !strings.Contains(jsonText(both.Warnings), "terms of hospital-network") || len(both.Held) != 2 || both.Except != nil {
+		t.Fatalf("got %s", jsonText(both))
+	}
+	if models := w.get(both.Held[0]).Scope.Models; !slices.Equal(models, []string{"globex-3"}) {
+		t.Errorf("the hospital's stop names %v", models)
 	}
 }

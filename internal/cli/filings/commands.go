@@ -49,8 +49,8 @@ func (c *command) listCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			request := ops.Call(ops.ListFilings).With("incident", incident).WithFlag("brief", c.Output != "json")
 			return term.Run(c.Command, cmd, request, func(list *api.FilingList) error {
-				c.printOtherSteps(list)
 				c.printList(list, incident)
+				c.printOtherSteps(list)
 				return nil
 			})
 		},

@@ -42,12 +42,28 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 			continue
 		}
 		for _, org := range t.Orgs {
-			if effect.AffectsOrg(cor, org, s.OrgOfKey) {
+			if effect.AffectsOrg(cor, org, s.OrgOfKey) && mayUseAny(p, org, cor.Scope.Models) {
 				out = append(out, api.TermsWord{Org: org, Word: clause.Word, Notice: clause.Notice, Section: clause.Section, Terms: t.Name, Source: t.Source})
 			}
 		}
 	}
 	return out
+}
+
+// mayUseAny reports whether a customer may use one of these models, or any model if there are none. It may, unless the
+// plan offers each of them only on internal surfaces, and lists no dependent system of the customer for it.
+func mayUseAny(p *plan.Plan, org string, models []string) bool {
+	isExternal := func(name string) bool {
+		surface := p.Surface(name)
+		return surface == nil || !surface.Internal
+	}
+	return len(models) == 0 || slices.ContainsFunc(models, func(name string) bool {
+		m := p.Model(name)
+		if m == nil || len(m.Surfaces) == 0 || slices.ContainsFunc(m.Surfaces, isExternal) {
+			return true
+		}
+		return len(p.DependantsOf([]string{name}, []string{org})) > 0
+	})
 }
 
 // GivesNotice reports whether a correction starts late enough for a notice that was promised.

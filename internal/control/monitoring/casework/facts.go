@@ -68,6 +68,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
 		f.Scopes = s.Book().Scopes(in)
+		f.WaitingRun = findWaitingRun(s, of)
 		for _, x := range s.Book().Family(in.ID) {
 			for _, id := range x.Cases {
 				addCaseFacts(&f, s, s.Book().Case(id))

@@ -1,6 +1,8 @@
 package casework
 
 import (
+	"strconv"
+
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -25,4 +27,26 @@ func endRuns(s *state.State, in *incident.Incident) (out []core.Draft) {
 		out = append(out, EndRun(s, paged.Get(&s.Playbook.Runs, id), in)...)
 	}
 	return out
+}
+
+// findWaitingRun returns a playbook run of these incidents that waits for a decision, or for the confirmation of a step
+// that a decision has chosen. Other steps with a confirmation are escalations, which nobody may ever need.
+func findWaitingRun(s *state.State, incidents map[string]bool) incident.Waiting {
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		r := paged.Get(&s.Playbook.Runs, id)
+		if !incidents[r.Incident] || r.State != playbook.Running {
+			continue
+		}
+		for i, step := range r.Steps {
+			planned := &r.Playbook.Steps[i]
+			switch {
+			case step.State != playbook.Ready:
+			case step.Kind == playbook.KindDecision:
+				return incident.Waiting{ID: id, Says: "playbook run " + id + " is waiting for the decision " + strconv.Quote(step.Name)}
+			case planned.Confirm && planned.If != nil:
+				return incident.Waiting{ID: id, Says: "playbook run " + id + " is waiting for you to confirm the step " + strconv.Quote(step.Name)}
+			}
+		}
+	}
+	return incident.Waiting{}
 }

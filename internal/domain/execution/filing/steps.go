@@ -11,7 +11,7 @@ import (
 // findings are the times of judgments that only a person makes. Nothing else would remind anyone to record them.
 var findings = []struct{ time, condition string }{
 	{"imminent_risk_found_at", "there is an imminent risk of death or serious injury"},
-	{"classified_major_at", "you have classified the incident as major"},
+	{"classified_major_at", "the incident is major"},
 }
 
 // ListUnstartedDeadlines returns a step for each judgment that nobody has recorded, and that would start the deadline
@@ -34,8 +34,8 @@ func (g *Group) ListUnstartedDeadlines() (steps []api.Step) {
 			continue
 		}
 		steps = append(steps, api.Step{
-			Says:   "if " + finding.condition + ", record since when you know it, because another report is then due " + words.And(duties),
-			Action: words.SetTime.On(g.ID, finding.time, "TIME", "--reason", "TEXT"),
+			Says:   "if " + finding.condition + ", record when you found that, because another report is then due " + words.And(duties),
+			Action: words.SetTime.On(g.ID, finding.time, "now", "--reason", "TEXT"),
 		})
 	}
 	return steps

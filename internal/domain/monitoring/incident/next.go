@@ -19,6 +19,7 @@ type Facts struct {
 	Revocations []Held // the API keys that were revoked for it; only ID, Since and Stands are set
 	Waiting     []Waiting
 	Failing     []Failing
+	WaitingRun  Waiting       // a playbook run that cannot go on without a person; no ID: there is none
 	Decisions   []string      // open ones
 	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
@@ -94,7 +95,7 @@ type Held struct {
 	RestoredBy  string // the restoration that has ended it; "": none
 }
 
-// Waiting is a request for approval about an incident.
+// Waiting is a request for approval about an incident, or one of its playbook runs.
 type Waiting struct {
 	ID   string
 	Says string
@@ -169,6 +170,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 			return newStep("after_action.read", "a draft of the postmortem is ready for you to complete", words.ShowPostmortem.On(in.ID))
 		}
 		return lift
+	case rank[in.Status] <= rank[StatusContained] && f.WaitingRun.ID != "":
+		return newStep("run.read", f.WaitingRun.Says, words.ShowRun.On(f.WaitingRun.ID))
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
