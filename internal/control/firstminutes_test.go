@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -22,6 +23,7 @@ func newFrontierWorld(t *testing.T, change func(*plan.Plan)) (w *world, responde
 	must(t, err)
 	folder := fstest.MapFS{}
 	for name, data := range files {
+		data = bytes.ReplaceAll(data, []byte("globex-2"), []byte("sim-small")) // A fallback must be a model that is served.
 		folder[name] = &fstest.MapFile{Data: data}
 	}
 	p, err := plan.Load(folder)
