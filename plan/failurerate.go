@@ -69,7 +69,8 @@ func (p *Plan) MaxFailureRate(severity int) (strictest FailureRate) {
 		return 0
 	}
 	for of, rate := range p.MaxFailureRates {
-		if of >= severity && (strictest == 0 || rate < strictest) {
+		isValid := of <= 4 && rate.Check() == nil // The plan check asks about plans that have errors.
+		if isValid && of >= severity && (strictest == 0 || rate < strictest) {
 			strictest = rate
 		}
 	}

@@ -60,6 +60,13 @@ func TestMaxFailureRates_Faults(t *testing.T) {
 	}
 }
 
+func TestMaxFailureRates_InvalidEntryCausesNoOtherFault(t *testing.T) {
+	_, err := Load(folder("plan.yaml", goodPlan+"max_failure_rates: {1: 2%, 3: x, 7: 1%}\n"))
+	if err == nil || strings.Contains(err.Error(), "looser") {
+		t.Errorf("the error is %v", err)
+	}
+}
+
 func TestMaxFailureRates_WhatLoosens(t *testing.T) {
 	load := func(rates string) *Plan {
 		if rates == "" {
