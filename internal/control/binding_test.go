@@ -98,6 +98,17 @@ func TestBinding_OwnCriteriaPostponeTheExpiry(t *testing.T) {
 	w.expectNoExpirySent()
 }
 
+func TestBinding_ExpiryWaitsForARestoration(t *testing.T) {
+	t.Parallel()
+	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
+	w.runGuard()
+	w.clock.advance(2 * time.Hour)
+	w.ok(201, "POST", "/restorations", `{"reason":"r","corrections":["c-1"]}`, nil)
+	w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
+	w.c.recordOnce(t.Context())
+	w.expectNoExpirySent()
+}
+
 func TestBinding_NoWayAroundTheCriteria(t *testing.T) {
 	t.Parallel()
 	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
@@ -124,10 +135,11 @@ func TestBinding_NoWayAroundTheCriteria(t *testing.T) {
 		t.Errorf("the criterion does not hold a restoration: %s", jsonText(preview))
 	}
 
-	w.applyPlan(w.plan(), 1)
-	w.bad(409, "criteria_unmet", "POST", "/corrections/c-1/lift", `{"reason":"r"}`)
 	w.ok(200, "POST", "/corrections/c-1/except", `{"reason":"r","except":{"orgs":["globex"]},"override_criteria":true}`, nil)
 	w.expectNoExpirySent()
+
+	w.applyPlan(w.plan(), 1)
+	w.bad(409, "criteria_unmet", "POST", "/corrections/c-1/lift", `{"reason":"r"}`)
 }
 
 func TestBinding_CoversTheStopsOfDependentSystems(t *testing.T) {

@@ -39,6 +39,9 @@ func openIsKnown(s *state.State) error {
 	for r := range s.CorrectionsFrom(0) {
 		add(state.OpenEnd, r.Gone == "" && !r.ExpiresAt.IsZero(), false, r.ID, r.ExpiresAt)
 		add(state.OpenLook, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, false, r.ID, r.ReviewBy)
+		decision := s.Decision.All.Of(r.ID)
+		hasCriteria := len(r.Criteria) > 0 || decision != nil && len(decision.Criteria) > 0
+		add(state.OpenCriteria, r.Gone == "" && hasCriteria && !r.PlannedExpiry().IsZero(), true, r.ID, time.Time{})
 		if u := r.Ratification; u != nil {
 			add(state.OpenRatification, r.Gone == "" && len(u.By) < u.Approvals, u.Overdue, r.ID, u.Until)
 		}
@@ -94,7 +97,7 @@ func openIsKnown(s *state.State) error {
 
 // same compares in order, except for kinds of which items can open again.
 func same(kind int, a, b []string) bool {
-	if kind == state.OpenEnd || kind == state.OpenRatification || kind == state.OpenLook {
+	if kind == state.OpenCriteria || kind == state.OpenEnd || kind == state.OpenRatification || kind == state.OpenLook {
 		slices.Sort(a)
 		slices.Sort(b)
 	}

@@ -2,14 +2,13 @@ package core
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/state"
-	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -59,8 +58,12 @@ func RequireMetCriteria(s *state.State, id string, now time.Time, override strin
 		return nil
 	}
 	unmet := s.ListUnmetCriteria(r)
-	p := api.NewProblem("criteria_unmet", "Correction "+id+" cannot be lifted or weakened yet, because your plan makes its criteria binding, and "+
-		words.Few(slicesx.Map(unmet, recovery.Unmet.String), 3)+". Mark each criterion once it is met. "+
+	count := "1 binding criterion is"
+	if len(unmet) > 1 {
+		count = strconv.Itoa(len(unmet)) + " binding criteria are"
+	}
+	p := api.NewProblem("criteria_unmet", "Correction "+id+" cannot be lifted or weakened yet, because "+count+" not met. "+
+		"Mark each criterion once it is met. "+
 		cmp.Or(override, "Only a lift, an exception or a staged restoration can override them."))
 	if unmet[0].IsOfCorrection() {
 		id = unmet[0].ID
