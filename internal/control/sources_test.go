@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/monitoring/usagesource"
 	"andon/internal/lib/slicesx"
 	"andon/order"
+	"andon/plan"
 )
 
 // sourceWorld has a model server whose counter the test sets. A negative count makes the server fail.
@@ -327,6 +328,26 @@ func TestUsageSource_RepeatsAtMostDaily(t *testing.T) {
 		}
 		if !s.Bypasses.IsDue(later, nextDay) || !s.Bypasses.IsDue(otherKey, now) {
 			t.Error("new usage on the next day, or another key, is not reported")
+		}
+	})
+}
+
+func TestUsageSource_WatchesAStopWithDependentSystems(t *testing.T) {
+	t.Parallel()
+	w := newSourceWorld(t)
+	w.rules(actsAlone, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
+	stop := w.create(stopLarge)
+	if len(stop.Held) == 0 || stop.Except == nil {
+		t.Fatalf("the dependent system has no stop of its own: %s", jsonText(stop))
+	}
+	w.await("the plan check has the bypass", time.Second, func() bool {
+		w.tokens.Add(5)
+		return len(w.c.readiness.Observe(t.Context()).Bypasses) == 1
+	})
+	w.ok(200, "POST", "/corrections/"+stop.Held[0]+"/lift", `{"reason":"r"}`, nil)
+	w.c.View(func(s *state.State) {
+		if models := w.c.fleet.ListStoppedModels(s, s.Correction(stop.ID)); len(models) > 0 {
+			t.Errorf("the dependent system is served again, but %v count as stopped", models)
 		}
 	})
 }

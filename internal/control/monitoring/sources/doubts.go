@@ -17,7 +17,7 @@ func (c *Service) AddDoubts(st *state.State, found *fleet.Findings, r *state.Rec
 	if len(c.sources) == 0 {
 		return
 	}
-	stopped := c.fleet.ListStoppedModels(r)
+	stopped := c.fleet.ListStoppedModels(st, r)
 	if len(stopped) == 0 {
 		return
 	}

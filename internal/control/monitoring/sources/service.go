@@ -186,7 +186,7 @@ func (c *Service) observe() {
 			}
 		}
 		for _, r := range c.Unended(st) {
-			models := c.fleet.ListStoppedModels(r)
+			models := c.fleet.ListStoppedModels(st, r)
 			if len(models) == 0 {
 				continue
 			}

@@ -118,7 +118,7 @@ func (c *Service) ListConfirmations(st *state.State, r *state.Record) (rows []ap
 	if len(c.sources) == 0 {
 		return nil
 	}
-	models := c.fleet.ListStoppedModels(r)
+	models := c.fleet.ListStoppedModels(st, r)
 	if len(models) == 0 {
 		return nil
 	}

@@ -30,8 +30,8 @@ type UsageSources interface {
 
 // ListStoppedModels returns the configured models of which a correction now refuses every request. It returns none
 // unless the correction is an enforced stop of L2 or above for all callers. The caller holds mu.
-func (c *Service) ListStoppedModels(r *state.Record) []string {
-	if r.Kind != correction.Stop || r.Level() < 2 || !r.CoversWholeModels() || r.Status(c.EarliestNow()).Phase != api.PhaseEnforced {
+func (c *Service) ListStoppedModels(s *state.State, r *state.Record) []string {
+	if r.Kind != correction.Stop || r.Level() < 2 || !stopsAllCallers(s, r, c.EarliestNow()) || r.Status(c.EarliestNow()).Phase != api.PhaseEnforced {
 		return nil
 	}
 	models := c.ModelNamesLocked().Models
@@ -39,6 +39,25 @@ func (c *Service) ListStoppedModels(r *state.Record) []string {
 		m := models[name]
 		return r.Scope.All || slicesx.Overlap(r.Scope.Models, []string{name, m.Base, m.SameAs})
 	})
+}
+
+// stopsAllCallers reports whether a stop applies to all callers of its models. An organization that it excepts still
+// counts if it has a stop of its own from the same command, which only gives it another fallback.
+func stopsAllCallers(s *state.State, r *state.Record, now time.Time) bool {
+	if r.Except == nil || len(r.Except.Or) > 0 || !r.Except.HasOnly(correction.DimOrgs) {
+		return r.CoversWholeModels()
+	}
+	var stoppedApart []string
+	for _, id := range r.Held {
+		part := s.Correction(id)
+		if part != nil && part.Status(now).Phase == api.PhaseEnforced && part.Except == nil && len(part.Returned) == 0 && part.Share == r.Share {
+			stoppedApart = append(stoppedApart, part.Scope.Orgs...)
+		}
+	}
+	whole := r.Correction
+	whole.Except = nil
+	isSpared := func(org string) bool { return !slices.Contains(stoppedApart, org) }
+	return whole.CoversWholeModels() && !slices.ContainsFunc(r.Except.Orgs, isSpared)
 }
 
 // FindActuator returns the name of the first actuator that lists one of the models, or "" if none does.
