@@ -112,7 +112,8 @@ func TestOlderGatewaysGetNoUnknownMember(t *testing.T) {
 // nestedMembers are the JSON members of the types that came with a later member. A gateway that
 // announces that member's feature accepts these and no others.
 var nestedMembers = map[reflect.Type]string{
-	reflect.TypeFor[Clause]():  "stage scope share seed by cap names watch proven unwatched",
+	reflect.TypeFor[Clause]():  "stage scope share seed by cap names except_orgs watch judges proven unwatched",
+	reflect.TypeFor[Judge]():   "eval filter",
 	reflect.TypeFor[Cap]():     "metric limit window per",
 	reflect.TypeFor[Session](): "org id",
 

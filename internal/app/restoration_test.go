@@ -112,7 +112,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
-	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "in 3 stages", "from Andon's defaults", "1...10%", "errors stay below 5% and no filter matches", "Nothing has changed")
+	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "in 3 stages", "from Andon's defaults", "1...10%", "errors stay below 5% and no filter or judge matches", "Nothing has changed")
 
 	// The first stage needs one call, and the second more than it gets.
 	v := in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed","steps":[{"share":0.4,"soak":"1s"},{"share":0.8,"soak":"1h","breach":"finds >= 1"},{"share":1}]}`)
@@ -133,7 +133,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(first, key) })
 	served("zebra") // the filter only counts for the callers of the second stage
 	v = in.restorationWhen("rs-1", inState("tightened", 1))
-	if still := served("hello"); len(still) > 0 || v.Cause != "breach" || !strings.HasPrefix(v.Why, "filter matches reach 1 (measured: ") {
+	if still := served("hello"); len(still) > 0 || v.Cause != "breach" || !strings.HasPrefix(v.Why, "filter or judge matches reach 1 (measured: ") {
 		t.Errorf("%d callers of the second stage are served: %+v", len(still), v)
 	}
 	in.says(in.printed("show", "c-1"), "stage opened")
@@ -142,7 +142,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.expect("a caller of the proven stage", 200, first[0], "sim-large")
 	alerts.gets(in, "2 of restoration rs-1 breached its limits, so access went back to stage 1")
-	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...filter matches reach 1")
+	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...filter or judge matches reach 1")
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 
 	in.says(in.printed("restorations", "resume", "rs-1", "--soak", "1s"), "rs-1 is running", "stage 2 of 3")

@@ -83,7 +83,7 @@ func TestNothingWatches_ThePreviewAndTheResultSaySo(t *testing.T) {
 	})
 	in.says(in.printed("restorations", "show", "rs-1"), "this result does not show that the problem is fixed")
 	result := in.printed("restorations", "show", "rs-1", "-o", "json")
-	if strings.Contains(preview, "filter matches") || strings.Contains(result, `"text": "finds == 0"`) || !strings.Contains(result, `"text": "probes"`) {
+	if strings.Contains(preview, " matches") || strings.Contains(result, `"text":"finds == 0"`) || !strings.Contains(result, `"text":"probes"`) {
 		t.Errorf("a lack of matches is given as a reason:\n%s\n%s", preview, result)
 	}
 }
@@ -104,7 +104,7 @@ func TestNothingWatches_ApproversAreTold(t *testing.T) {
 	request := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.5},{"share":1}]}`).Approval.ID
 	for _, text := range []string{in.printed("approvals", "show", request), textOf(reader.opens("/approvals/" + request).main())} {
 		in.says(text, "No gate checks the responses", "eval ev-1 does not check real responses, because it is a CEL expression", critical, "returns in stage 2")
-		if strings.Contains(strings.ToLower(text), "filter matches") {
+		if strings.Contains(text, "judge matches") || strings.Contains(text, "Filter matches") {
 			t.Errorf("a lack of matches is given as a condition:\n%s", text)
 		}
 	}

@@ -18,7 +18,7 @@ type Reading struct {
 	Why     string `json:"why"`                         // why it is unknown, or not true yet; may be empty
 }
 
-// String returns the condition in words, with its values: "filter matches reach 5 (measured: 7)".
+// String returns the condition in words, with its values: "filter or judge matches reach 5 (measured: 7)".
 func (r *Reading) String() string {
 	condition := DescribeGate(r.Text)
 	switch {

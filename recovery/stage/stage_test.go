@@ -146,7 +146,7 @@ func TestAStageHasTheGatesOfTheOneBefore(t *testing.T) {
 	}
 	filled := s.Filled()
 	for i, want := range []string{"10% of org acme on desk, at most 600 requests in 1m by org: passes after 1h and 1 request if errors stay at 0",
-		"50% of the restricted callers by org: passes after 1h and 0 requests if probes succeed", "all callers by org: passes after 2h and 30 requests if probes succeed; closes if filter matches reach 5, or errors reach 5 and the error rate exceeds 20%"} {
+		"50% of the restricted callers by org: passes after 1h and 0 requests if probes succeed", "all callers by org: passes after 2h and 30 requests if probes succeed; closes if filter or judge matches reach 5, or errors reach 5 and the error rate exceeds 20%"} {
 		if x := &filled.Steps[i]; !strings.HasPrefix(x.Whom()+" by "+x.By+": "+x.Terms(), want) {
 			t.Errorf("stage %d: %s by %s: %s\nwant %s", i+1, x.Whom(), x.By, x.Terms(), want)
 		}

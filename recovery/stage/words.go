@@ -25,7 +25,7 @@ var quantities = map[string]quantity{
 	Errors:          {"errors", true, formatNumber},
 	Cut:             {"responses that are cut off", true, formatNumber},
 	Refused:         {"refused requests", true, formatNumber},
-	Finds:           {"filter matches", true, formatNumber},
+	Finds:           {"filter or judge matches", true, formatNumber},
 	ErrorRate:       {"the error rate", false, Percent},
 	P95:             {"the p95 latency", false, formatMilliseconds},
 	BeforeErrorRate: {"the earlier error rate", false, Percent},
@@ -50,7 +50,7 @@ func formatNumber(x float64) string       { return strconv.FormatFloat(x, 'f', -
 func formatMilliseconds(x float64) string { return formatNumber(x) + " ms" }
 
 // DescribeGate returns a gate, or one of its conditions, in words that can follow "if": "probes succeed, errors stay
-// below 5% and no filter matches". A text that words cannot render exactly is returned as it is.
+// below 5% and no filter or judge matches". A text that words cannot render exactly is returned as it is.
 func DescribeGate(expression string) string {
 	env, err := environment()
 	if err != nil || len(expression) > MaxGate {
@@ -135,7 +135,7 @@ func describeComparison(call ast.CallExpr) string {
 	case value == "":
 		return ""
 	case name == Finds && isNumber && number == 0 && (operator == operators.Equals || operator == operators.LessEquals):
-		return "no filter matches"
+		return "no filter or judge matches"
 	case name == ErrorRate && isNumber && operator == operators.Less:
 		return "errors stay below " + value
 	case subject.isPlural:

@@ -5,14 +5,14 @@ import "testing"
 func TestDescribeGate(t *testing.T) {
 	t.Parallel()
 	for expression, want := range map[string]string{
-		DefaultPass:   "probes succeed, errors stay below 5% and no filter matches",
-		DefaultBreach: "filter matches reach 5, or errors reach 5 and the error rate exceeds 20%",
+		DefaultPass:   "probes succeed, errors stay below 5% and no filter or judge matches",
+		DefaultBreach: "filter or judge matches reach 5, or errors reach 5 and the error rate exceeds 20%",
 
 		"eval['faces'] && signals['report.customer'] == 0": "eval faces passes and customer reports stay at 0",
 		"probes && (cut < 3 || p95_ms <= 900.0)": "probes succeed and " +
 			"(responses that are cut off stay below 3, or the p95 latency stays at or below 900 ms)",
 		"error_rate < before.error_rate * 2.0": "the error rate stays below the earlier error rate times 2",
-		"under(finds, served, 0.001)":          "filter matches are shown to stay below 0.1% of served requests",
+		"under(finds, served, 0.001)":          "filter or judge matches are shown to stay below 0.1% of served requests",
 
 		// Words must not drop a part of a condition.
 		"probes && !eval['faces']":      "probes && !eval['faces']",

@@ -73,11 +73,9 @@ func (c *command) printGates(v *api.Restoration) {
 		c.Printf("The gates are hidden, because the incident is need-to-know.\n")
 		return
 	}
-	matches := "filter"
-	if v.Coverage != nil && len(v.Coverage.Judges) > 0 {
-		matches = "filter or judge"
-	} else if len(v.Watch) > 0 {
-		matches = "filter or detector"
+	matches := "filter or judge"
+	if len(v.Watch) > 0 {
+		matches = "filter, judge or detector"
 	}
 	for i, x := range v.Steps {
 		subject := "A stage"
@@ -119,7 +117,7 @@ func (c *command) printJudgesAndDependents(v *api.Restoration) {
 		return
 	}
 	for _, eval := range v.Coverage.Judges {
-		c.Printf("The judge of eval %s checks the responses to the callers that each stage adds.\n", eval)
+		c.Printf("The judge of eval %s checks real responses during each stage.\n", eval)
 	}
 	for _, system := range v.Coverage.Dependents {
 		c.Printf("Dependent system %s (criticality %s) %s.\n", system.Name, system.Criticality, system.Says)

@@ -198,7 +198,10 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 		}
 	} else {
 		for _, x := range w.Warnings {
-			c.PrintWarning("%s", Prose(x.Detail))
+			isShownBelow := slices.ContainsFunc(a.Warnings, func(own api.Warning) bool { return own.Detail == x.Detail })
+			if !isShownBelow {
+				c.PrintWarning("%s", Prose(x.Detail))
+			}
 		}
 		a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(ch api.ActChange) bool { return ch.Subject == api.SubjectWarning })
 		if w.Done != "" {

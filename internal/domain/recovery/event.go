@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -153,7 +152,7 @@ func (e *Event) Says() string {
 	case TypeOverridden:
 		text = "an override let restoration " + e.ID + " continue although " + ListUnmet(e.Unmet)
 	case TypeWatched:
-		text = "the evals whose judges check the responses of restoration " + e.ID + " are now: " + cmp.Or(strings.Join(ListEvals(e.Judges), ", "), "none")
+		text = "the responses of restoration " + e.ID + " are now checked by " + nameJudges(e.Judges)
 	case TypeBaseline:
 		text = "the error rate and latency from before correction " + all + " were recorded as a baseline"
 	}
@@ -165,4 +164,14 @@ func (e *Event) Says() string {
 		text += ": " + e.Reason
 	}
 	return text
+}
+
+func nameJudges(judges []correction.Judge) string {
+	switch len(judges) {
+	case 0:
+		return "no eval's judge"
+	case 1:
+		return "the judge of eval " + judges[0].Eval
+	}
+	return "the judges of evals " + strings.Join(ListEvals(judges), ", ")
 }

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
@@ -45,11 +46,7 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 		}
 	}
 	if which := nameUnwatchedStages(s, r); which != "" {
-		remedy := "To watch for it, create an eval whose judge is a filter or a detector."
-		if correct.CanMatch(s, r, &r.Stages) {
-			remedy = "To watch for it, add a condition such as finds == 0 to the gates."
-		}
-		add("not_watched", "No gate checks the responses of "+which+" for the problem itself, so a stage can pass while the problem continues. "+remedy)
+		add("not_watched", "No gate checks the responses of "+which+" for the problem itself, so a stage can pass while the problem continues."+suggestWatcher(s, r))
 	}
 	add("not_watched", c.warnOfIdleJudges(s, r)...)
 	add("not_watched", c.warnOfGatewaysWithoutJudges(r)...)
@@ -58,6 +55,20 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 	}
 	add("return_together", warnOfSharedKeys(s, r)...)
 	return warnings
+}
+
+// suggestWatcher returns a further sentence on how to watch for the problem. It returns "" if an eval has a suitable
+// judge that is not used, because another warning explains that.
+func suggestWatcher(s *state.State, r *recovery.Record) string {
+	if correct.CanMatch(s, r, &r.Stages) {
+		return " To watch for it, add a condition such as finds == 0 to the gates."
+	}
+	for _, eval := range correct.ListEvals(s, r.Corrections, r.Incident) {
+		if eval.Judge != "cel" {
+			return ""
+		}
+	}
+	return " To watch for it, create an eval whose judge is a filter or a detector."
 }
 
 // nameUnwatchedStages names the stages whose gates cannot see the problem itself, or returns "" if there are none.
@@ -155,7 +166,23 @@ func (c *Service) listUntestedModels(s *state.State, r *recovery.Record) []strin
 			}
 		}
 	}
-	return slicesx.SortUnique(slicesx.Filter(restored, func(model string) bool { return !slices.Contains(tested, model) }))
+	isUntested := func(model string) bool { return !slices.Contains(tested, model) && !c.staysStopped(s, r, model) }
+	return slicesx.Filter(slicesx.SortUnique(restored), isUntested)
+}
+
+// staysStopped reports whether a stop outside a restoration keeps a model from all callers, and does not expire.
+func (c *Service) staysStopped(s *state.State, r *recovery.Record, model string) bool {
+	now := c.EarliestNow()
+	for _, k := range c.Unended(s) {
+		if k.Level() < 2 || k.Mode == correction.Shadow || !k.ExpiresAt.IsZero() || !k.Status(now).Active() || slices.Contains(r.Corrections, k.ID) {
+			continue
+		}
+		whole := preview.WithDependants(s, k, now)
+		if whole.CoversWholeModels() && overlap(whole.Scope.Models, []string{model}) {
+			return true
+		}
+	}
+	return false
 }
 
 // warnOfSharedKeys names each correction of particular users that a stage draws by percentage instead of by name.

@@ -71,6 +71,22 @@ func TestCoverage_SaysWhatNothingWatches(t *testing.T) {
 	}
 }
 
+func TestCoverage_NamesNoModelThatStaysStopped(t *testing.T) {
+	for other, want := range map[string]string{
+		stopOfSmall: "large",
+		stopOfLarge: "",
+		stopOfLarge + `, "except": {"orgs": ["acme"]}`:         "large",
+		stopOfLarge + `, "expires_at": "2031-01-01T00:00:00Z"`: "large",
+		strings.Replace(stopOfLarge, "L3", "L0", 1):            "large",
+	} {
+		f := newFixture(t)
+		f.apply(other)
+		if got := strings.Join(f.previewOf(threeSteps).Coverage.UntestedModels, " "); got != want {
+			t.Errorf("beside %s: got %q, want %q", other, got, want)
+		}
+	}
+}
+
 func TestCoverage_NamesGatewaysThatCannotJudge(t *testing.T) {
 	f := newFixture(t)
 	f.restore(threeSteps)

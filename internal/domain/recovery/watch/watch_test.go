@@ -303,7 +303,7 @@ func TestABreachGoesBackToTheLastProvenStage(t *testing.T) {
 			w.report(&w.Gateways[0]).Finds = 5
 			w.seconds(1)
 			w.is(recovery.Tightened, 2, recovery.ByBreach)
-			if r := w.record(); !strings.HasPrefix(r.Why, "filter matches reach 5 (measured: ") || !r.Alerted {
+			if r := w.record(); !strings.HasPrefix(r.Why, "filter or judge matches reach 5 (measured: ") || !r.Alerted {
 				t.Errorf("%q, alerted: %v", r.Why, r.Alerted)
 			}
 			w.seconds(100) // the same finds do not count again, and nothing opens by itself
