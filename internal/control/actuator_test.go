@@ -239,6 +239,8 @@ func TestActuators_AuthorityAndNeedToKnow(t *testing.T) {
 	w.switchActuator("disable")
 	w.clerk(t, func() bool { return w.act(first.ID).State == "failed" })
 	second := w.asked(tok["com"], enable, `{"reason":"fixed"}`)
+	w.fails("forbidden", tok["ap1"], "POST", "/approvals/"+second.ID+"/approve", `{}`)
+	w.good(tok["com"], "POST", "/incidents/i-1/marking", `{"marking":{"need_to_know":{"roles":["commander","approver"]}},"reason":"approvers"}`, nil)
 	w.approve(tok["ap1"], second.ID)
 	w.awaitActuator("disabled")
 	w.approve(tok["ap2"], second.ID)

@@ -226,8 +226,10 @@ const tooFewApprovers = "This restoration needs approval, but too few other oper
 // refuseWithoutApprovers ends a restoration before it makes an approval request that could only expire.
 func (c *command) refuseWithoutApprovers(excluded *api.Exclusion) error {
 	if excluded != nil {
-		c.Printf("%s Nothing has changed. Add them to the list, and then repeat this command.\n", excluded.Explain())
-		c.PrintNext(excluded.Action)
+		c.Printf("%s\nNothing has changed. Repeat this command when the approvers are on the list.\n", excluded.Explain())
+		if excluded.Action != nil {
+			c.PrintNext(excluded.Action)
+		}
 	} else {
 		c.Printf("%s Nothing has changed.\n%s\n", tooFewApprovers, term.BreakGlassEffect)
 		c.PrintNext(c.RepeatWithBreakGlass())

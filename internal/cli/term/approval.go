@@ -116,7 +116,7 @@ func (c *Command) printActStatus(a *Act) {
 		c.PrintfFor(Others, "  These operators can approve after they enroll: %s. Each must run: %s\n", strings.Join(a.ToEnrol, ", "), EnrollOperator.With())
 	}
 	if a.Excluded != nil {
-		c.Printf("  %s\n  To add them to the list: %s\n", a.Excluded.Explain(), a.Excluded.Action)
+		c.Printf("  %s\n", describeExclusion(a.Excluded))
 		if len(a.CanAnswer)+len(a.ToEnrol) == 0 {
 			return
 		}
@@ -140,8 +140,15 @@ func (c *Command) printActStatus(a *Act) {
 // WarnOfExclusion says that a marking leaves too few approvers, and how to add them. It prints nothing if e is nil.
 func (c *Command) WarnOfExclusion(e *api.Exclusion) {
 	if e != nil {
-		c.PrintWarning("%s To add them to the list: %s", e.Explain(), e.Action)
+		c.PrintWarning("%s", describeExclusion(e))
 	}
+}
+
+func describeExclusion(e *api.Exclusion) Text {
+	if e.Action == nil {
+		return Textf("%s", e.Explain())
+	}
+	return Textf("%s To add them to the list: %s", e.Explain(), e.Action)
 }
 
 // shownChanges is how many changes of a command are printed.
@@ -218,12 +225,12 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 
 // printNextWhileWaiting prints the next step after a command has made an approval request.
 func (c *Command) printNextWhileWaiting(a *Act) {
-	if a.Excluded != nil {
+	if a.Excluded != nil && a.Excluded.Action != nil {
 		c.PrintNext(a.Excluded.Action)
 		return
 	}
 	again := c.RepeatWithBreakGlass()
-	if again == nil || !a.LacksApprovers() || !api.TakesBreakGlass(a.Act, a.Do) {
+	if again == nil || a.Excluded != nil || !a.LacksApprovers() || !api.TakesBreakGlass(a.Act, a.Do) {
 		c.Next(context.Background(), a.Incidents...)
 		return
 	}

@@ -61,7 +61,7 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 			}
 		}
 		if a.Excluded != nil && !t.Yours {
-			t.Says += ". The need-to-know list of " + a.Excluded.Incident + " excludes its approvers"
+			t.For = "its approvers to be added to the need-to-know list"
 		}
 		out = append(out, inExercise(t, a.Exercise))
 	}

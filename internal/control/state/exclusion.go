@@ -18,9 +18,10 @@ func (s *State) RequireSight(act Signoff, ids ...string) Signoff {
 }
 
 // FindExclusion tells a reader which incident of some records keeps approvers out. It returns nil if there are enough
-// approvers for the missing approvals, if no marking is to blame, or if the reader may not see that incident.
+// approvers for the missing approvals, or if no marking is to blame. A reader who may not see that incident gets an
+// exclusion without details.
 func (s *State) FindExclusion(reader *Operator, approvers Approvers, missing int, ids ...string) *api.Exclusion {
-	if reader == nil || len(approvers.Ready)+len(approvers.Unenrolled) >= missing {
+	if reader == nil || len(approvers.Excluded) == 0 || len(approvers.Ready)+len(approvers.Unenrolled) >= missing {
 		return nil
 	}
 	for _, in := range s.RestrictedIncidents(ids...) {
@@ -31,7 +32,7 @@ func (s *State) FindExclusion(reader *Operator, approvers Approvers, missing int
 		names := slicesx.Map(excluded[:min(len(excluded), MaxNamed)], func(op *Operator) string { return op.Name })
 		return &api.Exclusion{Incident: in.ID, Operators: names, Action: s.suggestMarking(in, names)}
 	}
-	return nil
+	return &api.Exclusion{}
 }
 
 // suggestMarking returns the command that adds operators to a need-to-know list. It repeats the list, because a new

@@ -29,7 +29,7 @@ func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step 
 	switch {
 	case n.Action == nil:
 		return nil
-	case exclusion != nil && op.MayCall(ops.SetMarking.Spec) == nil:
+	case exclusion != nil && exclusion.Action != nil && op.MayCall(ops.SetMarking.Spec) == nil:
 		n.Says += ", but the need-to-know list excludes its approvers"
 		n.Action = exclusion.Action
 	case n.Action.Is(words.Approve) && whoAnswers(s, op, s.Approval(n.Action.ID)) == words.NoApprover:
