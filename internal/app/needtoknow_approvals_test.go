@@ -7,6 +7,10 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+	"andon/ledger"
 	"andon/plan"
 )
 
@@ -38,8 +42,11 @@ func TestNeedToKnow_ExcludedApproversCannotApproveUntilTheyAreAdded(t *testing.T
 	}
 	var request api.PendingAct
 	in.command(lead, "GET", path, "", &request)
-	if request.Excluded != nil || request.Counted != 0 {
+	if request.Excluded == nil || request.Excluded.Incident != "" || request.Counted != 0 {
 		t.Errorf("the excluded operator reads %+v", request)
+	}
+	if shown := in.printed("approvals", "show", "a-1", "--token", lead); strings.Contains(shown, "break-glass") || strings.Contains(shown, "i-1") {
+		t.Errorf("the excluded operator must learn the cause, but not the incident:\n%s", shown)
 	}
 
 	in.command(in.a.OperatorToken, "GET", path, "", &request)
@@ -82,7 +89,7 @@ func TestPeers_ABundleOfARedIncidentHasItsOwnLabel(t *testing.T) {
 	in.says(in.fetch("/incidents/i-1"), `"tlp":"RED"`)
 }
 
-func TestNotices_APublicTextNamesNoInternalModel(t *testing.T) {
+func TestNeedToKnow_NoMessageNamesAnInternalModel(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.team(func(p *plan.Plan) {
@@ -93,7 +100,7 @@ func TestNotices_APublicTextNamesNoInternalModel(t *testing.T) {
 		preview := plan.Model{Name: "sim-preview", Surfaces: []string{"lab"}, Fallback: "none", NoFallback: "Research can wait.", Owner: lab.Owner}
 		p.Models = append(p.Models, preview)
 	}, map[string]string{})
-	in.post("/incidents", `{"title":"Leak","severity":"SEV-2"}`)
+	in.post("/incidents", `{"title":"Leak","severity":"SEV-2","marking":{"need_to_know":{"operators":["first"]}}}`)
 	in.post("/corrections?hold_down=override",
 		`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large","sim-preview"]},"incident":"i-1","reason":"leak"}`)
 	in.refuses("POST", "/notices", `{"to":["public"],"incident":"i-1","text":"We have stopped sim-preview."}`, "only on internal surfaces")
@@ -101,4 +108,24 @@ func TestNotices_APublicTextNamesNoInternalModel(t *testing.T) {
 		_, _, text := in.do("POST", in.a.ControlURL()+"/api/v1/notices/preview", in.a.OperatorToken, `{"to":["public"],"incident":"i-1"}`)
 		return strings.Contains(text, "sim-large") && !strings.Contains(text, "sim-preview")
 	})
+	in.awaitText("/notices", "sim-large, an internal model")
+	if all := in.fetch("/notices"); strings.Contains(all, "sim-preview") {
+		t.Errorf("a notice names the internal model: %s", all)
+	}
+	in.requestApproval("/corrections/c-1/lift", `{"reason":"fixed"}`)
+	var alerts []string
+	c := in.a.control
+	size := core.Read(c.Core, func(s *state.State) uint64 { return s.Size })
+	err := c.Cfg.Log.Read(bounded(t), 0, size, func(e ledger.Entry) error {
+		c.View(func(s *state.State) {
+			alerts = append(alerts, slicesx.Map(s.Alerts(e), func(a state.Alert) string { return a.Text })...)
+		})
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all := strings.Join(alerts, "\n"); strings.Contains(all, "sim-preview") || !strings.Contains(all, "an internal model") {
+		t.Errorf("the alerts must speak of an internal model:\n%s", all)
+	}
 }

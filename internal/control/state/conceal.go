@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/internalmodel"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
@@ -77,6 +78,36 @@ func (s *State) HiddenFrom(op *Operator, ids ...string) bool {
 	return op != nil && slices.ContainsFunc(s.RestrictedIncidents(ids...), func(in *incident.Incident) bool {
 		return !s.Book().Sees(s.ReaderOf(op), in)
 	})
+}
+
+// concealModels removes the names of internal models from the alerts about need-to-know incidents, because no list
+// limits who reads an alert.
+func (s *State) concealModels(alerts []Alert) []Alert {
+	for i := range alerts {
+		a := &alerts[i]
+		var records []string
+		for _, id := range []string{a.Correction, a.About, a.Key} {
+			records = append(records, s.listSubjects(id)...)
+		}
+		if s.RestrictedIncidents(records...) != nil {
+			a.Text = internalmodel.Hide(s.Plan.Current, a.Text)
+		}
+	}
+	return alerts
+}
+
+// listSubjects returns what an approval request, a review or a case is about. Any other ID stands for itself.
+func (s *State) listSubjects(id string) []string {
+	if p := s.Approval(id); p != nil {
+		return p.SubjectIDs()
+	}
+	if v := s.Authority.Reviews[id]; v != nil {
+		return append([]string{v.Subject}, s.Mentions.OfReview(v)...)
+	}
+	if k := s.Book().Case(id); k != nil {
+		return []string{k.Incident}
+	}
+	return []string{id}
 }
 
 // ForAnyReader returns a correction as it may be quoted in a text about something else, whose readers are not known.

@@ -210,7 +210,7 @@ var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old 
 // newer than the entry.
 func (s *State) Alerts(e ledger.Entry) []Alert {
 	if d := events[e.Type]; d != nil {
-		return append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...)
+		return s.concealModels(append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...))
 	}
 	return nil
 }

@@ -57,22 +57,8 @@ func (all *records) inform(r *thread.Restriction) {
 		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
 		r.Hit = func(org string) bool { return orgs.Hit[org] }
 		byModel := x.byModel
-		r.Uses = func(org, model string) thread.Use { return findUse(byModel[model], org) }
+		r.Uses = func(org, model string) bool { return byModel[model] != nil && byModel[model].Has(org) }
 	}
-}
-
-// findUse looks for an org among the callers of a model, which may be nil.
-func findUse(callers *preview.Orgs, org string) thread.Use {
-	if callers == nil {
-		return thread.NoUse
-	}
-	if _, isListed := callers.Shares[org]; isListed {
-		return thread.ConfirmedUse
-	}
-	if callers.Has(org) {
-		return thread.PossibleUse
-	}
-	return thread.NoUse
 }
 
 // want has the gateways asked about a restriction for as long as it is in force.

@@ -138,6 +138,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		t.facts = readIncidentFacts(s.Book(), in)
+		t.NeedToKnow = s.RestrictedIncidents(in.ID) != nil
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
 		}

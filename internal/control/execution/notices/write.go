@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
+	"andon/internal/domain/execution/internalmodel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
@@ -141,9 +142,6 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	if d.mayDescribeIncident(t) {
 		f.Title, f.Severity, f.Harms = t.facts.title, t.facts.severity, t.facts.harms
-		if d.Audience != notice.Staff {
-			f.Title = t.HideInternalModels(f.Title, d.Models)
-		}
 	}
 	f = f.Without(redact...)
 	if slices.Contains(redact, "Model") {
@@ -154,6 +152,14 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	d.Subject, d.Text = thread.Write(t.Plan, d.Audience, d.Kind, &f)
 	d.Shown = thread.Show(d.Audience, about, &f, d.Text)
+	if !t.ReadsAllModels(d.Audience) { // A title, a public reason or a quoted message can name a model, too.
+		allowed := slices.Clone(f.Instead)
+		for _, r := range about {
+			allowed = append(allowed, r.NamedModels()...)
+		}
+		d.Subject = internalmodel.Hide(t.Plan, d.Subject, allowed...)
+		d.Text = internalmodel.Hide(t.Plan, d.Text, allowed...)
+	}
 }
 
 // label puts first what a reader must not miss: that it is an exercise, and how far it may be passed on.

@@ -78,7 +78,9 @@ func (c *Service) narrowFor(ns []*notice.Notice) func(*thread.Restriction) *thre
 		named = slicesx.AppendUnique(named, n.Models...)
 	}
 	situation := thread.Situation{Plan: core.Read(c.Core, core.Planned)}
-	return func(r *thread.Restriction) *thread.Restriction { return situation.NarrowToNamed(r, named) }
+	return func(r *thread.Restriction) *thread.Restriction {
+		return situation.NarrowToNamed(r, notice.Customers, named)
+	}
 }
 
 // addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.

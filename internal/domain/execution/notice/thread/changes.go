@@ -91,10 +91,8 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 	if before == nil {
 		return nil
 	}
-	ended := s.listEndedSince(before, about)
-	if audience != notice.Staff {
-		ended = slicesx.Map(ended, func(r *Restriction) *Restriction { return s.NarrowToNamed(r, before.Models) })
-	}
+	narrow := func(r *Restriction) *Restriction { return s.NarrowToNamed(r, audience, before.Models) }
+	ended := slicesx.Map(s.listEndedSince(before, about), narrow)
 	for _, x := range items(audience, ended) {
 		switch {
 		case inSentences:

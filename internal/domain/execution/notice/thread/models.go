@@ -1,33 +1,23 @@
 package thread
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/execution/internalmodel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
 
 // A correction can cover several models, and one of them may be a secret. So a message names only the models that its
-// readers use. Staff read about all of them.
-
-// Use says what the recorded requests show about an org and a model.
-type Use int
-
-// The values of Use.
-const (
-	NoUse        Use = iota
-	PossibleUse      // There are too many orgs to be sure.
-	ConfirmedUse     // The org has sent requests to the model.
-)
+// readers use.
 
 // Words that stand for names which the readers must not learn.
 const (
 	unnamedModel    = "a model"
-	unnamedInternal = "an internal model"
+	unnamedInternal = internalmodel.Unnamed
 	unnamedVersion  = "[withheld]"
 )
 
@@ -85,68 +75,68 @@ func DescribeNames(all []*Restriction) string {
 
 // Narrow returns restrictions with only the models that every reader may learn about.
 func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*Restriction {
-	outsiders := slicesx.Filter(readers, func(p Party) bool { return p.Audience != notice.Staff })
+	outsiders := slicesx.Filter(readers, func(p Party) bool { return !s.ReadsAllModels(p.Audience) })
 	if len(outsiders) == 0 {
 		return all
 	}
-	isAuthority := !slices.ContainsFunc(outsiders, func(p Party) bool { return p.Audience != notice.Authorities })
+	mentionsHidden := !slices.ContainsFunc(outsiders, func(p Party) bool { return !readsWholeExtent(p.Audience) })
 	return slicesx.Map(all, func(r *Restriction) *Restriction {
 		r = r.withAllNames()
 		each := slicesx.Map(outsiders, func(p Party) func(string) bool { return s.chooseNames(r, s.listUsed(r, &p, told)) })
 		mayName := func(name string) bool {
 			return !slices.ContainsFunc(each, func(mayName func(string) bool) bool { return !mayName(name) })
 		}
-		return s.narrow(r, mayName, isAuthority)
+		return s.narrow(r, mayName, mentionsHidden)
 	})
 }
 
-// NarrowToNamed returns a restriction for readers whose earlier messages have named some models.
-func (s *Situation) NarrowToNamed(r *Restriction, named []string) *Restriction {
+// NarrowToNamed returns a restriction for an audience whose earlier messages have named some models.
+func (s *Situation) NarrowToNamed(r *Restriction, audience string, named []string) *Restriction {
+	if s.ReadsAllModels(audience) {
+		return r
+	}
+	if readsWholeExtent(audience) {
+		named = nil
+	}
 	r = r.withAllNames()
-	return s.narrow(r, s.chooseNames(r, named), false)
+	return s.narrow(r, s.chooseNames(r, named), readsWholeExtent(audience))
 }
 
-// HideInternalModels replaces the names of internal models in a text such as an incident's title, except those of the
-// models that the message names anyway.
-func (s *Situation) HideInternalModels(text string, named []string) string {
-	secret := slices.DeleteFunc(s.Plan.ListInternalNames(), func(name string) bool {
-		return slices.ContainsFunc(named, s.Plan.FindOwner(name).Called)
-	})
-	if len(secret) == 0 {
-		return text
-	}
-	names := slices.Concat(secret, s.Plan.ModelNames()) // A longer name of another model must stay whole.
-	pattern := regexp.MustCompile("(?i)" + strings.Join(slicesx.Map(names, regexp.QuoteMeta), "|"))
-	pattern.Longest()
-	return pattern.ReplaceAllStringFunc(text, func(found string) string {
-		if slices.ContainsFunc(secret, func(name string) bool { return strings.EqualFold(name, found) }) {
-			return unnamedInternal
-		}
-		return found
-	})
+// ReadsAllModels reports whether an audience may learn the name of every model. Staff may, unless the incident is
+// need-to-know, because their messages go to team addresses that its list does not limit.
+func (s *Situation) ReadsAllModels(audience string) bool {
+	return audience == notice.Staff && !s.NeedToKnow
 }
 
-// listUsed returns the models that a reader is known to use, from the plan, the recorded requests and earlier messages.
+// readsWholeExtent reports whether an audience must not be misled about how much a restriction covers.
+func readsWholeExtent(audience string) bool {
+	return audience == notice.Staff || audience == notice.Authorities
+}
+
+// listUsed returns the models that a reader is known to use. Only the plan can say that they use an internal one,
+// because anybody can send a request for a name that they have guessed.
 func (s *Situation) listUsed(r *Restriction, p *Party, told Told) []string {
-	used := slices.Concat(p.Models, s.listPlannedModels(p))
-	if h := told[[2]string{p.Contact, p.Thread}]; h != nil {
-		used = append(used, h.named...)
+	if readsWholeExtent(p.Audience) {
+		return nil
 	}
-	return append(used, slicesx.Filter(r.Scope.Models, func(model string) bool { return s.hasCalled(r, p, model) })...)
+	seen := slicesx.Filter(r.Scope.Models, func(model string) bool {
+		return r.Uses != nil && slices.ContainsFunc(p.Orgs, func(org string) bool { return r.Uses(org, model) })
+	})
+	if h := told[[2]string{p.Contact, p.Thread}]; h != nil && IsCaller(p.Audience) {
+		seen = append(seen, h.named...)
+	}
+	return slices.Concat(p.Models, s.listPlannedModels(p), slices.DeleteFunc(seen, s.Plan.IsInternal))
 }
 
-// hasCalled reports whether the recorded requests show that a reader uses one of a restriction's models.
-func (s *Situation) hasCalled(r *Restriction, p *Party, model string) bool {
-	needed := PossibleUse
-	if s.Plan.IsInternal(model) {
-		needed = ConfirmedUse
+// findUsedModel returns the plan's model whose users also use a name, such as an alias or a version, or else the name
+// itself. A distillation is a model of its own.
+func (s *Situation) findUsedModel(name string) string {
+	owner := s.Plan.FindOwner(name)
+	isDistillation := func(d plan.Derivative) bool { return d.Name == name && d.Kind == "distillation" }
+	if owner == nil || slices.ContainsFunc(owner.Derivatives, isDistillation) {
+		return name
 	}
-	return slices.ContainsFunc(p.Orgs, func(org string) bool {
-		if len(r.Scope.Models) == 1 && r.Hit != nil && r.Hit(org) {
-			return true
-		}
-		return r.Uses != nil && r.Uses(org, model) >= needed
-	})
+	return owner.Name
 }
 
 // listPlannedModels returns the models that a reader depends on or hosts, according to the plan.
@@ -179,8 +169,7 @@ func (s *Situation) listPlannedModels(p *Party) (models []string) {
 // they use none of the restriction's models, as far as Andon knows, they read about all that are not internal.
 func (s *Situation) chooseNames(r *Restriction, used []string) func(name string) bool {
 	isUsed := func(name string) bool {
-		owner := s.Plan.FindOwner(name)
-		return slices.Contains(used, name) || owner != nil && slices.Contains(used, owner.Name)
+		return slices.Contains(used, name) || slices.Contains(used, s.findUsedModel(name))
 	}
 	usesSome := slices.ContainsFunc(r.Scope.Models, isUsed)
 	return func(name string) bool {
@@ -194,8 +183,8 @@ func (s *Situation) chooseNames(r *Restriction, used []string) func(name string)
 	}
 }
 
-// narrow returns a copy of a restriction without the names that its readers must not learn. An authority must not be
-// misled about the extent of a restriction, so mentionsHidden says that there is more.
+// narrow returns a copy of a restriction without the names that its readers must not learn. With mentionsHidden, it
+// says that there are more models.
 func (s *Situation) narrow(r *Restriction, mayName func(name string) bool, mentionsHidden bool) *Restriction {
 	x := *r
 	x.all = &allNames{models: r.Scope.Models, versions: r.Scope.Versions, instead: r.Instead, pin: r.Params.Pin}
@@ -242,8 +231,8 @@ func (s *Situation) findModelOfVersion(name string, models []string) string {
 	return longest
 }
 
-// isOfUnusedInternalModels reports whether a restriction covers only internal models, and nothing shows that a party
-// uses one of them.
+// isOfUnusedInternalModels reports whether a restriction covers only internal models, and the plan does not say that a
+// party uses one of them.
 func (s *Situation) isOfUnusedInternalModels(r *Restriction, p *Party) bool {
 	isOffered := func(model string) bool { return !s.Plan.IsInternal(model) }
 	if len(r.Scope.Models) == 0 || slices.ContainsFunc(r.Scope.Models, isOffered) {

@@ -11,7 +11,8 @@ import (
 	"andon/plan"
 )
 
-// newSecretStory stops large, medium and preview. Only preview is internal, and only initech has called medium.
+// newSecretStory stops large, medium and preview. Only initech has called medium. Everybody has guessed the
+// name of preview, which is internal.
 func newSecretStory(t *testing.T) (*story, *Restriction) {
 	s := newStory(t)
 	s.Plan.Surfaces = []plan.Surface{{Name: "api"}, {Name: "lab", Internal: true}, {Name: "cloud", Route: plan.RoutePartner, Partner: "host"}}
@@ -23,14 +24,8 @@ func newSecretStory(t *testing.T) (*story, *Restriction) {
 	}
 	r := s.stop("large")
 	r.Scope.Models = []string{"large", "medium", "preview"}
-	r.Uses = func(org, model string) Use {
-		switch {
-		case model == "preview":
-			return PossibleUse
-		case (org == "initech") == (model == "medium"):
-			return ConfirmedUse
-		}
-		return NoUse
+	r.Uses = func(org, model string) bool {
+		return model == "preview" || (org == "initech") == (model == "medium")
 	}
 	return s, r
 }
@@ -87,7 +82,8 @@ func TestNarrow_AStopOfAnInternalModelReachesOnlyItsUsers(t *testing.T) {
 	s, stop := newSecretStory(t)
 	stop.Scope.Models = []string{"preview"}
 	stop.Hit = func(org string) bool { return org == "acme" }
-	s.expectModels(map[string]string{"ann": "preview", "acme-desk": "preview"})
+	s.Plan.Dependants[0].Models = []string{"preview"}
+	s.expectModels(map[string]string{"ann": "preview", "globex-desk": "preview", "acme-desk": ""})
 }
 
 func TestNarrow_OutsideAudiences(t *testing.T) {
@@ -110,27 +106,36 @@ func TestNarrow_HidesVersionsAndFallbacks(t *testing.T) {
 	s, stop := newSecretStory(t)
 	stop.Scope.Versions = []string{"large-2", "p1"}
 	stop.SetFallbacks([]api.Instead{{Model: "large", By: "small"}, {Model: "preview", By: "checkpoint"}})
-	got := s.NarrowToNamed(stop, []string{"large"})
+	got := s.NarrowToNamed(stop, notice.Customers, []string{"large"})
 	if !slices.Equal(got.Scope.Versions, []string{"large-2"}) || !slices.Equal(got.Instead, []string{"small"}) {
 		t.Errorf("the reader learns the versions %v and the fallbacks %v", got.Scope.Versions, got.Instead)
 	}
 
 	stop.Scope.Models = nil
 	stop.Scope.Versions = []string{"p1"}
-	if got := s.NarrowToNamed(stop, nil); !got.HidesAllModels() || strings.Contains(what(got), "all models") {
+	if got := s.NarrowToNamed(stop, notice.Customers, nil); !got.HidesAllModels() || strings.Contains(what(got), "all models") {
 		t.Errorf("a stop of an internal version reads %q", what(got))
 	}
 }
 
-func TestHideInternalModels(t *testing.T) {
+func TestNarrow_StaffOfANeedToKnowIncidentReadNoInternalName(t *testing.T) {
 	t.Parallel()
-	s, _ := newSecretStory(t)
-	s.Plan.Models = append(s.Plan.Models, plan.Model{Name: "preview-mini", Surfaces: []string{"api"}})
-	const title = "Flaw in large, Preview and preview-mini"
-	if got := s.HideInternalModels(title, nil); got != "Flaw in large, an internal model and preview-mini" {
-		t.Errorf("an outsider reads %q", got)
-	}
-	if got := s.HideInternalModels(title, []string{"preview"}); got != title {
-		t.Errorf("a user of the internal model reads %q", got)
+	s, stop := newSecretStory(t)
+	s.NeedToKnow = true
+	want := map[string]string{"ann": "large medium", "globex-desk": "large", "acme-desk": "large", "initech-desk": "medium"}
+	s.expectModels(want)
+	s.lift(stop)
+	s.expectModels(want)
+}
+
+func TestNarrow_ADistillationIsAnotherModel(t *testing.T) {
+	t.Parallel()
+	s, stop := newSecretStory(t)
+	s.Plan.Models[0].Derivatives = []plan.Derivative{{Name: "student", Kind: "distillation"}, {Name: "latest", Kind: "alias"}}
+	for model, want := range map[string]int{"student": 0, "latest": 1} {
+		stop.Scope.Models = []string{model}
+		if got := s.Affected(notice.Dependants); len(got) != want {
+			t.Errorf("a stop of %s affects the dependants %v, which use large", model, got)
+		}
 	}
 }

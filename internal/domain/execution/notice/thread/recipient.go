@@ -9,7 +9,7 @@
 //   - A message that is due describes only the restrictions that affect its recipients. It names no
 //     caller, no pattern of a filter, and no reason except the public one.
 //   - A message to anyone but staff names only the models that its readers use. If these are not known, it names
-//     those that the plan offers outside the organization.
+//     those that the plan offers outside the organization. So does a message to staff about a need-to-know incident.
 package thread
 
 import (

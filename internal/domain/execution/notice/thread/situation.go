@@ -34,6 +34,7 @@ type Situation struct {
 
 	Exercise     bool
 	Closed       bool
+	NeedToKnow   bool // the incident has a need-to-know list
 	Confidential bool // no message leaves the organisation without an operator, except the last
 	AutoRelease  bool // a playbook releases the messages to customers
 	Quiet        bool // no first message is due; those that an operator sends still get their last
@@ -68,7 +69,7 @@ type Restriction struct {
 	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
 	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
 
-	Uses func(org, model string) Use // for each model in its scope; nil: not known yet
+	Uses func(org, model string) bool // whether the org has recorded calls to a model in its scope; nil: not known yet
 
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
@@ -172,8 +173,7 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 // ofOtherModels reports whether a restriction is of none of the models that the plan lists for a dependant.
 func (s *Situation) ofOtherModels(r *Restriction, models []string) bool {
 	return len(models) > 0 && len(r.Scope.Models) > 0 && !slices.ContainsFunc(r.Scope.Models, func(name string) bool {
-		m := s.Plan.Model(name)
-		return slices.Contains(models, name) || m != nil && slices.Contains(models, m.Name)
+		return slices.Contains(models, name) || slices.Contains(models, s.findUsedModel(name))
 	})
 }
 

@@ -383,6 +383,9 @@ func (s *Situation) fillFields(audience, kind string, about []*Restriction, befo
 			f.Instead = slicesx.Union(f.Instead, r.Instead)
 		}
 	}
+	if i := slices.Index(f.Model, unnamedInternal); i >= 0 { // It reads better at the end.
+		f.Model = append(slices.Delete(f.Model, i, i+1), unnamedInternal)
+	}
 	builtin := s.Plan.Template(audience, kind) == nil // a template of the plan may rely on plain times
 	if kind == notice.Last {
 		f.Since, f.Until = span(listed...)
