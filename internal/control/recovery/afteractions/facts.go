@@ -369,7 +369,7 @@ func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 		}
 		text += "; " + g.s.NameOf(a.By) + " " + verb + " it"
 	}
-	return api.Sentence{At: p.At, Text: text + ". Status of the approval request: " + p.State + ".", Entries: []uint64{p.Entry}}
+	return api.Sentence{At: p.At, Text: text + ". Status of the approval request: " + words.DescribeApprovalState(p.State) + ".", Entries: []uint64{p.Entry}}
 }
 
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.

@@ -214,26 +214,41 @@ func (w writer) writeSummary() {
 	if w.mayQuote("summary", w.title) {
 		sentences = append(sentences, words.EndSentence("We are reporting the incident “"+w.title+"”"))
 	}
-	description := w.Facts.Review.Findings.Description
-	if w.mayQuote("summary", description) {
-		sentences = append(sentences, words.EndSentence(description))
+	findings := &w.Facts.Review.Findings
+	quote := func(text string) {
+		if w.mayQuote("summary", text) {
+			sentences = append(sentences, words.EndSentence(text))
+		}
 	}
+	quote(findings.Description)
 	if len(w.Facts.Models) > 0 {
 		sentences = append(sentences, "The incident involved "+nameModels(w.Facts.Models)+".")
 	}
 	if t, isSet := w.times["started_at"]; isSet {
-		sentences = append(sentences, "The start of the incident was "+draft.FormatTimeSet(t)+" ("+t.Status+").")
+		sentences = append(sentences, "It began "+draft.FormatWhen(t)+".")
 	}
-	harms := slicesx.Filter(w.harms, func(f incident.Fact) bool { return f.Status != incident.FactRuledOut })
-	if len(harms) > 0 {
-		names := slicesx.Map(harms, func(f incident.Fact) string { return nameHarm(f.Harm) + " (" + f.Status + ")" })
-		sentences = append(sentences, "We have recorded this harm: "+words.And(names)+".")
+	if t, isSet := w.times["ended_at"]; isSet {
+		sentences = append(sentences, "It ended "+draft.FormatWhen(t)+".")
+	}
+	if slices.ContainsFunc(w.harms, func(f incident.Fact) bool { return f.Status != incident.FactRuledOut }) {
+		sentences = append(sentences, draft.DescribeHarms("The incident", w.harms))
+	}
+	if !w.hasField("affected") {
+		quote(findings.Affected)
+	}
+	if !w.hasField("root_cause") {
+		quote(findings.Cause)
 	}
 	sentences = append(sentences, w.describeStatus())
 	w.fills.addLine("summary", strings.Join(sentences, " "))
-	if description == "" {
+	if findings.Description == "" {
 		w.fills.addNote("summary", "Andon knows only these facts. Describe in your own words what happened, and to whom.")
 	}
+}
+
+// hasField reports whether any report of the regime has a field for a part of the record.
+func (w writer) hasField(fill string) bool {
+	return slices.ContainsFunc(w.Regime.Fields, func(x plan.RegimeField) bool { return x.Fill == fill })
 }
 
 func (h *Header) describeStatus() string {

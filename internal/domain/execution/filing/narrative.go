@@ -17,9 +17,11 @@ import (
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/signaltype"
+	"andon/trigger"
 )
 
 // step is one line of the chain of events.
@@ -106,8 +108,9 @@ func (w writer) listMilestones() (steps []step) {
 		if t.Status == estimated {
 			s.when += " (estimated)"
 		}
-		if signals := w.Facts.Signals; name == "first_signal_at" && len(signals) > 0 && signals[0].At.Sub(t.Value).Abs() < time.Second {
-			s.text = "The first sign of the incident was " + signaltype.One(signals[0].Type) + "."
+		first := slicesx.Find(w.Facts.Signals, func(x draft.Signal) bool { return x.Type != trigger.SignalFired })
+		if name == "first_signal_at" && first.At.Sub(t.Value).Abs() < time.Second {
+			s.text = "The first sign of the incident was " + signaltype.One(first.Type) + "."
 		}
 		if name == "contained_at" || name == "ended_at" || name == "resolved_at" { // They follow the measures of the same moment.
 			s.at = findEnd(t)
@@ -175,7 +178,7 @@ func describeMeasure(c *correction.Correction) string {
 		what := map[string]string{"input": "the prompts to ", "output": "the responses of "}[c.Params.Filter.Direction]
 		text = "We began to filter " + cmp.Or(what, "the prompts and responses of ") + models + callers + "."
 	default:
-		text = "We restricted " + models + callers + ", so that " + thread.Does(c) + "."
+		text = "We restricted " + models + callers + ", with this effect: " + thread.Does(c) + "."
 	}
 	return text
 }
@@ -295,7 +298,7 @@ func (w writer) describeNotice(n *notice.Notice) string {
 	case n.Kind == notice.Last:
 		return text + ", which said that restrictions had ended."
 	}
-	text += " about the restrictions on access."
+	text += ", which concerned the restrictions on access."
 	w.fills.addNote("response", "A notice about restrictions does not tell its recipients of the harm. If you must inform them of it, say whether you have.")
 	if n.Shown != nil && w.mayQuote("response", n.Shown.Reason) {
 		text += words.EndSentence(" The reason that it gave was “" + n.Shown.Reason + "”")

@@ -3,6 +3,7 @@ package filing
 import (
 	"testing"
 
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/recovery/afteraction/draft"
 )
@@ -18,7 +19,7 @@ func TestFill_SaysWhatANoticeTold(t *testing.T) {
 		n.Audience, n.Corrections = notice.Customers, []string{"c-1"}
 		r.Facts.Notices = append(r.Facts.Notices, notice.Notice{Written: n, ReleasedAt: parseTime("2026-12-01")})
 	}
-	expectText(t, r.Fill()["response"].Text, "about the restrictions on access. The reason that it gave was “We are investigating a fault.”\n",
+	expectText(t, r.Fill()["response"].Text, "concerned the restrictions on access. The reason that it gave was “We are investigating a fault.”\n",
 		"not included in this report", "said that restrictions had ended")
 }
 
@@ -30,4 +31,18 @@ func TestFill_QuotesThePostmortemsCause(t *testing.T) {
 	if got := r.Fill()["root_cause"].Text; got != r.Facts.Review.Findings.Cause {
 		t.Error(got)
 	}
+}
+
+func TestFill_StatementHasWhatTheRegimeHasNoFieldFor(t *testing.T) {
+	t.Parallel()
+	r := Record{Regime: findRegime("us-ca-sb53"), Facts: &draft.Facts{}}
+	r.Facts.Review.Findings.Cause = "A safeguard was removed"
+	r.Facts.Review.Findings.Affected = "Nobody was harmed"
+	expectText(t, r.Fill()["summary"].Text, "Nobody was harmed. A safeguard was removed.")
+}
+
+func TestVerdict_DatesTheDoubtsOfAnEndedMeasure(t *testing.T) {
+	t.Parallel()
+	h := assessment.History{Finding: assessment.Conclude("new_code"), IsApplied: true, HasEnded: true}
+	expectText(t, describeVerdict(h), "When it ended, our systems reported that")
 }

@@ -18,6 +18,8 @@ func describeVerdict(h assessment.History) (text string) {
 		text = " Our checks found that it was not fully effective, because " + h.Explain() + "."
 	case h.WasNeverEnforced():
 		text = " However, this measure was not enforced, because " + h.Explain() + "."
+	case len(h.Doubts) > 0 && h.HasEnded:
+		text = " We could not verify that it was effective. When it ended, our systems reported that " + h.Explain() + "."
 	case len(h.Doubts) > 0:
 		text = " We could not verify that it was effective, because " + h.Explain() + "."
 	case h.Verdict == api.VerdictPending && !h.HasEnded:

@@ -215,7 +215,7 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 	}
 	value := ""
 	if n := v.Exposure.Requests; n != nil {
-		value = words.Plural(*n, "request") + " served after the first signal that the containing correction would have covered"
+		value = words.Plural(*n, "request") + " served after the first signal that the containment would have restricted"
 	}
 	exposure := figure("requests during the response", value, v.Exposure.Status, v.Exposure.Note)
 	if v.Exposure.Requests != nil {

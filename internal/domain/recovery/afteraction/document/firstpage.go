@@ -50,10 +50,10 @@ func describeCause(v *api.AfterAction) []api.Sentence {
 }
 
 func describeFactors(v *api.AfterAction) string {
-	start := "The review also found that "
+	start := "The review also found these weaknesses: "
 	factors := v.Findings.LetThrough
 	if len(factors) == 0 {
-		start = "The audit log shows that "
+		start = "The audit log shows these weaknesses in the detection or the response: "
 		factors = slicesx.Map(v.Drafted, func(c api.DraftedCause) string { return c.Cause })
 	}
 	factors = slicesx.Filter(factors, func(name string) bool { return name != afteraction.NoCause })

@@ -78,7 +78,7 @@ func dropRepeats(sections []Section, id string) (out []Section) {
 		if s.Name == "timeline" {
 			s.Title = "Other events"
 			lines = append(lines, texts("To read every audit log entry: "+words.ShowPostmortem.On(id, "--full").Command())...)
-		} else if len(lines) < len(s.Lines) {
+		} else if len(lines) < len(s.Lines) && s.Name != "restrictions" { // The key events refer to that section by its title.
 			s.Title = "Other " + strings.ToLower(s.Title)
 		}
 		s.Lines = lines

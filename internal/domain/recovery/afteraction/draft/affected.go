@@ -98,8 +98,8 @@ var timeLayouts = map[string]string{"year": "2006", "month": "2006-01", "day": t
 // FormatTimeSet formats one of an incident's times as precisely as it is known.
 func FormatTimeSet(t incident.TimeSet) string { return t.Value.UTC().Format(timeLayouts[t.Precision]) }
 
-// formatWhen returns a phrase such as "on 2026-11-20 12:00 UTC" or "in 2026-11 (estimated)".
-func formatWhen(t incident.TimeSet) string {
+// FormatWhen returns a phrase such as "on 2026-11-20 12:00 UTC" or "in 2026-11 (estimated)".
+func FormatWhen(t incident.TimeSet) string {
 	if t.Precision == "second" {
 		t.Precision = "minute"
 	}
@@ -126,7 +126,7 @@ func (f *Facts) describeStart() []api.Sentence {
 	case !hasStart:
 		return sayUnknown("started_at", "The incident was detected on "+formatMinute(in.Detected)+", and its start is not known.")
 	}
-	text := "The incident began " + formatWhen(start) + ", and was detected on " + formatMinute(in.Detected)
+	text := "The incident began " + FormatWhen(start) + ", and was detected on " + formatMinute(in.Detected)
 	if isPrecise := start.Precision == "minute" || start.Precision == "second"; isPrecise && in.Detected.Sub(start.Value) >= time.Minute {
 		text += ", " + SpellDuration(in.Detected.Sub(start.Value)) + " later"
 	}
@@ -138,9 +138,9 @@ func (f *Facts) describeEnd() []api.Sentence {
 	end, hasEnd := f.Times["ended_at"]
 	switch {
 	case hasEnd && f.Ended.IsZero():
-		return makeSentences("It ended " + formatWhen(end) + ", but it is not resolved yet.")
+		return makeSentences("It ended " + FormatWhen(end) + ", but it is not resolved yet.")
 	case hasEnd:
-		return makeSentences("It ended " + formatWhen(end) + ".")
+		return makeSentences("It ended " + FormatWhen(end) + ".")
 	case f.Ended.IsZero():
 		return sayUnknown("ended_at", "It is not resolved yet, and no end has been recorded.")
 	}

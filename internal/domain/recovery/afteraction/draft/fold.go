@@ -71,7 +71,7 @@ func (f *Facts) summarizeNotices(all []unresolvedNotice) api.Sentence {
 	if more := len(silent) - maxNamed; more > 0 {
 		silent = append(silent[:maxNamed], words.Number(int64(more))+" more")
 	}
-	s.Text = words.Plural(int64(len(all)), "notice") + " (" + all[0].Audience + ")."
+	s.Text = words.Plural(int64(len(all)), "notice") + " (" + nameAudience(all[0].Audience) + ")."
 	for _, kind := range kinds {
 		s.Text += " " + words.Capital(kind) + ": " + strings.Join(ids[kind], ", ") + "."
 		if kind == unanswered && len(silent) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
@@ -61,7 +62,8 @@ func (f *Facts) describeImpact() []api.Sentence {
 	if f.Severity == "" {
 		return makeSentences("No incident was opened, so no harm was recorded.", f.Review.Findings.Description, f.describeModels(), f.Review.Findings.Affected)
 	}
-	out := slices.Concat(f.describeEvent(), makeSentences(words.Join(" ", f.describeHarms(), f.describeModels())), f.describeAffected(),
+	harms := DescribeHarms("This "+string(f.Severity)+" incident", f.Harms)
+	out := slices.Concat(f.describeEvent(), makeSentences(words.Join(" ", harms, f.describeModels())), f.describeAffected(),
 		f.describePeriod(), makeSentences(f.describeExposure()))
 	for _, filing := range f.Filings {
 		out = append(out, makeSentences(DescribeFiling(filing))...)
@@ -72,10 +74,10 @@ func (f *Facts) describeImpact() []api.Sentence {
 	return out
 }
 
-func (f *Facts) describeHarms() string {
-	subject := "This " + string(f.Severity) + " incident"
-	known := words.And(incident.NameHarms(f.Harms, incident.FactKnown))
-	suspected := words.And(incident.NameHarms(f.Harms, incident.FactSuspected))
+// DescribeHarms says which harms an incident is known or suspected to involve. subject names the incident.
+func DescribeHarms(subject string, harms []incident.Fact) string {
+	known := words.And(incident.NameHarms(harms, incident.FactKnown))
+	suspected := words.And(incident.NameHarms(harms, incident.FactSuspected))
 	switch {
 	case known != "" && suspected != "":
 		return subject + " involved " + known + ". It may also have involved " + suspected + ", but that is not confirmed."
@@ -100,7 +102,7 @@ func (f *Facts) describeExposure() string {
 	if n == nil || *n == 0 {
 		return ""
 	}
-	return "After the first signal, the gateways served " + words.Plural(*n, "request") + " that the containing correction would have covered."
+	return "After the first signal, the gateways served " + words.Plural(*n, "request") + " that the containment would have restricted."
 }
 
 // DescribeFiling says in a sentence whether a report to a regulator was sent in time.
@@ -146,6 +148,9 @@ func NameCorrection(c *correction.Correction) string {
 	name := cmp.Or(kindNouns[c.Kind], "a correction")
 	if len(c.Scope.Models) > 0 {
 		name += " on " + nameSome("model", c.Scope.Models)
+	}
+	if c.Action() == correction.ActionAllowOnly { // Its scope has the callers who keep their access.
+		return name + " for all but selected callers"
 	}
 	if !c.CoversWholeModels() {
 		name += " for some callers"
@@ -227,13 +232,19 @@ func (f *Facts) describeRestrictedPeriod() string {
 
 func (f *Facts) countSentNotices() string {
 	var sent int64
+	var audiences []string
 	for i := range f.Notices {
 		if f.Notices[i].Released() {
 			sent++
+			audiences = slicesx.AppendUnique(audiences, nameAudience(f.Notices[i].Audience))
 		}
 	}
 	if sent == 0 {
 		return "No notice has been sent through Andon."
 	}
-	return "Andon issued " + words.Plural(sent, "notice") + " about the incident."
+	return "Andon issued " + words.Plural(sent, "notice") + " about the incident, to " + words.And(audiences) + "."
 }
+
+var audienceNames = map[string]string{notice.Dependants: "dependent systems", notice.Named: "named contacts", notice.Public: "the public"}
+
+func nameAudience(audience string) string { return cmp.Or(audienceNames[audience], audience) }

@@ -119,10 +119,10 @@ func (f *Facts) describeMissedNotices() (out []api.Sentence) {
 	for _, key := range slices.Sorted(maps.Keys(byMissed)) {
 		ids := strings.Fields(key)
 		text := fmt.Sprintf("Notice %s did not reach %s, because nobody approved the draft before it became outdated and Andon withdrew it.",
-			key, words.Few(byMissed[key], maxNamed))
+			key, words.AndFew(byMissed[key], maxNamed))
 		if len(ids) > 1 {
 			text = fmt.Sprintf("None of %d draft notices (%s) reached %s, because nobody approved them before they became outdated and Andon withdrew them.",
-				len(ids), words.Few(ids, maxNamed), words.Few(byMissed[key], maxNamed))
+				len(ids), words.Few(ids, maxNamed), words.AndFew(byMissed[key], maxNamed))
 		}
 		out = append(out, api.Sentence{At: written[ids[0]], Text: text})
 	}

@@ -61,6 +61,9 @@ func (e *Entry) formatPassive(text string) string {
 	if e.By == "" {
 		return text
 	}
+	if open, isInParentheses := strings.CutSuffix(text, ")"); isInParentheses {
+		return open + "; by " + e.By + ")"
+	}
 	return strings.TrimSuffix(text, ".") + " (by " + e.By + ")"
 }
 
@@ -143,7 +146,7 @@ func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluat
 
 // isRoutine reports whether an entry only records a measurement, or the progress of a notice, a snapshot or a filing.
 func isRoutine(e *Entry) bool {
-	return hasPrefix(e, "effect.", "notice.", "evidence.due", "filing.written")
+	return len(e.Probed) > 0 || hasPrefix(e, "effect.", "notice.", "evidence.due", "filing.written")
 }
 
 // DescribeEvents returns the timeline without its routine entries, which other sections sum up.
@@ -239,8 +242,12 @@ func (f *Facts) describeCorrections() (out []api.Sentence) {
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
+			described := f.describeCorrection(&d.Correction, c.wordDependant, nil)
+			if impact := describeCallerImpact(&d.Correction, nil); strings.Contains(text, impact) {
+				described = strings.Replace(described, impact, "", 1)
+			}
 			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s %s",
-				d.ID, f.describeCorrection(&d.Correction, c.wordDependant, nil), describeVerdict(d.Assessed), f.describeDuration(d.Times))
+				d.ID, described, describeVerdict(d.Assessed), f.describeDuration(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})

@@ -13,7 +13,7 @@ func formatVerdictTime(t time.Time) string { return t.UTC().Format("2006-01-02 1
 
 // describeVerdict says whether a correction is known to work, and when that was different.
 func describeVerdict(h assessment.History) string {
-	text := "The correction " + h.Describe() + "."
+	text := "The correction " + describeLastVerdict(h) + "."
 	if failures := h.ListEarlier(api.VerdictFailed); len(failures) > 0 {
 		text += " It had failed " + describeLapses(failures)
 	}
@@ -21,6 +21,14 @@ func describeVerdict(h assessment.History) string {
 		text += " It was not verified " + describeLapses(doubts)
 	}
 	return text
+}
+
+// describeLastVerdict dates the doubts of an ended correction, because they may no longer be true.
+func describeLastVerdict(h assessment.History) string {
+	if h.HasEnded && !h.IsVerified() && !h.HasFailed() && len(h.Doubts) > 0 {
+		return "was not verified when it ended. At that time, Andon reported that " + h.Explain()
+	}
+	return h.Describe()
 }
 
 func describeLapses(lapses []assessment.Lapse) string {
@@ -50,7 +58,7 @@ func (f *Facts) describeDoubtful() string {
 	first := &doubtful[0]
 	text := words.Capital(NameCorrection(&first.Correction))
 	if len(first.Assessed.Doubts) > 0 {
-		text += " " + first.Assessed.Describe() + "."
+		text += " " + describeLastVerdict(first.Assessed) + "."
 	} else {
 		text += " had failed " + describeLapses(first.Assessed.Recorded.ListFailures())
 	}
