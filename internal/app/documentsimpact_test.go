@@ -47,7 +47,8 @@ func TestDocuments_ShareWhoWasAffectedAndWhy(t *testing.T) {
 	in.says(in.printed("postmortems", "show", "i-1"), "postmortems update i-1 --cause TEXT")
 
 	in.printed("postmortems", "update", "i-1", "--cause", breachCause)
-	in.colleague("oncall-9", "responder").opens("/after-actions/i-1/edit?edit=1").presses("Save draft", "affected", breachAffected)
+	in.colleague("oncall-9", "responder").opens("/after-actions/i-1").reads(breachCause, "incidents time i-1 ended_at").
+		follows("Record it").presses("Save draft", "affected", breachAffected)
 	filing := in.printed("filings", "export", "f-1")
 	in.says(filing, breachAffected, "at least 3 (estimated)", "- Date: 20")
 	for _, text := range []string{in.printed("postmortems", "export", "i-1", "--summary"), in.printed("plan", "report", "--board")} {

@@ -138,7 +138,7 @@ func (f *Facts) describeEnd() []api.Sentence {
 	end, hasEnd := f.Times["ended_at"]
 	switch {
 	case hasEnd && f.Ended.IsZero():
-		return makeSentences("It ended " + FormatWhen(end) + ", but it is not resolved yet.")
+		return makeSentences("It ended " + FormatWhen(end) + ", but the response is not finished yet.")
 	case hasEnd:
 		return makeSentences("It ended " + FormatWhen(end) + ".")
 	case f.Ended.IsZero():
