@@ -43,12 +43,13 @@ func TestDocuments_ShareWhoWasAffectedAndWhy(t *testing.T) {
 	in.eventually("the counts", func() bool { return in.readServed().Requests == 3 })
 	summary := in.printed("postmortems", "export", "i-1", "--summary")
 	in.says(summary, "One customer saw the address of another.", "at least 3 requests from 1 organization", "3 hours later",
-		"postmortems update ID --affected", "postmortems update ID --cause", "incidents time ID ended")
+		"postmortems update INCIDENT --affected", "postmortems update INCIDENT --cause")
+	in.says(in.printed("postmortems", "export", "i-1"), "\nandon incidents time i-1 ended_at TIME")
 	in.says(in.printed("postmortems", "show", "i-1"), "postmortems update i-1 --cause TEXT")
 
 	in.printed("postmortems", "update", "i-1", "--cause", breachCause)
-	in.colleague("oncall-9", "responder").opens("/after-actions/i-1").reads(breachCause, "incidents time i-1 ended_at").
-		follows("Record it").presses("Save draft", "affected", breachAffected)
+	responder := in.colleague("oncall-9", "responder")
+	responder.opens("/after-actions/i-1").reads(breachCause).follows("Record it").presses("Save draft", "affected", breachAffected)
 	filing := in.printed("filings", "export", "f-1")
 	in.says(filing, breachAffected, "at least 3 (estimated)", "- Date: 20")
 	for _, text := range []string{in.printed("postmortems", "export", "i-1", "--summary"), in.printed("plan", "report", "--board")} {
@@ -58,7 +59,7 @@ func TestDocuments_ShareWhoWasAffectedAndWhy(t *testing.T) {
 		}
 	}
 
-	in.printed("incidents", "time", "i-1", "ended_at", time.Now().Add(-time.Hour).UTC().Format("2006-01-02T15:04Z"), "--reason", "r")
+	responder.opens("/after-actions/i-1/edit?edit=1").presses("Save draft", "ended_at", time.Now().Add(-time.Hour).UTC().Format("2006-01-02T15:04"))
 	in.says(in.printed("postmortems", "export", "i-1", "--summary"), "It ended on ", "number of requests during the incident is unknown")
 }
 

@@ -80,14 +80,6 @@ func (d *postmortemData) Waivable() bool {
 // After returns the position from which the ledger's page begins with an entry.
 func (d *postmortemData) After(entry uint64) uint64 { return entry + 1 }
 
-// TimeCommand returns the command that records an unknown time, or "" if the item is a field of the postmortem's form.
-func (d *postmortemData) TimeCommand(item string) string {
-	if !document.IsTime(item) {
-		return ""
-	}
-	return document.Command(d.ID, item)
-}
-
 // Sections returns the parts of the document, with long ones cut short.
 func (d *postmortemData) Sections() []document.Section {
 	const markupBytes = 80 // around a line or a link

@@ -145,7 +145,7 @@ func (v *visit) submitPostmortem() error {
 		return d.showForm(v, form)
 	}
 	failure, next := "Some of your answers were not saved. ", linkToPostmortem(d.ID)+"/edit?saved=1"
-	err = cmp.Or(d.saveFindings(v, form), d.saveDisclosure(v, form), d.saveActionItems(v, form))
+	err = cmp.Or(d.saveFindings(v, form), d.saveTimes(v, form), d.saveDisclosure(v, form), d.saveActionItems(v, form))
 	if err == nil && (do == "complete" || do == "close") {
 		failure, next = "Your answers were saved. ", d.Subject()
 		err = d.complete(v, form)
@@ -207,6 +207,25 @@ func (d *postmortemData) saveFindings(v *visit, form url.Values) (err error) {
 		_, err = send(v, ops.Send(ops.AnswerAfterAction, x, d.ID))
 	}
 	return err
+}
+
+// UnknownTimes returns the names of the incident's times that the first page lacks.
+func (d *postmortemData) UnknownTimes() []string {
+	return slicesx.Filter(slicesx.Map(d.Impact, func(s api.Sentence) string { return s.Unknown }), document.IsTime)
+}
+
+// saveTimes records the times that the form has filled in.
+func (d *postmortemData) saveTimes(v *visit, form url.Values) error {
+	for _, name := range d.UnknownTimes() {
+		if form.Get(name) == "" {
+			continue
+		}
+		change := incident.TimeChange{Name: name, Value: form.Get(name) + "Z", Reason: "recorded for the postmortem"}
+		if _, err := send(v, ops.Send(ops.SetTime, change, d.ID)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // saveDisclosure saves the disclosure decision if the form has changed it.

@@ -37,7 +37,7 @@ func (r *report) addAffected(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, afteractions.CountingTime)
 	defer cancel()
 	s := newSection("Who was affected", "These incidents were severe or did harm. The requests are all that the affected models answered "+
-		"during an incident, whether or not they caused harm.", "Incident", "Who was harmed", "Requests answered", "Cause")
+		"during an incident, whether or not they caused harm.", "Incident", "Who was harmed", "Requests answered", "Why it happened")
 	all := r.listIncidents()
 	for _, in := range all[:min(len(all), maxBoardIncidents)] {
 		if !in.isSevere() && !in.isHarmful() {

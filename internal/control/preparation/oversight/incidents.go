@@ -235,20 +235,27 @@ func (r *report) addIncidents() {
 		for _, harm := range incident.NameHarms(in.harms, incident.FactSuspected) {
 			harms = append(harms, "possibly "+harm)
 		}
-		status := "Ended"
-		if in.isOpen {
-			status = "Open"
-		}
 		var entries []uint64
 		if !r.Board {
 			entries = []uint64{in.entry}
 		}
 		s.addCited(entries, formatDay(in.opened), in.title, string(in.severity), words.Capital(cmp.Or(words.And(harms), "none recorded")),
-			words.Capital(cmp.Or(words.And(in.causes), "not recorded")), status)
+			words.Capital(cmp.Or(words.And(in.causes), in.cause, "not recorded")), r.describeStatus(in))
 	}
 	if len(s.Rows) > 0 {
 		r.add(s)
 	}
+}
+
+// describeStatus says whether the response has finished, and whether it has left restrictions behind.
+func (r *report) describeStatus(in *incidentRow) string {
+	if in.isOpen {
+		return "Open"
+	}
+	if from, until := in.measured.Restricted(r.At); !from.IsZero() && until.IsZero() {
+		return "Resolved, but restrictions are still active"
+	}
+	return "Resolved"
 }
 
 // addTrends compares the period with the equally long one before it.

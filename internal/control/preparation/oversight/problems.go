@@ -48,8 +48,12 @@ func (r *report) findProblems(ctx context.Context, actions api.CorrectiveActionL
 	r.View(r.findActuatorProblems)
 	r.findFailedCorrections()
 	r.findBypassedSources()
-	for _, name := range r.listUnservedSurfaces() {
-		r.addProblem("The plan lists the surface "+name+", but no gateway or API key serves it. A correction for that surface would restrict nothing.", "The plan")
+	if names := r.listUnservedSurfaces(); len(names) > 0 {
+		text := "The plan lists the surface " + names[0] + ", but no gateway or API key serves it. A correction for that surface would restrict nothing."
+		if len(names) > 1 {
+			text += " The same is true of " + words.And(names[1:]) + "."
+		}
+		r.addProblem(text, "The plan")
 	}
 	if n := len(slicesx.Filter(actions.Actions, func(a api.CorrectiveAction) bool { return a.Late })); n > 0 {
 		r.addProblem("Postmortems have "+formatCount(n, "overdue action item")+".", "Open action items")

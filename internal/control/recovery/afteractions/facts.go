@@ -333,6 +333,7 @@ func (g *gatherer) addWaits() {
 	for _, k := range g.s.Evaluations.All() {
 		if slices.Contains(g.parts, k.Incident) {
 			about = append(about, k.ID)
+			g.addEval(k)
 		}
 	}
 	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })

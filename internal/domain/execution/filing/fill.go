@@ -186,7 +186,10 @@ func (w writer) writeTimes() {
 		t, isSet := w.times[name]
 		fill := Fill{Certainty: unknown}
 		if isSet {
-			fill = Fill{Text: draft.FormatTimeSet(t) + " (" + t.Status + ")", Certainty: t.Status}
+			fill = Fill{Text: draft.FormatTimeSet(t), Certainty: t.Status}
+		}
+		if isSet && t.Status != known {
+			fill.Text += " (" + t.Status + ")"
 		}
 		if fill.Certainty != known {
 			fill.Notes = []string{"If you know the time, record it: " + w.suggestTime(name)}
@@ -238,6 +241,9 @@ func (w writer) writeSummary() {
 	}
 	if !w.hasField("root_cause") {
 		quote(findings.Cause)
+	}
+	if !w.hasField("response") {
+		sentences = append(sentences, w.summarizeMeasures()...)
 	}
 	sentences = append(sentences, w.describeStatus())
 	w.fills.addLine("summary", strings.Join(sentences, " "))

@@ -30,6 +30,7 @@ type step struct {
 	when string // at, as precisely as it is known
 	text string
 
+	isStop  bool
 	outcome string // what the list of measures adds to the text
 }
 
@@ -132,6 +133,7 @@ func (w writer) listCorrections() (steps []step) {
 			first.Params.Level = c.Levels[0].Level
 		}
 		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&first)+describeVerdict(c.Assessed)+describeLevelChanges(c.Levels))
+		s.isStop = c.Kind == correction.Stop
 		if times.Until.IsZero() {
 			s.outcome = describeStanding(c.Assessed)
 		} else {
@@ -158,6 +160,24 @@ func describeLevelChanges(levels []effect.LevelSince) (text string) {
 		}
 	}
 	return text
+}
+
+// maxSummarized is how many measures a summary states.
+const maxSummarized = 3
+
+// summarizeMeasures returns the stops, or the other measures if there was no stop.
+func (w writer) summarizeMeasures() (sentences []string) {
+	steps := w.listCorrections()
+	if stops := slicesx.Filter(steps, func(s step) bool { return s.isStop }); len(stops) > 0 {
+		steps = stops
+	}
+	for _, s := range steps[:min(len(steps), maxSummarized)] {
+		sentences = append(sentences, words.Join(" ", "At "+s.when+", we"+strings.TrimPrefix(s.text, "We"), s.outcome))
+	}
+	if more := len(steps) - maxSummarized; more > 0 {
+		sentences = append(sentences, "We took "+words.Plural(int64(more), "more such measure")+".")
+	}
+	return sentences
 }
 
 // describeMeasure says what a correction does. It gives no pattern and no caller's name.

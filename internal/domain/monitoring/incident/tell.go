@@ -60,12 +60,11 @@ func told(text, more string) Told {
 }
 
 // cite puts a text that an outsider may have written in quotation marks, so that it cannot pass for Andon's words.
-// Line breaks become spaces.
 func cite(text string) string {
 	if text == "" {
 		return ""
 	}
-	return strconv.Quote(strings.Join(strings.Fields(text), " "))
+	return strconv.Quote(text)
 }
 
 // CiteSource names the source of a signal in a sentence. It needs no quotation marks if it is one word.

@@ -33,6 +33,7 @@ var Titles = map[string]string{
 	"origins": "Root cause", "let_through": "Contributing factors", "surprised": "What surprised us", "went_well": "What went well",
 	"actions": "Action items", "plan": "Plan changes", "disclosure": "Disclosure",
 	"description": "What happened", "affected": "Who was harmed", "cause": "Why it happened",
+	"started_at": "Start of the incident", "ended_at": "End of the incident",
 }
 
 // Command returns a command that answers an item of Titles or records a time, with placeholders in capitals.

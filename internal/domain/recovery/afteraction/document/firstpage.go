@@ -1,6 +1,7 @@
 package document
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +28,7 @@ func listFirstPage(v *api.AfterAction) []Section {
 	return []Section{
 		newSection("overview", "Impact", v.Impact),
 		newSection("cause", "Cause", describeCause(v)),
-		newSection("response", "Actions", append(describeResponse(v), describeFollowUp(v)...)),
+		newSection("response", "Actions", slices.Concat(describeResponse(v), texts(describeFactors(v)), describeFollowUp(v))),
 	}
 }
 
@@ -46,11 +47,11 @@ func describeCause(v *api.AfterAction) []api.Sentence {
 	if len(v.Threats) > 0 {
 		threat = "The incident matched the threat " + strings.Join(v.Threats, " and the threat ") + " in the response plan."
 	}
-	return append(lines, texts(describeFactors(v), threat)...)
+	return append(lines, texts(threat)...)
 }
 
 func describeFactors(v *api.AfterAction) string {
-	start := "The review also found these weaknesses: "
+	start := "The review found these weaknesses: "
 	factors := v.Findings.LetThrough
 	if len(factors) == 0 {
 		start = "The audit log shows these weaknesses in the detection or the response: "

@@ -38,25 +38,32 @@ type Export struct {
 
 // NewExport returns a whole postmortem, in which nothing is said twice.
 func NewExport(v *api.AfterAction) *Export {
-	return &Export{Title: Plain(v.Title), Head: Head(v), Sections: explainUnknown(dropRepeats(Sections(v), v.ID))}
+	return &Export{Title: Plain(v.Title), Head: Head(v), Sections: explainUnknown(dropRepeats(Sections(v), v.ID), v.ID)}
 }
 
-// NewSummary returns only the first page of a postmortem.
+// NewSummary returns only the first page of a postmortem. It names no record, so its commands have a placeholder.
 func NewSummary(v *api.AfterAction) *Export {
-	return &Export{Title: Plain(v.Title), Head: []string{Plain(describeForSummary(v))}, Sections: explainUnknown(listFirstPage(v))}
+	return &Export{Title: Plain(v.Title), Head: []string{Plain(describeForSummary(v))}, Sections: explainUnknown(listFirstPage(v), "INCIDENT")}
 }
 
-// explainUnknown says how to record what a draft's first page lacks. That page names no record, so the commands have a
-// placeholder for the ID.
-func explainUnknown(sections []Section) []Section {
+// unknownSection names the section with the commands that record what a draft's first page lacks.
+const unknownSection = "unknown"
+
+// explainUnknown adds that section, unless the first page lacks nothing.
+func explainUnknown(sections []Section, id string) []Section {
+	commands := ""
 	for _, s := range sections {
-		for i, line := range s.Lines {
-			if line.Unknown != "" {
-				s.Lines[i].Text += " To record it: " + Command("ID", line.Unknown)
+		for _, line := range s.Lines {
+			if Titles[line.Unknown] != "" {
+				commands += Plain(Command(id, line.Unknown)) + "\n"
 			}
 		}
 	}
-	return sections
+	if commands == "" {
+		return sections
+	}
+	return append(sections, Section{Name: unknownSection, Title: "Left to record", Code: commands,
+		Lines: texts("These commands record the facts that the first page still lacks.")})
 }
 
 // dropRepeats removes the lines of the full record that an earlier section already has, and the sections that this
@@ -123,7 +130,11 @@ func (x *Export) Markdown() []byte {
 			for strings.Contains(s.Code, fence) {
 				fence += "`"
 			}
-			fmt.Fprintf(&b, "\n%syaml\n%s%[1]s\n", fence, s.Code)
+			language := "yaml"
+			if s.Name == unknownSection {
+				language = "sh"
+			}
+			fmt.Fprintf(&b, "\n%s%s\n%s%[1]s\n", fence, language, s.Code)
 		}
 	}
 	return b.Bytes()

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/measure"
 )
 
 func TestFirstPage_PrefersTheRecordedEnd(t *testing.T) {
@@ -30,4 +31,16 @@ func TestFirstPage_CountsNobodyWithoutRecords(t *testing.T) {
 	if got := describeServed(&api.Served{}); !strings.Contains(got, "answered 0 requests") {
 		t.Error(got)
 	}
+}
+
+func TestFirstPage_SaysWhichModelsHaveReturned(t *testing.T) {
+	t.Parallel()
+	f := late(t, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"]},"reason":"r"}`)
+	other := f.Corrections[0]
+	other.Scope.Models = []string{"preview"}
+	f.Models = []string{"large", "preview"}
+	f.Corrections = append(f.Corrections, other)
+	f.Measured.Restrictions = append(f.Measured.Restrictions, &measure.Restriction{From: minute(140)})
+	same(t, "access", f.describeRestrictedPeriod(),
+		"The restrictions on the model large ended on 2026-11-20 16:50 UTC. Access to the model preview is still restricted.")
 }

@@ -56,6 +56,7 @@ type Facts struct {
 	NoContact   []string            // NoContact lists the affected organizations without a contact.
 	Exceptions  []api.Sentence      // Exceptions describes the requests to exempt an eval from corrections.
 	Unmet       []api.Sentence      // Unmet describes evals and criteria that were unmet at a lift or at the end.
+	Evals       []EvalResult
 	Refusals    []Refusal
 	Unreviewed  []api.Review // Unreviewed lists the hard stops and uses of break-glass without a verdict.
 	Unjustified []string     // Unjustified lists the hard stops that a review found unjustified.
@@ -128,6 +129,12 @@ type Dependant struct {
 	Entry uint64 // Entry is the entry that created the stop.
 
 	Assessed assessment.History
+}
+
+// EvalResult is the last result of an eval, if that has passed or failed.
+type EvalResult struct {
+	Model, State, Summary string
+	EndedAt               time.Time
 }
 
 // Wait is a period in which the response waited for a person.

@@ -12,7 +12,10 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/mention"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -161,15 +164,15 @@ func NameCorrection(c *correction.Correction) string {
 // describeResponse says which corrections were applied, how soon, whether they worked, and whether they have ended.
 func (f *Facts) describeResponse() []api.Sentence {
 	if len(f.Corrections) == 0 {
-		return makeSentences("No correction was applied.", f.countSentNotices())
+		return makeSentences("No correction was applied.", f.describeWhoWasTold())
 	}
 	var names []string
 	for i := range f.Corrections {
 		names = slicesx.AppendUnique(names, NameCorrection(&f.Corrections[i].Correction))
 	}
 	applied := "The response used " + words.Plural(int64(len(f.Corrections)), "correction") + ": " + words.AndFew(names, maxOnFirstPage) + "."
-	return makeSentences(words.Join(" ", applied, f.describeFirstCorrection()), f.describeDoubtful(), f.describeRestrictedPeriod(),
-		f.describeEarlyLifts(), f.countSentNotices())
+	return makeSentences(words.Join(" ", applied, f.describeFirstCorrection()), f.describeDoubtful(), f.describeEvals(), f.describeRestrictedPeriod(),
+		f.describeEarlyLifts(), f.describeWhoWasTold())
 }
 
 // describeEarlyLifts says whether access returned before its conditions were met.
@@ -219,30 +222,73 @@ func (f *Facts) describeFirstCorrection() string {
 	}
 }
 
+// describeEvals gives the last result of each eval.
+func (f *Facts) describeEvals() string {
+	var sentences []string
+	for _, e := range f.Evals[:min(len(f.Evals), maxOnFirstPage)] {
+		text := "An eval of the fix for " + e.Model + " " + e.State + " on " + formatMinute(e.EndedAt)
+		if e.Summary != "" && len(mention.FindInternal(e.Summary)) == 0 {
+			text += ": " + e.Summary
+		}
+		sentences = append(sentences, words.EndSentence(text))
+	}
+	return strings.Join(sentences, " ")
+}
+
 func (f *Facts) describeRestrictedPeriod() string {
 	from, until := f.Measured.Restricted(f.Now)
 	switch {
 	case from.IsZero():
 		return ""
-	case until.IsZero():
-		return "Access is still restricted."
+	case !until.IsZero():
+		return "The last restriction ended on " + formatMinute(until) + ", " + SpellDuration(until.Sub(from)) + " after the first began."
 	}
-	return "The last restriction ended " + SpellDuration(until.Sub(from)) + " after the first began."
-}
-
-func (f *Facts) countSentNotices() string {
-	var sent int64
-	var audiences []string
-	for i := range f.Notices {
-		if f.Notices[i].Released() {
-			sent++
-			audiences = slicesx.AppendUnique(audiences, nameAudience(f.Notices[i].Audience))
+	var ended, restricted []string
+	var last time.Time
+	for _, model := range f.Models {
+		began, end := f.findRestrictedPeriod(model)
+		if !end.IsZero() {
+			ended = append(ended, model)
+			last = timex.Later(last, end)
+		} else if !began.IsZero() {
+			restricted = append(restricted, model)
 		}
 	}
-	if sent == 0 {
-		return "No notice has been sent through Andon."
+	text := "Access is still restricted."
+	if len(restricted) > 0 {
+		text = "Access to " + nameSome("model", restricted) + " is still restricted."
 	}
-	return "Andon issued " + words.Plural(sent, "notice") + " about the incident, to " + words.And(audiences) + "."
+	if len(ended) > 0 {
+		text = "The restrictions on " + nameSome("model", ended) + " ended on " + formatMinute(last) + ". " + text
+	}
+	return text
+}
+
+// findRestrictedPeriod is measure.Incident.Restricted for the corrections that name a model or apply to all models.
+func (f *Facts) findRestrictedPeriod(model string) (from, until time.Time) {
+	var its measure.Incident
+	for i := range f.Corrections {
+		if models := f.Corrections[i].Scope.Models; len(models) == 0 || slices.Contains(models, model) {
+			its.Restrictions = append(its.Restrictions, f.Measured.Restrictions[i])
+		}
+	}
+	return its.Restricted(f.Now)
+}
+
+// describeWhoWasTold names the audiences outside the team. It leaves out the notices that are known to have reached nobody.
+func (f *Facts) describeWhoWasTold() string {
+	var audiences []string
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		reachedNobody := n.Totals != nil && n.Totals.Queued+n.Totals.Sent+n.Totals.Answered == 0 && (!n.Public || n.Exercise)
+		if n.Released() && n.Audience != notice.Staff && !reachedNobody {
+			audiences = slicesx.AppendUnique(audiences, nameAudience(n.Audience))
+		}
+	}
+	if len(audiences) == 0 {
+		return "Nobody outside the team has been sent a notice through Andon."
+	}
+	return "Andon issued notices to " + words.And(audiences) + "."
 }
 
 var audienceNames = map[string]string{notice.Dependants: "dependent systems", notice.Named: "named contacts", notice.Public: "the public"}

@@ -3,7 +3,9 @@ package draft
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,9 +24,24 @@ import (
 // startWithName lists the types of entries whose text starts with a name, which must keep its case.
 var startWithName = []string{"use.acknowledged", "notice.acknowledged"}
 
+// quotation finds the escaped texts with which the timeline cites outsiders.
+var quotation = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// joinQuotedLines replaces the escaped line breaks and tabs of a quotation by spaces.
+func joinQuotedLines(quoted string) string {
+	text, err := strconv.Unquote(quoted)
+	if err != nil {
+		return quoted
+	}
+	return strconv.Quote(strings.Join(strings.Fields(text), " "))
+}
+
 // formatSentence returns an entry as a sentence that names its operator.
 func (e *Entry) formatSentence() string {
 	text := strings.TrimSpace(e.Text)
+	if hasPrefix(e, "signal.", "triage.") {
+		text = quotation.ReplaceAllStringFunc(text, joinQuotedLines)
+	}
 	switch {
 	case e.Erased:
 		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
