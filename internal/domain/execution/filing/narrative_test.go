@@ -44,5 +44,5 @@ func TestFill_StatementHasWhatTheRegimeHasNoFieldFor(t *testing.T) {
 func TestVerdict_DatesTheDoubtsOfAnEndedMeasure(t *testing.T) {
 	t.Parallel()
 	h := assessment.History{Finding: assessment.Conclude("new_code"), IsApplied: true, HasEnded: true}
-	expectText(t, describeVerdict(h), "When it ended, our systems reported that")
+	expectText(t, describeVerdict(h), "as of the time when the measure ended")
 }

@@ -19,7 +19,7 @@ func describeVerdict(h assessment.History) (text string) {
 	case h.WasNeverEnforced():
 		text = " However, this measure was not enforced, because " + h.Explain() + "."
 	case len(h.Doubts) > 0 && h.HasEnded:
-		text = " We could not verify that it was effective. When it ended, our systems reported that " + h.Explain() + "."
+		text = " We could not verify that it was effective, because " + h.Explain() + " (as of the time when the measure ended)."
 	case len(h.Doubts) > 0:
 		text = " We could not verify that it was effective, because " + h.Explain() + "."
 	case h.Verdict == api.VerdictPending && !h.HasEnded:

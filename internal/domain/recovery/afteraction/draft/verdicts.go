@@ -26,7 +26,7 @@ func describeVerdict(h assessment.History) string {
 // describeLastVerdict dates the doubts of an ended correction, because they may no longer be true.
 func describeLastVerdict(h assessment.History) string {
 	if h.HasEnded && !h.IsVerified() && !h.HasFailed() && len(h.Doubts) > 0 {
-		return "was not verified when it ended. At that time, Andon reported that " + h.Explain()
+		return h.Describe() + " (as of the time when it ended)"
 	}
 	return h.Describe()
 }
