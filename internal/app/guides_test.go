@@ -263,8 +263,11 @@ type guideWalk struct {
 	ownFlags []string
 	// unhinted has the starts of commands that need no hint. The first command and andon status never do.
 	unhinted []string
-	// unprobed is the start of a command whose correction no probe can test. It must be verified after the next command.
-	unprobed string
+	// doubtsFrom and doubtsUntil are the starts of two commands between which corrections may have doubts. After every
+	// other command, including the second of them, all corrections must be verified.
+	doubtsFrom, doubtsUntil string
+	// prepare runs before each command, and returns what to type instead. It may be nil.
+	prepare func(command string) string
 	// values finds what the page writes in capitals, because it differs between runs. The value is the first group of the
 	// pattern in the hints so far.
 	values map[string]*regexp.Regexp
@@ -287,6 +290,7 @@ func (g *guideSite) followGuide(walk guideWalk) {
 	var hints []string
 	ranHooks := map[string]bool{}
 	count := 0
+	allowsDoubts := false
 	for _, block := range consoleBlock.FindAllStringSubmatch(manual(g.t)[walk.page], -1) {
 		for _, entry := range strings.Split("\n"+strings.ReplaceAll(block[1], "\\\n", ""), "\n$ ")[1:] {
 			command, want, _ := strings.Cut(entry, "\n")
@@ -301,12 +305,21 @@ func (g *guideSite) followGuide(walk guideWalk) {
 					hook()
 				}
 			}
+			if walk.doubtsFrom != "" {
+				allowsDoubts = (allowsDoubts || strings.HasPrefix(command, walk.doubtsFrom)) && !strings.HasPrefix(command, walk.doubtsUntil)
+			}
+			if walk.prepare != nil {
+				command = walk.prepare(command)
+			}
 			if count > 0 && !walk.isAllowed(command, hints) {
 				g.t.Errorf("%s was not suggested. The hints were:\n%s", command, strings.Join(hints, "\n"))
 			}
 			count++
 			for _, hint := range printedHint.FindAllStringSubmatch(g.checkCommand(walk, command, want), -1) {
 				hints = append(hints, hint[1])
+			}
+			if !allowsDoubts {
+				g.shell.expectNoDoubts(command)
 			}
 		}
 	}
@@ -337,9 +350,6 @@ func (g *guideSite) checkCommand(walk guideWalk, command, want string) (got stri
 	})
 	if !matches() {
 		g.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
-	}
-	if walk.unprobed == "" || !strings.HasPrefix(command, walk.unprobed) {
-		g.shell.expectNoDoubts(command)
 	}
 	return got
 }
