@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -133,7 +132,7 @@ func (f *frontierSite) findDraft(contact string) (id string) {
 			f.t.Fatal(err)
 		}
 		for _, n := range notices {
-			if n.State == "draft" && slices.ContainsFunc(n.Deliveries, func(d api.NoticeDelivery) bool { return d.Contact == contact }) {
+			if n.State == "held" && strings.Contains(f.mustRun("andon notices show "+n.ID), contact) {
 				id = n.ID
 				return true
 			}
