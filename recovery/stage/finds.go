@@ -41,5 +41,5 @@ func (t *term) isAboutFinds() bool {
 
 // IsAboutFinds reports whether the condition only tests the number or the rate of matches.
 func (r *Reading) IsAboutFinds() bool {
-	return strings.Contains(r.Text, Finds) && omitFinds(r.Text, Pass) == ""
+	return r.Text != "" && omitFinds(r.Text, Pass) == ""
 }

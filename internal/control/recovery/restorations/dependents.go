@@ -32,10 +32,8 @@ func restrictsSystem(p *plan.Plan, cor *correction.Correction, system *plan.Depe
 // listRestrictedOrgs returns the organizations of a dependent system that a correction neither omits nor exempts.
 func listRestrictedOrgs(cor *correction.Correction, system *plan.Dependant) []string {
 	return slicesx.Filter(system.Orgs, func(org string) bool {
-		for _, except := range cor.Except.Alternatives() {
-			if effect.OnlyOrgs(except) && slices.Contains(except.Orgs, org) {
-				return false
-			}
+		if effect.ExemptsOrg(cor, org) {
+			return false
 		}
 		isAllowlist := cor.Action() == correction.ActionAllowOnly
 		return len(cor.Scope.Orgs) == 0 || slices.Contains(cor.Scope.Orgs, org) != isAllowlist

@@ -134,10 +134,11 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 		}
 	}
 	if r.Open {
-		f.Gates = append(f.conditions(r, len(in.Gateways)), f.judge(r, in, x.Pass, stage.Pass)...)
+		terms := f.judge(r, in, x.Pass, stage.Pass)
 		if in.CannotMatch {
-			f.Gates = slices.DeleteFunc(f.Gates, func(g stage.Reading) bool { return g.Holds == stage.Yes && g.IsAboutFinds() })
+			terms = slices.DeleteFunc(terms, func(g stage.Reading) bool { return g.Holds == stage.Yes && g.IsAboutFinds() })
 		}
+		f.Gates = append(f.conditions(r, len(in.Gateways)), terms...)
 		for _, u := range in.Unmet {
 			f.Gates = append(f.Gates, u.Gate())
 		}
