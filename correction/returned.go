@@ -251,3 +251,11 @@ func (cl *Clause) checkScope() *FieldError {
 	}
 	return s.check("scope", true)
 }
+
+// ListJudges returns the judges of all open stages. An eval's judge appears once for each stage that has it.
+func (c *Correction) ListJudges() (judges []Judge) {
+	for i := range c.Returned {
+		judges = append(judges, c.Returned[i].Judges...)
+	}
+	return judges
+}

@@ -108,6 +108,12 @@ func (s *Scope) NamesCallers() bool {
 	return s.Has(DimOrgs | DimUsers | DimKeys | DimIPs | DimAttributes | DimLists)
 }
 
+// SelectsOnlyModels reports whether the correction's scope has only models and versions, and applies to all their
+// callers rather than a share of them. Unlike CoversWholeModels, it allows exceptions.
+func (c *Correction) SelectsOnlyModels() bool {
+	return c.Scope.HasOnly(DimModels|DimVersions) && (c.Share == 0 || c.Share == 1)
+}
+
 // CoversWholeModels reports whether the correction applies to every request to the models in its scope.
 func (c *Correction) CoversWholeModels() bool {
 	return c.Scope.HasOnly(DimModels) && c.Except == nil && (c.Share == 0 || c.Share == 1) && len(c.Returned) == 0

@@ -24,6 +24,12 @@ func (c *Correction) NeedsDeclaredUse() bool {
 	return len(c.Scope.UseCases) > 0 && c.Scope.Unknown != "include" && c.Action() != ActionAllowOnly
 }
 
+// IsNegligible reports whether a correction restricts almost no request to a model: it is in shadow mode, needs a
+// declared use case, or is a stop at L0.
+func (c *Correction) IsNegligible() bool {
+	return c.Mode == Shadow || c.NeedsDeclaredUse() || c.Level() == 0
+}
+
 // likeASCII matches the non-ASCII characters that FoldUse turns into ASCII or removes, and some
 // similar ones: wide, superscript, circled and invisible characters. A use case that has one
 // could be any.

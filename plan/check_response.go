@@ -40,7 +40,7 @@ func explainWeakContainment(all []correction.Correction) string {
 	var covered []string
 	for i := range all {
 		c := &all[i]
-		if c.NeedsDeclaredUse() || c.Mode == correction.Shadow || c.Level() == 0 {
+		if c.IsNegligible() {
 			continue
 		}
 		if len(c.Scope.Models) == 0 {
@@ -58,10 +58,10 @@ func explainWeakContainment(all []correction.Correction) string {
 			continue
 		}
 		switch {
-		case c.Mode == correction.Shadow:
-			return "restricts nobody" + where + ", because a correction in shadow mode only counts requests"
 		case c.NeedsDeclaredUse():
 			return "restricts almost nobody" + where + ", because it applies only to callers who declare the use case"
+		case c.IsNegligible() && c.Level() != 0:
+			return "restricts nobody" + where + ", because a correction in shadow mode only counts requests"
 		}
 	}
 	return ""

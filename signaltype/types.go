@@ -102,14 +102,14 @@ var known = []Type{
 		Values: map[string][]string{"direction": directions}},
 	{Name: TriggerFired, From: Gateway, Sender: "the control plane", Says: "a trigger in the plan fired (other triggers cannot count this type)", Fields: []string{"signal", "source"}},
 	{Name: ProviderEnforced, From: Outside, Sender: "provider webhooks", Says: "a provider warned about an account or user, or restricted one", Fields: []string{"event", "action", "id"}},
-	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert is firing in your monitoring system (its labels become the signal's data)"},
+	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert is firing in your monitoring system"},
 	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model finished", Fields: []string{"evaluation", "passed", "url"}},
 	{Name: EvaluationFailed, From: Outside, Sender: "evaluations", Says: "a model failed an evaluation", Fields: []string{"evaluation", "passed", "url"}},
 	{Name: ReportPublic, From: Outside, Sender: "the public report form", Public: true, Says: "a member of the public reported a problem", Fields: []string{"topic", "report"}},
 	{Name: ReportCustomer, From: Outside, Sender: "support staff, help desks", Says: "a customer reported a problem"},
 	{Name: ReportResearcher, From: Outside, Sender: "the public report form", Public: true, Says: "a researcher reported a vulnerability", Fields: []string{"topic", "report"}},
 	{Name: ConcernRaised, From: Outside, Sender: "operators", Says: "a staff member raised a concern"},
-	{Name: PeerAdvisory, From: Outside, Sender: "peers", Says: "a peer sent, updated or revoked a warning (triggers on this type apply nothing automatically)", Fields: []string{"bundle", "revoked"}},
+	{Name: PeerAdvisory, From: Outside, Sender: "peers", Says: "a peer sent, updated or revoked a warning", Fields: []string{"bundle", "revoked"}},
 }
 
 // All returns the known types, those of gateways first. Their lists must not be changed.

@@ -60,7 +60,7 @@ var allowedSearches = map[string][]string{
 		"internal/control/monitoring/casework/log.go finds",
 		"internal/control/execution/notices/write.go label",
 	},
-	"it finds an ID, a time, a placeholder or a command, whatever words surround it": {
+	"it finds an ID, a time, a quotation, a placeholder or a command, whatever words surround it": {
 		"internal/app/history/about.go remedyOf",
 		"internal/cli/term/prose.go suggested",
 		"internal/control/execution/notices/own.go checkTrue",
@@ -69,7 +69,9 @@ var allowedSearches = map[string][]string{
 		"internal/control/execution/notices/replace.go draftReplacement",
 		"internal/control/execution/notices/send.go filled",
 		"internal/control/state/event.go Tell",
+		"internal/domain/execution/notice/thread/text.go fillFields",
 		"internal/domain/execution/statuspage/render.go withoutPromise",
+		"internal/domain/recovery/afteraction/draft/sentences.go formatSentence",
 	},
 	"it hides a secret, whatever words surround it": {
 		"internal/domain/preparation/drill/conformance/outside/request.go describeResponse",

@@ -28,7 +28,7 @@ func foldLevelChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Or
 	if r == nil || r.EndRecorded() || r.Kind != correction.Stop || r.Params.Level != b.WasLevel {
 		return nil, fmt.Errorf("correction %q is not an active stop at level %q: %w", b.ID, b.WasLevel, api.ErrInconsistent)
 	}
-	next := b.ApplyLevel(r.Correction)
+	next := ApplyLevel(b, r.Correction)
 	o.Put = []correction.Correction{next.Ordered()}
 	return func() {
 		if b.Ratification != nil {
@@ -113,4 +113,17 @@ func (s *State) FindStopBlockingEval(eval *evaluation.Case) *Record {
 		}
 	}
 	return nil
+}
+
+// ApplyLevel returns a stop as it is after an entry of entry.TypeLevelChanged.
+func ApplyLevel(b entry.ChangedBody, stop correction.Correction) correction.Correction {
+	stop.Params.Level = b.Level
+	stop.Params.Drain = 0 // Only L2 has a drain period, and a stop that returns to L2 has no running requests.
+	if b.DropsExcept {
+		stop.Except = nil
+	}
+	if b.Except != nil {
+		stop.Except = b.Except
+	}
+	return stop
 }

@@ -40,7 +40,7 @@ func (c *Compiler) compileFilters(policy *correction.Policy, classifiers map[str
 	var staged []*correction.Correction
 	reused := 0
 	policy.Each(func(r *correction.Rule) bool {
-		if len(r.Correction.Returned) > 0 {
+		if len(r.Correction.ListJudges()) > 0 {
 			staged = append(staged, r.Correction)
 		}
 		if r.Filter() == nil && r.DisabledFeatures()&wire.AllTools == 0 && !r.DisablesNamedTools() {

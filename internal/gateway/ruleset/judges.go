@@ -17,11 +17,9 @@ type compiledJudge struct {
 func (c *Compiler) compileJudges(staged []*correction.Correction) map[string]compiledJudge {
 	compiled := map[string]compiledJudge{}
 	for _, cor := range staged {
-		for i := range cor.Returned {
-			for _, judge := range cor.Returned[i].Judges {
-				if compiled[judge.Eval].source == nil {
-					compiled[judge.Eval] = c.compileJudge(&judge)
-				}
+		for _, judge := range cor.ListJudges() {
+			if compiled[judge.Eval].source == nil {
+				compiled[judge.Eval] = c.compileJudge(&judge)
 			}
 		}
 	}

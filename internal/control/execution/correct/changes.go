@@ -229,7 +229,7 @@ func sparesUsers(except *correction.Scope) bool {
 // changedTo returns a correction as it is after a change.
 func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
 	if b.WasLevel != "" {
-		return new(b.ApplyLevel(r.Correction))
+		return new(state.ApplyLevel(*b, r.Correction))
 	}
 	next := r.Correction
 	if !b.ExpiresAt.IsZero() {

@@ -99,7 +99,7 @@ func (c *Service) setLevel(ctx context.Context, op *state.Operator, id string, x
 
 // raiseLevel raises a stop under the rules for a new stop at that level.
 func (c *Service) raiseLevel(ctx context.Context, op *state.Operator, stop correction.Correction, change levelChange, glass bool) error {
-	raised := entry.ChangedBody{Level: change.Level}.ApplyLevel(stop)
+	raised := state.ApplyLevel(entry.ChangedBody{Level: change.Level}, stop)
 	asNew := raised
 	asNew.ID = ""
 	asNew.AppliedAt = time.Time{}
@@ -188,7 +188,7 @@ func (c *Service) draftLevelChange(s *state.State, _ *state.Operator, change lev
 		if stop == r && change.Was == "L4" {
 			body.Except = findDroppedException(s, r, c.EarliestNow())
 		}
-		if err := validChange(body.ApplyLevel(stop.Correction), now); err != nil {
+		if err := validChange(state.ApplyLevel(body, stop.Correction), now); err != nil {
 			return nil, err
 		}
 		drafts = append(drafts, core.Draft{Kind: entry.TypeLevelChanged, Body: body})
@@ -267,7 +267,7 @@ func (c *Service) listLevelWarnings(s *state.State, id, level string) (warnings 
 		}
 		return warnings
 	}
-	raised := entry.ChangedBody{Level: level}.ApplyLevel(asAsked(s, r))
+	raised := state.ApplyLevel(entry.ChangedBody{Level: level}, asAsked(s, r))
 	if len(core.TermsAgainst(s, &raised)) > len(core.TermsAgainst(s, new(asAsked(s, r)))) {
 		warn("The contract terms of more customers forbid level " + level + ", or require notice before it. Check the terms in your plan.")
 	}

@@ -73,7 +73,7 @@ func stopsSameCallers(s *state.State, stop, main *state.Record) bool {
 		return false
 	}
 	hasSameScope := stop.Share == main.Share && reflect.DeepEqual(stop.Scope.Without(models), main.Scope.Without(models))
-	return hasSameScope || unreached.SelectsOnlyModels(&stop.Correction)
+	return hasSameScope || stop.SelectsOnlyModels()
 }
 
 // hasExceptions reports whether a stop exempts anyone but the dependent systems that their own stops still refuse.
@@ -104,7 +104,7 @@ func (c *Service) listServedDerivatives(s *state.State, r *state.Record) []unrea
 
 // suggestStop returns the command that stops another model like r. It is nil if r is only for some callers.
 func suggestStop(s *state.State, r *state.Record, model string) *api.Action {
-	if !unreached.SelectsOnlyModels(&r.Correction) {
+	if !r.SelectsOnlyModels() {
 		return nil
 	}
 	level := r.Params.Level

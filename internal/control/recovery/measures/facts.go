@@ -120,13 +120,13 @@ func RestrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.R
 
 // rateStrength says how much a correction restricted when it was applied.
 func rateStrength(s *state.State, r *state.Record) measure.Strength {
-	scope := s.AppliedTo(r)
+	applied := r.Correction
+	applied.Scope = s.AppliedTo(r)
 	refusesAll := r.Level() >= 2 || r.Action() == correction.ActionBlock
-	isSample := r.Share > 0 && r.Share < 1
 	switch {
-	case r.NeedsDeclaredUse() || r.Level() == 0:
+	case r.IsNegligible():
 		return measure.Negligible
-	case refusesAll && !isSample && scope.HasOnly(correction.DimModels|correction.DimVersions):
+	case refusesAll && applied.SelectsOnlyModels():
 		return measure.Complete
 	}
 	return measure.Partial

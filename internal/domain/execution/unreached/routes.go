@@ -15,12 +15,6 @@ const (
 	PartnerLevel = 4 // Andon asks partners to stop the model too.
 )
 
-// SelectsOnlyModels reports whether a stop's scope names no callers, so that a partner can apply it too.
-func SelectsOnlyModels(stop *correction.Correction) bool {
-	isShared := stop.Share != 0 && stop.Share != 1
-	return stop.Scope.HasOnly(correction.DimModels|correction.DimVersions) && !isShared
-}
-
 // Covers reports whether a stop's scope includes a served model, whoever the caller is.
 func Covers(stop *correction.Correction, m *effect.Model) bool {
 	models := stop.Scope.Models
@@ -98,7 +92,7 @@ type Host struct {
 
 // ListHosts returns the partners that host a stop's models, unless the stop is only for some callers. p may be nil.
 func ListHosts(stop *correction.Correction, p *plan.Plan) (hosts []Host) {
-	if p == nil || !SelectsOnlyModels(stop) {
+	if p == nil || !stop.SelectsOnlyModels() {
 		return nil
 	}
 	for i := range p.Partners {

@@ -66,8 +66,7 @@ func describeEvent(p *plan.Plan, t *plan.Trigger, fired *trigger.Fired, subject 
 		if kind.From != signaltype.Outside || fired.Count != 1 || subject != "" {
 			return "", ""
 		}
-		text, _, _ = strings.Cut(kind.Says, " (")
-		return words.Capital(text), ""
+		return words.Capital(kind.Says), ""
 	}
 	kind, _ = p.SignalType(t.Signal)
 	text = strings.Join(strings.Fields(cmp.Or(kind.Says, findIndicatorName(p, t))), " ")
