@@ -30,18 +30,16 @@ func TestSessionAgents_CapsEachSessionOnAllGateways(t *testing.T) {
 	id := p.apply(2, clampAll(`"session_agents":1`))
 	const path = "/v1/chat/completions"
 	body := turn("the same first message", 2)
-	awaitServed := func(g *Gateway, path, session string) {
-		p.await("the request to be served", func() bool { return send(t, g, path, body, "Andon-Session", session).status == http.StatusOK })
-	}
 
 	sessions := []string{"a", "b", "c", "d"}
-	ended := make(chan struct{}, len(sessions))
+	ended := make(chan answer, len(sessions))
 	for _, session := range sessions { // They all run at once, with one API key.
-		go func() {
-			awaitServed(gs[0], path+"?stall", session)
-			ended <- struct{}{}
-		}()
-		<-arrived
+		go func() { ended <- send(t, gs[0], path+"?stall", body, "Andon-Session", session) }()
+		select {
+		case <-arrived:
+		case refused := <-ended:
+			t.Fatalf("the only agent of session %s got %d %s", session, refused.status, refused.body)
+		}
 	}
 	for i, g := range gs {
 		second := send(t, g, path, chat("sim-large", "a subagent"), "Andon-Session", "a")
@@ -51,5 +49,7 @@ func TestSessionAgents_CapsEachSessionOnAllGateways(t *testing.T) {
 		release <- struct{}{}
 		<-ended
 	}
-	awaitServed(gs[1], path, "a")
+	p.await("the session's place to come free", func() bool {
+		return send(t, gs[1], path, body, "Andon-Session", "a").status == http.StatusOK
+	})
 }
