@@ -34,7 +34,7 @@ type PendingAct struct {
 	YourWord  string           `json:"your_word,omitempty"` // why your approval would not count
 	Evidence  *EvidenceWish    `json:"evidence,omitempty"`  // whether evidence is taken when the act is carried out
 
-	Excluded *Exclusion `json:"excluded_approvers,omitempty"` // set if an incident's marking leaves too few approvers
+	Excluded *Exclusion `json:"excluded_approvers,omitzero"` // set if an incident's marking leaves too few approvers
 
 	Document string `json:"document,omitempty"` // the filing that it would finalize, in Markdown; not in lists
 
@@ -218,7 +218,7 @@ type Trial struct {
 	Rules     []string         `json:"rules,omitempty"`                  // names of the rules that ask for this
 	Waiting   string           `json:"waiting,omitempty"`                // id of an open approval for the same act
 
-	Excluded *Exclusion `json:"excluded_approvers,omitempty"` // set if an incident's marking leaves too few approvers
+	Excluded *Exclusion `json:"excluded_approvers,omitzero"` // set if an incident's marking leaves too few approvers
 }
 
 // LacksApprovers reports whether too few operators can approve an open request. Operators who are added
