@@ -138,7 +138,18 @@ func (s *Situation) hits(p *Party, told []string) (out []*Restriction) {
 	}
 	all := slices.Clone(out)
 	return slices.DeleteFunc(out, func(r *Restriction) bool { // a dependant hears of its own fallback instead
-		return slices.ContainsFunc(all, func(own *Restriction) bool { return own.With == r.ID && slices.Equal(own.Scope.Models, r.Scope.Models) })
+		return slices.ContainsFunc(all, func(own *Restriction) bool { return own.With == r.ID && s.coversUsedModels(own, r, p) })
+	})
+}
+
+// coversUsedModels reports whether a dependent system's own stop has every model of the main stop that it uses.
+func (s *Situation) coversUsedModels(own, main *Restriction, p *Party) bool {
+	if len(main.Scope.Models) == 0 {
+		return len(own.Scope.Models) == 0
+	}
+	used := s.listUsed(main, p, nil)
+	return !slices.ContainsFunc(main.Scope.Models, func(model string) bool {
+		return slices.Contains(used, model) && !slices.Contains(own.Scope.Models, model)
 	})
 }
 

@@ -154,7 +154,11 @@ func first(f *notice.Fields, templates ...string) string {
 func Subject(text string) string {
 	const most = 78 // the recommended length of a line in a mail
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return Shorten(line, most, true)
+	subject := Shorten(line, most, true)
+	if lastSpace := strings.LastIndexByte(subject, ' '); subject != Shorten(line, len(line), true) && lastSpace > most/2 {
+		return subject[:lastSpace] + "…" // No word is cut in two.
+	}
+	return subject
 }
 
 // Shorten cuts a text to at most so many bytes, and removes characters that can mislead a reader.
