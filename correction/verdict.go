@@ -86,20 +86,27 @@ func (v *Verdict) Allowed() bool { return len(v.Refused) == 0 }
 //
 // A rule can name a fallback or "none". If it names neither, a stop permits the model's own
 // fallback and the other kinds permit none. If any refusing rule permits none, there is none;
-// otherwise the fallback of the most severe rule is used. The caller must also decide for the
-// fallback, which may be refused, too.
+// otherwise the fallback of the most severe rule is used. Of equally severe rules, the first that
+// names a fallback for certain organizations wins, or else the first. The caller must also decide
+// for the fallback, which may be refused, too.
 func (v *Verdict) Fallback(own string) string {
-	model := ""
-	for i, r := range v.Refused {
-		m := r.fallback(own)
-		if m == "" {
+	var chosen *Rule
+	for _, r := range v.Refused {
+		if r.fallback(own) == "" {
 			return ""
 		}
-		if i == 0 {
-			model = m
+		if chosen == nil || r.severity == chosen.severity && r.namesFallbackForOrgs() && !chosen.namesFallbackForOrgs() {
+			chosen = r
 		}
 	}
-	return model
+	if chosen == nil {
+		return ""
+	}
+	return chosen.fallback(own)
+}
+
+func (r *Rule) namesFallbackForOrgs() bool {
+	return r.Correction.Fallback != "" && len(r.Correction.Scope.Orgs) > 0
 }
 
 func (r *Rule) fallback(own string) string {

@@ -171,7 +171,7 @@ func TestLevel_DependentSystemsChangeWithTheirStop(t *testing.T) {
 		if verdict.Allowed() {
 			t.Errorf("at %s, the dependent system is not stopped", level)
 		}
-		if got := verdict.Fallback("other"); level != "L4" && got != own.Fallback {
+		if got := verdict.Fallback("other"); got != own.Fallback {
 			t.Errorf("at %s, the dependent system gets %q, want %q", level, got, own.Fallback)
 		}
 	}

@@ -33,7 +33,7 @@ playbooks:
       for: 12h
       corrections:
         - {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [vetted]}, fallback: globex-2, reason: "Temporary containment: only vetted callers can use the model, because it may have a dangerous capability."}
-        - {kind: capability, params: {disable: [code_execution, web_search]}, scope: {models: [globex-4-preview]}, reason: "Temporary containment: the preview model cannot run code or search the web."}
+        - {kind: access, params: {mode: allow_only}, scope: {models: [globex-4-preview], tiers: [vetted]}, fallback: none, reason: "Temporary containment: only vetted callers can use the preview model."}
     steps:
       - name: keep what is there
         evidence: {models: [globex-3, globex-4-preview], what: [orders, filters, refusals]}
@@ -45,10 +45,10 @@ playbooks:
       - name: only trusted callers
         if: {step: what now, is: [only trusted callers]}
         correction: {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [vetted]}, fallback: globex-2, reason: The model may have a dangerous capability.}
-      - name: take it away  # Without a fallback here, each model keeps its own.
+      - name: take it away
         if: {step: what now, is: [take it away]}
         confirm: true
-        correction: {kind: stop, params: {level: L4}, scope: {models: [globex-3, globex-4-preview]}, reason: The dangerous capability is confirmed.}
+        correction: {kind: stop, params: {level: L4}, scope: {models: [globex-3, globex-4-preview]}, fallback: globex-2, reason: The dangerous capability is confirmed.}
       - name: tell the authority
         if: {step: what now, is: [only trusted callers, take it away]}
         notice: {to: [authority-desk], text: A model was restricted because of a dangerous capability. A full report will follow.}

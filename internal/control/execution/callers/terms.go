@@ -83,7 +83,7 @@ func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest corr
 		first = append(first, one)
 		orgs = append(orgs, h.Orgs...)
 	}
-	if len(first) == 0 || cor.Level() == 4 { // L4 has no exceptions: of two stops, the earlier one's fallback is used
+	if len(first) == 0 || cor.Level() == 4 { // L4 has no exceptions: the fallback of a stop that names organizations wins
 		return rest, first
 	}
 	except := correction.Scope{}

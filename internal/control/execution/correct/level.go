@@ -275,12 +275,8 @@ func (c *Service) listLevelWarnings(s *state.State, id, level string) (warnings 
 		warn("A restoration has lifted this stop for some callers, and they keep their access.")
 	}
 	dependants := slicesx.Map(MadeWith(s, r, c.EarliestNow()), func(one *state.Record) string { return one.ID })
-	switch {
-	case level != "L4" || len(dependants) == 0:
-	case r.Fallback == correction.NoFallback:
+	if level == "L4" && len(dependants) > 0 && r.Fallback == correction.NoFallback {
 		warn("At L4, this stop's lack of a fallback also applies to dependent systems, so the callers of " + words.And(dependants) + " are refused.")
-	default:
-		warn("At L4, this stop also applies to dependent systems, so the callers of " + words.And(dependants) + " may get its fallback model instead of their own.")
 	}
 	return warnings
 }
