@@ -114,8 +114,7 @@ func TestGuide_InvestigateAbuse(t *testing.T) {
 	a.followGuide(guideWalk{
 		page:        "docs/guides/investigate-abuse.md",
 		maxCommands: 16,
-		doubtsFrom:  "andon filter --like", // No probe can test that filter, so it needs a real match.
-		doubtsUntil: "andon incidents status",
+		unverified:  map[string]string{"andon filter --like": "andon incidents status"}, // No probe can test that filter.
 		ownFlags:    []string{"--soak", "--samples", "--owner"},
 		values:      map[string]*regexp.Regexp{"USERS": regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)},
 		before: map[string]func(){

@@ -5,11 +5,13 @@ package app
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -120,6 +122,10 @@ var draftRecipients = map[string]string{
 	"n-7": "hospital-duty-desk",
 	"n-8": "acme-operations",
 	"n-9": "cloud-partner-desk",
+
+	"n-28": "hospital-duty-desk",
+	"n-29": "acme-operations",
+	"n-31": "cloud-partner-desk",
 }
 
 // findDraft waits for a draft to a contact, and returns its ID. That depends on how many updates staff have been sent.
@@ -194,13 +200,16 @@ func (f *frontierSite) deployFix() {
 	f.writeFile("uplift.yaml", block.FindStringSubmatch(manual(f.t)[withdrawalPage])[1])
 }
 
+// keepAllSending gives every stage its traffic. With this many organizations, a stage of 10% is practically never empty.
 func (f *frontierSite) keepAllSending() {
 	f.expectWithdrawn() // Neither the lower level nor the eval has let a caller in.
-	var requests []guideRequest
-	for _, request := range f.requests {
-		requests = append(requests, request)
+	keys := f.mustRun("for i in $(seq 120); do ANDON_TOKEN= andon keys create --org initech-$i --wait 0; done")
+	var others []guideRequest
+	for _, key := range regexp.MustCompile(`ak_\S+`).FindAllString(keys, -1) {
+		others = append(others, guideRequest{key: key, model: "globex-3"})
 	}
-	f.keepSending(requests...)
+	f.keepSending(others...)
+	f.keepSending(slices.Collect(maps.Values(f.requests))...)
 }
 
 // listMessages returns every email and webhook that Andon has sent.
@@ -225,12 +234,13 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	}
 	f.followGuide(guideWalk{
 		page:        withdrawalPage,
-		maxCommands: 47,
+		maxCommands: 50,
 		prepare:     f.prepareCommand,
 		unhinted:    []string{"andon "}, // Five operators take turns, so hints go to others than those who need them.
-		// The derivative and the partner are real gaps until the guide has closed them.
-		doubtsFrom:  "andon playbooks runs confirm",
-		doubtsUntil: "andon incidents task",
+		unverified: map[string]string{
+			"andon playbooks runs confirm": "andon incidents task",    // The derivative and the partner are real gaps.
+			"andon approvals approve a-4":  "andon restorations show", // Each short stage needs new probes.
+		},
 		before: map[string]func(){
 			"andon playbooks runs decide r-1": func() { f.expectServedBy("globex-2", "free", "hospital-network") },
 			"andon playbooks runs done":       func() { f.awaitOutput("andon playbooks runs show r-2", "'evaluate again' --note") },
@@ -242,13 +252,17 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	})
 
 	f.expectServedBy("globex-3-3", "hospital-network", "acme", "free")
-	for _, text := range []string{"dangerous capability", "Please stop serving globex-3", "We have deployed a corrected version"} {
+	for _, text := range []string{"dangerous capability", "Please stop serving globex-3", "You may resume serving globex-3"} {
 		if !retryUntil(t, func() bool { return strings.Contains(f.listMessages(), text) }) {
 			t.Errorf("no message says %q", text)
 		}
 	}
-	if messages := f.listMessages(); strings.Contains(messages, unreleasedModel) {
+	messages := f.listMessages()
+	if strings.Contains(messages, unreleasedModel) {
 		t.Errorf("a notice names the unreleased model:\n%s", messages)
+	}
+	if strings.Contains(messages, "We have stopped globex-3.") {
+		t.Errorf("a dependent system reads about both its own stop and the main one:\n%s", messages)
 	}
 	f.saveDocuments()
 }

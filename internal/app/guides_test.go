@@ -263,9 +263,9 @@ type guideWalk struct {
 	ownFlags []string
 	// unhinted has the starts of commands that need no hint. The first command and andon status never do.
 	unhinted []string
-	// doubtsFrom and doubtsUntil are the starts of two commands between which corrections may have doubts. After every
-	// other command, including the second of them, all corrections must be verified.
-	doubtsFrom, doubtsUntil string
+	// unverified maps the start of a command to that of a later one. Between them, corrections need not be verified.
+	// After every other command, including the later one, they must be.
+	unverified map[string]string
 	// prepare runs before each command, and returns what to type instead. It may be nil.
 	prepare func(command string) string
 	// values finds what the page writes in capitals, because it differs between runs. The value is the first group of the
@@ -290,7 +290,7 @@ func (g *guideSite) followGuide(walk guideWalk) {
 	var hints []string
 	ranHooks := map[string]bool{}
 	count := 0
-	allowsDoubts := false
+	unverifiedUntil := ""
 	for _, block := range consoleBlock.FindAllStringSubmatch(manual(g.t)[walk.page], -1) {
 		for _, entry := range strings.Split("\n"+strings.ReplaceAll(block[1], "\\\n", ""), "\n$ ")[1:] {
 			command, want, _ := strings.Cut(entry, "\n")
@@ -305,9 +305,7 @@ func (g *guideSite) followGuide(walk guideWalk) {
 					hook()
 				}
 			}
-			if walk.doubtsFrom != "" {
-				allowsDoubts = (allowsDoubts || strings.HasPrefix(command, walk.doubtsFrom)) && !strings.HasPrefix(command, walk.doubtsUntil)
-			}
+			unverifiedUntil = walk.findUnverifiedEnd(command, unverifiedUntil)
 			if walk.prepare != nil {
 				command = walk.prepare(command)
 			}
@@ -318,7 +316,7 @@ func (g *guideSite) followGuide(walk guideWalk) {
 			for _, hint := range printedHint.FindAllStringSubmatch(g.checkCommand(walk, command, want), -1) {
 				hints = append(hints, hint[1])
 			}
-			if !allowsDoubts {
+			if unverifiedUntil == "" {
 				g.shell.expectNoDoubts(command)
 			}
 		}
@@ -332,6 +330,20 @@ func (g *guideSite) followGuide(walk guideWalk) {
 			g.t.Errorf("no command of the guide starts with %q", start)
 		}
 	}
+}
+
+// findUnverifiedEnd returns the start of the command until which corrections need not be verified, or "" if they must
+// be after this one. until is the result for the previous command.
+func (walk guideWalk) findUnverifiedEnd(command, until string) string {
+	for start, end := range walk.unverified {
+		if strings.HasPrefix(command, start) {
+			return end
+		}
+	}
+	if strings.HasPrefix(command, until) {
+		return ""
+	}
+	return until
 }
 
 // checkCommand runs one command of a guide, compares its output with the page, and returns the output.
