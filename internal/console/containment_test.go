@@ -128,7 +128,7 @@ func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": silentFleet().Corrections[0], "/corrections/c-38/preview": p}
 	filter := api.Correction{Correction: correction.Correction{ID: "c-7", Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}}
 	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{filter}}
-	says(t, a.page(t, "/corrections/c-38/lift"), "May still be refused", "120 of these requests", "c-7", "Prompts and responses that")
+	says(t, a.page(t, "/corrections/c-38/lift"), "May still be refused", "120 of these requests", "c-7", "Prompts and responses filtered")
 }
 
 func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {

@@ -35,13 +35,13 @@ func describeVerdict(h assessment.History) (text string) {
 		text += " Our checks found that it " + finding + " " + describeLapses(failures)
 	}
 	if doubts := h.ListEarlier(api.VerdictDoubtful); len(doubts) > 0 {
-		text += " We could not verify it " + describeLapses(doubts)
+		text += " Its effect was in doubt " + describeLapses(doubts)
 	}
 	return text
 }
 
 func describeLapses(lapses []assessment.Lapse) string {
-	return assessment.DescribePeriods(lapses, FormatTime) + ", when our systems reported that " + assessment.Merge(lapses).Explain() + "."
+	return assessment.DescribePeriods(lapses, FormatTime) + ". At that time, our systems reported that " + assessment.Merge(lapses).Explain() + "."
 }
 
 // describeStanding says that a measure has not ended. Only a verified one is said to be in place.

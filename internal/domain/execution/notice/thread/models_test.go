@@ -83,7 +83,7 @@ func TestNarrow_AStopOfAnInternalModelReachesOnlyItsUsers(t *testing.T) {
 	stop.Scope.Models = []string{"preview"}
 	stop.Hit = func(org string) bool { return org == "acme" }
 	s.Plan.Dependants[0].Models = []string{"preview"}
-	s.expectModels(map[string]string{"ann": "preview", "globex-desk": "preview", "acme-desk": ""})
+	s.expectModels(map[string]string{"ann": "preview", "globex-desk": "preview"})
 }
 
 func TestNarrow_OutsideAudiences(t *testing.T) {

@@ -167,12 +167,15 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 	if len(p.Orgs) == 0 {
 		return r.With == ""
 	}
+	if !known && !r.names() && s.isOfUnusedInternalModels(r, p) {
+		return false // even if it has refused the party, which may have guessed the name
+	}
 	if (known || r.Hit != nil) && slices.ContainsFunc(p.Orgs, func(org string) bool {
 		return (known || r.Hit(org)) && (r.Reaches(org) || r.Links != nil && r.Links(org))
 	}) {
 		return true // whichever models the plan lists for it
 	}
-	if s.ofOtherModels(r, p.Models) || !known && !r.names() && s.isOfUnusedInternalModels(r, p) {
+	if s.ofOtherModels(r, p.Models) {
 		return false
 	}
 	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model
