@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,7 +45,7 @@ type evalsData struct {
 	Form     incidentForm // Act is "new", "upload" or the ID of an eval
 	Draft    url.Values   // the fields of the new eval
 	Models   []string
-	Versions []string          // of the draft's model
+	Versions []string          // of the draft's model; callers get the first
 	Pending  map[string]string // approval requests, by their subject
 	Ask      *whomToAsk
 }
@@ -116,8 +117,8 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 	return nil
 }
 
-// offerVersions lists the versions of the draft's model. For a newly chosen model, it assumes that callers
-// already get the fix, and that the incident happened on the latest other version.
+// offerVersions lists the versions of the draft's model. Andon does not know which one is faulty. For a newly chosen
+// model, it suggests versions only if callers get the latest one, as they do after a fix was deployed.
 func (d *evalsData) offerVersions(models []api.Model) {
 	d.Models = slicesx.Map(models, func(m api.Model) string { return m.Name })
 	model := slicesx.Find(models, func(m api.Model) bool { return m.Name == d.Draft.Get("model") })
@@ -125,12 +126,32 @@ func (d *evalsData) offerVersions(models []api.Model) {
 		return
 	}
 	others := slicesx.Filter(slicesx.SortUnique(slices.Collect(maps.Values(model.Versions))), func(name string) bool { return name != model.Version })
-	slices.Reverse(others)
+	slices.SortFunc(others, func(a, b string) int { return compareVersions(b, a) })
 	d.Versions = slices.Concat([]string{model.Version}, others)
-	if d.Draft.Get("versions_of") != model.Name {
+	if d.Draft.Get("versions_of") == model.Name {
+		return
+	}
+	d.Draft.Del("fix_version")
+	d.Draft.Del("incident_version")
+	if len(others) == 0 || compareVersions(model.Version, others[0]) > 0 {
 		d.Draft.Set("fix_version", model.Version)
 		d.Draft.Set("incident_version", d.Versions[min(1, len(others))])
 	}
+}
+
+// versionPart matches the numbers in a version's name, and the text between them.
+var versionPart = regexp.MustCompile(`\d+|\D+`)
+
+// compareVersions orders the names of versions, so that m-9 comes before m-10.
+func compareVersions(a, b string) int {
+	return slices.CompareFunc(versionPart.FindAllString(a, -1), versionPart.FindAllString(b, -1), func(x, y string) int {
+		m, errX := strconv.Atoi(x)
+		n, errY := strconv.Atoi(y)
+		if errX != nil || errY != nil {
+			return cmp.Compare(x, y)
+		}
+		return cmp.Compare(m, n)
+	})
 }
 
 // Field returns a field of the new eval.
@@ -156,6 +177,8 @@ func encodeEval(form url.Values) ([]byte, error) {
 		return nil, problem("invalid_field", "Choose a model, and enter a prompt and the text that makes a response fail.")
 	case f.Model != form.Get("versions_of"):
 		return nil, problem("invalid_field", "You changed the model. Check its versions, then save again.")
+	case form.Has("fix_version") && (f.IncidentVersion == "" || f.Fix.Version == ""):
+		return nil, problem("invalid_field", "Choose the incident version, which shows the problem, and the fixed version.")
 	case cmp.Or(runsErr, tokensErr) != nil || f.Runs < 1 || f.MaxTokens < 1:
 		return nil, problem("invalid_field", "Runs and maximum output tokens must be whole numbers above 0.")
 	}

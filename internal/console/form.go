@@ -39,7 +39,7 @@ type field struct {
 // Exact reports whether the field takes names or ids, which a phone must not capitalise or correct.
 func (x field) Exact() bool {
 	switch x.Name {
-	case "corrections", "evidence", "into", "name", "of", "operator", "owner", "user":
+	case "corrections", "evidence", "into", "name", "need_operators", "need_roles", "need_teams", "of", "operator", "owner", "user":
 		return true
 	}
 	return false

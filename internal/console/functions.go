@@ -52,6 +52,7 @@ func (s *site) more() template.FuncMap {
 		"link":     linkToRecord,
 		"rolesFor": describeRequiredRoles,
 
+		"linkToCriterion":      linkToCriterion,
 		"unknownReasons":       listUnknownReasons,
 		"limitsOf":             listLimits,
 		"translateDoubt":       translateDoubt,

@@ -3,7 +3,6 @@ package console
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +26,7 @@ func incidentActionRoutes() []route {
 // the last part of their address. The others lead to the summary.
 var incidentActAnchors = map[string]string{
 	"notes":      "#timeline",
+	"marking":    "/details", // It begins with the warning about excluded approvers.
 	"roles":      "/details#people",
 	"tasks":      "/details#tasks",
 	"times":      "/details#times",
@@ -51,7 +51,7 @@ func (v *visit) buildIncidentRequest(act string, in *api.Incident) (request ops.
 	case "internal-use":
 		return ops.Send(ops.DescribeIncident, incident.Described{InternalUse: new(f.Get("internal") != "")}, in.ID), nil
 	case "marking":
-		marking := &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: addToNeed(in.Need, f.Get("operators"))}
+		marking := &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: parseNeed(f, in.Need)}
 		return ops.Send(ops.SetMarking, incident.Marked{Marking: marking, Reason: reason}, in.ID), nil
 	case "roles":
 		return ops.Send(ops.SetRole, parseRoleChange(f), in.ID), nil
@@ -207,12 +207,21 @@ func postFile(v *visit) error {
 	return v.goTo(kinds.Incident.Link(id) + "/details#files")
 }
 
-// addToNeed returns a need-to-know list with further operators, whose names are separated by commas. need may be nil.
-func addToNeed(need *incident.Need, names string) *incident.Need {
-	if need == nil {
+// parseNeed returns the need-to-know list of the sharing form, or nil if its fields are empty. A form without these
+// fields keeps the present list.
+func parseNeed(f url.Values, present *incident.Need) *incident.Need {
+	if !f.Has("need_operators") && !f.Has("need_roles") && !f.Has("need_teams") {
+		return present
+	}
+	need := &incident.Need{Operators: separated(f.Get("need_operators")), Roles: separated(f.Get("need_roles"))}
+	for team := range strings.SplitSeq(f.Get("need_teams"), ",") { // A team's name may contain spaces.
+		team = strings.TrimSpace(team)
+		if team != "" {
+			need.Teams = append(need.Teams, team)
+		}
+	}
+	if len(need.Operators)+len(need.Roles)+len(need.Teams) == 0 {
 		return nil
 	}
-	wider := *need
-	wider.Operators = slices.Concat(need.Operators, strings.Fields(strings.ReplaceAll(names, ",", " ")))
-	return &wider
+	return need
 }

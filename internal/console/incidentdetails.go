@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
@@ -33,7 +34,33 @@ type incidentDetails struct {
 	People    []string   // names of operators
 	Ask       *whomToAsk // nil if the reader can edit the incident
 
+	NeedFields   needFields
+	PlaybookPage int // the next page of playbooks, or 0 on the last
+
 	openForm string
+}
+
+// needFields is a need-to-know list as the sharing form shows it.
+type needFields struct{ Operators, Roles, Teams string }
+
+// formatNeed writes a need-to-know list for the sharing form. Current operators appear by name, and others by ID.
+func formatNeed(v *visit, need *incident.Need) (needFields, error) {
+	if need == nil {
+		return needFields{}, nil
+	}
+	list, err := fetchIfAllowed(v, ops.Call(ops.ListOperators))
+	if err != nil {
+		return needFields{}, err
+	}
+	names := slicesx.Map(need.Operators, func(id string) string {
+		name := slicesx.Find(list.Operators, func(o api.NamedOperator) bool { return o.ID == id }).Name
+		namesakes := slicesx.Filter(list.Operators, func(o api.NamedOperator) bool { return o.Name == name })
+		if len(namesakes) != 1 || !namesakes[0].RemovedAt.IsZero() || len(separated(name)) != 1 {
+			return id // The name would not lead back to this operator.
+		}
+		return name
+	})
+	return needFields{strings.Join(names, ", "), strings.Join(need.Roles, ", "), strings.Join(need.Teams, ", ")}, nil
 }
 
 // detailRows is one page of each of an incident's lists.
@@ -72,6 +99,10 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 		Ask:          v.askUnlessAllowed(ops.DescribeIncident.Spec),
 		openForm:     cmp.Or(form.Act, q.Get("edit")),
 	}
+	d.NeedFields, err = formatNeed(v, d.Need)
+	if err != nil {
+		return err
+	}
 	evidence, err := fetch(v, ops.Call(ops.ListEvidence).With("incident", d.ID))
 	if err != nil {
 		return err
@@ -90,7 +121,10 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 	slices.Reverse(d.Redactions)
 	r.Redactions = cutDetailRows(r, d.Redactions)
 	r.Tasks, r.Corrections = cutDetailRows(r, d.Tasks), cutDetailRows(r, d.Corrections)
-	r.Snapshots, r.Attachments, r.Playbooks = cutDetailRows(r, d.Snapshots), cutDetailRows(r, d.Attachments), cutDetailRows(r, d.Playbooks)
+	r.Snapshots, r.Attachments = cutDetailRows(r, d.Snapshots), cutDetailRows(r, d.Attachments)
+	playbookRows := detailRows{page: r.page} // Playbooks belong to the plan, so their card has its own link.
+	r.Playbooks = cutDetailRows(&playbookRows, d.Playbooks)
+	d.PlaybookPage = playbookRows.NextPage
 	return v.showIncidentTab("incident-details", "details", &d.Incident, d)
 }
 

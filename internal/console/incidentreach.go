@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -54,6 +55,12 @@ func (d *incidentData) LinkToMessage(id string) string {
 	return ""
 }
 
+// LinkToStop returns the page on which a model is stopped as part of the incident.
+func (d *incidentData) LinkToStop(model string) string {
+	query := url.Values{"incident": {d.ID}, "reason": {incident.SuggestedReason(d.Title, d.TLP, d.Restricted)}}
+	return stopAbout(query, []string{model}, nil, nil, nil)
+}
+
 // ToneOfReach returns the style of a route's badge.
 func (d *incidentData) ToneOfReach(row api.ReachRow) string {
 	switch {
@@ -61,8 +68,6 @@ func (d *incidentData) ToneOfReach(row api.ReachRow) string {
 		return "ok"
 	case row.State == api.ReachAsked:
 		return "info"
-	case row.Served && row.Kind != api.ReachFallback:
-		return "bad"
 	}
 	return "warn"
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -336,6 +337,30 @@ func (d *restorationForm) StarvedStage() int {
 		}
 	}
 	return 0
+}
+
+// trafficWarning matches the warnings of a preview that are about the traffic of its stages. The API gives them no code.
+var trafficWarning = regexp.MustCompile(`^Stages? \d[\d, and]* (of the restoration can expect|may have to wait|(would|may) get no traffic)`)
+
+// TrafficWarnings returns the preview's warnings about stages with too little traffic.
+func (d *restorationForm) TrafficWarnings() []string {
+	return slicesx.Filter(d.Preview.Warnings, trafficWarning.MatchString)
+}
+
+// OtherWarnings returns the preview's warnings that are not about traffic.
+func (d *restorationForm) OtherWarnings() []string {
+	return slices.DeleteFunc(slices.Clone(d.Preview.Warnings), trafficWarning.MatchString)
+}
+
+// linkToCriterion returns the page on which an unmet criterion is marked as met, or "" for an eval.
+func linkToCriterion(u api.Unmet) string {
+	switch {
+	case u.Criterion == 0:
+		return ""
+	case strings.HasPrefix(u.ID, kinds.Correction.Prefix):
+		return kinds.Correction.Link(u.ID) + "/criteria"
+	}
+	return kinds.Decision.Link(u.ID)
 }
 
 // Shell returns the command that previews the restoration with the planned stages.

@@ -116,18 +116,23 @@ func (d *restorationData) RecentHistory() []api.RestorationChange {
 
 // Headline says for whom access is back.
 func (d *restorationData) Headline() string {
-	what := cmp.Or(strings.Join(d.Models, ", "), "Access")
+	subject := "Access is"
+	if len(d.Models) == 1 {
+		subject = d.Models[0] + " is"
+	} else if len(d.Models) > 1 {
+		subject = listNames(d.Models) + " are"
+	}
 	switch {
 	case d.State == "done" && len(d.Others) > 0:
 		return d.ID + " is done, but other corrections are still active"
 	case d.State == "done":
-		return what + " is restored"
+		return subject + " restored"
 	case d.Step == 0:
-		return what + " is still restricted"
+		return subject + " still restricted"
 	case len(d.Others)+len(d.StillRefusing) > 0:
-		return what + " is back for " + d.served(d.Step) + ", unless another correction restricts them"
+		return subject + " back for " + d.served(d.Step) + ", unless another correction restricts them"
 	}
-	return what + " is back for " + d.served(d.Step)
+	return subject + " back for " + d.served(d.Step)
 }
 
 // served says whom the first n stages serve together.

@@ -29,6 +29,8 @@ type runData struct {
 	api.Run
 	Alone bool         // on a page of its own
 	Form  incidentForm // its Act is the name of a step or the number of a criterion; "run" for the whole run
+
+	Cautions runWarnings
 }
 
 func (d *runData) exercise() bool { return d.Exercise }
@@ -109,7 +111,12 @@ func runsOf(v *visit, id string) ([]*runData, error) {
 			over = append(over, d)
 		}
 	}
-	return append(live, over...), err
+	runs := append(live, over...)
+	seen := map[string]bool{}
+	for _, d := range runs {
+		d.Cautions = arrangeWarnings(&d.Run, seen)
+	}
+	return runs, err
 }
 
 // run shows a run. With step or choice, it shows what confirming or choosing that does.
@@ -120,7 +127,7 @@ func showRun(v *visit, q url.Values, form incidentForm) error {
 	if err != nil {
 		return err
 	}
-	d := &runData{Run: r, Alone: true, Form: form}
+	d := &runData{Run: r, Alone: true, Form: form, Cautions: arrangeWarnings(&r, map[string]bool{})}
 	if q.Has("step") || q.Has("choice") {
 		if act := d.pending(q, v.Now()); act != nil {
 			act.Form = form
