@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/execution/values"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/words"
 )
 
@@ -22,6 +23,7 @@ func (s *site) functions() template.FuncMap {
 		"until":          func(t time.Time) string { return words.Until(t, s.Now()) },
 		"clock":          func(t time.Time) string { return clock(t, s.Now()) },
 		"pausedSessions": describePausedSessions,
+		"qualifyUsage":   evaluation.QualifyUsage,
 		"plural":         func(n any, one string) string { return words.Plural(whole(n), one) },
 		"number":         func(n any) string { return words.Number(whole(n)) },
 		"percent":        percent,

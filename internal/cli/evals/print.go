@@ -134,7 +134,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		outcome := map[string]string{evaluation.Passed: "passed", evaluation.Failed: "failed", evaluation.Unknown: "was inconclusive"}[r.State]
 		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), term.Prose(r.Summary))
 		if r.Gateway != "" {
-			c.Printf("The eval sent %s through gateway %s%s.\n", words.Plural(int64(r.Calls), "request"), r.Gateway, describeCost(r.Dollars))
+			c.Printf("%s\n", describeUsage(r))
 		}
 		if f := r.Fallback; f.Why != "" {
 			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, term.Prose(f.Why))
@@ -159,11 +159,14 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 }
 
 // describeCost returns a clause with the cost of a run, or "" for no cost, which means that the model has no price.
-func describeCost(dollars float64) string {
-	if dollars == 0 {
-		return ""
+// describeUsage says how many requests a result has sent, and what they cost.
+func describeUsage(r *api.EvaluationResult) string {
+	atMost := evaluation.QualifyUsage(r.Summary)
+	text := "The eval sent " + atMost + words.Plural(int64(r.Calls), "request") + " through gateway " + r.Gateway
+	if r.Dollars != 0 {
+		text += fmt.Sprintf(", which cost %s$%.4f", atMost, r.Dollars)
 	}
-	return fmt.Sprintf(", which cost $%.4f", dollars)
+	return text + "."
 }
 
 func (c *command) printAll(v *api.EvaluationView) {

@@ -65,6 +65,9 @@ func TestFailure_SurvivesACrashDuringTheFallbacksRuns(t *testing.T) {
 	if !c.Decided || !c.FailedLast() {
 		t.Error("the eval can be replaced without approvals")
 	}
+	if evaluation.QualifyUsage(c.Last().Summary) == "" {
+		t.Error("the budget is shown as a count of requests:", c.Last().Summary)
+	}
 }
 
 func TestGate_StoredPassCountsUnlessThePlanIsStricter(t *testing.T) {

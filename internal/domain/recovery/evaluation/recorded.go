@@ -19,6 +19,16 @@ func (c *Case) RecordedGate(lifts []string, planned plan.FailureRate) (holds, wh
 	return c.Gate(tested, lifts, planned)
 }
 
+// FindLast returns the newest result with a state, or nil.
+func (c *Case) FindLast(state string) *api.EvaluationResult {
+	for _, r := range slices.Backward(c.Results) {
+		if r.State == state {
+			return r
+		}
+	}
+	return nil
+}
+
 // Failures returns the number of setups with which the case has failed.
 func (c *Case) Failures() int { return len(c.failed) }
 
