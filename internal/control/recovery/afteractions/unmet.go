@@ -45,10 +45,15 @@ func (g *gatherer) addUnmet() {
 	}
 }
 
-// addEval adds the last result of an eval that no other has replaced.
+// addEval adds the last result of an eval that no other has replaced, or the failure of a replaced eval.
 func (g *gatherer) addEval(k *evaluation.Case) {
+	if failed := k.FindLast(evaluation.Failed); k.ReplacedBy != "" && failed != nil {
+		g.ReplacedEvals = append(g.ReplacedEvals, draft.EvalResult{
+			Model: k.Model, Version: failed.Fix.Version, State: failed.State, Summary: evaluation.Counts(&failed.EvaluationCounts), EndedAt: failed.EndedAt,
+		})
+	}
 	last := k.Last()
 	if k.ReplacedBy == "" && last != nil && (last.State == evaluation.Passed || last.State == evaluation.Failed) {
-		g.Evals = append(g.Evals, draft.EvalResult{Model: k.Model, State: last.State, Summary: last.Summary, EndedAt: last.EndedAt})
+		g.Evals = append(g.Evals, draft.EvalResult{Model: k.Model, Version: last.Fix.Version, State: last.State, Summary: last.Summary, EndedAt: last.EndedAt})
 	}
 }

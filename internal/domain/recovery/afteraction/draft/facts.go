@@ -61,6 +61,8 @@ type Facts struct {
 	Unreviewed  []api.Review // Unreviewed lists the hard stops and uses of break-glass without a verdict.
 	Unjustified []string     // Unjustified lists the hard stops that a review found unjustified.
 
+	ReplacedEvals []EvalResult // ReplacedEvals has the last failure of each eval that was replaced.
+
 	Earlier []Earlier  // Earlier lists the incidents of the preceding year.
 	Plan    *plan.Plan // Plan is the active plan, or nil.
 	Then    *plan.Plan // Then has the threats from when the incident opened. It is nil if there was no plan.
@@ -134,6 +136,7 @@ type Dependant struct {
 // EvalResult is the last result of an eval, if that has passed or failed.
 type EvalResult struct {
 	Model, State, Summary string
+	Version               string // Version is the version that was tested as the fix.
 	EndedAt               time.Time
 }
 

@@ -232,6 +232,30 @@ func (f *Facts) describeEvals() string {
 		}
 		sentences = append(sentences, words.EndSentence(text))
 	}
+	return words.Join(" ", strings.Join(sentences, " "), f.describeReplacedEvals())
+}
+
+// describeReplacedEvals gives the latest failures of evals that were replaced, because a later pass does not undo them.
+func (f *Facts) describeReplacedEvals() string {
+	var sentences []string
+	omitted := max(0, len(f.ReplacedEvals)-maxOnFirstPage)
+	for _, e := range f.ReplacedEvals[omitted:] {
+		text := "An eval of the fix for " + e.Model
+		hasPassed := func(other EvalResult) bool {
+			return other.State == "passed" && other.Model == e.Model && other.Version == e.Version
+		}
+		if slices.ContainsFunc(f.Evals, hasPassed) {
+			text = "Another eval of the same version of " + e.Model
+		}
+		text += " had failed on " + formatMinute(e.EndedAt) + " and was replaced"
+		if e.Summary != "" && len(mention.FindInternal(e.Summary)) == 0 {
+			text += ": " + e.Summary
+		}
+		sentences = append(sentences, words.EndSentence(text))
+	}
+	if omitted > 0 {
+		sentences = append(sentences, "Before that, "+words.Plural(int64(omitted), "other eval")+" had failed and been replaced.")
+	}
 	return strings.Join(sentences, " ")
 }
 
