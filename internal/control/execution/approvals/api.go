@@ -199,7 +199,7 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 		return p.Warnings
 	})
 	c.AddDocument(&v)
-	c.addTraffic(cl.R.Context(), &v)
+	c.addTraffic(cl.R.Context(), cl.Op, &v)
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
 	c.addExempted(&v)

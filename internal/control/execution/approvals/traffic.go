@@ -9,9 +9,9 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// addTraffic adds to an open request how much traffic the corrections that it would end apply to. The caller holds
-// no lock, and has set the request's changes.
-func (c *Service) addTraffic(ctx context.Context, v *api.PendingAct) {
+// addTraffic adds to an open request how much traffic the corrections that it would end apply to, and the
+// warnings about what callers get back. The caller holds no lock, and has set the request's changes.
+func (c *Service) addTraffic(ctx context.Context, op *state.Operator, v *api.PendingAct) {
 	if v.State != state.ActOpen {
 		return
 	}
@@ -30,4 +30,5 @@ func (c *Service) addTraffic(ctx context.Context, v *api.PendingAct) {
 		}
 	}
 	v.Traffic = c.correct.AffectedTraffic(ctx, ending)
+	v.Warnings = append(v.Warnings, c.correct.WarnOfLiftedVersions(op, ending)...)
 }

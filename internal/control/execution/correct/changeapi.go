@@ -44,6 +44,7 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 		return api.Correction{}, err
 	}
 	warnings := append(c.unmetWarnings(cl.Op, id, x.Also...), c.liftedUsersWarnings(ids)...)
+	warnings = append(warnings, c.WarnOfLiftedVersions(cl.Op, ids)...)
 	c.View(func(s *state.State) {
 		for _, detail := range c.fleet.WarnOfDisabledActuators(s, ids...) {
 			warnings = append(warnings, api.Warning{Code: "still_refused", Detail: detail})

@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/unreached"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -236,14 +237,42 @@ func wordRequest(request dueRequest) (subject, text string) {
 	return subject, text
 }
 
+// findFixedVersions returns, by model, the version on which an eval of an incident has passed most recently. A fix that
+// consists only of corrections has no such version.
+func findFixedVersions(s *state.State, root string) map[string]string {
+	fixed := map[string]string{}
+	passedAt := map[string]time.Time{}
+	for _, eval := range s.Evaluations.All() {
+		if eval.ReplacedBy != "" || s.Book().Root(eval.Incident).ID != root || eval.FailedLast() {
+			continue
+		}
+		passed := eval.FindLast(evaluation.Passed)
+		if passed != nil && passed.Fix.Version != eval.IncidentVersion && passed.EndedAt.After(passedAt[eval.Model]) {
+			fixed[eval.Model] = passed.Fix.Version
+			passedAt[eval.Model] = passed.EndedAt
+		}
+	}
+	return fixed
+}
+
 // wordResumption gives a draft the text that ends a request.
 func (d *draft) wordResumption(t *topic, models []string) {
 	names := words.And(models)
+	subject := "You may resume serving " + names
 	text := "Hello " + notice.YouMark + ",\n\n" +
-		"We asked you to stop serving " + names + ". Our own stop has ended, so you may resume.\n\n" +
-		"If we have sent you a new version or other conditions, please apply those first."
+		"We asked you to stop serving " + names + ". Our own stop has ended, so you may resume.\n\n"
+	conditions := ""
+	for _, model := range models {
+		if version := t.fixedVersions[model]; version != "" {
+			conditions += "For " + model + ", this applies only to the fixed version, " + version + ". Please keep all other versions of " + model + " out of service.\n\n"
+		}
+	}
+	if conditions != "" {
+		subject += " (fixed version only)"
+	}
+	text += conditions + "If we have sent you a new version or other conditions, please apply those first."
 	redactions := selectRedactions(t.facts.redactions, d.to)
 	d.Models = models
-	d.Subject = redactions.Apply("You may resume serving " + names)
+	d.Subject = redactions.Apply(subject)
 	d.Text = redactions.Apply(text)
 }

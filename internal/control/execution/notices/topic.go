@@ -36,6 +36,8 @@ type topic struct {
 	notices []*notice.Notice // in the order of writing
 	told    thread.Told
 
+	fixedVersions map[string]string // by model: the version on which an eval has passed
+
 	namedOrgs []string // the customers that its corrections name
 
 	addresses      []*addressee // that its notices have named directly, followed by those of the notice that is being written
@@ -138,6 +140,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		t.facts = readIncidentFacts(s.Book(), in)
+		t.fixedVersions = findFixedVersions(s, in.ID)
 		t.NeedToKnow = s.RestrictedIncidents(in.ID) != nil
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"

@@ -35,6 +35,9 @@ func (c *Service) addCoverage(s *state.State, r *recovery.Record, v *api.Restora
 		if which := nameUnwatchedStages(s, r); which != "" {
 			v.Warnings = append(v.Warnings, "No gate checked the responses of "+which+" for the problem itself, so this result does not show that the problem is fixed.")
 		}
+		for _, warning := range c.warnOfKnownFaults(s, r) {
+			v.Warnings = append(v.Warnings, warning.Detail)
+		}
 	}
 }
 
@@ -45,6 +48,7 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 			warnings = append(warnings, api.Warning{Code: code, Detail: detail})
 		}
 	}
+	warnings = c.warnOfKnownFaults(s, r)
 	if which := nameUnwatchedStages(s, r); which != "" {
 		add("not_watched", "No gate checks the responses of "+which+" for the problem itself, so a stage can pass while the problem continues."+suggestWatcher(s, r))
 	}
@@ -55,6 +59,16 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 	}
 	add("return_together", warnOfSharedKeys(s, r)...)
 	return warnings
+}
+
+// warnOfKnownFaults warns of the versions that a restoration gives back although they are known to misbehave.
+func (c *Service) warnOfKnownFaults(s *state.State, r *recovery.Record) []api.Warning {
+	warnings := c.warnOfEarlierMatches(s, r)
+	active, _ := standing(s, r, c.EarliestNow())
+	if !r.Live() && len(active) > 0 { // A revert has undone the restoration.
+		return warnings
+	}
+	return append(warnings, c.correct.WarnOfIncidentVersions(s, r.Corrections, r.Incident)...)
 }
 
 // suggestWatcher returns a further sentence on how to watch for the problem. It returns "" if an eval has a suitable

@@ -186,7 +186,11 @@ func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct
 	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
 		return s.Restorations.Get(a.ID)
 	})
-	if err != nil || r == nil || a.Stages == nil {
+	if err != nil || r == nil {
+		return
+	}
+	if a.Stages == nil { // It is an advance or an override.
+		c.View(func(s *state.State) { v.Warnings = append(v.Warnings, c.warnOfKnownFaults(s, r)...) })
 		return
 	}
 	asked := *r
