@@ -122,6 +122,11 @@ func (c *command) printChangePreview(ctx context.Context, cl *term.Client, id, d
 		c.Printf("The correction has refused or changed %s %s.\n", words.Plural(h.Calls, "request"), h.Period())
 	}
 	c.PrintChanges(p.Changes)
+	if do == "lift" && p.Now.Reach != nil {
+		for _, w := range p.Now.Reach.Warnings {
+			c.PrintWarning("%s", term.Prose(w.Detail))
+		}
+	}
 	if do == "lift" && p.Changes == nil { // An earlier control plane does not say what remains.
 		c.Remaining(ctx, cl, []api.Correction{v})
 	}

@@ -304,7 +304,7 @@ func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePr
 		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
 	}
 	if ask.Do == "lift" {
-		n.Warnings = append(n.Warnings, c.WarnOfLiftedVersions(cl.Op, append([]string{v.ID}, ask.Also...))...)
+		n.Warnings = c.WarnOfLiftedVersions(cl.Op, append([]string{v.ID}, ask.Also...))
 	}
 	if ask.Do == "level" {
 		n.Warnings = core.Read(c.Core, func(s *state.State) []api.Warning { return c.listLevelWarnings(s, v.ID, ask.Level) })
