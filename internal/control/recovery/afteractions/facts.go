@@ -254,6 +254,7 @@ func (g *gatherer) addCorrections() {
 	for _, x := range g.Measured.Restrictions {
 		r := g.s.Correction(x.ID)
 		c := draft.Correction{Correction: *g.s.WithoutStages(r), By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID]}
+		c.IsBeingLifted = len(r.Returned) > 0
 		c.Levels = core.ListLevels(g.s, r)
 		c.ListSize = g.s.MeasureList(&r.Correction)
 		c.Context = g.s.FindContext(&c.Correction)

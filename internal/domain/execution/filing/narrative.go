@@ -134,10 +134,13 @@ func (w writer) listCorrections() (steps []step) {
 		}
 		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&first)+describeVerdict(c.Assessed)+describeLevelChanges(c.Levels))
 		s.isStop = c.Kind == correction.Stop
-		if times.Until.IsZero() {
-			s.outcome = describeStanding(c.Assessed)
-		} else {
+		switch {
+		case !times.Until.IsZero():
 			s.text += " This measure ended at " + FormatTime(times.Until) + "."
+		case c.IsBeingLifted:
+			s.outcome = "We are lifting this measure in stages, and have begun to restore access."
+		default:
+			s.outcome = describeStanding(c.Assessed)
 		}
 		steps = append(steps, s)
 	}
@@ -162,19 +165,26 @@ func describeLevelChanges(levels []effect.LevelSince) (text string) {
 	return text
 }
 
-// maxSummarized is how many measures a summary states.
+// maxSummarized is how many stops a summary states, and how many measures before them.
 const maxSummarized = 3
 
-// summarizeMeasures returns the stops, or the other measures if there was no stop.
+// summarizeMeasures returns the measures that came before the first stop, and then the stops. It counts the others.
 func (w writer) summarizeMeasures() (sentences []string) {
 	steps := w.listCorrections()
-	if stops := slicesx.Filter(steps, func(s step) bool { return s.isStop }); len(stops) > 0 {
-		steps = stops
+	slices.SortStableFunc(steps, func(a, b step) int { return a.at.Compare(b.at) })
+	var earlier, stops []step
+	for _, s := range steps {
+		if s.isStop {
+			stops = append(stops, s)
+		} else if len(stops) == 0 {
+			earlier = append(earlier, s)
+		}
 	}
-	for _, s := range steps[:min(len(steps), maxSummarized)] {
+	stated := slices.Concat(earlier[:min(len(earlier), maxSummarized)], stops[:min(len(stops), maxSummarized)])
+	for _, s := range stated {
 		sentences = append(sentences, words.Join(" ", "At "+s.when+", we"+strings.TrimPrefix(s.text, "We"), s.outcome))
 	}
-	if more := len(steps) - maxSummarized; more > 0 {
+	if more := len(steps) - len(stated); more > 0 {
 		sentences = append(sentences, "We took "+words.Plural(int64(more), "more such measure")+".")
 	}
 	return sentences

@@ -1,11 +1,15 @@
 package filing
 
 import (
+	"strings"
 	"testing"
+	"time"
 
+	"andon/correction"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/recovery/afteraction/draft"
+	"andon/internal/domain/recovery/measure"
 )
 
 func TestFill_SaysWhatANoticeTold(t *testing.T) {
@@ -45,4 +49,35 @@ func TestVerdict_DatesTheDoubtsOfAnEndedMeasure(t *testing.T) {
 	t.Parallel()
 	h := assessment.History{Finding: assessment.Conclude("new_code"), IsApplied: true, HasEnded: true}
 	expectText(t, describeVerdict(h), "as of the time when the measure ended")
+}
+
+// newEscalatedRecord returns the record of an SB 53 filing about a model that was limited, and stopped an hour later.
+func newEscalatedRecord() Record {
+	began := parseTime("2026-12-01")
+	scope := correction.Scope{Models: []string{"sim-large"}}
+	limit := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "allow_only"}, Scope: scope}
+	stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L4"}, Scope: scope}
+	return Record{Regime: findRegime("us-ca-sb53"), Facts: &draft.Facts{
+		Now:         began.Add(2 * time.Hour),
+		Corrections: []draft.Correction{{Correction: limit}, {Correction: stop}},
+		Measured:    measure.Incident{Restrictions: []*measure.Restriction{{From: began}, {From: began.Add(time.Hour)}}},
+	}}
+}
+
+func TestFill_StatementKeepsTheContainmentBeforeAStop(t *testing.T) {
+	t.Parallel()
+	r := newEscalatedRecord()
+	expectText(t, r.Fill()["summary"].Text, "At 2026-12-01 00:00 UTC, we limited access to", "At 2026-12-01 01:00 UTC, we stopped")
+}
+
+func TestFill_SaysThatAMeasureIsBeingLifted(t *testing.T) {
+	t.Parallel()
+	r := newEscalatedRecord()
+	r.Facts.Corrections[1].IsBeingLifted = true
+	for _, name := range []string{"summary", "response"} {
+		limit, stop, _ := strings.Cut(r.Fill()[name].Text, "e stopped")
+		if !strings.Contains(limit, "not withdrawn") || strings.Contains(stop, "not withdrawn") || !strings.Contains(stop, "lifting this measure in stages") {
+			t.Errorf("the %s says %q of the limit, and %q of the stop", name, limit, stop)
+		}
+	}
 }

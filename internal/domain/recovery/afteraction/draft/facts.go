@@ -111,6 +111,8 @@ type Correction struct {
 
 	Assessed assessment.History // Assessed says whether the correction has worked.
 
+	IsBeingLifted bool // IsBeingLifted means that a restoration has given access back to some or all of its callers.
+
 	UnmetAtLift []recovery.Unmet // UnmetAtLift lists the criteria and evals that were unmet when its lift restored access.
 
 	Levels []effect.LevelSince // Levels lists the levels that a stop has had while it applied.
