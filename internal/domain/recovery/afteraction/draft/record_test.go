@@ -308,3 +308,12 @@ func TestDescribeLateProbe_DoesNotContradictTheVerification(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusals_ExplainARefusedEval(t *testing.T) {
+	t.Parallel()
+	f := Facts{Timeline: []Entry{entryAt(1, "incident.note", "ann", "a note")}, Refusals: make([]Refusal, 1)}
+	f.Refusals[0].By = "ann"
+	f.Refusals[0].Command = "evaluation.run"
+	f.Refusals[0].Code = "evaluation_refused"
+	has(t, f.describeRefusals()[0].Text, "was refused: the eval could not be created or run", "a stop at L4")
+}

@@ -397,6 +397,8 @@ func (f *Facts) describeRefusals() (out []api.Sentence) {
 				why = "it came too early or too late"
 			} else if r.Code == FailedDisclosureCheck {
 				why = "its text did not pass the disclosure check"
+			} else if r.Code == "evaluation_refused" { // Only the code is recorded, and it has several causes.
+				why = "the eval could not be created or run at that time, for example because of a stop at L4 or an earlier failure of the same fix"
 			}
 			s := api.Sentence{At: r.At, Text: "The command “" + words.Spaced(r.Command) + "” from " + r.By + " was refused: " + why + "."}
 			if len(r.Others) > 0 {
