@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -16,18 +15,24 @@ import (
 	"andon/plan"
 )
 
-// newFrontierWorld applies the frontier example, and returns the token of a responder.
-func newFrontierWorld(t *testing.T, change func(*plan.Plan)) (w *world, responder string) {
+// newFrontierPlan returns the frontier example with other names for its models.
+func newFrontierPlan(t *testing.T, names *strings.Replacer) *plan.Plan {
 	t.Helper()
 	files, err := plan.Example("frontier", time.Now())
 	must(t, err)
 	folder := fstest.MapFS{}
 	for name, data := range files {
-		data = bytes.ReplaceAll(data, []byte("globex-2"), []byte("sim-small")) // A fallback must be a model that is served.
-		folder[name] = &fstest.MapFile{Data: data}
+		folder[name] = &fstest.MapFile{Data: []byte(names.Replace(string(data)))}
 	}
 	p, err := plan.Load(folder)
 	must(t, err)
+	return p
+}
+
+// newFrontierWorld applies the frontier example, and returns the token of a responder.
+func newFrontierWorld(t *testing.T, change func(*plan.Plan)) (w *world, responder string) {
+	t.Helper()
+	p := newFrontierPlan(t, strings.NewReplacer("globex-2", "sim-small")) // A fallback must be a model that is served.
 	if change != nil {
 		change(p)
 	}
@@ -161,5 +166,40 @@ func TestFirstMinutes_AnInternalModelIsNoCustomersConcern(t *testing.T) {
 	}
 	if models := w.get(both.Held[0]).Scope.Models; !slices.Equal(models, []string{"globex-3"}) {
 		t.Errorf("the hospital's stop names %v", models)
+	}
+}
+
+func TestFirstMinutes_AnUnusedModelRefusesNoDependentSystem(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) { c.Models = append(c.Models, api.Model{Name: "sim-coder"}) })
+	p := newFrontierPlan(t, strings.NewReplacer("globex-2", "sim-small", "globex-3", "sim-large", "globex-4-preview", "sim-coder"))
+	w.member("approver-1", "approver")
+	w.member("approver-2", "approver")
+	w.applyPlan(p, 0)
+	w.create(`{"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["sim-coder"],"tiers":["vetted"]},"fallback":"none","reason":"r"}`)
+	stop := w.create(`{"kind":"stop","params":{"level":"L4"},"scope":{"models":["sim-large","sim-coder"]},"fallback":"sim-small","reason":"r"}`)
+	i := slices.IndexFunc(stop.Warnings, func(x api.Warning) bool { return x.Code == "hold_down" && x.Dependant == "hospital-network" })
+	if i < 0 || !strings.Contains(stop.Warnings[i].Detail, "sim-small first") || strings.Contains(stop.Warnings[i].Detail, "c-1 refuses") {
+		t.Errorf("got the warnings %+v", stop.Warnings)
+	}
+}
+
+func TestFirstMinutes_AConfirmationWaitsForThoseWhoNeedToKnow(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	w.member("approver-1", "approver")
+	w.member("approver-2", "approver")
+	w.member("commander-1", "commander")
+	w.applyPlan(newFrontierPlan(t, strings.NewReplacer("globex-2", "sim-small")), 0)
+	w.open(`{"title":"t"}`)
+	stop := w.create(`{"incident":"i-1","kind":"stop","params":{"level":"L4"},"scope":{"models":["globex-3"]},"reason":"r"}`)
+	for _, tc := range []struct{ role, want string }{
+		{"approver", "approver-1 approver-2"},
+		{"commander", "approver-1 approver-2 commander-1"}, // One commander is not enough.
+	} {
+		w.step("i-1/marking", `{"reason":"r","marking":{"tlp":"RED","need_to_know":{"roles":["administrator","`+tc.role+`"]}}}`)
+		if got := strings.Join(w.get(stop.ID).Ratification.CanAnswer, " "); got != tc.want {
+			t.Errorf("with the role %s on the list, the stop waits for %s", tc.role, got)
+		}
 	}
 }

@@ -71,11 +71,7 @@ func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest corr
 		if h.Model == "" || slices.ContainsFunc(h.Orgs, func(o string) bool { return slices.Contains(orgs, o) }) {
 			continue
 		}
-		one := cor
-		one.Scope.Orgs, one.Except, one.Fallback = h.Orgs, nil, h.Model
-		if cor.Level() == 4 { // The main stop has no exceptions, so it covers the system's other models.
-			one.Scope.Models = listUsedModels(core.Planned(s), h.Name, cor.Scope.Models)
-		}
+		one := preview.NarrowToDependent(s, cor, &h)
 		one.Reason = cor.Reason + " (dependent system " + h.Name + " switches to its fallback first)"
 		if len(one.Reason) > api.MaxReason {
 			one.Reason = cor.Reason
@@ -94,14 +90,6 @@ func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest corr
 	except.Orgs = slicesx.SortUnique(except.Orgs)
 	rest.Except = &except
 	return rest, first
-}
-
-// listUsedModels leaves out the models that the plan lists, but not for a dependent system.
-func listUsedModels(p *plan.Plan, system string, models []string) []string {
-	return slicesx.Filter(models, func(name string) bool {
-		m := p.Model(name)
-		return m == nil || slices.Contains(p.Dependant(system).Models, m.Name)
-	})
 }
 
 // CreatedIn counts the corrections that drafts create.

@@ -320,3 +320,21 @@ func TestReach_StopWithAnExceptionIsNotStopped(t *testing.T) {
 	w.says("/incidents/i-1", "Stop c-1 covers it, but has exceptions.")
 	w.awaitReach("api", api.ReachUnknown)
 }
+
+func TestTold_UrgentDraftsAreTheNextSteps(t *testing.T) {
+	w := newHostedWorld(t)
+	w.do(200, "POST /incidents/i-1/marking", `{"marking":{"tlp":"AMBER+STRICT"}}`, nil)
+	w.stopAt("L4", inIncident)
+	drafts := []string{w.held("dependants").ID, w.held("partners").ID}
+	w.awaitTasks(incident.TaskOpen)
+	w.do(200, "POST /incidents/i-1/status", `{"to":"contained"}`, nil)
+	for _, id := range drafts {
+		if v := w.readIncident(); v.NextCommand != "andon notices approve "+id {
+			t.Fatalf("while %s is a draft, the next step is %s", id, v.NextStep)
+		}
+		w.do(200, "POST /notices/"+id+"/release", "", nil)
+	}
+	if v := w.readIncident(); !v.Step.Action.Is(words.CreateEval) {
+		t.Errorf("after the notices, the next step is %s", v.NextStep)
+	}
+}

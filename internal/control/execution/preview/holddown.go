@@ -11,6 +11,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
+	"andon/plan"
 )
 
 // HoldDown lists the dependent systems that have to get their fallback before a stop
@@ -51,6 +53,25 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		out = append(out, h)
 	}
 	return out
+}
+
+// NarrowToDependent returns the stop that switches one dependent system of a wider stop to its fallback.
+func NarrowToDependent(s *state.State, stop correction.Correction, h *api.HeldDependant) correction.Correction {
+	stop.Scope.Orgs = h.Orgs
+	stop.Except = nil
+	stop.Fallback = h.Model
+	if stop.Level() == 4 { // The main stop has no exceptions, so it covers the system's other models.
+		stop.Scope.Models = listUsedModels(core.Planned(s), h.Name, stop.Scope.Models)
+	}
+	return stop
+}
+
+// listUsedModels leaves out the models that the plan lists, but not for a dependent system.
+func listUsedModels(p *plan.Plan, system string, models []string) []string {
+	return slicesx.Filter(models, func(name string) bool {
+		m := p.Model(name)
+		return m == nil || slices.Contains(p.Dependant(system).Models, m.Name)
+	})
 }
 
 // substitutedHeld corrects the number of substituted requests for dependent systems on the hold-down

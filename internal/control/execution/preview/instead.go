@@ -149,8 +149,7 @@ func HeldButRefused(models effect.Catalog, s *state.State, stop *correction.Corr
 	if h.Model == "" {
 		return ""
 	}
-	own := *stop
-	own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
+	own := NarrowToDependent(s, *stop, h)
 	return butUnserved(models, &own, Snapshot(models, s, now).ForecastRefused(&own).Total())
 }
 

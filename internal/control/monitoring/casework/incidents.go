@@ -48,6 +48,7 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 	for _, add := range c.AddSteps {
 		add(cl, &v)
 	}
+	c.preferUrgentNotice(cl.Op, &v)
 	v.Warnings = append(warnings, v.Warnings...)
 	return v, nil
 }

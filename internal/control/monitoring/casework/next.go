@@ -84,3 +84,42 @@ func whoAnswers(s *state.State, op *state.Operator, p *state.PendingAct) string 
 	}
 	return words.Either(names[:min(len(names), 3)])
 }
+
+// preferUrgentNotice makes a draft that cannot wait the next step of an incident, unless the incident still needs
+// containment or an approval. It needs the incident's Told and Reach. The caller holds no lock.
+func (c *Service) preferUrgentNotice(op *state.Operator, v *api.Incident) {
+	if v.Step == nil || !canWaitForNotice(v.Step) {
+		return
+	}
+	urgent := findUrgentNotice(v)
+	if urgent.Action == nil {
+		return
+	}
+	c.View(func(s *state.State) {
+		setStep(&v.IncidentRow, stepFor(s, op, incident.NextStep{Step: urgent, Permission: "notice.release"}))
+	})
+}
+
+// canWaitForNotice reports whether a step only records progress, or belongs to the recovery.
+func canWaitForNotice(step *api.Step) bool {
+	if step.Again != "" || step.Repairs != "" {
+		return false
+	}
+	return step.Action.Is(words.SetStatus, words.CreateEval, words.RunEval, words.ShowEval, words.ChangeLevel, words.Criteria, words.Restore, words.Lift)
+}
+
+// findUrgentNotice returns the step that approves the draft to an untold safety-critical customer, or else the request
+// to a partner that hosts a stopped model. Its Action is nil if there is no such draft.
+func findUrgentNotice(v *api.Incident) api.Step {
+	for _, row := range v.Told {
+		if row.Urgent && row.Action.Is(words.ApproveNotice) {
+			return api.Step{Says: "the safety-critical customer " + row.Name + " has not been told, so approve its notice", Action: row.Action}
+		}
+	}
+	for _, row := range v.Reach {
+		if row.Kind == api.ReachPartner && row.Action.Is(words.ApproveNotice) {
+			return api.Step{Says: "the partner " + row.Name + " has not been asked to stop serving the model, so approve the request", Action: row.Action}
+		}
+	}
+	return api.Step{}
+}

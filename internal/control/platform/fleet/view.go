@@ -276,6 +276,11 @@ func (c *Service) ViewWith(s *state.State, op *state.Operator, r *state.Record, 
 	if lead := Leads(s, r); v.Ratification != nil && lead.Ratification.Pending() && !v.CurrentStatus.Ended() {
 		act := lead.Signoff()
 		operators, whyNot := s.Eligible(act)
+		insiders, _ := s.Eligible(s.RequireSight(act, lead.ID))
+		missing := lead.Ratification.Approvals - len(lead.Ratification.By)
+		if len(insiders.Ready) >= missing && !s.HiddenFrom(op, lead.ID) {
+			operators = insiders // Others cannot open the incident, so they are named only if they are needed.
+		}
 		v.Ratification.CanAnswer, _ = operators.Names()
 		v.Ratification.YourWord = act.Explain(whyNot(op))
 	}
