@@ -234,7 +234,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	}
 	f.followGuide(guideWalk{
 		page:        withdrawalPage,
-		maxCommands: 50,
+		maxCommands: 51,
 		prepare:     f.prepareCommand,
 		unhinted:    []string{"andon "}, // Five operators take turns, so hints go to others than those who need them.
 		unverified: map[string]string{
@@ -252,7 +252,13 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	})
 
 	f.expectServedBy("globex-3-3", "hospital-network", "acme", "free")
-	for _, text := range []string{"dangerous capability", "Please stop serving globex-3", "You may resume serving globex-3"} {
+	for org, request := range f.requests {
+		request.model = "globex-3-2"
+		if response := f.send(request); strings.Contains(response.body, dangerousText) {
+			t.Errorf("%s still gets the dangerous version by its name", org)
+		}
+	}
+	for _, text := range []string{"dangerous capability", "Please stop serving globex-3", "may resume"} {
 		if !retryUntil(t, func() bool { return strings.Contains(f.listMessages(), text) }) {
 			t.Errorf("no message says %q", text)
 		}

@@ -128,6 +128,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepCorrect, "Contain with "+a.ID, playbook+"?do=stop-gap&"+forIncident)
 	case words.RunPlaybook:
 		return newLinkStep(stepCorrect, "Start "+a.ID, playbook+"?"+forIncident)
+	case words.ApproveNotice:
+		return newViewStep("Send", "notice "+a.ID, kinds.Notice.Link(a.ID))
 	case words.ShowRun:
 		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
 	case words.ShowCase:

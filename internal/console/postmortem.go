@@ -107,7 +107,7 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 	labels := map[string]postmortemFigure{
 		"detect": {Label: "Time to detect", Note: "From the first signal"},
 		"decide": {Label: "Time to restrict", Note: "From detection"},
-		"whole":  {Label: "Total time", Note: "Until the incident ended"},
+		"whole":  {Label: "Total time", Note: "Until the incident was resolved, or its last correction ended"},
 	}
 	for _, took := range d.Durations {
 		if figure, ok := labels[took.Name]; ok && took.Seconds == nil {
