@@ -40,7 +40,7 @@ func TestIncidentVersion_WarnsUntilItIsStopped(t *testing.T) {
 	in := installWithPassedEval(t)
 	in.says(in.printed("lift", "c-1", "--preview"), oldVersionWarning)
 	in.printed("stop", "sim-large", "--version", "sim-large-0", "--org", "initech", "--reason", "only one customer")
-	in.says(in.printed("restore", "c-1", "--preview"), oldVersionWarning, "andon stop sim-large --version sim-large-0 --reason")
+	in.says(in.printed("restore", "c-1", "--preview"), oldVersionWarning, "andon stop sim-large --version sim-large-0 --incident i-1 --reason")
 	in.printed("lift", "c-2", "--reason", "too narrow")
 	in.says(in.printed("restore", "c-1", "--stages", "100%", "--soak", "1s", "--samples", "1", "--reason", "fixed"), oldVersionWarning)
 

@@ -95,7 +95,8 @@ func describeIncidentVersion(s *state.State, eval *evaluation.Case) string {
 	if s.Book().Sees(anyone, in) && !in.Reads(anyone, EvalFile(s, eval).Entry) {
 		return "Gateways still offer the incident version of eval " + eval.ID + ", so callers with access can request it by name. Stop that version. " + removal
 	}
-	stop := words.Stop.On(eval.Model, "--version", eval.IncidentVersion, "--reason", "TEXT").Command()
+	// A stop outside the incident would send its notices without the incident's marking.
+	stop := words.Stop.On(eval.Model, "--version", eval.IncidentVersion, "--incident", s.Book().Root(eval.Incident).ID, "--reason", "TEXT").Command()
 	return "Gateways still offer " + eval.IncidentVersion + ", the version of " + eval.Model + " that caused the incident, so callers with access can request it by name. " +
-		"Stop that version with: " + stop + ". " + removal
+		"Stop that version, and leave that stop out of restorations: " + stop + ". " + removal
 }
