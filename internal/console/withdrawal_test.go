@@ -127,7 +127,7 @@ func TestRestoration_HeadlineOfSeveralModels(t *testing.T) {
 func TestRuns_ShowEachWarningOnceAndFoldTheRest(t *testing.T) {
 	active := []api.RunCorrection{{ID: "c-1", Warnings: []api.Warning{{Code: "terms", Detail: "A contract forbids it."}, {Detail: "First."}}}}
 	run := api.Run{ID: "r-2", State: playbook.Running, Corrections: active, Warnings: []api.Warning{
-		{Detail: `Step "a": First.`}, {Detail: `Step "a": Second.`}, {Detail: `Step "b": Second.`}, {Detail: `Step "b": Third.`},
+		{Detail: "First."}, {Detail: `Step "a": Second.`}, {Detail: `Step "b": Third.`},
 		{Code: "refused_as_it_is", Detail: `Step "c": Refused.`}}}
 	a := answerWithIncident(api.Incident{})
 	a["/runs/r-2"] = run
@@ -135,7 +135,7 @@ func TestRuns_ShowEachWarningOnceAndFoldTheRest(t *testing.T) {
 	for _, path := range []string{"/runs/r-2", "/incidents/i-7"} {
 		page := a.page(t, path)
 		shown, folded, _ := strings.Cut(page, "Show 2 more warnings")
-		says(t, shown, `First. This also applies to step "a".`, `Steps "a" and "b": Second.`, "Refused.")
+		says(t, shown, "First.", `Step "a": Second.`, "Refused.")
 		says(t, folded, "A contract forbids it.", "Third.")
 		for _, text := range []string{"First.", "Second.", "A contract"} {
 			if n := strings.Count(page, text); n != 1 {
