@@ -270,6 +270,12 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	if strings.Contains(messages, "We have stopped globex-3.") {
 		t.Errorf("a dependent system reads about both its own stop and the main one:\n%s", messages)
 	}
+	postmortem := f.mustRun("cat postmortem.md")
+	for _, text := range []string{"The restrictions on the model globex-3 ended", "still applies to the version globex-3-2"} {
+		if !strings.Contains(postmortem, text) {
+			t.Errorf("the postmortem does not say %q:\n%s", text, postmortem)
+		}
+	}
 	f.saveDocuments()
 }
 

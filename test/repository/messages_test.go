@@ -41,6 +41,7 @@ var allowedSearches = map[string][]string{
 		"internal/app/restored.go isCopy",
 		"internal/control/execution/approvals/changes.go listWarnings",
 		"internal/control/execution/approvals/review.go recoveredStops",
+		"internal/control/recovery/restorations/matches.go someFinds",
 		"internal/control/state/reminder.go alertReminded",
 		"internal/domain/execution/statuspage/handler.go reveal",
 		"internal/domain/recovery/afteraction/book.go Reminded",
@@ -76,7 +77,9 @@ var allowedSearches = map[string][]string{
 	"it hides a secret, whatever words surround it": {
 		"internal/domain/preparation/drill/conformance/outside/request.go describeResponse",
 	},
-	"it decides only the color or the label of a line, and never what the line says": {},
+	"it decides only the color or the label of a line, and never what the line says": {
+		"internal/console/restorationform.go trafficWarning",
+	},
 	"it decides only whether an error names its field before the detail, or on a line of its own": {
 		"internal/cli/term/report.go describeProblem",
 	},

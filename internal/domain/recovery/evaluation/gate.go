@@ -128,17 +128,6 @@ func Left(u *api.EvaluationUse, calls int, now time.Time) bool {
 	return now.Before(u.Until) && u.UsedCalls+calls <= u.Calls && (u.Dollars == 0 || u.UsedDollars < u.Dollars)
 }
 
-// countsAsSpent is in the summary of a result whose counts were lost. Stored results have it, so it must not change.
-const countsAsSpent = "the eval's remaining request and cost budget counts as spent"
-
-// QualifyUsage returns "at most " if a result's requests and cost are its budget instead of counts, and otherwise "".
-func QualifyUsage(summary string) string {
-	if strings.Contains(summary, countsAsSpent) {
-		return "at most "
-	}
-	return ""
-}
-
 // Interrupted returns the entry that ends the running result if its counts were lost. It is charged with
 // all that was left of its bounds. A failure of the fix that was already recorded stands.
 func (c *Case) Interrupted(why string) Finished {

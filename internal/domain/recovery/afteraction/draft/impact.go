@@ -285,14 +285,31 @@ func (f *Facts) describeRestrictedPeriod() string {
 	if len(ended) > 0 {
 		text = "The restrictions on " + nameSome("model", ended) + " ended on " + formatMinute(last) + ". " + text
 	}
+	if versions := f.listRestrictedVersions(); len(versions) > 0 {
+		text += " A restriction still applies to " + nameSome("version", versions) + "."
+	}
 	return text
 }
 
+// listRestrictedVersions returns the versions that active corrections name.
+func (f *Facts) listRestrictedVersions() (versions []string) {
+	for i := range f.Corrections {
+		one := measure.Incident{Restrictions: f.Measured.Restrictions[i : i+1]}
+		if from, until := one.Restricted(f.Now); !from.IsZero() && until.IsZero() {
+			versions = slicesx.Union(versions, f.Corrections[i].Scope.Versions)
+		}
+	}
+	return versions
+}
+
 // findRestrictedPeriod is measure.Incident.Restricted for the corrections that name a model or apply to all models.
+// It leaves out those of single versions, which can stay stopped after the model has returned.
 func (f *Facts) findRestrictedPeriod(model string) (from, until time.Time) {
 	var its measure.Incident
 	for i := range f.Corrections {
-		if models := f.Corrections[i].Scope.Models; len(models) == 0 || slices.Contains(models, model) {
+		scope := &f.Corrections[i].Scope
+		isOfModel := len(scope.Models) == 0 || slices.Contains(scope.Models, model)
+		if isOfModel && len(scope.Versions) == 0 {
 			its.Restrictions = append(its.Restrictions, f.Measured.Restrictions[i])
 		}
 	}
