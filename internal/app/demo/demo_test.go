@@ -55,7 +55,7 @@ func TestTheDemo(t *testing.T) {
 	if testing.Short() {
 		played = scenes[:5]
 	} else {
-		want = append(want, `sim-large-0  fails 6 of 20`, `sim-large-1  fails 0 of 59`, `less than 5%`, `Stage 1 \(10 ?% of users\) passed`, `Stage 2 \(50 ?% of users\) failed: errors >= 5`,
+		want = append(want, `sim-large-0  fails 6 of 20`, `sim-large-1  fails 0 of 59`, `less than 5%`, `Stage 1 \(10 ?% of users\) passed`, `Stage 2 \(50 ?% of users\) failed: errors reach 5`,
 			`stage 2 again on 3 of 3 gateways, [\d.]+ m?s after`, `Stage 3 \(100 ?% of users\) passed`, `and 0 responses leaked`, `All 4 contacts`, `None of its \d+ entries has been altered`)
 	}
 	var out bytes.Buffer
