@@ -53,17 +53,10 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 // mayUseAny reports whether a customer may use one of these models, or any model if there are none. It may, unless the
 // plan offers each of them only on internal surfaces, and lists no dependent system of the customer for it.
 func mayUseAny(p *plan.Plan, org string, models []string) bool {
-	isExternal := func(name string) bool {
-		surface := p.Surface(name)
-		return surface == nil || !surface.Internal
+	mayUse := func(model string) bool {
+		return !p.IsInternal(model) || len(p.DependantsOf([]string{model}, []string{org})) > 0
 	}
-	return len(models) == 0 || slices.ContainsFunc(models, func(name string) bool {
-		m := p.Model(name)
-		if m == nil || len(m.Surfaces) == 0 || slices.ContainsFunc(m.Surfaces, isExternal) {
-			return true
-		}
-		return len(p.DependantsOf([]string{name}, []string{org})) > 0
-	})
+	return len(models) == 0 || slices.ContainsFunc(models, mayUse)
 }
 
 // GivesNotice reports whether a correction starts late enough for a notice that was promised.

@@ -86,7 +86,7 @@ type survey struct {
 	model    order.ModelNames
 	base     order.ModelNames // of a fine-tune
 	fallback order.ModelNames
-	keep     map[string]bool // the fix's corrections that are in force, and whether each is a filter
+	keep     map[string]bool // the fix's corrections that are active, and whether each is a filter
 	policy   *correction.Policy
 	now      correction.Span
 }
