@@ -16,8 +16,8 @@ import (
 )
 
 var agentPackages = []string{
-	"@anthropic-ai/claude-code@2.1.355",
-	"@openai/codex@0.177.3",
+	"@anthropic-ai/claude-code@2.1.358",
+	"@openai/codex@0.177.4",
 	"@google/gemini-cli@0.72.0",
 	"@modelcontextprotocol/server-everything@2026.8.31",
 }
