@@ -12,6 +12,7 @@ const (
 	ClaudeCode Name = "claude-code"
 	Codex      Name = "codex"
 	GeminiCLI  Name = "gemini-cli"
+	CopilotCLI Name = "copilot-cli"
 	Anthropic  Name = "anthropic" // Anthropic's Inference Hooks, which have a format of their own
 )
 
