@@ -254,6 +254,7 @@ func TestGaps_AnUnenforcedLegalOrderStaysListed(t *testing.T) {
 		t.Errorf("%+v", created.Feasibility)
 	}
 	w.ok(200, "POST", "/legal-orders/lo-1/comply", `{}`, nil)
+	w.awaitMeasured("c-1")
 	for _, mode := range []string{order.ModeObserve, order.ModeEnforce} {
 		g.beatAs(mode)
 		var o api.Overview
