@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"io"
 	"net/http"
@@ -16,10 +17,9 @@ import (
 )
 
 type printedHook struct {
-	Type, URL, Command, OnFailure string
-	Headers                       map[string]string
-	AllowedEnvVars                []string
-	Timeout                       int
+	Type, Name, Command, OnFailure string
+	Env                            map[string]string
+	Timeout                        int
 }
 
 // readPrintedHook returns the only hook of an event.
@@ -39,11 +39,9 @@ func TestConfigHooks_ClaudeCodeRefusesOnFailure(t *testing.T) {
 	r := newFake(t).run(t, "config", "hooks", "claude-code", "--url", "https://andon.acme.example/")
 	for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
 		h := readPrintedHook(t, r.out, event)
-		if h.Type != "http" || h.URL != "https://andon.acme.example/andon/hooks/claude-code" || h.OnFailure != "block" || h.Timeout <= 600 {
+		hasURL := strings.Contains(h.Command, `"https://andon.acme.example/andon/hooks/claude-code"`)
+		if h.Type != "command" || !hasURL || h.OnFailure != "block" || h.Timeout != 660 {
 			t.Errorf("%s has the hook %+v", event, h)
-		}
-		if h.Headers["Authorization"] != "Bearer $ANDON_KEY" || strings.Join(h.AllowedEnvVars, ",") != "ANDON_KEY" {
-			t.Errorf("%s does not send the API key: %+v", event, h)
 		}
 	}
 	if !strings.Contains(r.err, "/etc/claude-code/managed-settings.json") || strings.Contains(r.err, "warning") {
@@ -97,8 +95,15 @@ func TestConfigHooks_CommandRefusesUnlessTheGatewayAnswers(t *testing.T) {
 		}
 	}))
 	defer gateway.Close()
-	settings := newFake(t).run(t, "config", "hooks", "gemini-cli", "--url", gateway.URL).out
-	command := readPrintedHook(t, settings, "BeforeTool").Command
+	for agent, event := range map[string]string{"claude-code": "PreToolUse", "gemini-cli": "BeforeTool"} {
+		settings := newFake(t).run(t, "config", "hooks", agent, "--url", gateway.URL).out
+		checkHookAnswers(t, readPrintedHook(t, settings, event).Command)
+	}
+}
+
+// checkHookAnswers runs a hook's command once for each way in which the test's server can answer.
+func checkHookAnswers(t *testing.T, command string) {
+	t.Helper()
 	home := t.TempDir()
 	if err := os.WriteFile(filepath.Join(home, ".curlrc"), []byte("include\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -120,6 +125,70 @@ func TestConfigHooks_CommandRefusesUnlessTheGatewayAnswers(t *testing.T) {
 		case !allowed && (!hasFailed || exit.ExitCode() != 2 || len(exit.Stderr) == 0 || len(out) > 0):
 			t.Errorf("with %s, the hook did not exit with 2 and a reason: %v", variable, err)
 		}
+	}
+}
+
+func TestConfigHooks_CommandTrustsThePrivateCAAndSkipsTheProxyOnLoopback(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip("curl is not installed")
+	}
+	gateway := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Andon-Hook", "claude-code")
+		io.WriteString(w, "{}")
+	}))
+	defer gateway.Close()
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
+	ca := filepath.Join(t.TempDir(), "acme ca.pem")
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: gateway.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for file, wantCode := range map[string]int{ca: 0, ca + ".missing": 2, "": 2} {
+		settings := newFake(t).run(t, "config", "hooks", "claude-code", "--url", gateway.URL, "--gateway-ca", file).out
+		shell := exec.Command("sh", "-c", readPrintedHook(t, settings, "PreToolUse").Command)
+		shell.Env = []string{"PATH=" + os.Getenv("PATH"), "ANDON_KEY=good", "HTTPS_PROXY=" + proxy.URL}
+		out, err := shell.CombinedOutput()
+		if shell.ProcessState.ExitCode() != wantCode {
+			t.Errorf("with the CA %q, the hook printed %q (%v), want the exit code %d", file, out, err, wantCode)
+		}
+	}
+}
+
+func TestConfigHooks_GeminiExtensionRepeatsTheHooksOfTheSettings(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example").want(t, 0, "--extension FOLDER")
+	folder := filepath.Join(t.TempDir(), "andon")
+	for _, url := range []string{"https://old.example", "https://new.example"} {
+		r := f.run(t, "config", "hooks", "gemini-cli", "--url", url, "--gateway-ca", "/etc/acme.pem", "--extension", folder)
+		r.want(t, 0, agenthooks.GeminiExtensionFolder)
+		extension, err := os.ReadFile(filepath.Join(folder, "hooks", "hooks.json"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, event := range []string{"BeforeAgent", "BeforeTool"} {
+			managed := readPrintedHook(t, r.out, event)
+			copied := readPrintedHook(t, string(extension), event)
+			if copied.Name != managed.Name || copied.Command != managed.Command || copied.Env != nil {
+				t.Errorf("for %s, the extension has %+v, and the settings have %+v", event, copied, managed)
+			}
+		}
+	}
+	notAFolder := filepath.Join(folder, "gemini-extension.json")
+	r := f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example", "--extension", notAFolder)
+	if r.code != 1 || r.out != "" {
+		t.Errorf("with a file as the folder: exit code %d\n%s%s", r.code, r.out, r.err)
+	}
+}
+
+func TestConfigHooks_ChecksTheCAAndTheExtension(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--extension", t.TempDir()).want(t, 2, "only for gemini-cli")
+	f.run(t, "config", "hooks", "codex", "--url", "http://a.example", "--gateway-ca", "/ca.pem").want(t, 2, "https://")
+	for _, file := range []string{"ca.pem", "~/ca.pem", "/etc/", "/$HOME/ca.pem", "/it's", `/a"b`, "/a\nb", "/" + strings.Repeat("a", 500)} {
+		f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--gateway-ca", file).want(t, 2, "--gateway-ca is invalid")
 	}
 }
 
@@ -153,6 +222,7 @@ func FuzzHookGateway(f *testing.F) {
 		}
 		for _, agent := range agenthooks.Agents {
 			plain, settings := agent.FormatSettings(agenthooks.Gateway{}), agent.FormatSettings(gateway)
+			settings = strings.ReplaceAll(settings, " --noproxy ", "")
 			for _, special := range strings.Split("'\"`$\\!{}*;&|<> \n", "") {
 				if strings.Count(settings, special) != strings.Count(plain, special) {
 					t.Fatalf("%q adds %q to the settings of %s", url, special, agent.Name)

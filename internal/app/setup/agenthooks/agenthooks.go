@@ -30,7 +30,11 @@ type Agent struct {
 	// The files with its managed settings, which users cannot override.
 	LinuxFile, MacFile string
 
-	format func(url string) string
+	// Limit says, in complete sentences, when the agent does not ask although it has these settings. It may be empty.
+	Limit string
+
+	// format returns the settings that run a command of formatCommand.
+	format func(command string) string
 }
 
 // Agents lists the supported agents.
@@ -49,12 +53,13 @@ var Agents = []Agent{
 		Name: hook.GeminiCLI, Title: "Gemini CLI", format: formatGeminiCLI,
 		LinuxFile: "/etc/gemini-cli/settings.json",
 		MacFile:   "/Library/Application Support/GeminiCli/settings.json",
+		Limit:     geminiLimit,
 	},
 }
 
 // FormatSettings returns the content of the agent's settings file.
 func (a Agent) FormatSettings(gateway Gateway) string {
-	return a.format(gateway.url + a.Name.Path())
+	return a.format(formatCommand(gateway, a.Name))
 }
 
 // settings are the members that the JSON files of Claude Code and Gemini CLI need.
@@ -73,45 +78,48 @@ type group struct {
 }
 
 type handler struct {
-	Type           string            `json:"type"`
-	Name           string            `json:"name,omitempty"`
-	URL            string            `json:"url,omitempty"`
-	Headers        map[string]string `json:"headers,omitempty"`
-	AllowedEnvVars []string          `json:"allowedEnvVars,omitempty"`
-	Command        string            `json:"command,omitempty"`
-	Env            map[string]string `json:"env,omitempty"`
-	Timeout        int               `json:"timeout"` // in seconds for Claude Code, and in milliseconds for Gemini CLI
-	OnFailure      string            `json:"onFailure,omitempty"`
+	Type        string            `json:"type"`
+	Name        string            `json:"name,omitempty"`
+	Description string            `json:"description,omitempty"`
+	Command     string            `json:"command,omitempty"`
+	Env         map[string]string `json:"env,omitempty"`
+	Timeout     int               `json:"timeout"` // in seconds for Claude Code, and in milliseconds for Gemini CLI
+	OnFailure   string            `json:"onFailure,omitempty"`
 }
 
 func assignToEvents(agent hook.Name, groups []group) map[string][]group {
 	return map[string][]group{agent.EventName(hook.Prompt): groups, agent.EventName(hook.ToolCall): groups}
 }
 
-func formatClaudeCode(url string) string {
+// formatClaudeCode does not use a hook of the type http. Claude Code refuses to send one to a name with a private
+// address, and takes an empty response from any server for consent.
+func formatClaudeCode(command string) string {
 	groups := []group{{Hooks: []handler{{
-		Type:           "http",
-		URL:            url,
-		Headers:        map[string]string{"Authorization": "Bearer $" + KeyVariable},
-		AllowedEnvVars: []string{KeyVariable},
-		Timeout:        answerSeconds,
-		OnFailure:      "block",
+		Type:      "command",
+		Command:   command,
+		Timeout:   commandSeconds,
+		OnFailure: "block",
 	}}}}
 	return formatJSON(settings{Hooks: assignToEvents(hook.ClaudeCode, groups)})
 }
 
-func formatGeminiCLI(url string) string {
+func formatGeminiCLI(command string) string {
+	env := map[string]string{KeyVariable: "$" + KeyVariable} // Gemini CLI can hide other secrets from hooks.
+	return formatJSON(settings{HooksConfig: &hooksConfig{Enabled: true}, Hooks: listGeminiHooks(command, env)})
+}
+
+// listGeminiHooks returns the hooks of both the settings and the extension. They have the same name and command, so
+// Gemini CLI runs only the first where it loads both.
+func listGeminiHooks(command string, env map[string]string) map[string][]group {
 	groups := []group{{Hooks: []handler{{
-		Type:    "command",
-		Name:    "andon", // Without a name, Gemini CLI prints the whole command whenever the hook fails.
-		Command: formatCommand(url),
-		Env:     map[string]string{KeyVariable: "$" + KeyVariable}, // Gemini CLI can hide other secrets from hooks.
-		Timeout: commandSeconds * 1000,
+		Type:        "command",
+		Name:        "andon", // Without a name, Gemini CLI prints the whole command whenever the hook fails.
+		Description: "Asks Andon before this step. " + geminiLimit,
+		Command:     command,
+		Env:         env,
+		Timeout:     commandSeconds * 1000,
 	}}}}
-	return formatJSON(settings{
-		HooksConfig: &hooksConfig{Enabled: true},
-		Hooks:       assignToEvents(hook.GeminiCLI, groups),
-	})
+	return assignToEvents(hook.GeminiCLI, groups)
 }
 
 const codexFeatures = `[features]
@@ -129,16 +137,16 @@ command = '''%[2]s'''
 timeout = %[3]d
 `
 
-func formatCodex(url string) string {
+func formatCodex(command string) string {
 	text := codexFeatures
 	for _, event := range []hook.Event{hook.Prompt, hook.ToolCall} {
-		text += fmt.Sprintf(codexHook, hook.Codex.EventName(event), formatCommand(url), commandSeconds)
+		text += fmt.Sprintf(codexHook, hook.Codex.EventName(event), command, commandSeconds)
 	}
 	return text
 }
 
-// formatCommand returns a shell command that posts its input to url, and exits with 2, which refuses the call, if
-// anything fails. url needs no escaping, because ParseGateway allows no special characters.
+// formatCommand returns a shell command that posts its input to an agent's route, and exits with 2, which refuses the
+// call, if anything fails. Nothing needs escaping, because a Gateway has no special characters.
 //
 // The API key reaches curl through a pipe, so that other users cannot see it in the list of processes. The command
 // has no $, because Gemini CLI would put the variable's value into the arguments. It runs in sh, because an agent may
@@ -148,10 +156,16 @@ func formatCodex(url string) string {
 // A login page can answer with status 200 too, so the command prints only a JSON object that follows one of Andon's
 // headers. The pipe hides the exit code of curl, so a space after the object marks a complete transfer. Codex refuses
 // a call only if the command also prints a reason.
-func formatCommand(url string) string {
+func formatCommand(gateway Gateway, agent hook.Name) string {
 	header := fmt.Sprintf(`printenv %s | sed "s/^/Authorization: Bearer /"`, KeyVariable)
 	curl := fmt.Sprintf(`curl -q -sSfi --max-time %d --connect-timeout 10 -L --max-redirs 0`, answerSeconds)
-	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, url)
+	if gateway.caFile != "" {
+		curl += fmt.Sprintf(` --cacert "%s"`, gateway.caFile)
+	}
+	if gateway.loopbackHost != "" { // An outgoing proxy would take this for its own machine.
+		curl += " --noproxy " + gateway.loopbackHost
+	}
+	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, gateway.url+agent.Path())
 	send := fmt.Sprintf(`%s | %s %s 3<&0 <&4 && echo " "`, header, curl, request)
 	const printAnswer = `sed -n "/^[Aa]ndon-/,/^[{]/p" | grep -ax "[{].*[}] "`
 	const fail = `echo "The hook got no answer from Andon, so it refuses this step." >&2; exit 1`

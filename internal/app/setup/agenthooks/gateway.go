@@ -12,14 +12,22 @@ import (
 	"andon/internal/wire/hook"
 )
 
-const maxURLBytes = 500
+const (
+	maxURLBytes  = 500
+	maxPathBytes = 500
+)
 
 // plainURL matches a URL that means the same to a shell, curl, JSON, TOML and the agents, which expand variables.
 var plainURL = regexp.MustCompile(`^https?://([\w.-]+|\[[[:xdigit:]:.]+\])(:\d+)?(/[\w.~%/-]*)?$`)
 
-// Gateway is a gateway's base URL that is safe to put into settings.
+// plainPath matches an absolute path that means the same to all of them, if it is in double quotes.
+var plainPath = regexp.MustCompile(`^/[\w. /@+-]*[\w.@+-]$`)
+
+// Gateway says how agents reach a gateway. Its values are safe to put into settings.
 type Gateway struct {
-	url string
+	url          string
+	caFile       string // empty if the system's CAs have signed the gateway's certificate
+	loopbackHost string // the URL's host, if that is the agent's own machine
 
 	// IsUnencrypted means that checks would cross a network as plain HTTP.
 	IsUnencrypted bool
@@ -47,8 +55,27 @@ func ParseGateway(text string) (Gateway, error) {
 	if !plainURL.MatchString(text) {
 		return Gateway{}, errors.New("its host and path may have only ASCII letters, digits and the characters - . _ ~ % /")
 	}
-	isLocal := netproxy.IsLoopback(strings.ToLower(u.Hostname()))
-	return Gateway{url: text, IsUnencrypted: u.Scheme == "http" && !isLocal}, nil
+	if netproxy.IsLoopback(strings.ToLower(u.Hostname())) {
+		return Gateway{url: text, loopbackHost: u.Hostname()}, nil
+	}
+	return Gateway{url: text, IsUnencrypted: u.Scheme == "http"}, nil
+}
+
+// WithCA returns the gateway for agents that trust only the CA certificates in a file. The path is one on the agents'
+// machines, so the file need not exist here.
+func (g Gateway) WithCA(path string) (Gateway, error) {
+	switch {
+	case !strings.HasPrefix(g.url, "https://"):
+		return Gateway{}, errors.New("it needs a URL that starts with https://")
+	case len(path) > maxPathBytes:
+		return Gateway{}, fmt.Errorf("it is longer than %d bytes", maxPathBytes)
+	case !strings.HasPrefix(path, "/"):
+		return Gateway{}, errors.New("it must be the file's absolute path on the agents' machines, because hooks run in any folder")
+	case !plainPath.MatchString(path):
+		return Gateway{}, errors.New("it must name a file, and may have only ASCII letters, digits, spaces and the characters - . _ @ + /")
+	}
+	g.caFile = path
+	return g, nil
 }
 
 func hasValidPort(u *url.URL) bool {
