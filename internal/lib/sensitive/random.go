@@ -1,6 +1,10 @@
 package sensitive
 
-import "bytes"
+import (
+	"bytes"
+	"regexp"
+	"slices"
+)
 
 // isPlaceholder reports whether a value contains EXAMPLE, or has fewer than six different characters among its last 16.
 func isPlaceholder(value []byte) bool {
@@ -33,6 +37,15 @@ func looksRandom(value []byte) bool {
 		}
 	}
 	return digitChanges >= 5 || 3*(digitChanges+oddities) >= len(value)
+}
+
+// joinedWords matches a name such as DesignerSettings.
+var joinedWords = regexp.MustCompile(`^(?:[A-Z]?[a-z]{2,}[-_]?)+$`)
+
+// mixesCases reports whether a value has letters of both cases that do not form words. Unlike looksRandom, it accepts
+// nearly every short random value.
+func mixesCases(value []byte) bool {
+	return slices.ContainsFunc(value, isUpper) && slices.ContainsFunc(value, isLower) && !joinedWords.Match(value)
 }
 
 // sampleWords mark a value that is shortened, made up or only good for tests. The last one begins the published key

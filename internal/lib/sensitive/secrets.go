@@ -21,6 +21,7 @@ type prefixKind uint8
 const (
 	distinctive prefixKind = iota
 	ambiguous              // It also occurs in names and in encoded data, so the token must look random.
+	mixedCase              // Manuals put words behind it, so the token must pass mixesCases.
 )
 
 // tokenFormats and secretRules cover the providers and clouds that Andon supports, and services that coding agents use.
@@ -42,6 +43,15 @@ var tokenFormats = []tokenFormat{
 	{"fireworks", `fw_`, alphanumeric, 22, ambiguous},
 	{"friendli", `flp_`, alphanumeric, 40, ambiguous},
 	{"vercel", `vc[aikpr]_`, dashes, 50, ambiguous},
+	{"replicate", `r8_`, dashes, 37, ambiguous},
+	{"runpod", `rpa_`, alphanumeric, 46, distinctive},
+	{"jina", `jina_`, dashes, 60, ambiguous},
+	{"tavily", `tvly-`, dashes, 32, ambiguous},
+	{"langsmith", `lsv2_(?:pt|sk)_`, dashes, 43, ambiguous},
+	{"pinecone", `pcsk_`, dashes, 60, mixedCase},
+	{"devin", `apk_(?:user_)?`, base64, 80, ambiguous},
+	{"devin", `cog_`, alphanumeric, 52, ambiguous},
+	{"sourcegraph", `sgp_`, dashes, 40, ambiguous},
 	{"andon", `ak_`, dashes, 26, ambiguous},
 	{"andon", `o[pt]_`, dashes, 43, ambiguous},
 	// DeepSeek, DashScope, MiniMax, Novita, LiteLLM and many other servers imitate OpenAI's prefix.
@@ -63,6 +73,10 @@ var tokenFormats = []tokenFormat{
 	{"stripe", `[sr]k_live_`, alphanumeric, 20, distinctive},
 	{"npm", `npm_`, alphanumeric, 36, distinctive},
 	{"pypi", `pypi-AgE`, dashes, 50, distinctive},
+	{"docker", `dckr_[op]at_`, dashes, 27, mixedCase},
+	{"supabase", `sbp_(?:oauth_|v\d_)?`, alphanumeric, 40, distinctive},
+	{"supabase", `sb_secret_`, dashes, 31, mixedCase},
+	{"vault", `hv[bsr]\.`, dashes, 24, ambiguous},
 }
 
 var secretRules = append(listTokenRules(), otherRules...)
@@ -71,6 +85,9 @@ var secretRules = append(listTokenRules(), otherRules...)
 var otherRules = []Rule{
 	{Category: "openai", Regexp: `sk-[A-Za-z0-9]{48}|ek_[0-9a-f]{32}`, Check: checkToken},
 	{Category: "google", Regexp: `AIza[\w-]{35}|GOCSPX-[\w-]{28}`, Check: checkToken},
+	{Category: "databricks", Regexp: `dapi[0-9a-f]{32}`, Check: checkGeneratedToken},
+	{Category: "zai", Regexp: hexKeyID + `[A-Za-z0-9]{16}`, Check: checkKeyWithID},
+	{Category: "ollama", Regexp: hexKeyID + `[\w-]{24}`, Check: checkKeyWithID},
 	{Category: "aws", Regexp: awsKeyID, Check: checkAWSKeyID},
 	{Category: "aws", Regexp: awsKeyID + `[\t ,:"']{1,4}[A-Za-z0-9+/]{40}`, Check: checkAWSKeyPair, Rest: base64, named: true},
 	{Category: "azure", Regexp: `AccountKey=[A-Za-z0-9+/]{86}`, Check: checkStorageKey, Rest: base64, named: true},
@@ -115,8 +132,11 @@ func (f tokenFormat) checkMatch(before, match, after []byte) bool {
 	if !beginsWord(before) || isPlaceholder(match) || isInSignedLink(before) {
 		return false
 	}
-	if f.kind == distinctive {
+	switch f.kind {
+	case distinctive:
 		return true
+	case mixedCase:
+		return mixesCases(match[len(match)-f.least:])
 	}
 	isInData := f.alphabet.has(byteAt(before, -1)) && f.alphabet.has(byteAt(before, -2)) && !endsWithEscape(before)
 	return !isInData && isGenerated(match) && !elementID.Match(match)
@@ -134,6 +154,23 @@ func beginsWord(before []byte) bool {
 // checkToken accepts a token of fixed length that is neither part of a longer word nor a placeholder.
 func checkToken(before, match, after []byte) bool {
 	return beginsWord(before) && !isAlphanumeric(byteAt(after, 0)) && !isPlaceholder(match)
+}
+
+func checkGeneratedToken(before, match, after []byte) bool {
+	return checkToken(before, match, after) && isGenerated(match)
+}
+
+// hexKeyID begins the keys of Z.ai and Ollama, which have no prefix.
+const hexKeyID = `[0-9a-f]{32}\.`
+
+// checkKeyWithID accepts an ID, a dot and a secret. A file name or a host name that begins with a hash has the same
+// shape, and so has the ID of a trace with that of a span.
+func checkKeyWithID(before, match, after []byte) bool {
+	secret := match[dashes.findLastRun(match):]
+	if (dashes | dots).Continues(after) || !mixesCases(secret) {
+		return false
+	}
+	return checkGeneratedToken(before, match, after)
 }
 
 const awsKeyID = `(?:AKIA|ASIA|ABIA|ACCA)[A-Z0-9]{16}`

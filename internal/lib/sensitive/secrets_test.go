@@ -104,6 +104,16 @@ func makeSecrets(r *rand.Rand) (all []markedSecret) {
 		{"gitlab", "glpat-" + draw(dashed, 20)}, {"gitlab", "glpat-" + draw(dashed, 50) + ".01." + draw(hexDigits, 9)},
 		{"slack", "xoxb-" + draw(decimal, 12) + "-" + draw(decimal, 12) + "-" + draw(base62, 24)},
 		{"stripe", "sk_live_" + draw(base62, 24+r.IntN(76))}, {"npm", "npm_" + draw(base62, 36)}, {"pypi", "pypi-AgEIcHlwaS5vcmc" + draw(dashed, 150)},
+		{"zai", draw(hexDigits, 32) + "." + draw(base62, 16)}, {"ollama", draw(hexDigits, 32) + "." + draw(dashed, 24)},
+		{"ollama", draw(hexDigits, 32) + "." + draw(base62, 16) + "-" + draw(base62, 7)},
+		{"databricks", "dapi" + draw(hexDigits, 32)}, {"replicate", "r8_" + draw(base62, 37)}, {"runpod", "rpa_" + draw(base62[:36], 40) + draw(base62, 6)},
+		{"langsmith", "lsv2_pt_" + draw(hexDigits, 32) + "_" + draw(hexDigits, 10)}, {"langsmith", "lsv2_sk_" + draw(hexDigits, 32) + "_" + draw(hexDigits, 10)},
+		{"pinecone", "pcsk_" + draw(base62, 6) + "_" + draw(base62, 63)}, {"jina", "jina_" + draw(hexDigits, 32) + draw(dashed, 28)},
+		{"tavily", "tvly-dev-" + draw(base62, 32)}, {"sourcegraph", "sgp_" + draw(hexDigits, 16) + "_" + draw(hexDigits, 40)},
+		{"devin", "apk_user_" + draw(base64Text, 139) + "="}, {"devin", "cog_" + draw(base62[36:]+"234567", 52)},
+		{"docker", "dckr_pat_" + draw(dashed, 27)}, {"docker", "dckr_oat_" + draw(dashed, 32)},
+		{"supabase", "sbp_" + draw(hexDigits, 40)}, {"supabase", "sb_secret_" + draw(dashed, 31)},
+		{"vault", "hvs." + draw(base62, 24)}, {"vault", "hvs.CAES" + draw(dashed, 91)}, {"vault", "hvb.AAAAAQ" + draw(dashed, 200)},
 	} {
 		all = append(all, markedSecret{token[0], "«" + token[1] + "»"})
 	}
@@ -119,7 +129,7 @@ func makeSecrets(r *rand.Rand) (all []markedSecret) {
 		{"- name: AZURE_OPENAI_KEY\n  value: ", draw(hexDigits, 32), ""},
 		{"TOGETHER_API_KEY='", draw(hexDigits, 64), "'"},
 		{"SAMBANOVA_API_KEY=", uuid, ""},
-		{"ZAI_API_KEY=", draw(hexDigits, 32) + "." + draw(base62, 16), ""},
+		{"ACME_API_KEY=", draw(hexDigits, 24) + "." + draw(base62, 16), ""},
 		{"My API key is ", draw(base62, 32), ""},
 		{"Authorization: Bearer ", jwt("eyJ"+draw(dashed, 33), 700), ""},
 		{"SharedAccessKey=", draw(base64Text, 43) + "=", ";EntityPath=a"},
@@ -130,6 +140,7 @@ func makeSecrets(r *rand.Rand) (all []markedSecret) {
 		markedSecret{"azure", "AccountKey=«" + draw(base64Text, 86) + "==»;EndpointSuffix=a"},
 		markedSecret{"aws", "«AKIA" + draw(base62[:36], 16) + "»,«" + draw(base64Text, 40) + "»"},
 		markedSecret{"openai", "OPENAI_API_KEY=«sk-proj-" + draw(dashed, 156) + "»"},
+		markedSecret{"zai", "ZAI_API_KEY=«" + draw(hexDigits, 32) + "." + draw(base62, 16) + "»"},
 		markedSecret{"google", "GEMINI_API_KEY=«AIza" + draw(dashed, 35) + "»"})
 }
 
@@ -263,6 +274,13 @@ func TestSecrets_HarmlessTextsPass(t *testing.T) {
 		"FAQ." + draw(base62, 50), "sk-learn-compatible-estimators-and-pipelines", "sk-ecdsa-sha2-nistp256-cert-v01@openssh.com", "fw_UpdateConfigurationFromServer",
 		"#sk-" + draw(hexDigits, 8) + "-" + draw(hexDigits, 4) + "-" + draw(hexDigits, 4) + "-" + draw(hexDigits, 17), "gsk_" + strings.Repeat("x", 52),
 		draw(dashed, 40) + "-sk-" + draw(dashed, 40), draw(base64Text, 40) + "/ABSK" + draw(base64Text, 200), "xai-" + strings.Repeat("grok-fast-reasoning-", 4),
+
+		"Request-Id: |" + draw(hexDigits, 32) + "." + draw(hexDigits, 16) + ".", draw(hexDigits, 32) + ".DesignerSettings",
+		draw(hexDigits, 32) + "." + draw(base62, 16) + ".js", draw(hexDigits, 40) + "." + draw(base62, 16), draw(hexDigits, 32) + "." + draw(base62, 20),
+		draw(hexDigits, 32) + ".production-eu-central-db", "dapi" + strings.Repeat("1234567890abcdef", 2), "dapi" + draw(hexDigits, 40),
+		"dckr_pat_" + "your_personal_access_token_here", "sb_secret_" + "REPLACE_WITH_THE_KEY_OF_THE_PROJECT", "sb_publishable_" + draw(dashed, 31),
+		"hvs." + "getDefaultConfigurationForCluster()", "lsv2_pt_" + strings.Repeat("put_the_key_here_", 3), "r8_" + strings.Repeat("unorm_texture_", 3),
+		"jina_" + strings.Repeat("embeddings_base_", 4), draw(dashed, 40) + "-r8_" + draw(dashed, 40),
 	} {
 		for _, size := range []int{1, len(text)} {
 			if got := findValues(t, text, size); got != "" {
