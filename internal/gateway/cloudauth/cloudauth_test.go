@@ -179,6 +179,42 @@ func TestGoogle_ServiceAccount(t *testing.T) {
 	}
 }
 
+func TestGoogle_QuotaProject(t *testing.T) {
+	tokens := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"access_token":"from-google","expires_in":3600}`)
+	})
+	for name, tc := range map[string]struct{ inFile, inEnvironment, configured, want string }{
+		"none":                     {},
+		"the credentials":          {inFile: "acme-billing", want: "acme-billing"},
+		"the environment":          {inFile: "acme-billing", inEnvironment: "acme-dev", want: "acme-dev"},
+		"the operator's own value": {inFile: "acme-billing", inEnvironment: "acme-dev", configured: "acme-prod", want: "acme-prod"},
+		"a line break":             {inFile: "acme\r\nX-Other: 1", want: "an error"},
+	} {
+		t.Setenv("GOOGLE_CLOUD_QUOTA_PROJECT", tc.inEnvironment)
+		const format = `{"type":"authorized_user","client_id":"a","client_secret":"b","refresh_token":"c","token_uri":%q,"quota_project_id":%q}`
+		auth := settings.Auth{Type: settings.AuthGoogle, CredentialsFile: writeFile(t, fmt.Sprintf(format, tokens, tc.inFile))}
+		set := Open([]settings.Upstream{{Name: "google", Auth: auth}}, nil, slog.New(slog.DiscardHandler))
+		req := new(upstream.Outbound)
+		if tc.configured != "" {
+			req.AddHeader("x-goog-user-project", tc.configured)
+		}
+		var got []string
+		if set["google"].Await(t.Context()) != nil || !set["google"].Authorize(req) {
+			got = append(got, "an error")
+		}
+		set.Close(nil)
+		for _, field := range req.Header {
+			if strings.EqualFold(field.Name, "X-Goog-User-Project") {
+				got = append(got, field.Value)
+			}
+		}
+		if strings.Join(got, ",") != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
 // The server has the protocol of App Service's managed identities, whose address comes from the environment.
 func TestAzure_ManagedIdentity(t *testing.T) {
 	t.Setenv("IDENTITY_ENDPOINT", serve(t, func(w http.ResponseWriter, r *http.Request) {

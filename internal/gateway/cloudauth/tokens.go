@@ -12,6 +12,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 	"github.com/go-json-experiment/json"
+	"golang.org/x/net/http/httpguts"
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/google"
 
@@ -27,19 +28,30 @@ const (
 // tokenCloud sends an access token as a bearer token.
 type tokenCloud struct {
 	auth       settings.Auth
-	fetchToken func(context.Context, settings.Auth) (token string, expires time.Time, err error)
+	fetchToken func(context.Context, settings.Auth) (accessToken, error)
+}
+
+// accessToken is what a cloud's token service has issued.
+type accessToken struct {
+	value        string
+	expires      time.Time
+	quotaProject string // the project that Google bills for the token's requests; "": Google chooses it
 }
 
 func (t tokenCloud) fetch(ctx context.Context) (*credential, error) {
-	token, expires, err := t.fetchToken(ctx, t.auth)
+	token, err := t.fetchToken(ctx, t.auth)
 	if err != nil {
 		return nil, err
 	}
-	if token == "" {
+	if token.value == "" {
 		return nil, errors.New("the cloud's token service returned no access token")
 	}
-	bearer := "Bearer " + token
-	return &credential{expires, func(req *upstream.Outbound) { req.AddHeader("Authorization", bearer) }}, nil
+	bearer := "Bearer " + token.value
+	authorize := func(req *upstream.Outbound) {
+		req.AddHeader("Authorization", bearer)
+		req.AddQuotaProject(token.quotaProject)
+	}
+	return &credential{token.expires, authorize}, nil
 }
 
 func (tokenCloud) diagnose(_ *upstream.Outbound, resp *http.Response) remedy {
@@ -49,17 +61,42 @@ func (tokenCloud) diagnose(_ *upstream.Outbound, resp *http.Response) remedy {
 	return noRemedy // The token is valid, but lacks a permission.
 }
 
-func fetchGoogleToken(ctx context.Context, auth settings.Auth) (string, time.Time, error) {
+func fetchGoogleToken(ctx context.Context, auth settings.Auth) (accessToken, error) {
 	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Timeout: fetchTimeout}) // For a service account, the library ignores the deadline.
 	found, err := findGoogleCredentials(ctx, auth.CredentialsFile)
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("cannot find Google credentials: %w", err)
+		return accessToken{}, fmt.Errorf("cannot find Google credentials: %w", err)
+	}
+	quotaProject, err := findQuotaProject(found)
+	if err != nil {
+		return accessToken{}, err
 	}
 	token, err := found.TokenSource.Token()
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("cannot get a Google access token: %w", err)
+		return accessToken{}, fmt.Errorf("cannot get a Google access token: %w", err)
 	}
-	return token.AccessToken, token.Expiry, nil
+	return accessToken{value: token.AccessToken, expires: token.Expiry, quotaProject: quotaProject}, nil
+}
+
+// findQuotaProject looks where Google's SDKs do: in the environment, and then in the credentials' file. A machine's own
+// identity has no such file.
+func findQuotaProject(found *google.Credentials) (string, error) {
+	const variable = "GOOGLE_CLOUD_QUOTA_PROJECT"
+	project := os.Getenv(variable)
+	if project == "" && len(found.JSON) > 0 {
+		var file struct {
+			QuotaProject string `json:"quota_project_id"`
+		}
+		err := json.Unmarshal(found.JSON, &file)
+		if err != nil { // Its text may quote the file.
+			return "", errors.New("cannot read quota_project_id, because the file with the Google credentials is not valid JSON. Create the file again")
+		}
+		project = file.QuotaProject
+	}
+	if !httpguts.ValidHeaderFieldValue(project) {
+		return "", errors.New("the quota project contains a control character, such as a line break. Correct " + variable + " or the credentials' quota_project_id")
+	}
+	return project, nil
 }
 
 func findGoogleCredentials(ctx context.Context, file string) (*google.Credentials, error) {
@@ -79,14 +116,14 @@ func findGoogleCredentials(ctx context.Context, file string) (*google.Credential
 	return google.CredentialsFromJSONWithType(ctx, data, declared.Type, googleScope)
 }
 
-func fetchAzureToken(ctx context.Context, auth settings.Auth) (string, time.Time, error) {
+func fetchAzureToken(ctx context.Context, auth settings.Auth) (accessToken, error) {
 	found, err := azidentity.NewDefaultAzureCredential(nil)
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("cannot find Azure credentials: %w", err)
+		return accessToken{}, fmt.Errorf("cannot find Azure credentials: %w", err)
 	}
 	token, err := found.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{cmp.Or(auth.Scope, azureScope)}})
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("cannot get an Azure access token: %w", err)
+		return accessToken{}, fmt.Errorf("cannot get an Azure access token: %w", err)
 	}
-	return token.Token, token.ExpiresOn, nil
+	return accessToken{value: token.Token, expires: token.ExpiresOn}, nil
 }

@@ -139,7 +139,7 @@ func (k *checker) checkProject(at string, u *Upstream) {
 		k.fail(at+".inference_geo", "applies only to the wire anthropic, and must be a geography such as us or global")
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.AccountHeaders)) {
-		if err := upstream.CheckAccountHeader(name, u.AccountHeaders[name]); err != nil {
+		if err := upstream.CheckAccountHeader(u.Wire, name, u.AccountHeaders[name]); err != nil {
 			k.fail(at+".account_headers."+name, err.Error())
 		}
 	}

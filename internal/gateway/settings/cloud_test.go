@@ -22,10 +22,12 @@ func TestSettingsCheck_Clouds(t *testing.T) {
 		"ARN of a project":            func(g *settings.Gateway) { g.Upstreams[0].Project = "a\nb" },
 		"only to the wire anthropic":  func(g *settings.Gateway) { g.Upstreams[0].InferenceGeo = "us" },
 		"selects an account":          func(g *settings.Gateway) { g.Upstreams[0].AccountHeaders = map[string]string{"authorization": "x"} },
-		"setting project sets":        func(g *settings.Gateway) { g.Upstreams[0].AccountHeaders = map[string]string{"openai-project": "x"} },
-		"must be a location":          func(g *settings.Gateway) { g.Upstreams[1].Location = "" },
-		"prompt router":               func(g *settings.Gateway) { g.Models[0].UpstreamModel = "arn:aws:bedrock:r:1:prompt-router/p" },
-		"Use claude-x instead":        func(g *settings.Gateway) { g.Models[1].SameAs = "a" },
+		"setting project sets": func(g *settings.Gateway) {
+			g.Upstreams[0].AccountHeaders = map[string]string{"x-amzn-bedrock-projectidentifier": "x"}
+		},
+		"must be a location":   func(g *settings.Gateway) { g.Upstreams[1].Location = "" },
+		"prompt router":        func(g *settings.Gateway) { g.Models[0].UpstreamModel = "arn:aws:bedrock:r:1:prompt-router/p" },
+		"Use claude-x instead": func(g *settings.Gateway) { g.Models[1].SameAs = "a" },
 		"only an alias": func(g *settings.Gateway) {
 			g.Models = []settings.Model{{Name: "a", SameAs: "best"}, {Name: "b", Aliases: []string{"best"}}}
 		},
@@ -41,6 +43,25 @@ func TestSettingsCheck_Clouds(t *testing.T) {
 		change(&g)
 		if faults := g.Check(); !strings.Contains(fmt.Sprint(faults), want) || want == "" && len(faults) > 0 {
 			t.Errorf("got %v, want %q", faults, want)
+		}
+	}
+}
+
+func TestSettingsCheck_QuotaProject(t *testing.T) {
+	t.Parallel()
+	for wire, isSetByProject := range map[string]bool{"vertex": false, "openai": false, "gemini": true, "all": true} {
+		google := settings.Upstream{Name: "google", Wire: wire, BaseURL: "https://google.example", Project: "acme-prod",
+			Auth: settings.Auth{Type: settings.AuthGoogle}, AccountHeaders: map[string]string{"x-goog-user-project": "acme-billing"}}
+		if wire == "vertex" {
+			google.Location = "global"
+		}
+		g := settings.Default()
+		g.Upstreams = []settings.Upstream{google}
+		g.Models = []settings.Model{{Name: "a", Upstream: "google"}}
+		faults := g.Check()
+		isRefused := strings.Contains(fmt.Sprint(faults), "setting project sets")
+		if isRefused != isSetByProject || !isRefused && len(faults) > 0 {
+			t.Errorf("wire %s: got %v", wire, faults)
 		}
 	}
 }

@@ -210,7 +210,7 @@ type Upstream struct {
 	// this is `global`. By default, the workspace's own default applies, and callers cannot replace it with `global`.
 	InferenceGeo string `yaml:"inference_geo"`
 	// Other headers that select an account or a region, with the values that the provider gets, such as
-	// `openai-organization: org-1`.
+	// `openai-organization: org-1`. At Vertex AI, `x-goog-user-project` replaces the credentials' quota project.
 	AccountHeaders map[string]string `yaml:"account_headers"`
 	// A file with the CA certificates to trust for this upstream. By default, the gateway trusts the
 	// system's CAs and those in `ANDON_EXTRA_CA_CERTS`.

@@ -14,6 +14,7 @@ import (
 	"andon/internal/wire/gemini"
 	"andon/internal/wire/openai"
 	"andon/internal/wire/route"
+	"andon/internal/wire/wires"
 )
 
 // Account is what the operator has chosen within a provider's account. If the gateway sends its own credentials, then
@@ -81,12 +82,38 @@ func (a *Account) CleanQuery(rt *wire.Route, rawQuery string) string {
 	return strings.Join(pairs, "&")
 }
 
-// CheckAccountHeader returns an error unless a header can be in the setting account_headers.
-func CheckAccountHeader(name, value string) error {
+// AddQuotaProject names the project that Google bills for a request, unless the operator has chosen one.
+func (o *Outbound) AddQuotaProject(project string) {
+	isChosen := slices.ContainsFunc(o.Header, func(f Field) bool { return strings.EqualFold(f.Name, googleProject) })
+	if project != "" && !isChosen {
+		o.AddHeader(googleProject, project)
+	}
+}
+
+// listProjectHeaders returns the headers that the setting project sets at an upstream of a wire. Vertex AI has none,
+// because its project is in the path.
+func listProjectHeaders(wireName string) []string {
+	switch wireName {
+	case openai.Wire.Name():
+		return []string{openAIProject}
+	case anthropic.Wire.Name():
+		return []string{anthropicProject}
+	case gemini.Wire.Name():
+		return []string{googleProject}
+	case wires.Bedrock:
+		return []string{bedrockProject}
+	case "all":
+		return []string{openAIProject, anthropicProject, googleProject, bedrockProject}
+	}
+	return nil
+}
+
+// CheckAccountHeader returns an error unless a header can be in the setting account_headers of an upstream of a wire.
+func CheckAccountHeader(wireName, name, value string) error {
 	switch {
 	case !httpguts.ValidHeaderFieldName(name) || wire.FindSelector(name) == wire.SelectsNothing || IsNeverForwarded(http.CanonicalHeaderKey(name)):
 		return errors.New("must be a header that selects an account or a region, such as openai-organization")
-	case matchAny(projectSelectors, name):
+	case matchAny(listProjectHeaders(wireName), name):
 		return errors.New("the setting project sets this header. Use that setting instead")
 	case value == "" || len(value) > 2048 || !httpguts.ValidHeaderFieldValue(value):
 		return errors.New("must be one line of 1 to 2,048 characters")
