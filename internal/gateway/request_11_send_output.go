@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/output"
 	"andon/internal/wire"
 	"andon/order"
@@ -16,6 +17,48 @@ import (
 type outputAttempt struct {
 	counter *output.Counter // nil: no attempt is open
 	status  int             // of the upstream's response; 0: none has arrived
+	model   *catalog.Model
+	seconds []secondOutput
+}
+
+// secondOutput is the part of an attempt that belongs to another model, such as an advisor.
+type secondOutput struct {
+	key     output.Key
+	counter *output.Counter
+	tokens  int64
+}
+
+// openSecond returns the part of another model, which counts as running from the first call on.
+func (a *outputAttempt) openSecond(totals *output.Totals, key output.Key) *secondOutput {
+	for i := range a.seconds {
+		if a.seconds[i].key == key {
+			return &a.seconds[i]
+		}
+	}
+	a.seconds = append(a.seconds, secondOutput{key: key, counter: totals.Begin(key)})
+	return &a.seconds[len(a.seconds)-1]
+}
+
+// endSeconds counts the steps of other models under those models, and returns their tokens. steps may be nil.
+func (a *outputAttempt) endSeconds(totals *output.Totals, steps *[]wire.Step) (tokens int64) {
+	if steps != nil {
+		for _, step := range *steps {
+			if step.Model != "" {
+				second := a.openSecond(totals, a.model.FindSecondOutputKey(step.Model))
+				second.tokens = wire.Sum(second.tokens, step.Output)
+			}
+		}
+	}
+	for _, second := range a.seconds {
+		if second.tokens == 0 {
+			second.counter.Cancel()
+			continue
+		}
+		second.counter.End(second.tokens, 0)
+		tokens = wire.Sum(tokens, second.tokens)
+	}
+	a.seconds = nil
+	return tokens
 }
 
 // countsInOutput reports whether the request makes a model work now. Batches are left out, as in providers' reports.
@@ -32,7 +75,11 @@ func (x *exchange) beginOutput(c *call) {
 	if x.g.output == nil || c.model.Upstream == "" || !x.countsInOutput() {
 		return
 	}
-	x.provider.output = outputAttempt{counter: x.g.output.Begin(c.model.OutputKey())}
+	attempt := &x.provider.output
+	*attempt = outputAttempt{counter: x.g.output.Begin(c.model.OutputKey()), model: c.model}
+	for _, named := range x.limits.pricing.named { // The provider may use them at any time during the attempt.
+		attempt.openSecond(x.g.output, named.OutputKey())
+	}
 }
 
 // endOutput adds the tokens of the open attempt, if there is one.
@@ -47,6 +94,7 @@ func (x *exchange) endOutput() {
 	if reported == 0 && estimated == 0 && x.hasUnseenOutput() {
 		estimated = x.guessUnseenOutput()
 	}
+	reported -= x.provider.output.endSeconds(x.g.output, x.tally.usage.Steps)
 	counter.End(reported, estimated)
 }
 

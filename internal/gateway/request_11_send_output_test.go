@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -69,4 +71,56 @@ func TestOutputTotals_CountEveryAttempt(t *testing.T) {
 
 	send(t, g, path, chat("sim-small", "hello"))
 	awaitOutput(t, g, "sim-small", 3, 0) // A refusal reaches no upstream.
+}
+
+func TestOutputTotals_CountAnAdvisorUnderItsOwnModel(t *testing.T) {
+	t.Parallel()
+	const (
+		advisor = `,"max_tokens":1000,"tools":[{"type":"advisor_20260301","name":"advisor","model":"dear"}]`
+		usage   = `"usage":{"input_tokens":20,"output_tokens":100,"iterations":[{"type":"message","input_tokens":10,"output_tokens":60},` +
+			`{"type":"advisor_message","model":%q,"input_tokens":50,"output_tokens":800},{"type":"message","input_tokens":10,"output_tokens":40}]}`
+	)
+	p, g, _ := startPriced(t, "1000", func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		switch {
+		case query.Has("wait"):
+			sendEvents(w, `{"type":"message_start","message":{"usage":{"input_tokens":10,"output_tokens":1}}}`)
+			<-r.Context().Done()
+		case query.Has("stream"):
+			delta := fmt.Sprintf(`{"type":"message_delta","delta":{"stop_reason":"end_turn"},`+usage+`}`, "dear")
+			sendEvents(w, delta, `{"type":"message_stop"}`)
+		case query.Has("advisor"):
+			fmt.Fprintf(w, "{"+usage+"}", query.Get("advisor"))
+		default:
+			fmt.Fprint(w, `{"usage":{"input_tokens":20,"output_tokens":100}}`)
+		}
+	})
+	expect := func(what, model string, ended, tokens int64) {
+		t.Helper()
+		row := awaitOutput(t, g, model, ended, 0)
+		if row.Tokens != tokens || row.Estimated != 0 {
+			t.Fatalf("%s: got %+v, want %d tokens", what, row, tokens)
+		}
+	}
+	send(t, g, "/v1/messages?advisor=dear", chat("small", "hi", advisor))
+	send(t, g, "/v1/messages?advisor=dear-20260101", chat("small", "hi", advisor))
+	send(t, g, "/v1/messages?stream", chat("small", "hi", advisor, `,"stream":true`))
+	expect("the request's model", "small", 3, 300)
+	expect("its advisor", "dear", 3, 2400)
+
+	send(t, g, "/v1/messages?advisor=new", chat("small", "hi", advisor))
+	send(t, g, "/v1/messages", chat("small", "hi", advisor))
+	expect("the request's model", "small", 5, 500)
+	expect("an advisor that is not configured", "", 1, 800)
+	expect("an advisor that was not asked", "dear", 3, 2400)
+
+	running := openStream(t, g, "/v1/messages?wait", chat("small", "hi", advisor, `,"stream":true`))
+	awaitOutput(t, g, "dear", 3, 1)
+	p.apply(2, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["dear"]},"reason":"test"}`)
+	running.rest(t)
+	expect("a request that the advisor's stop has ended", "dear", 3, 2400)
+	refused := send(t, g, "/v1/messages?advisor=dear", chat("small", "hi", advisor))
+	if refused.status != http.StatusServiceUnavailable {
+		t.Errorf("a request with a stopped advisor has status %d", refused.status)
+	}
 }

@@ -17,6 +17,15 @@ func (m *Model) OutputKey() output.Key {
 	return output.Key{Upstream: m.Upstream, Model: m.Name}
 }
 
+// FindSecondOutputKey returns the key for the tokens that a response of m reports for another model, such as an advisor.
+func (m *Model) FindSecondOutputKey(name string) output.Key {
+	other := m.findSecond(name)
+	if other == nil || other.Upstream != m.Upstream {
+		return output.Key{Upstream: m.Upstream}
+	}
+	return other.OutputKey()
+}
+
 // ListOutputs returns a row without counts for each configured model at each of its upstreams.
 func (k *Catalog) ListOutputs() []order.ModelOutput {
 	var rows []order.ModelOutput

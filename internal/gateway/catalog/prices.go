@@ -25,20 +25,26 @@ func (m *Model) lookUpPriceOfSynonym(original *Model) {
 	}
 }
 
-// FindPrice implements spend.PriceFinder. It prefers a model of m's own upstream.
+// FindPrice implements spend.PriceFinder. The name is that of a second model, such as an advisor.
 func (m *Model) FindPrice(name string) *order.Price {
+	other := m.findSecond(name)
+	if other == nil {
+		return nil
+	}
+	return other.EffectivePrice
+}
+
+// findSecond returns the model that a response of m names, or nil. It prefers a model of m's own upstream.
+func (m *Model) findSecond(name string) *Model {
 	if m.Catalog == nil {
 		return nil
 	}
 	for _, other := range m.Catalog.Hosted {
 		if other.Upstream == m.Upstream && other.UpstreamModel == name {
-			return other.EffectivePrice
+			return other
 		}
 	}
-	if other := m.Catalog.Resolve(name); other != nil {
-		return other.EffectivePrice
-	}
-	return nil
+	return m.Catalog.Resolve(name)
 }
 
 // findRecorded returns the configured model of a recorded request, or nil. The derivative counts if it is configured.

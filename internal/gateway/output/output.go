@@ -41,6 +41,13 @@ func (c *Counter) End(reported, estimated int64) {
 	c.running.Add(-1)
 }
 
+// Cancel ends an attempt that has not used the model after all. It does not count as ended, because the control plane
+// expects the upstream to have counted something for such attempts.
+func (c *Counter) Cancel() {
+	c.lastEnd.Store(int64(time.Since(epoch)))
+	c.running.Add(-1)
+}
+
 // describe reads in the opposite order of End. So an attempt is always in Running or in Tokens, and Estimated never
 // exceeds Tokens.
 func (c *Counter) describe(row *order.ModelOutput) {
@@ -61,7 +68,7 @@ type Totals struct {
 // New returns empty totals.
 func New() *Totals { return &Totals{counters: xsync.NewMap[Key, *Counter]()} }
 
-// Begin counts an attempt as running. The caller must call End on the result.
+// Begin counts an attempt as running. The caller must call End or Cancel on the result.
 func (t *Totals) Begin(key Key) *Counter {
 	counter := t.findCounter(key)
 	counter.running.Add(1)
