@@ -74,9 +74,15 @@ func startLlama(t *testing.T, flags ...string) string {
 	return address
 }
 
+// findLlama installs llama.cpp's server, and returns its path.
+func findLlama(t *testing.T) string {
+	t.Helper()
+	return condaProgram(t, "llama-server", "llama.cpp=9222=cpu*")
+}
+
 func serveLlama(t *testing.T, flags ...string) (address string, server *process) {
 	t.Helper()
-	program := condaProgram(t, "llama-server", "llama.cpp=9222=cpu*")
+	program := findLlama(t)
 	address = freeAddress(t)
 	host, port, _ := net.SplitHostPort(address)
 	flags = append([]string{"--model", filepath.Join(convertModel(t), "smol.gguf"), "--host", host, "--port", port,

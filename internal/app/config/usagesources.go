@@ -22,7 +22,8 @@ type UsageSource struct {
 	// The name of this server or provider in `gateway.upstreams` on your gateways. Required.
 	Upstream string `yaml:"upstream"`
 	// For `metrics`: the metrics page of each replica, up to 100, or one Prometheus `/federate` address. Do not use a
-	// load balancer, because it would mix the replicas' counters. Start llama.cpp with `--metrics`.
+	// load balancer, because it would mix the replicas' counters. Start llama.cpp with `--metrics`. In its router
+	// mode, Andon reads the models that are running, and never loads one.
 	URLs []string `yaml:"urls"`
 	// For a provider: an admin key, which is required. For `metrics`: a bearer token, if the pages need one. Andon
 	// never shows this key or sends it to gateways.

@@ -70,7 +70,7 @@ func (r *Reader) ReadCounters(ctx context.Context) (*Counters, error) {
 		slots <- struct{}{}
 		readers.Go(func() {
 			defer func() { <-slots }()
-			pages[i], failures[i] = r.readPage(ctx, i, address)
+			pages[i], failures[i] = r.readServer(ctx, i, address)
 		})
 	}
 	readers.Wait()

@@ -81,6 +81,8 @@ func (r *Reader) adviseOnStatus(status int) string {
 		return "If this continues, raise the source's interval"
 	case status == http.StatusNotFound && isProvider:
 		return "Check the source's type and base_url"
+	case !isProvider && status == http.StatusBadRequest:
+		return "Check the URL. If this is llama.cpp in router mode, Andon must also be able to read /models"
 	case !isProvider && (status == http.StatusNotFound || status == http.StatusNotImplemented):
 		return "Check the URL. llama.cpp needs --metrics, and SGLang needs --enable-metrics"
 	}
