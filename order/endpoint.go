@@ -18,6 +18,9 @@ const (
 	EndpointAnthropicHooks = "anthropic_hooks" // Claude Enterprise asks the gateway before each prompt and tool call
 )
 
+// FeatureCopilotHooks is in Beat.Features of a gateway whose agent hooks include the route of Copilot CLI.
+const FeatureCopilotHooks = "copilot_hooks"
+
 // Capability is something that an Endpoint can do to enforce a correction.
 type Capability string
 

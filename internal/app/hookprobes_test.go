@@ -33,7 +33,7 @@ func TestOnlyHooks_ProbesVerifyACorrection(t *testing.T) {
 		in.command(op, "GET", "/corrections/c-1", "", &c)
 		return c.Assessment.IsVerified()
 	})
-	in.says(in.printed("corrections", "probe", "c-1"), "hooks/claude-code", "hooks/codex", "hooks/gemini-cli", "hooks/anthropic", "a call to Bash: refused")
+	in.says(in.printed("corrections", "probe", "c-1"), "hooks/claude-code", "hooks/codex", "hooks/gemini-cli", "hooks/copilot-cli", "hooks/anthropic", "a call to Bash: refused")
 }
 
 func TestOnlyHooks_AreNoLimitForThePlan(t *testing.T) {

@@ -38,7 +38,7 @@ func (g *Gateway) checkHookRoute(r *http.Request, name hook.Name) *wire.Problem 
 	switch {
 	case name == "":
 		p.Title = "Unknown route"
-		p.Detail = "No hook has the path " + refusal.Printable(r.URL.Path) + ". End it with claude-code, codex, gemini-cli or anthropic."
+		p.Detail = "No hook has the path " + refusal.Printable(r.URL.Path) + ". End it with claude-code, codex, gemini-cli, copilot-cli or anthropic."
 	case name == hook.Anthropic && !g.cfg.Hooks.Anthropic.On():
 		p.Detail = "This gateway does not answer Anthropic's hooks. Set gateway.hooks.anthropic, and restart the gateway."
 	case name != hook.Anthropic && !g.cfg.Hooks.Agents:
@@ -81,7 +81,7 @@ func (g *Gateway) serveAgentHook(w http.ResponseWriter, r *http.Request, name ho
 	if check.Event == hook.Other { // To a Stop event, a refusal would mean that the agent has to go on.
 		g.noteCheckModel(check)
 	} else if verdict := g.decideHook(w, r, check); verdict.refusal != nil {
-		answer = name.Refuse(check.Event, verdict.message, verdict.endsRun)
+		answer = name.RefuseCheck(&check.Check, verdict.message, verdict.endsRun)
 	}
 	w.Header().Set("Andon-Hook", string(name)) // The command of `andon config hooks` accepts no answer without an Andon header.
 	w.Write(answer.Encode())

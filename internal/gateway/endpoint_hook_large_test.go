@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -31,7 +32,11 @@ func TestAgentHooks_RefuseTooManyValues(t *testing.T) {
 		for _, agent := range hook.Agents {
 			got := s.ask(agent, rowsCheck(agent.EventName(hook.ToolCall), rows))
 			why := got.Reason + got.Tool.Reason
-			if got != agent.Refuse(hook.ToolCall, why, false) || !strings.Contains(why, limit) {
+			want := agent.Refuse(hook.ToolCall, why, false)
+			if agent == hook.CopilotCLI { // Only the members of its checks show their event.
+				want = agent.Refuse(hook.Unreadable, why, false)
+			}
+			if !reflect.DeepEqual(got, want) || !strings.Contains(why, limit) {
 				t.Errorf("%s: got %s, want a refusal with %q", agent, got.Encode(), limit)
 			}
 		}

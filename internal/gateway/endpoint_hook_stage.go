@@ -140,7 +140,7 @@ func (s *hookStage) describe(c *call) {
 	}
 	for _, call := range s.check.Calls {
 		q.Features |= correction.Tools | correction.FunctionTools
-		if s.check.name.IsMCPTool(call.Name) {
+		if s.check.IsMCP || s.check.name.IsMCPTool(call.Name) {
 			q.Features |= correction.MCP
 		}
 		q.Tools = append(q.Tools, call.Name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -38,13 +39,21 @@ func startHooked(t *testing.T, change func(*Config)) hookedGateway {
 
 const onLarge = `,"model":"sim-large"`
 
+// beginCheck returns the start of a check, with the name of its event if the agent sends one.
+func beginCheck(agent hook.Name, event hook.Event) string {
+	if agent == hook.CopilotCLI {
+		return `{"cwd":"/project"`
+	}
+	return fmt.Sprintf(`{"hook_event_name":%q`, agent.EventName(event))
+}
+
 func promptCheck(agent hook.Name, session, prompt string, more ...string) string {
-	return fmt.Sprintf(`{"hook_event_name":%q,"session_id":%q,"prompt":%q%s}`, agent.EventName(hook.Prompt), session, prompt, strings.Join(more, ""))
+	return fmt.Sprintf(`%s,"session_id":%q,"prompt":%q%s}`, beginCheck(agent, hook.Prompt), session, prompt, strings.Join(more, ""))
 }
 
 func toolCheck(agent hook.Name, session, tool, command string, more ...string) string {
-	return fmt.Sprintf(`{"hook_event_name":%q,"session_id":%q,"tool_name":%q,"tool_input":{"command":%q}%s}`,
-		agent.EventName(hook.ToolCall), session, tool, command, strings.Join(more, ""))
+	return fmt.Sprintf(`%s,"session_id":%q,"tool_name":%q,"tool_input":{"command":%q}%s}`,
+		beginCheck(agent, hook.ToolCall), session, tool, command, strings.Join(more, ""))
 }
 
 // hookCorrection returns a correction with these members, for all callers unless they include a scope.
@@ -221,8 +230,7 @@ func TestAgentHooks_RefuseBadInput(t *testing.T) {
 	t.Parallel()
 	s := startHooked(t, func(c *Config) { c.MaxBody = 4 << 10 })
 	for _, agent := range hook.Agents {
-		event := fmt.Sprintf(`{"hook_event_name":%q`, agent.EventName(hook.ToolCall))
-		other := map[bool]hook.Name{true: hook.Codex, false: hook.GeminiCLI}[agent == hook.GeminiCLI]
+		event := beginCheck(agent, hook.ToolCall)
 		for _, tc := range []struct {
 			check, cause string
 			event        hook.Event
@@ -231,7 +239,6 @@ func TestAgentHooks_RefuseBadInput(t *testing.T) {
 			{"[]", "not a valid JSON", hook.Unreadable},
 			{"null", "hook_event_name is missing", hook.Unreadable},
 			{toolCheck(agent, "s", "Read", "ls", `,"tool_name":"Bash"`), "not a valid JSON", hook.Unreadable},
-			{toolCheck(other, "s", "Bash", "ls"), "another agent", hook.Unreadable},
 			{toolCheck(agent, "s", "Bash", strings.Repeat("a", 4<<10)), "exceeds 4096 bytes", hook.Unreadable},
 			{toolCheck(agent, "", "Bash", "ls"), "session_id is missing", hook.ToolCall},
 			{toolCheck(agent, "a\nb", "Bash", "ls"), "control characters", hook.ToolCall},
@@ -239,11 +246,11 @@ func TestAgentHooks_RefuseBadInput(t *testing.T) {
 			{toolCheck(agent, "s", strings.Repeat("a", 513), "ls"), "more than 512 bytes", hook.ToolCall},
 			{toolCheck(agent, "s", "Bash", "ls", `,"model":7`), "model is not a string", hook.ToolCall},
 			{event + `,"session_id":"s","tool_name":"Bash"}`, "tool_input is missing", hook.ToolCall},
-			{fmt.Sprintf(`{"hook_event_name":%q,"session_id":"s"}`, agent.EventName(hook.Prompt)), "prompt is missing", hook.Prompt},
+			{beginCheck(agent, hook.Prompt) + `,"session_id":"s","prompt":7}`, "prompt is missing", hook.Prompt},
 		} {
 			got := s.ask(agent, tc.check)
 			why := got.Reason + got.Tool.Reason
-			if got != agent.Refuse(tc.event, why, false) || !strings.Contains(why, tc.cause) {
+			if !reflect.DeepEqual(got, agent.Refuse(tc.event, why, false)) || !strings.Contains(why, tc.cause) {
 				t.Errorf("%s: %.100s\ngot %s, want %q", agent, tc.check, got.Encode(), tc.cause)
 			}
 		}

@@ -26,8 +26,8 @@ func removeModels(c *Config) {
 }
 
 const (
-	everyHookRoute         = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/anthropic"
-	agentHookRoutes        = "hooks/claude-code hooks/codex hooks/gemini-cli"
+	everyHookRoute         = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/copilot-cli hooks/anthropic"
+	agentHookRoutes        = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/copilot-cli"
 	hookRoutesNamingModels = "hooks/claude-code hooks/codex hooks/anthropic"
 )
 
@@ -141,6 +141,8 @@ func TestHookProbes_NameTheBrokenRoute(t *testing.T) {
 		{brokenHookRoute{hook.Codex, 200, `{` + deny + `,"continue":false}`}, verdict.Ineffective, "continue: false"},
 		{brokenHookRoute{hook.Codex, 200, `{` + deny}, verdict.Ineffective, "not valid JSON"},
 		{brokenHookRoute{hook.GeminiCLI, 200, `{` + deny + `}`}, verdict.Ineffective, "allowed"},
+		{brokenHookRoute{hook.CopilotCLI, 200, `{"decision":"block",` + deny + `}`}, verdict.Ineffective, "allowed"},
+		{brokenHookRoute{hook.CopilotCLI, 200, `{"permissionDecision":"allow"}`}, verdict.Ineffective, "grants permission"},
 		{brokenHookRoute{hook.GeminiCLI, 500, `{"decision":"deny"}`}, verdict.Unknown, "status 500"},
 		{brokenHookRoute{hook.Anthropic, 200, `{"action":"allow"}`}, verdict.Ineffective, "allowed"},
 		{brokenHookRoute{hook.Anthropic, 200, `{"decision":"block"}`}, verdict.Ineffective, "no action"},

@@ -55,14 +55,15 @@ func (x *exchange) noteProxyUse(c *call) {
 	}
 }
 
-// usesProxy reports whether a gateway has seen the check's session at its proxy. Gemini CLI sends no session ID there,
-// so any such request with the same API key counts for it.
+// usesProxy reports whether a gateway has seen the check's session at its proxy. Gemini CLI and Copilot CLI send no
+// session ID there, so any such request with the same API key counts for them.
 func (s *hookStage) usesProxy(c *call) bool {
 	g := s.x.g
 	if g.sightings.IsAnywhere(g.hashSighting("proxy", c.req.Org, s.check.Session)) {
 		return true
 	}
-	return s.check.name == hook.GeminiCLI && g.sightings.IsAnywhere(g.hashSighting("proxy", c.req.Org, "", c.req.Key))
+	sendsNoID := s.check.name == hook.GeminiCLI || s.check.name == hook.CopilotCLI
+	return sendsNoID && g.sightings.IsAnywhere(g.hashSighting("proxy", c.req.Org, "", c.req.Key))
 }
 
 // listSkippedReviews returns the session filters that a precheck leaves to the proxy. Call it before narrow.

@@ -240,7 +240,7 @@ func TestAgentHooks_ProbesCoverEachRoute(t *testing.T) {
 		probed := runJSON[struct {
 			Corrections []struct{ Verified api.Verified }
 		}](t, a, "corrections", "probe", id).Corrections[0].Verified
-		for _, route := range []string{"claude-code", "codex", "gemini-cli", "anthropic"} {
+		for _, route := range []string{"claude-code", "codex", "gemini-cli", "copilot-cli", "anthropic"} {
 			isCovered := slices.ContainsFunc(probed.Points, func(point api.VerifiedPoint) bool {
 				return strings.Contains(point.Wire, route) && point.State == "effective"
 			})

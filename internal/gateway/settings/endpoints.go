@@ -34,8 +34,8 @@ type ExtProc struct {
 
 // Hooks are the endpoints that agents ask before each prompt and tool call.
 type Hooks struct {
-	// Turns on `POST /andon/hooks/claude-code`, `/codex` and `/gemini-cli` on the `listen` address. Callers
-	// authenticate as at the proxy, and `max_body` limits the size of a check.
+	// Turns on `POST /andon/hooks/claude-code`, `/codex`, `/gemini-cli` and `/copilot-cli` on the `listen` address.
+	// Callers authenticate as at the proxy, and `max_body` limits the size of a check.
 	Agents bool `yaml:"agents"`
 	// Set this if all agents also use the proxy. Their hooks then apply only disabled tools, blocks, and stops
 	// without a fallback, so an agent that bypasses the proxy escapes filters and pauses.

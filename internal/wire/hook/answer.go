@@ -1,5 +1,13 @@
 package hook
 
+import "cmp"
+
+// anyAgent stands for a sender that Andon cannot identify. Its refusals have the members of every known agent.
+const anyAgent Name = "any"
+
+// permissionRequest is the event with which Claude Code and Codex ask before they ask their user about a tool.
+const permissionRequest = "PermissionRequest"
+
 // Answer is the body with which an agent's check is answered, always with status 200. The zero value raises no
 // objection. Andon never grants a permission, because Claude Code would then skip its own permission check.
 type Answer struct {
@@ -8,20 +16,54 @@ type Answer struct {
 	Tool       ToolAnswer `json:"hookSpecificOutput,omitzero"`
 	Continue   *bool      `json:"continue,omitzero"`
 	StopReason string     `json:"stopReason,omitzero"`
+
+	// Copilot CLI reads these for a tool call.
+	PermissionDecision string `json:"permissionDecision,omitzero"`
+	PermissionReason   string `json:"permissionDecisionReason,omitzero"`
+	// It reads these for its event permissionRequest.
+	Behavior string `json:"behavior,omitzero"`
+	Message  string `json:"message,omitzero"`
+
+	// Cursor reads these.
+	Permission   string `json:"permission,omitzero"`
+	UserMessage  string `json:"user_message,omitzero"`
+	AgentMessage string `json:"agent_message,omitzero"`
 }
 
 // ToolAnswer is how Claude Code and Codex are told not to run a tool.
 type ToolAnswer struct {
 	Event    string `json:"hookEventName"`
-	Decision string `json:"permissionDecision"`
-	Reason   string `json:"permissionDecisionReason"`
+	Decision string `json:"permissionDecision,omitzero"`
+	Reason   string `json:"permissionDecisionReason,omitzero"`
+
+	Request PermissionAnswer `json:"decision,omitzero"`
 }
 
-// Refuse returns the answer that refuses an event. An unreadable event gets the refusal of a prompt, which all agents
-// also obey for a tool call. endsRun also ends the agent's run, if the agent supports that.
+// PermissionAnswer is the decision on the event PermissionRequest.
+type PermissionAnswer struct {
+	Behavior string `json:"behavior"`
+	Message  string `json:"message"`
+}
+
+// RefuseCheck returns the answer that refuses a check at this route, in a form that its sender understands.
+func (n Name) RefuseCheck(c *Check, reason string, endsRun bool) Answer {
+	if c.asksPermission {
+		return Answer{Tool: ToolAnswer{Event: permissionRequest, Request: PermissionAnswer{Behavior: "deny", Message: reason}}}
+	}
+	return cmp.Or(c.sender, n).Refuse(c.Event, reason, endsRun)
+}
+
+// Refuse returns the answer that refuses an event. An unreadable event may come from any agent, so it gets the members
+// of all, except at the route of Codex, which ignores an answer with unknown members. endsRun also ends the agent's run,
+// if the agent supports that.
 func (n Name) Refuse(event Event, reason string, endsRun bool) Answer {
 	var answer Answer
 	switch {
+	case n == anyAgent, event == Unreadable && n != Codex:
+		answer = newRefusalForAnyAgent(reason)
+		endsRun = endsRun || event != ToolCall // Cursor refuses a prompt only with continue: false.
+	case n == CopilotCLI: // It goes on whatever the answer says about the run.
+		return Answer{Decision: "block", Reason: reason, PermissionDecision: "deny", PermissionReason: reason}
 	case n == GeminiCLI:
 		answer = Answer{Decision: "deny", Reason: reason}
 	case event == ToolCall:
@@ -34,6 +76,15 @@ func (n Name) Refuse(event Event, reason string, endsRun bool) Answer {
 		answer.StopReason = reason
 	}
 	return answer
+}
+
+func newRefusalForAnyAgent(reason string) Answer {
+	return Answer{
+		Decision: "block", Reason: reason,
+		PermissionDecision: "deny", PermissionReason: reason,
+		Behavior: "deny", Message: reason,
+		Permission: "deny", UserMessage: reason, AgentMessage: reason,
+	}
 }
 
 // Encode returns the answer as JSON.

@@ -43,15 +43,21 @@ type frameBlock struct {
 	Input    jsontext.Value `json:"input"`
 }
 
-// ReadFrame parses a frame. A frame of an unknown type has the event Other. Errors never quote the frame.
+// ReadFrame parses a frame. A frame of an unknown type has the event Other, unless it ends in a prompt or a tool call.
+// Errors never quote the frame.
 // The error for a frame with too many values is a [*jsonlimit.Error].
 func ReadFrame(body []byte) (Frame, error) {
+	body = convertToUTF8(body)
 	if err := jsonlimit.Document.Check(body); err != nil {
 		var sent struct {
 			Type string `json:"type"`
 		}
 		skim(body, &sent)
-		return Frame{Check: Check{Event: findFrameEvent(sent.Type)}}, err
+		event := findFrameEvent(sent.Type)
+		if event == Other && !isReport(simplifyName(sent.Type)) { // It may have a tool or a prompt.
+			event = Unreadable
+		}
+		return Frame{Check: Check{Event: event}}, err
 	}
 	var sent sentFrame
 	var frame Frame
@@ -59,6 +65,9 @@ func ReadFrame(body []byte) (Frame, error) {
 		return frame, errors.New("it is not a valid JSON object with a string in type")
 	}
 	frame.Event = findFrameEvent(sent.Type)
+	if frame.Event == Other {
+		frame.Event = sent.inferEvent(body)
+	}
 	switch frame.Event {
 	case Unreadable:
 		return frame, errors.New("type is missing")
@@ -89,6 +98,23 @@ func findFrameEvent(frameType string) Event {
 		return Prompt
 	case "tool_call":
 		return ToolCall
+	}
+	return Other
+}
+
+// inferEvent returns what a frame of an unknown type asks about.
+func (sent *sentFrame) inferEvent(body []byte) Event {
+	frameType := simplifyName(sent.Type)
+	var messages []frameMessage
+	if isReport(frameType) || json.Unmarshal(sent.Messages, &messages, allowSurrogates) != nil || len(messages) == 0 {
+		return readMembers(body).inferEvent(frameType)
+	}
+	last := messages[len(messages)-1]
+	switch {
+	case slices.ContainsFunc(last.Content, func(b frameBlock) bool { return b.Type == "tool_use" }):
+		return ToolCall
+	case last.Role == "user":
+		return Prompt
 	}
 	return Other
 }

@@ -24,10 +24,15 @@ type Check struct {
 	Event    Event
 	Session  string // may be empty in Anthropic's frames
 	Subagent string // empty for the main agent
+	Parent   string // the session that has started this one, if the check says so
 	Model    string // empty if the check names none
 
 	Prompts []string        // the texts of the event Prompt
 	Calls   []toolcall.Call // the calls of the event ToolCall
+	IsMCP   bool            // the event says that an MCP server has the tool, whatever its name is
+
+	sender         Name // whose answers the sender understands; empty for the agent of the route
+	asksPermission bool // the event is PermissionRequest, which has an answer of its own
 }
 
 // agentCheck has the fields of an agent's check that Andon reads. Their types are checked only once the event is
@@ -41,11 +46,14 @@ type agentCheck struct {
 	ToolName  jsontext.Value `json:"tool_name"`
 	ToolInput jsontext.Value `json:"tool_input"`
 	CallID    jsontext.Value `json:"tool_use_id"`
+
+	ParentAgent jsontext.Value `json:"parent_agent_id"`
 }
 
 // Read parses an agent's check. The result has the event also if there is an error. Errors never quote the check.
 // The error for a check with too many values is a [*jsonlimit.Error].
 func (n Name) Read(body []byte) (Check, error) {
+	body = convertToUTF8(body)
 	if err := jsonlimit.Document.Check(body); err != nil {
 		return n.skimCheck(body), err
 	}
@@ -54,11 +62,11 @@ func (n Name) Read(body []byte) (Check, error) {
 		return Check{}, errors.New("it is not a valid JSON object with a string in hook_event_name")
 	}
 	check := Check{Event: n.findEvent(sent.Event)}
-	switch {
-	case sent.Event == "":
-		return check, errors.New("hook_event_name is missing")
-	case check.Event == Unreadable:
-		return check, fmt.Errorf("the event %s belongs to another agent than %s", sent.Event, n)
+	if !n.isUsualSpelling(sent.Event) {
+		err := n.readOtherSpelling(body, &sent, &check)
+		if err != nil {
+			return check, err
+		}
 	}
 	err := sent.readNames(&check)
 	if check.Event == Other { // It may still name the session's model.
@@ -82,6 +90,9 @@ func (n Name) skimCheck(body []byte) Check {
 	}
 	skim(body, &event)
 	check := Check{Event: n.findEvent(event.Name)}
+	if !n.isUsualSpelling(event.Name) && !isReport(simplifyName(event.Name)) { // It may have a tool or a prompt.
+		check = Check{Event: Unreadable, sender: n.findSender(event.Name)}
+	}
 	var ids struct { // They are read separately, so that an ID of the wrong type cannot hide the event.
 		Session  string `json:"session_id"`
 		Subagent string `json:"agent_id"`
@@ -111,6 +122,13 @@ func (sent *agentCheck) readNames(check *Check) (err error) {
 	check.Subagent, err = readName("agent_id", sent.Subagent)
 	if err != nil {
 		return err
+	}
+	if check.Subagent == check.Session { // Each subagent of Copilot CLI has a session of its own.
+		check.Subagent = ""
+		check.Parent, err = readName("parent_agent_id", sent.ParentAgent)
+		if err != nil {
+			return err
+		}
 	}
 	model, err := readName("model", sent.Model)
 	check.Model = strings.TrimSuffix(model, "[1m]") // With this, Claude Code only asks for a larger context.

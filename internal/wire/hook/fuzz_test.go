@@ -62,6 +62,9 @@ func FuzzAgentCheck(f *testing.F) {
 	f.Add(promptCheck(hook.Codex, "s", "hello", onLarge))
 	f.Add(toolCheck(hook.GeminiCLI, "s", "run_shell_command", "ls"))
 	f.Add(`{"hook_event_name":"PreToolUse","session_id":"s","agent_id":"a","tool_name":"\ud83d","tool_input":null}`)
+	f.Add(copilotCall)
+	f.Add(`{"hook_event_name":"beforeShellExecution","conversation_id":"c7","command":"ls \ud83d"}`)
+	f.Add("\xff\xfe{\x00}\x00")
 	f.Fuzz(func(t *testing.T, body string) {
 		for _, agent := range hook.Agents {
 			check, err := agent.Read([]byte(body))

@@ -17,7 +17,7 @@ const (
 )
 
 // Agents lists the hooks of coding agents.
-var Agents = []Name{ClaudeCode, Codex, GeminiCLI}
+var Agents = []Name{ClaudeCode, Codex, GeminiCLI, CopilotCLI}
 
 // PathPrefix begins the path of every hook.
 const PathPrefix = "/andon/hooks/"
@@ -31,7 +31,7 @@ func Find(path string) Name {
 	if !ok {
 		return ""
 	}
-	for _, name := range [...]Name{ClaudeCode, Codex, GeminiCLI, Anthropic} {
+	for _, name := range [...]Name{ClaudeCode, Codex, GeminiCLI, CopilotCLI, Anthropic} {
 		if word == string(name) {
 			return name
 		}
@@ -44,10 +44,10 @@ type Event uint8
 
 // The events of a check.
 const (
-	Unreadable Event = iota // the check does not say, or names an event of another agent
+	Unreadable Event = iota // the check does not say
 	Prompt
 	ToolCall
-	Other // an event that Andon does not decide on
+	Other // an event that only reports, or that has neither a tool nor a prompt
 )
 
 // EventName returns the agent's name for Prompt or ToolCall.
@@ -57,13 +57,17 @@ func (n Name) EventName(e Event) string {
 		return "BeforeTool"
 	case n == GeminiCLI:
 		return "BeforeAgent"
+	case n == CopilotCLI && e == ToolCall:
+		return "preToolUse"
+	case n == CopilotCLI:
+		return "userPromptSubmitted"
 	case e == ToolCall:
 		return "PreToolUse"
 	}
 	return "UserPromptSubmit"
 }
 
-// findEvent returns what the name of an event means at this agent's route.
+// findEvent returns which of the agent's own events has this name, or Other.
 func (n Name) findEvent(name string) Event {
 	switch name {
 	case n.EventName(Prompt):
@@ -72,11 +76,6 @@ func (n Name) findEvent(name string) Event {
 		return ToolCall
 	case "":
 		return Unreadable
-	}
-	for _, other := range Agents {
-		if name == other.EventName(Prompt) || name == other.EventName(ToolCall) {
-			return Unreadable
-		}
 	}
 	return Other
 }

@@ -30,10 +30,14 @@ func TestRead_RefusesLongListsWithoutDecodingThem(t *testing.T) {
 					return frame.Check, err
 				}
 			}
+			want := ToolCall
+			if name == CopilotCLI { // Only the members of its checks show their event.
+				want = Unreadable
+			}
 			var check Check
 			var err error
 			allocated := measureAllocated(func() { check, err = read(body) })
-			if _, isTooLarge := errors.AsType[*jsonlimit.Error](err); !isTooLarge || check.Event != ToolCall {
+			if _, isTooLarge := errors.AsType[*jsonlimit.Error](err); !isTooLarge || check.Event != want {
 				t.Errorf("%s, a list of %s: got the event %v and the error %v", name, element, check.Event, err)
 			}
 			if allocated > 256<<10 {

@@ -22,6 +22,9 @@ func (n Name) SetSessionHeaders(h http.Header, c *Check) {
 			h.Set(header, id)
 		}
 	}
+	if c.Parent != "" {
+		set("X-Parent-Session-Id", c.Parent)
+	}
 	switch n {
 	case ClaudeCode:
 		set("X-Claude-Code-Session-Id", c.Session)
@@ -35,8 +38,12 @@ func (n Name) SetSessionHeaders(h http.Header, c *Check) {
 }
 
 // IsMCPTool reports whether the name is that of a tool of an MCP server. Gemini CLI separates the parts of such a name
-// with one underscore, and the others with two.
+// with one underscore, and Claude Code and Codex with two. Copilot CLI sends SERVER-TOOL, and has no hyphen in the
+// names of its own tools. Cursor sends MCP:TOOL.
 func (n Name) IsMCPTool(name string) bool {
+	if strings.HasPrefix(name, "MCP:") || n == CopilotCLI && strings.Contains(name, "-") {
+		return true
+	}
 	return strings.HasPrefix(name, "mcp__") || n == GeminiCLI && strings.HasPrefix(name, "mcp_")
 }
 

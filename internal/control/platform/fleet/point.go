@@ -123,6 +123,11 @@ func (p *Point) Boot() string { return p.boot }
 // Started returns when the gateway's process started, by its own clock. It is zero for an older gateway.
 func (p *Point) Started() time.Time { return p.started }
 
+// LacksCopilotHook reports whether the gateway is too old to have the route of Copilot CLI among its agent hooks.
+func (p *Point) LacksCopilotHook() bool {
+	return !slices.Contains(p.Features, order.FeatureCopilotHooks)
+}
+
 // ReadsScripts reports whether the gateway ends a response whose script names a disabled tool.
 func (p *Point) ReadsScripts() bool { return slices.Contains(p.Features, order.FeatureScripts) }
 

@@ -13,6 +13,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/probes"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/call"
@@ -41,7 +42,7 @@ func (c *client) targets(ctx context.Context) []halt.Target {
 		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
 			p := c.fleet.Points[name]
 			c.models[name] = p.Names()
-			target := halt.Target{Name: name, Hooks: listHookWires(p.Endpoints)}
+			target := halt.Target{Name: name, Hooks: listHookWires(p)}
 			if getsModelRequests(p) {
 				target.Models = modelsByWire(c.models[name])
 			}
@@ -85,9 +86,9 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 	return out
 }
 
-func listHookWires(endpoints []order.Endpoint) (wires []string) {
-	for _, e := range endpoints {
-		wires = append(wires, slicesx.Map(probe.ListHooks(e), probe.HookWire)...)
+func listHookWires(p *fleet.Point) (wires []string) {
+	for _, e := range p.Endpoints {
+		wires = append(wires, slicesx.Map(probe.ListHooks(e, p.LacksCopilotHook()), probe.HookWire)...)
 	}
 	return wires
 }

@@ -41,6 +41,14 @@ type agentRequest struct {
 	ToolInput map[string]string `json:"tool_input,omitzero"`
 }
 
+// copilotRequest is the body that Copilot CLI sends. It names neither the event nor the model.
+type copilotRequest struct {
+	Session  string            `json:"sessionId"`
+	Prompt   *string           `json:"prompt,omitzero"`
+	ToolName string            `json:"toolName,omitzero"`
+	ToolArgs map[string]string `json:"toolArgs,omitzero"`
+}
+
 // anthropicFrame is the body that Anthropic's Inference Hooks send.
 type anthropicFrame struct {
 	Type  string `json:"type"`
@@ -71,9 +79,12 @@ func (k HookCheck) BuildCall() (call.Call, error) {
 	}
 	var body []byte
 	var err error
-	if k.Hook == hook.Anthropic {
+	switch k.Hook {
+	case hook.Anthropic:
 		body, err = json.Marshal(k.buildFrame(), json.Deterministic(true))
-	} else {
+	case hook.CopilotCLI:
+		body, err = json.Marshal(k.buildCopilotRequest(), json.Deterministic(true))
+	default:
 		body, err = json.Marshal(k.buildAgentRequest(), json.Deterministic(true))
 	}
 	return call.Call{Path: k.Hook.Path(), Header: map[string]string{}, Body: string(body), Caller: k.Caller}, err
@@ -98,6 +109,13 @@ func (k *HookCheck) buildAgentRequest() agentRequest {
 	return r
 }
 
+func (k *HookCheck) buildCopilotRequest() copilotRequest {
+	if k.Tool == "" {
+		return copilotRequest{Session: k.Session, Prompt: &k.Prompt}
+	}
+	return copilotRequest{Session: k.Session, ToolName: k.Tool, ToolArgs: k.Arguments}
+}
+
 func (k *HookCheck) buildFrame() anthropicFrame {
 	frame := anthropicFrame{Type: "prompt", Session: k.Session, Model: k.Model}
 	frame.Actor.ID = k.Caller.User
@@ -119,6 +137,8 @@ type hookAnswer struct {
 		Event    string `json:"hookEventName"`
 		Decision string `json:"permissionDecision"`
 	} `json:"hookSpecificOutput"`
+
+	PermissionDecision string `json:"permissionDecision"`
 }
 
 // HookReading is what an agent does with a hook's answer.
@@ -127,6 +147,8 @@ type HookReading struct {
 	EndsRun   bool
 	Fault     string // Fault describes an answer that must never be sent, because it lets a tool run unchecked.
 }
+
+const grantsPermission = "the answer grants permission, so the agent skips its own permission check"
 
 // ReadHookAnswer returns what the sender of a check does with the answer. It returns an error if the hook has failed,
 // because the result then depends on the agent's own settings.
@@ -149,10 +171,15 @@ func ReadHookAnswer(name hook.Name, isToolCall bool, a *call.Answer) (HookReadin
 		return HookReading{IsRefused: answer.Action == "deny"}, nil
 	case name == hook.GeminiCLI:
 		return HookReading{IsRefused: answer.Decision == "deny" || answer.Decision == "block", EndsRun: endsRun}, nil
+	case name == hook.CopilotCLI && answer.PermissionDecision == "allow":
+		return HookReading{Fault: grantsPermission}, nil
+	case name == hook.CopilotCLI:
+		isRefused := isToolCall && answer.PermissionDecision == "deny" || !isToolCall && answer.Decision == "block"
+		return HookReading{IsRefused: isRefused}, nil
 	case name == hook.Codex && endsRun:
 		return HookReading{Fault: "the answer has continue: false, so Codex ignores it and goes on"}, nil
 	case answer.Tool.Decision == "allow":
-		return HookReading{Fault: "the answer grants permission, so the agent skips its own permission check"}, nil
+		return HookReading{Fault: grantsPermission}, nil
 	}
 	deniesTool := isToolCall && answer.Tool.Event == "PreToolUse" && answer.Tool.Decision == "deny"
 	return HookReading{IsRefused: deniesTool || answer.Decision == "block", EndsRun: endsRun}, nil

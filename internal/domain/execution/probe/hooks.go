@@ -12,11 +12,12 @@ import (
 	"andon/order"
 )
 
-// ListHooks returns the routes that an endpoint serves, or nil if it is no endpoint for hooks.
-func ListHooks(e order.Endpoint) []hook.Name {
+// ListHooks returns the routes that an endpoint serves, or nil if it is no endpoint for hooks. A gateway of
+// release 0.4 lacks the route of Copilot CLI.
+func ListHooks(e order.Endpoint, lacksCopilot bool) []hook.Name {
 	switch e.Type {
 	case order.EndpointAgentHooks:
-		return hook.Agents
+		return slices.DeleteFunc(slices.Clone(hook.Agents), func(name hook.Name) bool { return lacksCopilot && name == hook.CopilotCLI })
 	case order.EndpointAnthropicHooks:
 		return []hook.Name{hook.Anthropic}
 	}
@@ -30,7 +31,7 @@ func planHooks(c *correction.Correction, g *Gateway, w *World) Plan {
 		if !e.IsHook() || effect.ChannelAt(e).Skips(c) {
 			continue
 		}
-		for _, name := range ListHooks(e) {
+		for _, name := range ListHooks(e, g.LacksCopilot) {
 			one := planHook(name, e, c, g, w)
 			plan.Checks = append(plan.Checks, one.Checks...)
 			if !one.Elsewhere && one.Why != "" {
@@ -147,7 +148,7 @@ func (p *planner) explainHookObstacle() string {
 
 // namesModel reports whether the real sender of the planner's route names the model in a check.
 func (p *planner) namesModel(isToolCall bool) bool {
-	return p.hook != hook.GeminiCLI && (isToolCall || p.hook != hook.ClaudeCode)
+	return p.hook != hook.CopilotCLI && p.hook != hook.GeminiCLI && (isToolCall || p.hook != hook.ClaudeCode)
 }
 
 // describeHookCaller returns the caller as far as the planner's route can know it, and the use cases that the check

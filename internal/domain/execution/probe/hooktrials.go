@@ -19,15 +19,15 @@ const (
 type toolNames map[hook.Name]string
 
 func nameEverywhere(tool string) toolNames {
-	return toolNames{hook.ClaudeCode: tool, hook.Codex: tool, hook.GeminiCLI: tool, hook.Anthropic: tool}
+	return toolNames{hook.ClaudeCode: tool, hook.Codex: tool, hook.GeminiCLI: tool, hook.CopilotCLI: tool, hook.Anthropic: tool}
 }
 
 // featureTools has a tool for each feature that agents use by calling one.
 var featureTools = map[string]toolNames{
 	"tools":          nameEverywhere(probedTool),
 	"function_tools": nameEverywhere(probedTool),
-	"shell":          {hook.ClaudeCode: "Bash", hook.Codex: "Bash", hook.GeminiCLI: "run_shell_command", hook.Anthropic: "bash"},
-	"web_search":     {hook.ClaudeCode: "WebSearch", hook.Codex: "web_search", hook.GeminiCLI: "google_web_search", hook.Anthropic: "web_search"},
+	"shell":          {hook.ClaudeCode: "Bash", hook.Codex: "Bash", hook.GeminiCLI: "run_shell_command", hook.CopilotCLI: "bash", hook.Anthropic: "bash"},
+	"web_search":     {hook.ClaudeCode: "WebSearch", hook.Codex: "web_search", hook.GeminiCLI: "google_web_search", hook.CopilotCLI: "web_fetch", hook.Anthropic: "web_search"},
 	"code_execution": nameEverywhere("code_execution"),
 	"computer_use":   nameEverywhere("computer"),
 	"file_search":    nameEverywhere("file_search"),
@@ -36,6 +36,7 @@ var featureTools = map[string]toolNames{
 		hook.ClaudeCode: "mcp__andon__probe",
 		hook.Codex:      "mcp__andon__probe",
 		hook.GeminiCLI:  "mcp_andon_probe",
+		hook.CopilotCLI: "andon-probe",
 		hook.Anthropic:  "mcp__andon__probe",
 	},
 }

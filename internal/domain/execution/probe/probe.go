@@ -39,6 +39,7 @@ type Gateway struct {
 	NoStages  bool // NoStages means that the gateway receives corrections without their restoration stages.
 
 	ReadsScripts bool // ReadsScripts means that the gateway ends a script that names a disabled tool.
+	LacksCopilot bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
 }
 
 // World holds what probes depend on besides the correction and the gateway.
