@@ -110,6 +110,9 @@ func (x *exchange) completeUsage() wire.Usage {
 	}
 	p, m := &x.limits.pricing, x.call.model
 	u.Tier = cmp.Or(u.Tier, p.headerTier)
+	if p.asked.CacheWrite1h > 0 && u.CacheWrite1h == 0 { // Not every API reports how long it keeps what it has written.
+		u.CacheWrite1h = u.CacheWrite
+	}
 	asked := p.asked
 	if pricetable.SearchesUnasked(m.EffectivePrice, m.UpstreamModel) {
 		asked.Searches = 1

@@ -72,6 +72,8 @@ func (e *Envelope) readExtension(s *scan.Scanner, name []byte, nextStep int) {
 		e.ReadTier(s)
 	case inferenceRegion:
 		e.readRegion(s)
+	case cacheOptions:
+		e.readCacheOptions(s)
 	case fieldGroup:
 		e.readGroup(s, field.step, onPath)
 	case reasoningBudget:

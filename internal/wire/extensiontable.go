@@ -26,6 +26,7 @@ const (
 	responseFormat                           // like response_format
 	serviceTier                              // chooses a service tier, which has its own price
 	inferenceRegion                          // chooses where the model runs, which can cost more
+	cacheOptions                             // chooses how long the prompt is cached, which can cost more
 	fieldGroup                               // an object with further extension fields
 )
 
@@ -52,6 +53,7 @@ var extensions = indexExtensions(map[extension]string{
 	{kind: logprobCount}:    "prompt_logprobs logprobs",
 	{kind: serviceTier}:     "service_tier servicetier speed",
 	{kind: inferenceRegion}: "inference_geo",
+	{kind: cacheOptions}:    "prompt_cache_options",
 	{kind: responseFormat}:  "response_format",
 	{kind: fieldGroup}:      "options chat_template_kwargs custom_params sampling_params inferenceconfig textgenerationconfig",
 
@@ -70,7 +72,7 @@ var extensions = indexExtensions(map[extension]string{
 
 	{kind: harmless}: `access_programs cache_control compaction context_management diagnostics echo fallback_credit_token
 		frequency_penalty logit_bias max_tool_calls moderation prediction presence_penalty prompt_cache_key
-		prompt_cache_options prompt_cache_retention seed stop stop_sequences stream_options suffix top_k
+		prompt_cache_retention seed stop stop_sequences stream_options suffix top_k
 		top_p truncation verbosity
 
 		add_generation_prompt add_special_tokens cache_prompt cache_salt continue_final_message dynatemp_exponent

@@ -13,6 +13,7 @@ import (
 type options struct {
 	tier, region  string
 	defaultSearch bool
+	longCache     bool
 }
 
 // ReadTier reads the name of a service tier that the request asks for.
@@ -25,6 +26,15 @@ func (e *Envelope) readRegion(s *scan.Scanner) {
 	if region != "" && region != order.RegionGlobal {
 		e.options.region = region
 	}
+}
+
+// readCacheOptions notes whether the request asks OpenAI to cache its prompt for 12 hours.
+func (e *Envelope) readCacheOptions(s *scan.Scanner) {
+	s.Field("ttl", func() {
+		if s.Word() == "12h" {
+			e.options.longCache = true
+		}
+	})
 }
 
 // readOptionName reads a string. Google also accepts a number in its place, which becomes an unknown name.
@@ -59,6 +69,9 @@ func (e *Envelope) ListOptions(rt Route, removal *Change) order.Breakdown {
 	asked := order.Breakdown{Tier: e.options.tier, Region: e.options.region}
 	if asked.Tier == order.TierStandard {
 		asked.Tier = ""
+	}
+	if e.options.longCache {
+		asked.CacheWrite1h = 1
 	}
 	if e.Features&optionFeatures == 0 {
 		return asked

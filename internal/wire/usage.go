@@ -71,9 +71,16 @@ func (u *Usage) ToStep(model string) Step {
 	return Step{Model: model, Input: u.Input, Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, CacheWrite1h: u.CacheWrite1h}
 }
 
-// ReadCacheDurations reads Anthropic's split of cache writes, and returns the tokens that are kept for an hour.
+// ReadCacheDurations reads a provider's split of cache writes, and returns the tokens that are kept for an hour or longer.
 func ReadCacheDurations(s *scan.Scanner) (hourly int64) {
-	s.Field("ephemeral_1h_input_tokens", func() { hourly = s.Number() })
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "ephemeral_1h_input_tokens", "ephemeral_12h_input_tokens", "ttl_12h_tokens":
+			hourly = Sum(hourly, s.Number())
+		default:
+			s.Skip()
+		}
+	})
 	return hourly
 }
 

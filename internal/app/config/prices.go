@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -70,7 +71,7 @@ func (k *checker) warnOfMissingPrices() {
 	}
 	warn := func(at, what, upstream, name string) {
 		if table.Find(upstream, name) == nil {
-			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Give the model a price with input_per_m and output_per_m, or with per_request",
+			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Use a newer table, or give the model a price with input_per_m and output_per_m, or with per_request",
 				what, PricesFile, table.ExplainMissing(upstream, name)))
 		}
 	}
@@ -88,6 +89,38 @@ func (k *checker) warnOfMissingPrices() {
 			}
 		}
 	}
+}
+
+// warnOfUnknownPriceKeys gives one warning for all keys that Andon does not know in the entries that the gateway uses.
+func (k *checker) warnOfUnknownPriceKeys() {
+	table, _ := k.c.Prices()
+	if table == nil {
+		return
+	}
+	var used []string
+	use := func(price *order.Price) {
+		if price != nil {
+			used = append(used, price.FileEntry)
+		}
+	}
+	for _, m := range k.c.Gateway.Models {
+		if pricetable.ReplacesEntry(m.Price.Parse()) {
+			continue
+		}
+		use(table.Find(m.Upstream, cmp.Or(m.UpstreamModel, m.Name)))
+		for _, v := range m.Versions {
+			use(table.Find(cmp.Or(v.Upstream, m.Upstream), cmp.Or(v.UpstreamModel, v.Version)))
+		}
+	}
+	keys, entries := table.ListUnknownKeys(used, k.c.Gateway.UnknownModels != "refuse")
+	if len(keys) == 0 {
+		return
+	}
+	const maxNames = 5
+	quote := func(name string) string { return fmt.Sprintf("%.80q", name) }
+	k.fail(PricesFile, fmt.Sprintf("the file has prices that Andon does not know for %s: %s. Spend limits do not count these prices, "+
+		"and refuse any option that one of them names, such as web search. Upgrade Andon, or give the models their own price",
+		words.AndFew(slicesx.Map(entries, quote), maxNames), words.AndFew(slicesx.Map(keys, quote), maxNames)))
 }
 
 // warnOfLostSurcharges warns if an own price replaces an entry that has higher rates for some requests.

@@ -44,3 +44,35 @@ gateway:
 		}
 	}
 }
+
+func TestPricesFile_WarnsOnceOfUnknownKeysInUse(t *testing.T) {
+	entry := func(name, provider, key string) string {
+		return fmt.Sprintf(`%q: {"input_cost_per_token": 2e-06, "output_cost_per_token": 1e-05, "litellm_provider": %q, %q: 2}`, name, provider, key)
+	}
+	entries := []string{entry("a", "acme", "moon_fee"), entry("b", "acme", "moon_fee"), entry("b-2026-01-01", "acme", "old_fee"),
+		entry("own", "acme", "own_fee"), entry("unused", "acme", "unused_fee"), entry("foreign", "globex", "foreign_fee")}
+	path := filepath.Join(t.TempDir(), "prices.json")
+	if err := os.WriteFile(path, []byte("{"+strings.Join(entries, ",")+"}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const file = `
+gateway:
+  prices_file: %q
+  unknown_models: %s
+  upstreams: [{name: u, wire: openai, base_url: "https://a.example"}]
+  models: [{name: a, upstream: u}, {name: b, upstream: u}, {name: own, upstream: u, price: {input_per_m: 1, output_per_m: 1}}]
+`
+	for unknownModels, want := range map[string]string{
+		"refuse": `: "moon_fee" and "old_fee".`,
+		"a":      `: "moon_fee", "old_fee", "own_fee" and "unused_fee".`,
+	} {
+		config := Default()
+		err := decode(config, "andon.yaml", fmt.Appendf(nil, file, path, unknownModels), func(string) (string, bool) { return "", false })
+		if err = errors.Join(err, config.Check()); err != nil {
+			t.Fatal(err)
+		}
+		if warnings := config.Warnings(); len(warnings) != 1 || !strings.Contains(warnings[0].Error(), want) {
+			t.Errorf("unknown_models: %s: the warnings are %v, want one with %s", unknownModels, warnings, want)
+		}
+	}
+}

@@ -32,6 +32,7 @@ func (c *Config) Warnings() []error {
 	}
 	k.warnOfSellers()
 	k.warnOfMissingPrices()
+	k.warnOfUnknownPriceKeys()
 	k.warnOfPricesPerToken()
 	k.warnOfGuardCategories()
 	k.warnOfSourceUpstreams()

@@ -19,15 +19,19 @@ type Source struct {
 	Fields        map[string]any // as decoded from JSON; a number may also be a text
 	Region        string         // as FindRegion returns it; its surcharge is included in the rates
 	ZeroIsUnknown bool           // The public table has zeros for prices that nobody has entered.
+
+	toolFees toolFees // of the model's provider; they apply where Fields has none
 }
 
-// Problem is the reason why a price cannot be converted.
+// Problem is the reason why a price, or a part of it, cannot be converted.
 type Problem struct {
 	Key string
 	Why string // a clause that follows the key
 
 	// IsOption says that only requests with some option are affected, which spend limits then treat as unpriced.
 	IsOption bool
+	// IsUnknown says that Andon does not know which requests the key affects, so the price leaves it out.
+	IsUnknown bool
 }
 
 func (p Problem) Error() string { return fmt.Sprintf("%.80q %s", p.Key, p.Why) }
@@ -50,6 +54,7 @@ type converter struct {
 // Convert returns the price as the configuration would have it, and what that price leaves out. The price is zero if
 // the source has none, or lacks the input or the output rate.
 func (s Source) Convert() (settings.Price, []Problem) {
+	s.Fields = includeSchedule(s.Fields)
 	c := &converter{Source: s, uplift: 1, tiers: map[tierID]*settings.TokenRates{{}: {}}}
 	var keys []string
 	for key, value := range s.Fields {
@@ -70,11 +75,20 @@ func (s Source) Convert() (settings.Price, []Problem) {
 		return settings.Price{}, c.problems
 	}
 	c.addTiers()
+	c.addToolFees()
+	c.removeDoubtfulOptions()
 	return c.price, c.problems
 }
 
 func (c *converter) fail(key, why string) {
 	c.problems = append(c.problems, Problem{Key: key, Why: why})
+}
+
+func (c *converter) noteUnknown(key string) {
+	problem := Problem{Key: key, Why: notUnderstood, IsUnknown: true}
+	if !slices.Contains(c.problems, problem) {
+		c.problems = append(c.problems, problem)
+	}
 }
 
 func (c *converter) readText(key string) string {
@@ -163,31 +177,28 @@ func (c *converter) setRate(id tierID, rate string, amount settings.Amount) {
 	if c.tiers[id] == nil {
 		c.tiers[id] = &settings.TokenRates{}
 	}
-	field := findRate(c.tiers[id], rate)
-	if toDollars(amount) >= toDollars(*field) {
-		*field = amount
-	}
+	raiseAmount(findRate(c.tiers[id], rate), amount)
 }
 
 // readRanges reads a list of rates, each for a range of the prompt's size.
 func (c *converter) readRanges(key string) {
 	ranges, isList := c.Fields[key].([]any)
 	if !isList {
-		c.fail(key, notUnderstood)
+		c.noteUnknown(key)
 	}
 	for _, item := range ranges {
 		rates, _ := item.(map[string]any)
 		bounds, _ := rates["range"].([]any)
 		if len(bounds) != 2 {
-			c.fail(key, notUnderstood)
-			return
+			c.noteUnknown(key)
+			continue
 		}
 		from, isNumber := parseNumber(bounds[0])
 		for _, rate := range slices.Sorted(maps.Keys(rates)) {
 			switch {
-			case !IsPriceKey(rate):
+			case !IsPriceKey(rate) || neverRaisesCost(rate):
 			case !isNumber || !(from >= 0 && from < math.MaxInt32) || findRate(&settings.TokenRates{}, rate) == nil:
-				c.fail(key, notUnderstood)
+				c.noteUnknown(key)
 			default:
 				c.setRate(tierID{aboveTokens: int(from)}, rate, c.readAmount(key, rates[rate], 1e6*c.uplift))
 			}
@@ -200,26 +211,45 @@ func (c *converter) readOtherPrice(key string) {
 	value, mode := c.Fields[key], c.readText("mode")
 	hasTokenRates := *c.tiers[tierID{}] != settings.TokenRates{}
 	restated := restatedPrice.FindStringSubmatch(key)
+	isImagePrice := strings.HasPrefix(mode, "image_") && imagePrice.MatchString(key)
 	switch {
-	case key == "search_context_cost_per_query":
+	case key == searchKey:
 		c.readSearchPrice(key)
 	case key == "provider_specific_entry":
 		c.readMultipliers(key)
 	case key == "google_maps_grounding_cost_per_query":
 		c.price.PerMapsSearch = c.readAmount(key, value, 1)
-	case key == "code_interpreter_cost_per_session":
+	case key == containerKey:
 		c.price.PerContainer = c.readAmount(key, value, 1)
-	case key == "file_search_cost_per_1k_calls":
+	case key == fileSearchKey:
 		c.price.PerFileSearch = c.readAmount(key, value, 1e-3)
 	case key == "input_cost_per_request" && !hasTokenRates:
 		c.price.PerRequest = c.readAmount(key, value, 1)
-	case key == "output_cost_per_image" && strings.HasPrefix(mode, "image_") && !hasTokenRates:
-		c.price.PerRequest = c.readAmount(key, value, 1) // On image routes, it counts for each image.
-	case key == "output_cost_per_image" && strings.HasPrefix(mode, "image_"):
-		c.price.PerImage = c.readAmount(key, value, 1)
+	case isImagePrice && !hasTokenRates:
+		raiseAmount(&c.price.PerRequest, c.readAmount(key, value, 1)) // On image routes, it counts for each image.
+	case isImagePrice:
+		raiseAmount(&c.price.PerImage, c.readAmount(key, value, 1))
 	case restated != nil && hasTokenRates && (mode != "embedding" || restated[1] == "character"):
-	case !neverRaisesCost(key) && mayCharge(value):
+	case neverRaisesCost(key) || !mayCharge(value) || c.isDiscountForDecisions(key):
+	case chargesEveryRequest(key):
 		c.fail(key, notUnderstood)
+	default:
+		c.noteUnknown(key)
+	}
+}
+
+// isDiscountForDecisions reports whether a key holds a rate for OpenAI's route /decisions that is at most the usual one.
+func (c *converter) isDiscountForDecisions(key string) bool {
+	usualKey, isForDecisions := strings.CutSuffix(key, "_decisions")
+	usual, _ := parseNumber(c.Fields[usualKey])
+	rate, isNumber := parseNumber(c.Fields[key])
+	return isForDecisions && isNumber && rate <= usual
+}
+
+// raiseAmount sets a field to an amount, unless the amount is unknown or the field is higher.
+func raiseAmount(field *settings.Amount, amount settings.Amount) {
+	if amount != "" && toDollars(amount) >= toDollars(*field) {
+		*field = amount
 	}
 }
 
@@ -243,10 +273,7 @@ func (c *converter) readSearchPrice(key string) {
 	}
 	var highest settings.Amount
 	for _, value := range sizes {
-		amount := c.readAmount(key, value, 1)
-		if amount != "" && toDollars(amount) >= toDollars(highest) {
-			highest = amount
-		}
+		raiseAmount(&highest, c.readAmount(key, value, 1))
 	}
 	unit := cmp.Or(c.readText("web_search_billing_unit"), defaultSearchUnits[c.readText("litellm_provider")])
 	if unit == "per_prompt" {
@@ -263,7 +290,7 @@ func (c *converter) readMultipliers(key string) {
 		_, isNumber := parseNumber(members[name])
 		switch {
 		case IsPriceKey(name) && mayCharge(members[name]):
-			c.fail(key, notUnderstood)
+			c.noteUnknown(key)
 		case isNumber && !strings.Contains(name, "_"):
 			if factor := c.readAmount(key, members[name], 1); toDollars(factor) > 0 {
 				if c.price.Multipliers == nil {

@@ -14,6 +14,13 @@ const (
 	outputKey = "output_cost_per_token"
 )
 
+// The keys of the fees for tools.
+const (
+	searchKey     = "search_context_cost_per_query"
+	fileSearchKey = "file_search_cost_per_1k_calls"
+	containerKey  = "code_interpreter_cost_per_session"
+)
+
 // findRate returns the field for one of LiteLLM's token rates, or nil if the key is none.
 func findRate(rates *settings.TokenRates, key string) *settings.Amount {
 	switch key {
@@ -25,7 +32,7 @@ func findRate(rates *settings.TokenRates, key string) *settings.Amount {
 		return &rates.CachedPerM
 	case "cache_creation_input_token_cost":
 		return &rates.CacheWritePerM
-	case "cache_creation_input_token_cost_above_1hr":
+	case "cache_creation_input_token_cost_above_1hr", "cache_creation_input_token_cost_above_12hr":
 		return &rates.CacheWrite1hPerM
 	case "output_cost_per_reasoning_token":
 		return &rates.ReasoningPerM
@@ -98,6 +105,9 @@ func findUpliftRegion(key string) (region string, isUplift bool) {
 	if key == "regional_endpoint_uplift_multiplier" {
 		return regionalEndpoint, true
 	}
+	if key == "fedramp_uplift_multiplier" {
+		return "gov", true // from gov.api.openai.com
+	}
 	region, isUplift = strings.CutPrefix(key, "regional_processing_uplift_multiplier_")
 	return region, isUplift && region != ""
 }
@@ -111,6 +121,18 @@ func neverRaisesCost(key string) bool {
 	}
 	return false
 }
+
+// chargesEveryRequest reports whether a key holds a charge that ordinary requests have, and that Andon cannot count.
+func chargesEveryRequest(key string) bool {
+	switch key {
+	case "citation_cost_per_token", "input_cost_per_request", "input_cost_per_query", "cost_per_second":
+		return true
+	}
+	return false
+}
+
+// imagePrice matches the price of a generated image, which may depend on a size that the caller chooses.
+var imagePrice = regexp.MustCompile(`^output_cost_per_image(?:_[0-9.]+[Kk]?)?$`)
 
 // restatedPrice matches the prices per character, second or image that the table lists beside token rates. They
 // describe the same charge in another unit, except that embedding models charge for media separately.

@@ -1,9 +1,9 @@
 // Package pricetable reads prices in LiteLLM's format: its public table, model_prices_and_context_window.json, and the
 // prices of one deployment in its configuration.
 //
-// A model gets no price from the table unless Andon understands all that its entry charges for, and a price of zero
-// counts as unknown. So a new kind of price makes spend limits refuse the model, with the reason, instead of counting
-// too little.
+// The table gains new keys every month, so an unknown key never takes away the price of an ordinary request. If the key
+// names an option, such as web search or a service tier, that option loses its price and spend limits refuse it.
+// [Table.ListUnknownKeys] returns every unknown key for a warning. A price of zero counts as unknown.
 package pricetable
 
 import (
@@ -11,6 +11,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -22,7 +24,10 @@ import (
 	"andon/order"
 )
 
-// MaxFileSize is the limit for a table, in bytes. It is about ten times the size of LiteLLM's.
+// PublicURL is the address from which LiteLLM loads its newest table.
+const PublicURL = "https://raw.githubusercontent.com/BerriAI/litellm/main/model_prices_and_context_window.json"
+
+// MaxFileSize is the limit for a table, in bytes. It is more than five times the size of LiteLLM's.
 const MaxFileSize = 32 << 20
 
 // Table holds the prices of a file for the upstreams of one configuration. It never changes. A nil Table has no prices.
@@ -38,6 +43,9 @@ type entry struct {
 	price    *order.Price
 	regional map[string]*order.Price // for the regions that cost more
 	problem  string
+
+	provider    string   // the entry's litellm_provider
+	unknownKeys []string // which the price leaves out
 }
 
 // Read reads a table from a file. An error says what is wrong with the file.
@@ -60,18 +68,22 @@ func Parse(data []byte, upstreams []settings.Upstream) (*Table, error) {
 		return nil, err
 	}
 	t := &Table{entries: map[string]*entry{}, sellers: map[string]*seller{}, digest: sha256.Sum256(data)}
-	hasPrices := false
+	models := map[string]map[string]any{}
 	for key, value := range members {
 		var fields map[string]any
-		if key == "sample_spec" || json.Unmarshal(value, &fields, allowDuplicates) != nil {
-			continue
-		}
-		if e := readEntry(key, fields); e != nil {
-			t.entries[key] = e
-			hasPrices = hasPrices || e.price != nil
+		if key != "sample_spec" && json.Unmarshal(value, &fields, allowDuplicates) == nil {
+			models[key] = fields
 		}
 	}
-	if !hasPrices {
+	fees := collectToolFees(models)
+	for key, fields := range models {
+		e := readEntry(Source{Model: key, Fields: fields, ZeroIsUnknown: true, toolFees: fees[readProvider(fields)]})
+		if e != nil {
+			t.entries[key] = e
+		}
+	}
+	t.addAliases(models)
+	if t.CountPrices() == 0 {
 		return nil, errors.New("the file has no model with a usable price, such as input_cost_per_token and output_cost_per_token")
 	}
 	providers := t.listProviders()
@@ -106,11 +118,15 @@ func decodeObject(data []byte) (map[string]jsontext.Value, error) {
 }
 
 // readEntry returns nil for an entry that has no prices.
-func readEntry(key string, fields map[string]any) *entry {
-	source := Source{Model: key, Fields: fields, ZeroIsUnknown: true}
+func readEntry(source Source) *entry {
+	key, fields := source.Model, source.Fields
 	price, problems := source.Convert()
+	var unknownKeys []string
 	for _, problem := range problems {
-		if !problem.IsOption {
+		switch {
+		case problem.IsUnknown && !price.IsZero():
+			unknownKeys = append(unknownKeys, problem.Key)
+		case !problem.IsOption:
 			return &entry{key: key, problem: problem.Error()}
 		}
 	}
@@ -120,7 +136,7 @@ func readEntry(key string, fields map[string]any) *entry {
 	if price.IsZero() {
 		return nil
 	}
-	e := &entry{key: key, price: parsePrice(key, price)}
+	e := &entry{key: key, price: parsePrice(key, price), provider: readProvider(fields), unknownKeys: unknownKeys}
 	for field := range fields {
 		region, isUplift := findUpliftRegion(field)
 		if !isUplift {
@@ -134,6 +150,51 @@ func readEntry(key string, fields map[string]any) *entry {
 		e.regional[region] = parsePrice(key, price)
 	}
 	return e
+}
+
+func readProvider(fields map[string]any) string {
+	provider, _ := fields["litellm_provider"].(string)
+	return provider
+}
+
+// addAliases gives each name such as claude-opus-latest the entry that it stands for. An alias of an alias gets none.
+func (t *Table) addAliases(models map[string]map[string]any) {
+	aliases := map[string]*entry{}
+	for key, fields := range models {
+		target, isAlias := fields["alias_of"].(string)
+		if isAlias && t.entries[key] == nil && t.entries[target] != nil {
+			aliases[key] = t.entries[target]
+		}
+	}
+	maps.Copy(t.entries, aliases)
+}
+
+// CountPrices returns the number of names that have a price.
+func (t *Table) CountPrices() (count int) {
+	for _, e := range t.entries {
+		if e.price != nil {
+			count++
+		}
+	}
+	return count
+}
+
+// ListUnknownKeys returns the keys that Andon does not know in some entries and in their dated snapshots, and the
+// entries that have such keys. With wholeProviders, it also covers all other entries of the same providers.
+func (t *Table) ListUnknownKeys(used []string, wholeProviders bool) (keys, entries []string) {
+	for _, e := range t.entries {
+		isRelated := func(name string) bool {
+			other := t.entries[name]
+			return other == e || strings.HasPrefix(e.key, name+"-20") || wholeProviders && other != nil && other.provider == e.provider
+		}
+		if len(e.unknownKeys) > 0 && slices.ContainsFunc(used, isRelated) {
+			keys = append(keys, e.unknownKeys...)
+			entries = append(entries, e.key)
+		}
+	}
+	slices.Sort(keys)
+	slices.Sort(entries)
+	return slices.Compact(keys), slices.Compact(entries)
 }
 
 func parsePrice(key string, written settings.Price) *order.Price {

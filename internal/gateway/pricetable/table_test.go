@@ -67,12 +67,14 @@ func TestFind_PrefersTheProvidersEntry(t *testing.T) {
 
 func TestFind_AddsTheSurchargeOfTheUpstreamsRegion(t *testing.T) {
 	t.Parallel()
-	table := parseTable(t, `"m": {`+ordinary+`, "regional_processing_uplift_multiplier_eu": 1.1, "regional_endpoint_uplift_multiplier": 1.5}`,
+	table := parseTable(t, `"m": {`+ordinary+`, "regional_processing_uplift_multiplier_eu": 1.1, "regional_endpoint_uplift_multiplier": 1.5,
+		"fedramp_uplift_multiplier": 1.2}`,
+		settings.Upstream{Name: "e", Wire: "openai", BaseURL: "https://gov.api.openai.com"},
 		settings.Upstream{Name: "a", Wire: "openai", BaseURL: "https://api.openai.com"},
 		settings.Upstream{Name: "b", Wire: "openai", BaseURL: "https://eu.api.openai.com"},
 		settings.Upstream{Name: "c", Wire: "vertex", Location: "global"},
 		settings.Upstream{Name: "d", Wire: "vertex", Location: "europe-west4"})
-	for upstream, want := range map[string]float64{"a": 2, "b": 2.2, "c": 2, "d": 3} {
+	for upstream, want := range map[string]float64{"a": 2, "b": 2.2, "c": 2, "d": 3, "e": 2.4} {
 		if got := table.Find(upstream, "m").InputPerM; got != want {
 			t.Errorf("upstream %s charges %v, want %v", upstream, got, want)
 		}
@@ -102,11 +104,9 @@ func TestParse_GivesNoPriceInDoubt(t *testing.T) {
 		{"m", `{` + ordinary + `, "cache_read_input_token_cost": "cheap"}`, "not a plausible amount"},
 		{"m", `{` + ordinary + `, "cache_read_input_token_cost": {"a": 1}}`, "not a plausible amount"},
 		{"m", `{` + ordinary + `, "citation_cost_per_token": 2e-06}`, `"citation_cost_per_token" is a kind of price`},
-		{"m", `{` + ordinary + `, "output_cost_per_token_thinking": 2e-05}`, "cannot count"},
 		{"m", `{` + ordinary + `, "input_cost_per_request": 0.005}`, "cannot count"},
-		{"m", `{` + ordinary + `, "peak_pricing": {"factor": 2}}`, "cannot count"},
-		{"m", `{` + ordinary + `, "tiered_pricing": [{"max_results_range": [0, 5]}]}`, "cannot count"},
-		{"m", `{"mode": "embedding", "input_cost_per_token": 1e-07, "input_cost_per_image": 0.001}`, "cannot count"},
+		{"m", `{"tiered_pricing": [{"max_results_range": [0, 5]}]}`, "cannot count"},
+		{"m", `{"alias_of": "m"}`, "has no price for"},
 		{"m", `{"mode": "audio_speech", "input_cost_per_character": 1e-05}`, "cannot count"},
 	} {
 		table := parseTable(t, `"`+tc.key+`": `+tc.entry)
@@ -152,6 +152,14 @@ func TestParse_ConvertsEveryRate(t *testing.T) {
 		"only image output":      {`"mode": "image_generation", "input_cost_per_token": 5e-06, "output_cost_per_image_token": 4e-05`, plain, 45},
 		"images by the piece": {`"mode": "image_generation", "output_cost_per_image": 0.04`,
 			order.Consumption{Tokenless: true, Breakdown: order.Breakdown{Images: 10}}, 0.4},
+		"the largest image": {`"mode": "image_generation", "output_cost_per_image": 0.04, "output_cost_per_image_0.5K": 0.02, "output_cost_per_image_4K": 0.1`,
+			order.Consumption{Tokenless: true, Breakdown: order.Breakdown{Images: 10}}, 1},
+		"a cache for 12 hours": {ordinary + `, "cache_creation_input_token_cost_above_12hr": 5e-06`,
+			order.Consumption{Input: million, CacheWrite: million, Breakdown: order.Breakdown{CacheWrite1h: million}}, 5},
+		"a scheduled change": {ordinary + `, "scheduled_pricing": [{"effective_at": "2099-01-01T00:00:00Z",
+			"input_cost_per_token": 3e-06, "output_cost_per_token": 1e-06}]`, plain, 13},
+		"an alias":          {`"alias_of": "ordinary"`, plain, 12},
+		"decisions":         {ordinary + `, "input_cost_per_token_decisions": 2e-06, "cache_read_input_token_cost": 2e-07, "cache_read_input_token_cost_decisions": 1e-07`, plain, 12},
 		"searches":          {ordinary + search, use(0, 0, order.Breakdown{Searches: 3}), 6},
 		"a grounded prompt": {ordinary + search + `, "litellm_provider": "gemini"`, use(0, 0, order.Breakdown{Searches: 3}), 2},
 		"Gemini's queries": {ordinary + search + `, "litellm_provider": "gemini", "web_search_billing_unit": "per_query"`,
@@ -162,6 +170,9 @@ func TestParse_ConvertsEveryRate(t *testing.T) {
 		if price == nil {
 			t.Errorf("%s: %s", name, table.ExplainMissing("", "m"))
 			continue
+		}
+		if keys, _ := table.ListUnknownKeys([]string{"m"}, false); len(keys) > 0 {
+			t.Errorf("%s has the unknown keys %q", name, keys)
 		}
 		got, _ := price.Charge(tc.usage)
 		if unpriced := price.FindUnpriced(tc.usage); math.Abs(got-tc.want) > 1e-9 || len(unpriced) > 0 {

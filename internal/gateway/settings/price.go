@@ -55,7 +55,7 @@ type TokenRates struct {
 	CachedPerM Amount `yaml:"cached_per_m"`
 	// The price per million input tokens written to that cache. The default is `input_per_m`.
 	CacheWritePerM Amount `yaml:"cache_write_per_m"`
-	// The price per million input tokens cached for an hour. The default is twice `input_per_m`.
+	// The price per million input tokens cached for an hour or longer. The default is twice `input_per_m`.
 	CacheWrite1hPerM Amount `yaml:"cache_write_1h_per_m"`
 	// The price per million reasoning tokens. The default is `output_per_m`.
 	ReasoningPerM Amount `yaml:"reasoning_per_m"`
