@@ -71,6 +71,7 @@ func (x *exchange) fail(p *wire.Problem) {
 	if len(p.Unnamed) > 0 {
 		x.hideQuietHeaders(p)
 	}
+	p.Status = wires.ChooseStatus(p, x.r.Header.Get("User-Agent"))
 	status := p.Status
 	if x.wr == bedrock.Wire {
 		status = x.setException(p)

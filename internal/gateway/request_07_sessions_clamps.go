@@ -111,7 +111,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 func beyondSession(c *call, rl *ruleset.Ruleset, by *correction.Rule, clamp string, priced bool) *reason {
 	if clamp == autonomy.Spend && !priced {
 		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
-			detail: "Spending per session is temporarily limited, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
+			detail: "Spending per session is temporarily limited, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". " + missingPriceAdvice}
 	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{by}, clamp: clamp}
 }

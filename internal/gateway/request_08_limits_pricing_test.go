@@ -72,6 +72,10 @@ func TestPrices_LimitAndHistoryChargeWhatTheProviderBills(t *testing.T) {
 		"cache-hit": {completions, chat("full", "hi"), `{"usage":{"prompt_tokens":600000,"completion_tokens":10,"prompt_cache_hit_tokens":599000}}`, 0.12192},
 		"hour": {messages, chat("full", "hi", maxTokens),
 			`{"usage":{"input_tokens":10,"output_tokens":10,"cache_creation_input_tokens":300000,"cache_creation":{"ephemeral_1h_input_tokens":300000}}}`, 1.50014},
+		"12-hours": {"/v1/responses", `{"model":"full","input":"hi"}`, `{"usage":{"input_tokens":300000,"input_tokens_details":` +
+			`{"cache_write_tokens":300000,"cache_write_tokens_details":{"ttl_30m_tokens":100000,"ttl_12h_tokens":200000}}}}`, 1.25},
+		"12-hours-unreported": {completions, chat("full", "hi", `,"prompt_cache_options":{"mode":"explicit","ttl":"12h"}`),
+			`{"usage":{"prompt_tokens":300000,"prompt_tokens_details":{"cache_write_tokens":300000}}}`, 1.5},
 		"long":             {"/v1beta/models/long:generateContent", gemini + `}`, `{"usageMetadata":{"promptTokenCount":300000,"candidatesTokenCount":1000}}`, 1.218},
 		"priority":         {completions, chat("full", "hi"), `{` + tokens + `,"service_tier":"priority"}`, 1.2},
 		"priority-stream":  {completions, chat("full", "hi", `,"stream":true`), `data: {"choices":[],` + tokens + `,"service_tier":"priority"}` + "\n\ndata: [DONE]\n\n", 1.2},
@@ -140,6 +144,27 @@ func TestPrices_LimitAndHistoryChargeWhatTheProviderBills(t *testing.T) {
 	}
 	if want := []string{"small per_search 1", "small price 1", "small tiers 1"}; !slices.Equal(assumed, want) {
 		t.Errorf("the assumed prices are %q, want %q", assumed, want)
+	}
+}
+
+func TestPrices_RefusalHasTheFormThatEachAgentShows(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), usePricedModels)
+	p.apply(1, largeSpendLimit)
+	const responses, request = "/v1/responses", `{"model":"unpriced","input":"hi"}`
+	a := send(t, g, responses, request, "User-Agent", "codex_exec/0.177.4")
+	if !strings.Contains(a.body, `"type":"usage_limit_reached"`) || strings.Contains(a.body, "resets_at") ||
+		!strings.Contains(a.header.Get("X-Codex-Promo-Message"), "gateway.prices_file") {
+		t.Errorf("Codex gets %+v", a)
+	}
+	a = send(t, g, responses, request)
+	if a.status != http.StatusTooManyRequests || strings.Contains(a.body, "usage_limit_reached") {
+		t.Errorf("another client gets %+v", a)
+	}
+	a = send(t, g, "/v1beta/models/unpriced:generateContent", `{"contents":[{"parts":[{"text":"hi"}]}]}`, "User-Agent", "GeminiCLI/0.72.0")
+	if a.status != http.StatusBadRequest || !strings.Contains(a.body, "andon_no_price") {
+		t.Errorf("Gemini CLI gets %+v", a)
 	}
 }
 

@@ -152,8 +152,12 @@ func (l *limitStage) suggestCheaperRequest() string {
 	return "Send a shorter prompt, or lower the maximum of output tokens."
 }
 
+// missingPriceAdvice tells a caller what to do about a model without a price.
+const missingPriceAdvice = "Use another model, or ask the gateway's operator to give this one a price in gateway.models, " +
+	"or to set gateway.prices_file to a price table that lists it."
+
 func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, model string) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
 		detail: "A spend limit applies, and this gateway has no price for this kind of request to the model " + strconv.Quote(model) +
-			". Use another model, or ask the gateway's operator to set a price."}
+			". " + missingPriceAdvice}
 }

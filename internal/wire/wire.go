@@ -298,7 +298,8 @@ type Problem struct {
 	RetryAfter time.Duration // 0: none
 	Retry      bool          // repeating the same request can succeed soon
 	Varies     bool          // the answer may be the cause: another answer to the same request may pass
-	ResetsAt   time.Time     // if set, OpenAI's errors have the form of a usage limit that has room again then
+	UsageLimit bool          // OpenAI's errors have the form of a usage limit
+	ResetsAt   time.Time     // when that usage limit has room again, if waiting helps
 	RequestID  string
 	Revision   uint64
 	Stands     Position // position in the stream that it ends

@@ -27,10 +27,13 @@ func (api) AppendError(dst []byte, p *wire.Problem) []byte {
 func appendErrorMember(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, `"error":{"message":`...)
 	dst = wire.AppendString(dst, p.Message())
-	if p.ResetsAt.IsZero() {
-		dst = wire.AppendString(append(dst, `,"type":`...), errorTypes.For(p.Status))
-	} else {
-		dst = strconv.AppendInt(append(dst, `,"type":"usage_limit_reached","resets_at":`...), p.ResetsAt.Unix()+1, 10)
+	errorType := errorTypes.For(p.Status)
+	if p.UsageLimit {
+		errorType = "usage_limit_reached"
+	}
+	dst = wire.AppendString(append(dst, `,"type":`...), errorType)
+	if !p.ResetsAt.IsZero() {
+		dst = strconv.AppendInt(append(dst, `,"resets_at":`...), p.ResetsAt.Unix()+1, 10)
 	}
 	dst = append(dst, `,"param":`...)
 	dst = appendOrNull(dst, p.Param)

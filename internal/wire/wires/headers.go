@@ -102,14 +102,27 @@ func StopsAtFailedResponse(userAgent string) bool {
 		strings.HasPrefix(userAgent, "langchain")
 }
 
+// ChooseStatus returns the status with which a client shows the reason for a refusal. Gemini CLI takes a 429 without a
+// time to retry for a busy provider, and repeats the request for minutes. It shows the message of a 400 at once.
+func ChooseStatus(p *wire.Problem, userAgent string) int {
+	isHopeless := p.Status == http.StatusTooManyRequests && !p.Retry && p.RetryAfter <= 0
+	if isHopeless && strings.HasPrefix(userAgent, "GeminiCLI") {
+		return http.StatusBadRequest
+	}
+	return p.Status
+}
+
 // ShowLimit changes a refusal and its headers, so that Codex shows why a limit refuses the call. Of a 429 it
 // prints only the status, unless the error is a usage limit: then it prints the text of one header. It does
 // not repeat such a call, so a limit that is worth waiting for stays as it is.
 func ShowLimit(p *wire.Problem, h http.Header, userAgent string, now time.Time) {
-	if p.Status != http.StatusTooManyRequests || p.Retry || p.RetryAfter <= 0 || !strings.Contains(strings.ToLower(userAgent), "codex") {
+	if p.Status != http.StatusTooManyRequests || p.Retry || !strings.Contains(strings.ToLower(userAgent), "codex") {
 		return
 	}
-	p.ResetsAt = now.Add(p.RetryAfter)
+	p.UsageLimit = true
+	if p.RetryAfter > 0 {
+		p.ResetsAt = now.Add(p.RetryAfter)
+	}
 	h.Set("X-Codex-Promo-Message", strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' { // a header with such a character is not read as text
 			return '?'

@@ -55,7 +55,7 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 			}
 		}
 		if unpriced != nil {
-			out = append(out, warn("no_price", field, "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.",
+			out = append(out, warn("no_price", field, "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models, or set gateway.prices_file to a price table that lists the model.",
 				pt.Gateway, listModels(unpriced)))
 		}
 		if perToken != nil {
