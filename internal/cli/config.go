@@ -59,7 +59,7 @@ func (c *command) configCmd() *cobra.Command {
 }
 
 func (c *command) configInitCmd() *cobra.Command {
-	var file, data, gateway, variables, baseURL string
+	var file, data, gateway, variables, baseURL, pricesSource string
 	var providers, models []string
 	cmd := &cobra.Command{
 		Use: "init", Short: "Create an andon.yaml that is ready to use", Args: cobra.NoArgs,
@@ -72,9 +72,16 @@ provider. An existing file is never overwritten.
   ` + term.WrapWords(setup.Names()) + `
 
 --provider also adds a self-hosted server, which needs no key: ` + strings.Join(wire.Servers, ", ") + `.
-Andon asks the server for its models, at its usual port on this machine or at --base-url.`,
-		Example: "  andon config init\n  andon config init --provider ollama\n  andon config init --provider vllm --base-url http://gpu-1:8000\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
+Andon asks the server for its models, at its usual port on this machine or at --base-url.
+
+--prices sets up the prices that spend limits need. Andon checks the table, and saves a copy as
+prices.json beside the configuration. LiteLLM publishes its newest table at:
+  ` + setup.PublicPricesURL,
+		Example: "  andon config init\n  andon config init --prices model_prices_and_context_window.json\n  andon config init --provider ollama\n  andon config init --provider vllm --base-url http://gpu-1:8000\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if pricesSource == "" && cmd.Flags().Changed("prices") {
+				return term.Usagef("--prices FILE_OR_URL", "The value of --prices is empty.")
+			}
 			servers, err := c.findServers(providers, baseURL, models)
 			if err != nil {
 				return err
@@ -89,11 +96,16 @@ Andon asks the server for its models, at its usual port on this machine or at --
 				f.AddServer(server)
 			}
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
-			if err := c.writeConfig(file, f); err != nil || file == "-" {
+			prices, err := c.writeConfigWithPrices(cmd.Context(), file, f, pricesSource)
+			if err != nil || file == "-" {
 				return err
 			}
 			if c.Output == "json" {
-				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames()})
+				result := map[string]any{"file": file, "providers": f.ProviderNames()}
+				if prices != nil {
+					result["prices"] = map[string]any{"file": f.Prices, "models": prices.Count, "unpriced": append([]string{}, prices.Unpriced...)}
+				}
+				return c.JSON(result)
 			}
 			if len(f.Upstreams) == 0 {
 				c.Printf("Created %s with the simulated provider, because no API key such as OPENAI_API_KEY is set.\n", file)
@@ -106,6 +118,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 				}
 			}
 			c.printMovedPort(f)
+			c.printPricesSetup(f, prices)
 			if gateway != "" {
 				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\n")
 				c.PrintNext(term.CreateJoinToken.With("--gateway", gateway))
@@ -122,6 +135,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 	f.StringSliceVar(&providers, "provider", nil, "`name` of a provider to add, even if its API key is not set")
 	f.StringVar(&baseURL, "base-url", "", "`address` of the self-hosted server (default: its usual port on this machine)")
 	f.StringSliceVar(&models, "model", nil, "`name` of a model of the self-hosted server (default: all that it lists)")
+	f.StringVar(&pricesSource, "prices", "", "`file` or URL of a price table in LiteLLM's format, at most 32 MiB")
 	f.StringVar(&variables, "variables-file", "", "`file` from which the service reads environment variables, to mention in a comment")
 	return cmd
 }

@@ -22,6 +22,7 @@ type File struct {
 	Data      string   // the data folder; "": the default
 	Gateway   string   // the name of a gateway that joins a control plane; "": the file is for the whole installation
 	Variables string   // the file from which the service reads environment variables; "": none
+	Prices    string   // the path of the price table; "": none
 	Notes     []string // comments at the top
 	Upstreams []settings.Upstream
 	Models    []settings.Model
@@ -104,6 +105,12 @@ func (f *File) gateway(b *strings.Builder, simulated bool) {
 		b.WriteString(joined)
 	}
 	b.WriteString(optional)
+	if f.Prices == "" {
+		b.WriteString(noPrices)
+	} else {
+		path := strings.ReplaceAll(f.Prices, "${", "$${") // A path has no variables.
+		fmt.Fprintf(b, "  prices_file: %s   # LiteLLM's price table; replace it when providers add models\n", scalar(path))
+	}
 	b.WriteString("\n  # The providers and model servers to which the gateway forwards requests.\n" + upstreams)
 	ups, models := f.Upstreams, f.Models
 	if simulated {

@@ -49,8 +49,10 @@ sim:
   # emergency_trust: ["andon-ed25519:…"]                  # from ` + "`andon emergency keygen`" + `; lets you stop models while the control plane is down
   # unknown_models: refuse         # or the model whose corrections and provider apply to unlisted models
   # geoip: /var/lib/GeoIP/country.mmdb                    # an MMDB database that maps IP addresses to countries
-  # prices_file: /etc/andon/prices.json                   # LiteLLM's price table, for models without a price
   # notice_url: https://status.example.com                # the page that refused callers are pointed to
+`
+
+	noPrices = `  # prices_file: /etc/andon/prices.json                   # LiteLLM's price table, for models without a price
 `
 
 	upstreams = `  #   base_url: the provider's API URL. For Azure, use https://RESOURCE.openai.azure.com, and

@@ -113,6 +113,9 @@ func WriteNew(name string, data []byte) error {
 	if closed := out.Close(); err == nil {
 		err = closed
 	}
+	if err != nil {
+		os.Remove(name) // An incomplete file would keep the next attempt from succeeding.
+	}
 	return err
 }
 
