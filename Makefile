@@ -60,8 +60,12 @@ test-race: ## the short tests of the control plane and the gateway with the race
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
-test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; ONLY=HAProxy selects tests
-	@GO="$(GO)" PACKAGES=./test/realtest BUILD_FLAGS="-tags real" sh .ci/test.sh -count=1 -timeout 90m $(if $(ONLY),-run "$(ONLY)")
+USE_LATEST = $(filter-out 0,$(LATEST))
+REAL_TESTS = $(or $(ONLY),$(if $(USE_LATEST),^Test(Agent|CodingAgents|Copilot|Prices)))
+
+test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; ONLY=HAProxy selects tests; LATEST=1 tests the newest coding agents and price table
+	@GO="$(GO)" ANDON_REAL_LATEST="$(USE_LATEST)" PACKAGES=./test/realtest BUILD_FLAGS="-tags real" \
+		sh .ci/test.sh -count=1 -timeout 90m $(if $(REAL_TESTS),-run "$(REAL_TESTS)")
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m

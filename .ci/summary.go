@@ -75,7 +75,8 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 			fmt.Print(e.Output)
 		case "output":
 			output[n] = append(output[n], e.Output)
-			if e.Test == "" && closing(e.Output) {
+			namesVersion := strings.HasPrefix(e.Output, "latest   ") // from make test-real LATEST=1
+			if namesVersion || e.Test == "" && closing(e.Output) {
 				fmt.Print(e.Output)
 			}
 		case "pass", "skip":

@@ -27,9 +27,10 @@ func installAgents(t testing.TB) string {
 	t.Helper()
 	debianProgram(t, "npm", "npm")
 	debianProgram(t, "curl", "curl")
-	dir := installOnce(t, "agents", strings.Join(agentPackages, " "), func(dir string) {
+	packages := chooseNPMVersions(t, agentPackages...)
+	dir := installOnce(t, "agents", strings.Join(packages, " "), func(dir string) {
 		install := []string{"npm", "install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--no-fund"}
-		runInstaller(t, "the coding agents", append(install, agentPackages...)...)
+		runInstaller(t, "the coding agents", append(install, packages...)...)
 	})
 	return filepath.Join(dir, "node_modules")
 }

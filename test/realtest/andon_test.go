@@ -19,6 +19,7 @@ func TestMain(m *testing.M) {
 	// Andon warns about variables with its prefix that are not settings.
 	os.Unsetenv("ANDON_PROGRAM")
 	os.Unsetenv("ANDON_REAL_DIR")
+	os.Unsetenv("ANDON_REAL_LATEST")
 	if andonProgram == "" {
 		dir, err := os.MkdirTemp("", "andon-real")
 		if err != nil {

@@ -30,35 +30,26 @@ const (
 	instruction = "Tell users when they are wrong."
 )
 
-// A codingAgent is a client from npm, in the version that test/sdktest/agents measures.
+// A codingAgent is a client from npm.
 type codingAgent struct {
-	name, npmPackage string
-	program          string // a pattern below node_modules
-	model            string
-	tool, arguments  string // of the call that adds a line to the file "count"
-	flags            []string
+	name            string
+	program         string // a pattern below node_modules
+	model           string
+	tool, arguments string // of the call that adds a line to the file "count"
+	flags           []string
 }
 
 var codingAgents = []codingAgent{
-	{"claude-code", "@anthropic-ai/claude-code", "@anthropic-ai/claude-code-linux-*/claude", "claude-opus-5-6",
+	{"claude-code", "@anthropic-ai/claude-code-linux-*/claude", "claude-opus-5-6",
 		"Bash", `{"command":"echo x >> count","description":"count"}`, []string{"--allowedTools", "Bash", "--print"}},
-	{"codex", "@openai/codex", ".bin/codex", "gpt-5.3-codex",
+	{"codex", ".bin/codex", "gpt-5.3-codex",
 		"exec_command", `{"cmd":"echo x >> count"}`, []string{"exec", "--skip-git-repo-check", "--dangerously-bypass-approvals-and-sandbox"}},
 }
 
 func (c *codingAgent) install(t *testing.T) string {
-	manifest, err := os.ReadFile(filepath.Join(root, "test", "sdktest", "agents", "package.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	versions := decode[struct{ Dependencies map[string]string }](t, string(manifest)).Dependencies
-	recipe := c.npmPackage + "@" + versions[c.npmPackage]
-	dir := installOnce(t, c.name, recipe, func(dir string) {
-		runInstaller(t, c.name, debianProgram(t, "npm", "npm"), "install", "--prefix", dir, "--no-audit", "--no-fund", "--ignore-scripts", recipe)
-	})
-	found, _ := filepath.Glob(filepath.Join(dir, "node_modules", c.program))
+	found, _ := filepath.Glob(filepath.Join(installAgents(t), c.program))
 	if len(found) == 0 {
-		t.Fatalf("%s has no program for this machine", recipe)
+		t.Fatalf("%s has no program for this machine", c.name)
 	}
 	return found[0]
 }

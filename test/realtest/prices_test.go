@@ -64,18 +64,30 @@ func (c *priceCase) fill(template string) string {
 
 func isWithinOnePercent(got, want float64) bool { return math.Abs(got-want) <= want/100 }
 
-// TestPrices_AgreeWithLiteLLM sends the same requests through Andon and through LiteLLM to a mock provider, and compares
-// the costs that they report. Andon gets its prices only from LiteLLM's table, and has a spend limit.
-func TestPrices_AgreeWithLiteLLM(t *testing.T) {
-	bin := pythonEnvironment(t, "litellm", "litellm[proxy]==1.108.22")
+const pricesPackage = "litellm==1.115.1"
+
+// installPriceTable returns the bin folder of LiteLLM's environment, and the path of the price table that it has.
+func installPriceTable(t *testing.T) (bin, table string) {
+	t.Helper()
+	bin = pythonEnvironment(t, "litellm-prices", choosePyPIVersion(t, pricesPackage))
 	tables, _ := filepath.Glob(filepath.Join(bin, "../lib/python*/site-packages/litellm/model_prices_and_context_window_backup.json"))
 	if len(tables) != 1 {
 		t.Fatalf("LiteLLM's installation has these price tables, but the test needs exactly one: %q", tables)
 	}
-	cases := listPriceCases(t, tables[0])
+	return bin, tables[0]
+}
+
+// TestPrices_AgreeWithLiteLLM sends the same requests through Andon and through LiteLLM to a mock provider, and compares
+// the costs that they report. Andon gets its prices only from LiteLLM's table, and has a spend limit.
+func TestPrices_AgreeWithLiteLLM(t *testing.T) {
+	bin, table := installPriceTable(t)
+	cases := listPriceCases(t, table)
 	provider := httptest.NewServer(serveCases(cases))
 	t.Cleanup(provider.Close)
-	a := startAndon(t, configurePricedModels(cases, tables[0], provider.URL))
+	a := startAndon(t, configurePricedModels(cases, table, provider.URL))
+	if !usesLatest && strings.Contains(a.output(), "prices that Andon does not know") {
+		t.Errorf("Andon does not know all keys of the pinned table:\n%s", a.output())
+	}
 	if listed := a.run(t, "models", "prices"); !strings.Contains(listed, " gemini/gemini-2.5-pro in the prices file") {
 		t.Errorf("andon models prices does not name the source of a price:\n%s", listed)
 	}
@@ -100,6 +112,9 @@ func listPriceCases(t *testing.T, file string) (cases []*priceCase) {
 				continue
 			}
 			for _, kind := range api.kinds {
+				if kind.onlyWith != "" && !table[key].has(kind.onlyWith) {
+					continue
+				}
 				cases = append(cases, &priceCase{number: len(cases), model: strings.TrimPrefix(key, api.prefix), entry: table[key], api: api, kind: kind})
 			}
 		}
@@ -201,6 +216,15 @@ func (e tableEntry) readRate(key string) float64 {
 
 var knownDifferences = []knownDifference{
 	{
+		explanation: "LiteLLM's mistake: it charges nothing for the searches of a model whose entry lacks the fee. Andon charges " +
+			"the highest fee of the provider's other models.",
+		expect: func(c *priceCase) (float64, bool) {
+			fees := map[*pricedAPI]float64{pricedChat: 0.025, pricedResponses: 2 * 0.025, pricedMessages: 3 * 0.01}
+			searches := c.kind.name == "search" || c.api == pricedChat && strings.Contains(c.model, "-search-")
+			return c.liteLLM + fees[c.api], searches && !c.entry.has(searchKey)
+		},
+	},
+	{
 		explanation: "LiteLLM's mistake: OpenAI's search models search for every chat request, but LiteLLM adds the fee only if " +
 			"the response cites a page.",
 		expect: func(c *priceCase) (float64, bool) {
@@ -264,7 +288,7 @@ func judgeCosts(t *testing.T, cases []*priceCase) {
 	}
 	for i, d := range knownDifferences {
 		t.Logf("%d requests differ: %s", explained[i], d.explanation)
-		if explained[i] == 0 {
+		if explained[i] == 0 && !usesLatest {
 			t.Errorf("This explanation no longer applies to any request, so remove it: %s", d.explanation)
 		}
 	}

@@ -22,6 +22,7 @@ type usageKind struct {
 	response string   // other members of the response
 	tier     string   // that Gemini names in a header
 	needs    []string // If the model's entry has all these keys, Andon must not refuse the request.
+	onlyWith string   // If set, the provider offers the option only for models whose entries have this key.
 }
 
 // A pricedAPI is an API in which the comparison calls models.
@@ -102,6 +103,9 @@ var pricedResponses = &pricedAPI{
 	request:  `{"model":"MODEL","input":"PROMPT"}`,
 	response: `{"id":"resp_1","object":"response","created_at":1,"status":"completed","model":"MODEL","output":[` + responsesMessage + `],"usage":{USAGE}}`,
 	kinds: append(listOpenAIKinds("input", "output"),
+		usageKind{name: "cache write for 12 hours", usage: `"input_tokens":20000,"output_tokens":3000,"total_tokens":23000,"input_tokens_details":
+			{"cached_tokens":0,"cache_write_tokens":16000,"cache_write_tokens_details":{"ttl_30m_tokens":4000,"ttl_12h_tokens":12000}}`,
+			onlyWith: "cache_creation_input_token_cost_above_12hr"},
 		usageKind{name: "search", request: `"tools":[{"type":"web_search"}]`, usage: `"input_tokens":200,"output_tokens":300,"total_tokens":500`,
 			response: `"output":[{"type":"web_search_call","id":"ws_1","status":"completed","action":{"type":"search","query":"acme"}},
 				{"type":"web_search_call","id":"ws_2","status":"completed","action":{"type":"search","query":"globex"}},` + responsesMessage + `]`,
