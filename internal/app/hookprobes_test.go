@@ -51,7 +51,7 @@ func TestOnlyHooks_Drills(t *testing.T) {
 	in := installOnlyHooks(t)
 	in.command(in.a.OperatorToken, "POST", "/drills", `{}`, nil)
 	v := in.drillWhen("dr-1", drillEnded)
-	const routes, kinds = 4, 2
+	const routes, kinds = 5, 2
 	if v.State != drill.Passed || len(v.Gateways[0].Rows) != routes*kinds {
 		t.Errorf("%+v", v)
 	}

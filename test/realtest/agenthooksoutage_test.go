@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-var hookTimeout = regexp.MustCompile(`(--max-time |"timeout": |timeout = )(\d+)`)
+var hookTimeout = regexp.MustCompile(`(--max-time |"timeout": |"timeoutSec": |timeout = )(\d+)`)
 
 // shortenTimeouts takes the same time off curl's timeout and the agent's, which keeps their order and their distance.
 func (h *hookedAgent) shortenTimeouts(t *testing.T) {

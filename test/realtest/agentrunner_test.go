@@ -3,6 +3,7 @@
 package realtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -66,7 +67,7 @@ var isolateAgent = []string{
 func (agent *realAgent) start(t testing.TB, setup agentSetup, prompt string) *agentRun {
 	t.Helper()
 	modules := installAgents(t)
-	programs, _ := filepath.Glob(filepath.Join(modules, agent.program)) // The pattern is valid.
+	programs, _ := filepath.Glob(filepath.Join(cmp.Or(agent.modules, modules), agent.program)) // The pattern is valid.
 	if len(programs) == 0 {
 		t.Fatalf("npm has not installed %s for this machine.", agent.program)
 	}
@@ -82,6 +83,9 @@ func (agent *realAgent) start(t testing.TB, setup agentSetup, prompt string) *ag
 	writeFile(t, filepath.Join(home, agent.userFile), agent.formatUserSettings(setup, mcpCommand))
 	if setup.managed != "" {
 		writeFile(t, filepath.Join(home, agent.managedFile), setup.managed)
+	}
+	if agent.prepareHome != nil {
+		agent.prepareHome(home)
 	}
 
 	env := slices.Concat(listAgentVariables(t, home), agent.listVariables(setup))

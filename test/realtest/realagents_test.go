@@ -11,6 +11,7 @@ import (
 // A realAgent is a coding agent from npm: how to start it, and how its model calls tools.
 type realAgent struct {
 	name    string // as in `andon config hooks`
+	modules string // its own folder node_modules; empty if it is among agentPackages
 	program string // a pattern below node_modules
 	args    []string
 
@@ -21,6 +22,8 @@ type realAgent struct {
 	// formatUserSettings returns the content of userFile. mcpCommand has the arguments with which bash starts the MCP server.
 	formatUserSettings func(setup agentSetup, mcpCommand []string) string
 	listVariables      func(setup agentSetup) []string
+
+	prepareHome func(home string) // optional; it runs after the settings have been written
 
 	shellTool string // as its model names it
 	mcpPrefix string // of the tools of the MCP server

@@ -22,6 +22,9 @@ const (
 	commandSeconds = answerSeconds + 30
 )
 
+// noAnswer is the reason for a refusal that is not the gateway's. It must have no quotes, because a shell prints it.
+const noAnswer = "The hook got no answer from Andon, so it refuses this step."
+
 // An Agent is a coding agent whose hooks a gateway can answer.
 type Agent struct {
 	Name  hook.Name
@@ -54,6 +57,12 @@ var Agents = []Agent{
 		LinuxFile: "/etc/gemini-cli/settings.json",
 		MacFile:   "/Library/Application Support/GeminiCli/settings.json",
 		Limit:     geminiLimit,
+	},
+	{
+		Name: hook.CopilotCLI, Title: "Copilot CLI", format: formatCopilotCLI,
+		LinuxFile: copilotPolicyFile,
+		MacFile:   copilotPolicyFile,
+		Limit:     copilotLimit,
 	},
 }
 
@@ -168,11 +177,11 @@ func formatCommand(gateway Gateway, agent hook.Name) string {
 	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, gateway.url+agent.Path())
 	send := fmt.Sprintf(`%s | %s %s 3<&0 <&4 && echo " "`, header, curl, request)
 	const printAnswer = `sed -n "/^[Aa]ndon-/,/^[{]/p" | grep -ax "[{].*[}] "`
-	const fail = `echo "The hook got no answer from Andon, so it refuses this step." >&2; exit 1`
+	const fail = `echo "` + noAnswer + `" >&2; exit 1`
 	return fmt.Sprintf(`sh -c 'exec 4<&0; { %s; } | %s || { %s; }' || exit 2`, send, printAnswer, fail)
 }
 
-func formatJSON(s settings) string {
+func formatJSON[T settings | copilotSettings](s T) string {
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
