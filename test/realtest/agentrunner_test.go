@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -26,6 +27,9 @@ var agentPackages = []string{
 // installAgents returns the folder node_modules with the agents and the MCP server.
 func installAgents(t testing.TB) string {
 	t.Helper()
+	if installed := os.Getenv(agentsVariable); installed != "" {
+		return installed
+	}
 	debianProgram(t, "npm", "npm")
 	debianProgram(t, "curl", "curl")
 	packages := chooseNPMVersions(t, agentPackages...)
@@ -42,6 +46,12 @@ type agentSetup struct {
 	key      string // the API key for the provider
 	hookKey  string // the value of ANDON_KEY, which is not set if this is empty
 	managed  string // the content of the managed settings, if there are any
+
+	usesDefaultModel bool              // The agent chooses its own model.
+	variables        []string          // override the other variables
+	files            map[string]string // by their path below the home folder, whose folder etc lies over /etc
+	// terminalArgs start the agent interactively in a pseudo-terminal. They replace its usual arguments.
+	terminalArgs []string
 }
 
 // An agentRun is an agent that works on one prompt, with a home folder of its own.
@@ -56,6 +66,9 @@ const (
 	mcpLog   = "mcp.log"   // everything that the MCP server has read
 )
 
+// keyboard is a named pipe in the home folder, from which an interactive agent's terminal reads.
+const keyboard = "keyboard"
+
 // isolateAgent lays the home's folder etc over /etc, for this agent only. Its processes get a namespace too, so that
 // none of them outlives it.
 var isolateAgent = []string{
@@ -63,7 +76,7 @@ var isolateAgent = []string{
 	"sh", "-c", `mount -t overlay overlay -o lowerdir=../etc:/etc /etc && exec "$@"`, "sh",
 }
 
-// start runs the agent without a terminal and without any of this process's variables except PATH.
+// start runs the agent without any of this process's variables except PATH.
 func (agent *realAgent) start(t testing.TB, setup agentSetup, prompt string) *agentRun {
 	t.Helper()
 	modules := installAgents(t)
@@ -87,15 +100,56 @@ func (agent *realAgent) start(t testing.TB, setup agentSetup, prompt string) *ag
 	if agent.prepareHome != nil {
 		agent.prepareHome(home)
 	}
+	writeFiles(t, home, setup.files)
 
-	env := slices.Concat(listAgentVariables(t, home), agent.listVariables(setup))
+	env := slices.Concat(listAgentVariables(t, home), agent.listVariables(setup), setup.variables)
 	if setup.hookKey != "" {
 		env = append(env, "ANDON_KEY="+setup.hookKey)
 	}
-	args := slices.Concat([]string{"-i"}, env, isolateAgent, programs[:1], agent.args, []string{prompt})
+	command := slices.Concat(programs[:1], agent.args, []string{prompt})
+	if setup.terminalArgs != nil {
+		command = wrapInTerminal(t, home, slices.Concat(programs[:1], setup.terminalArgs, []string{prompt}))
+	}
+	args := slices.Concat([]string{"-i"}, env, isolateAgent, command)
 	p := startProcess(t, filepath.Join(home, "project"), nil, "env", args...)
 	p.name = agent.name
 	return &agentRun{process: p, home: home}
+}
+
+func writeFiles(t testing.TB, folder string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		path := filepath.Join(folder, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		writeFile(t, path, text)
+	}
+}
+
+// wrapInTerminal returns a command that runs another one in a pseudo-terminal. No word may have a single quote.
+func wrapInTerminal(t testing.TB, home string, command []string) []string {
+	t.Helper()
+	if err := syscall.Mkfifo(filepath.Join(home, keyboard), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	line := "stty cols 160 rows 50; exec '" + strings.Join(command, "' '") + "'"
+	script := debianProgram(t, "script", "bsdutils")
+	// The pipe is also opened for writing, so that the terminal's input never ends.
+	return []string{"sh", "-c", `exec "$0" -qfc "$1" /dev/null <> ../` + keyboard, script, line}
+}
+
+// pressEnter presses the key in the terminal of an interactive agent.
+func (r *agentRun) pressEnter(t testing.TB) {
+	t.Helper()
+	pipe, err := os.OpenFile(filepath.Join(r.home, keyboard), os.O_RDWR, 0) // This mode does not wait for a reader.
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer pipe.Close()
+	if _, err := pipe.WriteString("\r"); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // listAgentVariables returns the environment that all agents get. Its proxy refuses every request that would leave

@@ -71,11 +71,15 @@ var realClaudeCode = &realAgent{
 		return encodeJSON(jsonObject{"mcpServers": listMCPServers(mcpCommand)})
 	},
 	listVariables: func(setup agentSetup) []string {
-		return []string{
-			"ANTHROPIC_BASE_URL=" + setup.provider, "ANTHROPIC_API_KEY=" + setup.key, "ANTHROPIC_MODEL=claude-opus-5-6",
+		variables := []string{
+			"ANTHROPIC_BASE_URL=" + setup.provider, "ANTHROPIC_API_KEY=" + setup.key,
 			"DISABLE_TELEMETRY=1", "DISABLE_ERROR_REPORTING=1", "DISABLE_AUTOUPDATER=1",
 			"CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1",
 		}
+		if setup.usesDefaultModel {
+			return variables
+		}
+		return append(variables, "ANTHROPIC_MODEL=claude-opus-5-6")
 	},
 	shellTool: "Bash",
 	mcpPrefix: "mcp__everything__",
@@ -92,8 +96,7 @@ var realClaudeCode = &realAgent{
 // codexModel is one of the models for which Codex offers only scripts, and no tool for the shell or MCP.
 const codexModel = "gpt-6.2-sol"
 
-const codexUserSettings = `model = %q
-model_provider = "test"
+const codexUserSettings = `model_provider = "test"
 check_for_update_on_startup = false
 
 [model_providers.test]
@@ -128,7 +131,11 @@ var realCodex = &realAgent{
 	timeoutUnit: time.Second,
 	userFile:    ".codex/config.toml",
 	formatUserSettings: func(setup agentSetup, mcpCommand []string) string {
-		return fmt.Sprintf(codexUserSettings, codexModel, setup.provider, encodeJSON(mcpCommand))
+		settings := fmt.Sprintf(codexUserSettings, setup.provider, encodeJSON(mcpCommand))
+		if setup.usesDefaultModel {
+			return settings
+		}
+		return fmt.Sprintf("model = %q\n", codexModel) + settings
 	},
 	listVariables: func(setup agentSetup) []string {
 		return []string{"PROVIDER_KEY=" + setup.key}
@@ -163,14 +170,17 @@ var realGeminiCLI = &realAgent{
 	managedFile: "/etc/gemini-cli/settings.json",
 	timeoutUnit: time.Millisecond,
 	userFile:    ".gemini/settings.json",
-	formatUserSettings: func(_ agentSetup, mcpCommand []string) string {
-		return encodeJSON(jsonObject{
+	formatUserSettings: func(setup agentSetup, mcpCommand []string) string {
+		settings := jsonObject{
 			"general":    jsonObject{"maxAttempts": 2, "enableAutoUpdate": false, "enableAutoUpdateNotification": false},
 			"privacy":    jsonObject{"usageStatisticsEnabled": false},
-			"model":      jsonObject{"name": "gemini-3.1-pro-preview"},
 			"security":   jsonObject{"auth": jsonObject{"selectedType": "gemini-api-key"}},
 			"mcpServers": listMCPServers(mcpCommand),
-		})
+		}
+		if !setup.usesDefaultModel {
+			settings["model"] = jsonObject{"name": "gemini-3.1-pro-preview"}
+		}
+		return encodeJSON(settings)
 	},
 	listVariables: func(setup agentSetup) []string {
 		return []string{

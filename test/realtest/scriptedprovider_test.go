@@ -146,6 +146,14 @@ func (p *scriptedProvider) chooseReply(request scriptedRequest, body []byte) scr
 	return reply
 }
 
+// answerGeminiRouter rates a prompt for Gemini CLI, which by default asks a small model before it chooses the real one.
+func answerGeminiRouter(w http.ResponseWriter) {
+	rating := encodeJSON(jsonObject{"complexity_reasoning": "The task needs tools.", "complexity_score": 90})
+	content := jsonObject{"role": "model", "parts": []jsonObject{{"text": rating}}}
+	w.Header().Set("Content-Type", "application/json")
+	io.WriteString(w, encodeJSON(jsonObject{"candidates": []jsonObject{{"content": content, "finishReason": "STOP"}}}))
+}
+
 func (p *scriptedProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var stream func(io.Writer, scriptedReply)
 	switch {
@@ -155,6 +163,9 @@ func (p *scriptedProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		stream = streamResponsesReply
 	case strings.HasSuffix(r.URL.Path, ":streamGenerateContent"):
 		stream = streamGeminiReply
+	case strings.HasSuffix(r.URL.Path, ":generateContent"):
+		answerGeminiRouter(w)
+		return
 	default:
 		http.NotFound(w, r)
 		return
