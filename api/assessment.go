@@ -83,6 +83,8 @@ type Doubt struct {
 type Assessment struct {
 	Verdict Verdict `json:"verdict" enum:"pending,verified,doubtful,failed"` // pending: gateways or probes have not answered yet; verified: probes or real requests show the effect on every endpoint; doubtful: there is a doubt; failed: a probe or a usage source has shown that the correction does not hold
 	Doubts  []Doubt `json:"doubts"`                                          // empty if the verdict is pending or verified
+
+	Limits string `json:"limits,omitempty"` // sentences about what the verdict cannot cover, such as agents that never ask their hook; unlike a doubt, they show no fault and do not change the verdict
 }
 
 // IsVerified reports whether the verdict is verified. a may be nil.

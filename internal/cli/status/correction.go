@@ -305,6 +305,9 @@ func (p correctionPage) assessment() {
 			p.textRow("Doubt", term.DescribeDoubt(doubt))
 		}
 	}
+	if a := p.v.Assessment; a != nil && a.Limits != "" && !p.v.CurrentStatus.Ended() {
+		p.row("Limitation", a.Limits)
+	}
 }
 
 func (p correctionPage) probes() {

@@ -186,6 +186,9 @@ func (c *command) printVerified(id string, v *api.Verified, assessment *api.Asse
 			c.Printf("  %s\n", term.Prose(term.Tidy(doubt.Text)))
 		}
 	}
+	if assessment != nil && assessment.Limits != "" {
+		c.Printf("%s\n", assessment.Limits)
+	}
 	if i := slices.IndexFunc(v.Points, func(p api.VerifiedPoint) bool { return p.Via == "itself" && p.State == verdict.Effective }); i >= 0 {
 		c.PrintWarning("Gateway %s sent the test requests to itself, so its network path was not tested (%s).", v.Points[i].Name, term.Prose(v.Points[i].Why))
 	}

@@ -56,7 +56,7 @@ var Agents = []Agent{
 		Name: hook.GeminiCLI, Title: "Gemini CLI", format: formatGeminiCLI,
 		LinuxFile: "/etc/gemini-cli/settings.json",
 		MacFile:   "/Library/Application Support/GeminiCli/settings.json",
-		Limit:     geminiLimit,
+		Limit:     hook.GeminiCLILimit,
 	},
 	{
 		Name: hook.CopilotCLI, Title: "Copilot CLI", format: formatCopilotCLI,
@@ -123,7 +123,7 @@ func listGeminiHooks(command string, env map[string]string) map[string][]group {
 	groups := []group{{Hooks: []handler{{
 		Type:        "command",
 		Name:        "andon", // Without a name, Gemini CLI prints the whole command whenever the hook fails.
-		Description: "Asks Andon before this step. " + geminiLimit,
+		Description: "Asks Andon before this step. " + hook.GeminiCLILimit,
 		Command:     command,
 		Env:         env,
 		Timeout:     commandSeconds * 1000,

@@ -10,9 +10,6 @@ import (
 // GeminiExtensionFolder is where Gemini CLI looks for the extension. It has no such folder for the whole machine.
 const GeminiExtensionFolder = "~/.gemini/extensions/andon"
 
-const geminiLimit = "In an untrusted folder, Gemini CLI asks only if the user has Andon's extension. " +
-	"Its users can turn off both the hooks and the extension."
-
 const geminiManifest = `{
   "name": "andon",
   "version": "1.0.0",

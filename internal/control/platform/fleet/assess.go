@@ -123,6 +123,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()
+	result.Limits = c.describeUnaskedHooks(&r.Correction)
 	c.Probes.KeepAssessment(r, result)
 	return result
 }

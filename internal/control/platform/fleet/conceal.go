@@ -25,7 +25,7 @@ func concealAssessment(a *api.Assessment) *api.Assessment {
 	if a == nil {
 		return nil
 	}
-	concealed := &api.Assessment{Verdict: a.Verdict, Doubts: []api.Doubt{}}
+	concealed := &api.Assessment{Verdict: a.Verdict, Doubts: []api.Doubt{}, Limits: a.Limits}
 	for _, d := range a.Doubts {
 		doubt := api.Doubt{Code: d.Code, Text: "The correction may not work, because " + d.Code.Summary() + ". The details are need-to-know."}
 		concealed.Doubts = slicesx.AppendUnique(concealed.Doubts, doubt)

@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/execution/commandline"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/wire/hook"
 	"andon/order"
 )
 
@@ -56,6 +57,20 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 		found.Add(api.DoubtGatewaySetup, "Because gateway.hooks.precheck is set, the agent hooks leave this correction to the proxy, "+
 			"but no gateway has one. Add upstreams to a gateway, or remove that setting.", words.ListGateways.With())
 	}
+}
+
+// describeUnaskedHooks says which agents escape a correction because they send no checks, or returns "" if no agent
+// hook enforces it. That is no doubt, because Andon cannot see such an agent, and so nothing could resolve the doubt.
+func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
+	enforces := func(e order.Endpoint) bool {
+		channel := effect.ChannelAt(e)
+		return channel.Name == order.EndpointAgentHooks && channel.FindCheckEffect(cor).Acts()
+	}
+	hasHook := func(p *Point) bool { return !p.Observes && slices.ContainsFunc(p.Endpoints, enforces) }
+	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, hasHook) {
+		return ""
+	}
+	return "Hooks restrict only the agents that ask Andon. " + hook.GeminiCLILimit
 }
 
 // mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check.
