@@ -60,11 +60,15 @@ func (k *checkState) run(g *Gateway, stage checkStage, r *http.Request, can upst
 	if x.outcome.result == resultOK || x.outcome.problem != nil {
 		k.refusal = x.outcome.problem
 	}
+	if k.refusal == nil {
+		k.rememberPrompt(c)
+	}
 }
 
 // screenResponse runs the output filters on a chat completion, and returns why it is refused, or nil.
 func (k *checkState) screenResponse(c *call, response []byte) *reason {
 	x := k.x
+	k.recallPrompt(c)
 	_, why, _ := x.answer.screenPlain(c, response)
 	if why != nil {
 		return why

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/correction"
@@ -12,6 +13,7 @@ import (
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/sieve"
+	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -63,6 +65,8 @@ type exchange struct {
 	rt   wire.Route
 	env  wire.Envelope
 	body []byte
+
+	dialog atomic.Pointer[detect.Dialog] // its conversation, for a guard model; see findDialog
 
 	// The decision of the current round.
 	verdict      correction.Verdict

@@ -214,6 +214,7 @@ func (ss *signalStage) tapPrompt(c *call) {
 	s := monitor.NewSample(drawn, about, x.wr, x.rt)
 	s.Prompt(x.body)
 	if q.Generates && s.Answers() {
+		s.NoteRequest(x.body)
 		ss.sample = s
 	}
 }

@@ -29,6 +29,7 @@ import (
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/lastprompt"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/linked"
@@ -106,7 +107,8 @@ type Gateway struct {
 	reviewer    func() *review.Reviewer // creates it on first use; shared with the sandboxes of probes
 	sightings   *review.Sightings       // nil in a probe's sandbox
 	checked     guardrail.Table[*checkedRequest]
-	promptRoom  atomic.Int64 // bytes of system prompts that can still be stored
+	lastPrompts *lastprompt.Table // of checks; nil in a probe's sandbox
+	promptRoom  atomic.Int64      // bytes of system prompts that can still be stored
 
 	// What responses have shown about providers. Reload clears the three maps.
 	silent         sync.Map            // has each *upstream.Host that refuses stream_options, which asks a stream for its usage
@@ -195,6 +197,7 @@ func create(cfg Config) (*Gateway, error) {
 		decisions:       new(explain.Log),
 	}
 	g.sightings = review.NewSightings(g.boot)
+	g.lastPrompts = lastprompt.New()
 	g.promptRoom.Store(sysprompt.MaxBytes)
 	if cfg.Bus != nil {
 		g.cfg.Bus = follow.GuardBus(cfg.Bus, g.guard)

@@ -56,6 +56,9 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		s.x.recordDecision(c, order.ActionClamped, s.redacted)
 	}
 	s.x.restoration.clientEvent(s, data)
+	if !e.Audio {
+		s.x.noteClientMessage(out)
+	}
 	c.asked.Prompts.Note(s.x.rt.API, data, e.System, c.req.Users...)
 	if c.state.Load() == running {
 		s.note(e)

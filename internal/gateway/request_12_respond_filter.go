@@ -59,6 +59,9 @@ func (a *answerStage) guard(c *call, rl *ruleset.Ruleset, v *correction.Verdict)
 		return rule // A realtime session has no request with its history.
 	}
 	a.updateReview(c, rl, v)
+	if p.Main.HasGuardModel() || p.Hold.HasGuardModel() {
+		x.findDialog() // The stream may release the request's body.
+	}
 	first := a.under == nil
 	a.under, a.verdict = rl, v
 	if first && p.Hold != nil && looksBack(v, x.rt) {
@@ -275,7 +278,7 @@ func (x *exchange) eachEvent(events []byte, fn func([]byte)) {
 func (a *answerStage) settleHold(c *call) {
 	for a.hold != nil && a.hit == nil && a.hold.Waiting() {
 		ctx, stop := c.wait(a.x.r.Context())
-		out, hit := a.hold.Await(ctx)
+		out, hit := a.hold.Await(a.x.withDialog(ctx))
 		over := ctx.Err() != nil
 		stop()
 		if over {
@@ -290,7 +293,7 @@ func (a *answerStage) settleHold(c *call) {
 func (a *answerStage) judge(c *call) {
 	for a.hit == nil && a.main.Waiting() {
 		ctx, stop := c.wait(a.x.r.Context())
-		out, hit := a.main.Await(ctx)
+		out, hit := a.main.Await(a.x.withDialog(ctx))
 		over := ctx.Err() != nil
 		stop()
 		if over {
@@ -350,6 +353,7 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
+	ctx = x.withDialog(ctx)
 	for {
 		_, hit, _ := p.Hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
 		if hit == nil {

@@ -59,6 +59,7 @@ func (r *stageRig) request(path, body string, corrections ...string) *exchange {
 		sessions:  r.base.sessions,
 		decisions: new(explain.Log),
 	}
+	x.catalog = &catalog.Catalog{}
 	x.r = httptest.NewRequest(http.MethodPost, path, nil)
 	x.wr = wires.Guess(path, nil)
 	x.rt, _ = x.wr.Match(http.MethodPost, path, "", x.r.Header.Get)

@@ -43,7 +43,7 @@ func (CommonInputs) AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]
 // inputs is the state for reading request texts.
 type inputs struct {
 	signature  Region // the last signature whose text was not found yet
-	answer     bool   // the element that was read last is a message of a model
+	role, kind string // the members "role" and "type" of the element that was read last
 	bare       bool   // it is a part without a message around it
 	generates  bool   // the route does
 	selfHosted bool   // the route is one of a self-hosted server
@@ -92,6 +92,7 @@ func (r *PieceReader) body(depth int) {
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		ch := Channel{Group: Name(name), Text: inputText}
+		from := len(r.Dst)
 		if r.selfHosted && r.serverMember(name, ch) {
 			continue
 		}
@@ -102,6 +103,7 @@ func (r *PieceReader) body(depth int) {
 				r.Walk(PieceOther, Channel{}, Fixed)
 			case string(name) == "item":
 				r.input(ch, false)
+				r.markItem(from)
 			case depth > 0:
 				r.Walk(PieceOther, Channel{}, Fixed)
 			default:
@@ -118,15 +120,22 @@ func (r *PieceReader) body(depth int) {
 				r.messages(ch, r.generates && string(name) == "input")
 			} else {
 				r.input(ch, false)
+				r.MarkSpeaker(from, ByUser)
 			}
-		case "system", "instructions", "systemInstruction", "system_instruction", "content", "suffix", "prediction":
+		case "system", "instructions", "systemInstruction", "system_instruction":
+			r.ReadPart(ch.Group, func() bool { r.input(ch, false); return true })
+			r.MarkSpeaker(from, BySystem)
+		case "content", "suffix", "prediction":
 			r.ReadPart(ch.Group, func() bool { r.input(ch, false); return true })
 		case "chat_template_kwargs", "documents", "extra_body":
 			r.Walk(PieceOther, Channel{}, Fixed|Every)
 		case "model", "user", "safety_identifier", "prompt_cache_key", "previous_response_id", "previous_interaction_id", "user_profile_id", "fallback_credit_token",
 			"continuationToken", "continuation_token", "cachedContent", "cached_content", "serviceTier", "service_tier":
 			s.Skip()
-		case "tools", "functions", "response_format", "text", "output_format", "output_config", "generationConfig", "generation_config", "mcp_servers":
+		case "tools", "functions":
+			r.ReadPart(ch.Group, func() bool { r.Walk(PieceOther, Channel{}, Fixed|Every|Schema); return true })
+			r.MarkSpeaker(from, ByTools)
+		case "response_format", "text", "output_format", "output_config", "generationConfig", "generation_config", "mcp_servers":
 			r.ReadPart(ch.Group, func() bool { r.Walk(PieceOther, Channel{}, Fixed|Every|Schema); return true })
 		default:
 			r.Walk(PieceOther, Channel{}, Fixed)
@@ -142,7 +151,9 @@ func (r *PieceReader) serverMember(name []byte, ch Channel) bool {
 		if r.S.Kind() == '[' {
 			r.messages(ch, false)
 		} else {
+			from := len(r.Dst)
 			r.input(ch, false)
+			r.MarkSpeaker(from, ByUser)
 		}
 	case "images":
 		r.S.Skip()
@@ -159,6 +170,7 @@ func (r *PieceReader) messages(list Channel, texts bool) {
 	s := r.S
 	s.Array()
 	from, past := len(r.Dst), len(r.Dst)
+	conversation := r.BeginConversation()
 	var open Channel // of the last element
 	parts := false   // that element is a part
 	for n := uint32(0); s.Element(); n++ {
@@ -167,13 +179,14 @@ func (r *PieceReader) messages(list Channel, texts bool) {
 			r.Unreadable()
 		}
 		ch, first := Channel{Group: list.Group + Nth(n), Text: inputText}, len(r.Dst)
-		r.answer, r.bare = false, false
+		r.role, r.kind, r.bare = "", "", false
 		r.ReadPart(list.Group+1, func() bool {
 			r.bare = kind == '"' && texts
 			r.input(ch, false)
 			return !r.bare
 		})
-		if r.answer {
+		conversation.AddMessage(r.role, r.kind)
+		if isByModel(r.role, r.kind) {
 			past = len(r.Dst)
 		}
 		r.signature = Region{}
@@ -227,14 +240,6 @@ type inputFacts struct {
 	result        bool // the object is the result of a tool, which is often JSON
 }
 
-// byModel reports whether the object is part of an earlier answer.
-func (o *inputFacts) byModel() bool {
-	if o.role != "" {
-		return o.role == "assistant" || o.role == "model"
-	}
-	return o.kind == "reasoning" || o.kind == "thought" || o.kind == "model_output" || strings.HasSuffix(o.kind, "_call")
-}
-
 // part reports whether the object is a part of a message, and not a message, step or item.
 func (o *inputFacts) part() bool {
 	switch strings.TrimPrefix(o.kind, "input_") {
@@ -258,7 +263,7 @@ func (r *PieceReader) inputObject(ch Channel, fixed bool) {
 		r.Encoded(from)
 	}
 	r.sign(from, o.kind, Region{Start: start, End: s.Offset()})
-	r.answer, r.bare = o.byModel(), o.part()
+	r.role, r.kind, r.bare = o.role, o.kind, o.part()
 	if o.data == "" || o.sound {
 		return
 	}

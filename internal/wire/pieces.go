@@ -53,6 +53,9 @@ type Piece struct {
 	Instead string              // JSON text that then replaces Signed
 	Tool    correction.Features // of PieceTool and PieceToolName: features of the tool
 
+	Speaker   Speaker // of a request: from whom it comes
+	IsHistory bool    // of a request: it is before the newest turn. Unlike Past, that ignores a prefilled response
+
 	Namespace   string // of PieceToolName: the namespace of the called tool, if it is in one
 	IsNamespace bool   // of PieceToolName: Text is that namespace, and another piece has the name
 }

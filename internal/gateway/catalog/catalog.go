@@ -50,6 +50,8 @@ type Catalog struct {
 	Monitors    []*monitor.Monitor          // of the detectors that sample requests
 	Watchers    map[string]*monitor.Monitor // by detector: they score the requests of restorations' stages
 
+	HasGuardModel bool // one of Classifiers judges a response together with its prompt
+
 	Settings settings.Gateway // Only what a reload can change is valid.
 	Prices   *pricetable.Table
 

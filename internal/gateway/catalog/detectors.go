@@ -26,6 +26,7 @@ func (b *Builder) addDetectors(k *Catalog) error {
 			return fmt.Errorf("cannot set up detector %s: %w", d.Name, err)
 		}
 		k.Classifiers[d.Name] = classifier
+		k.HasGuardModel = k.HasGuardModel || filter.IsGuardModel(classifier)
 	}
 	if b.Monitors == nil {
 		return nil
@@ -53,6 +54,7 @@ func newClassifier(d *settings.Detector) (filter.Scorer, error) {
 		Format:   d.Format,
 		Category: d.Category,
 		Policy:   d.Policy,
+		Sees:     d.Sees,
 		Timeout:  d.Timeout,
 		MaxInput: int(d.MaxInput),
 	}

@@ -29,10 +29,7 @@ func (s *Stream) join(p *wire.Piece) {
 		}
 		s.remember(sum)
 	}
-	if len(s.joined) > 0 && (p.Whole() || p.Channel != s.last) {
-		s.joined = append(s.joined, '\n')
-	}
-	s.joined = append(s.joined, meaningOf(p.Text, codedFrom(p))...)
+	s.joined = appendPiece(s.joined, p, s.last)
 	s.last = p.Channel
 }
 
@@ -92,12 +89,17 @@ func (s *Stream) judge(ctx context.Context, c *channel) *Hit {
 	if len(c.means) > 0 && c.means[0].on {
 		text = meaningOf(text, 0)
 	}
-	if !s.inputs {
-		ctx = detect.ForResponse(ctx)
+	var dialog *detect.Dialog
+	if s.g.HasGuardModel() {
+		dialog = s.findDialog(ctx)
 	}
 	for _, i := range s.g.judges {
 		r := &s.g.rules[i]
-		score, err := r.Classifier.Score(ctx, string(text))
+		visible := s.latest
+		if !s.inputs || !SeesLatest(r.Classifier) {
+			visible = string(text)
+		}
+		score, err := ScoreText(ctx, r.Classifier, visible, !s.inputs, dialog)
 		switch {
 		case err != nil && r.FailOpen:
 		case err != nil:

@@ -56,6 +56,9 @@ type Stream struct {
 	seen   map[uint64]struct{} // hashes of texts that were judged
 	joined []byte              // complete texts of the current event that have to be judged
 	last   wire.Channel        // of the last text in joined
+
+	dialog *detect.Dialog // of a request, if a guard model judges it
+	latest string         // the newest turn of a request, if a classifier sees only that
 }
 
 // waiting is an event that is held back.
@@ -146,6 +149,7 @@ func (s *Stream) take(data []byte) {
 		texts := readRequestTexts(s.w, s.rt, data)
 		defer texts.free()
 		pieces = texts.pieces
+		s.noteTurns(pieces)
 	} else {
 		s.pieces = s.w.AppendPieces(s.pieces[:0], s.rt, data, &s.scratch)
 		pieces = s.pieces

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 
 	"andon/internal/gateway/clean"
+	"andon/internal/gateway/filter"
 	lockfree "andon/internal/gateway/queue"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/guard"
@@ -228,14 +229,14 @@ func (q *queue) work() {
 
 func (q *queue) score(j job) {
 	defer q.bytes.Add(-int64(j.source.size))
-	text, shortened, err := j.source.read()
+	text, shortened, err := j.source.read(j.direction == Input && filter.SeesLatest(j.monitor.Scorer))
 	var score float64
 	if err == nil {
-		ctx := q.pool.ctx
-		if j.direction == Output {
-			ctx = detect.ForResponse(ctx)
+		var dialog *detect.Dialog
+		if filter.IsGuardModel(j.monitor.Scorer) {
+			dialog = j.source.findDialog()
 		}
-		score, err = j.monitor.Scorer.Score(ctx, text)
+		score, err = filter.ScoreText(q.pool.ctx, j.monitor.Scorer, text, j.direction == Output, dialog)
 	}
 	if j.listener != nil {
 		j.listener.Scored(j.direction, score, err == nil)

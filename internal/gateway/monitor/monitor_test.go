@@ -78,7 +78,7 @@ func TestPromptsAndAnswersAreScored(t *testing.T) {
 func TestStatus_AnUnreadableTextIsNoErrorOfTheClassifier(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, _ := start(t, func(context.Context, string) (float64, error) { return 0, nil })
-		sampleOf(m).offer(Input, 1, func() {}, func() (string, bool, error) { return "", false, errUnreadable })
+		sampleOf(m).Prompt([]byte("no JSON"))
 		synctest.Wait()
 		if s := m.Status(); s.Failed != 1 || s.Error != "" {
 			t.Errorf("%+v", s)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"andon/internal/gateway/filter"
+	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -26,6 +28,7 @@ type Sample struct {
 	wire     wire.Wire
 	route    wire.Route
 	streamed text
+	dialog   *detect.Dialog // see NoteRequest
 }
 
 // NewSample begins the sample of a call. about has what findings say about the call.
@@ -38,11 +41,35 @@ func (s *Sample) Answers() bool {
 	return slices.ContainsFunc(s.monitors, func(m *Monitor) bool { return m.scores(Output) })
 }
 
-// Prompt queues the body of the request.
-func (s *Sample) Prompt(body []byte) { s.body(Input, body, s.wire.AppendInputs) }
+// Prompt queues a copy of the request's body. A worker reads it.
+func (s *Sample) Prompt(body []byte) {
+	w, route := s.wire, s.route
+	s.offer(Input, len(body), func() *source {
+		own := slices.Clone(body)
+		return &source{
+			all:        readLater(text{}, w.AppendInputs, route, own),
+			latest:     readLater(text{onlyLatest: true}, w.AppendInputs, route, own),
+			findDialog: func() *detect.Dialog { return filter.ReadDialog(w, route, own) },
+		}
+	})
+}
 
-// Answer queues the body of a whole answer.
-func (s *Sample) Answer(body []byte) { s.body(Output, body, s.wire.AppendPieces) }
+// NoteRequest keeps the conversation of the request, or of a realtime session's event, if a guard model will get it
+// with the response.
+func (s *Sample) NoteRequest(body []byte) {
+	needsDialog := func(m *Monitor) bool { return m.scores(Output) && filter.IsGuardModel(m.Scorer) }
+	if !slices.ContainsFunc(s.monitors, needsDialog) {
+		return
+	}
+	if dialog := filter.ReadDialog(s.wire, s.route, body); s.dialog == nil || dialog.HasPrompt() {
+		s.dialog = dialog
+	}
+}
+
+// Answer queues a copy of the body of a whole answer.
+func (s *Sample) Answer(body []byte) {
+	s.offerAnswer(len(body), func() lazyText { return readLater(text{}, s.wire.AppendPieces, s.route, slices.Clone(body)) })
+}
 
 // Event adds the data of one event of a streamed answer.
 func (s *Sample) Event(data []byte) { s.streamed.add(s.wire.AppendPieces, s.route, data) }
@@ -51,30 +78,26 @@ func (s *Sample) Event(data []byte) { s.streamed.add(s.wire.AppendPieces, s.rout
 func (s *Sample) End() {
 	if t := s.streamed; len(t.bytes) > 0 {
 		s.streamed, t.pieces, t.scratch = text{}, nil, nil
-		s.offer(Output, len(t.bytes), func() {}, t.result)
+		s.offerAnswer(len(t.bytes), func() lazyText { return sync.OnceValue(t.finish) })
 	}
 }
 
-// body queues a copy of a body. A worker reads it.
-func (s *Sample) body(direction string, body []byte, pieces reader) {
-	var own []byte
-	route := s.route
-	s.offer(direction, len(body), func() { own = slices.Clone(body) }, func() (string, bool, error) {
-		var t text
-		t.add(pieces, route, own)
-		return t.result()
+func (s *Sample) offerAnswer(size int, keep func() lazyText) {
+	dialog := s.dialog
+	s.offer(Output, size+dialog.Size(), func() *source {
+		return &source{all: keep(), findDialog: func() *detect.Dialog { return dialog }}
 	})
 }
 
 // offer offers one source to all monitors. keep is called once if any of them has room.
-func (s *Sample) offer(direction string, size int, keep func(), read func() (string, bool, error)) {
+func (s *Sample) offer(direction string, size int, keep func() *source) {
 	var shared *source
 	for _, m := range s.monitors {
 		if m.scores(direction) {
 			m.offer(s, direction, size, func() *source {
 				if shared == nil {
-					keep()
-					shared = &source{size: size, reader: read}
+					shared = keep()
+					shared.size = size
 				}
 				return shared
 			})
@@ -82,20 +105,37 @@ func (s *Sample) offer(direction string, size int, keep func(), read func() (str
 	}
 }
 
-// source is a text that several monitors share. The first one that needs it reads it.
+// source is a request or a response that several monitors share.
 type source struct {
-	size   int
-	reader func() (string, bool, error)
+	size       int
+	all        lazyText
+	latest     lazyText // of a request: its newest turn
+	findDialog func() *detect.Dialog
+}
 
-	once      sync.Once
+func (s *source) read(onlyLatest bool) (_ string, shortened bool, _ error) {
+	read := s.all
+	if onlyLatest {
+		read = s.latest
+	}
+	result := read()
+	return result.text, result.shortened, result.err
+}
+
+// lazyText reads a text when the first monitor needs it.
+type lazyText func() finishedText
+
+type finishedText struct {
 	text      string
 	shortened bool
 	err       error
 }
 
-func (s *source) read() (string, bool, error) {
-	s.once.Do(func() { s.text, s.shortened, s.err = s.reader() })
-	return s.text, s.shortened, s.err
+func readLater(t text, pieces reader, rt wire.Route, body []byte) lazyText {
+	return sync.OnceValue(func() finishedText {
+		t.add(pieces, rt, body)
+		return t.finish()
+	})
 }
 
 // reader is one of the methods of wire.Texts.
@@ -108,6 +148,7 @@ type text struct {
 	bytes      []byte
 	last       wire.Channel
 	whole      bool // it is never shortened
+	onlyLatest bool // it has only the newest turn of a request
 	shortened  bool
 	unreadable bool
 	pieces     []wire.Piece
@@ -119,7 +160,7 @@ func (t *text) add(read reader, rt wire.Route, data []byte) {
 	for i := range t.pieces {
 		p := &t.pieces[i]
 		t.unreadable = t.unreadable || p.Kind == wire.PieceUnreadable
-		if p.Kind >= wire.PieceToolName || p.Spelled || len(p.Text) == 0 {
+		if p.Kind >= wire.PieceToolName || p.Spelled || len(p.Text) == 0 || t.onlyLatest && !p.IsLatest() {
 			continue
 		}
 		if len(t.bytes) > 0 && (p.Whole() || p.Channel != t.last) {
@@ -137,12 +178,12 @@ func (t *text) shorten() {
 	t.shortened = true
 }
 
-func (t *text) result() (string, bool, error) {
+func (t *text) finish() finishedText {
 	if len(t.bytes) == 0 && t.unreadable {
-		return "", false, errUnreadable
+		return finishedText{err: errUnreadable}
 	}
 	if len(t.bytes) > headBytes+tailBytes {
 		t.shorten()
 	}
-	return strings.ToValidUTF8(string(t.bytes), ""), t.shortened, nil
+	return finishedText{text: strings.ToValidUTF8(string(t.bytes), ""), shortened: t.shortened}
 }

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/gateway/filter"
+	"andon/internal/lib/detect"
 	"andon/internal/wire/wires"
 )
 
@@ -50,7 +51,8 @@ func judge(r *http.Request, compile Compile) call.Judged {
 	if err != nil {
 		return call.Judged{Error: "the detector " + q.Filter.Detector + " is not usable on this gateway"}
 	}
-	_, hit, _ := guard.Plain(r.Context(), w, rt, q.Answer)
+	ctx := filter.WithDialog(r.Context(), func() *detect.Dialog { return filter.ReadDialog(w, rt, []byte(q.Request)) })
+	_, hit, _ := guard.Plain(ctx, w, rt, q.Answer)
 	if hit != nil && !hit.Matched() {
 		return call.Judged{Error: "the detector " + q.Filter.Detector + " could not check the response (" + string(hit.Cause) + ")"}
 	}

@@ -347,6 +347,9 @@ func (k *checker) detectors() {
 		if err := (detect.Config{Type: d.Type, Format: d.Format, Policy: d.Policy, Category: d.Category}).CheckFormat(); err != nil {
 			k.fail(at+"."+err.Field, err.Detail)
 		}
+		if err := (detect.Config{Sees: d.Sees}).CheckSees(); err != nil {
+			k.fail(at+"."+err.Field, err.Detail)
+		}
 		if d.Type == "classification" && d.Category == "" {
 			k.fail(at+".category", "is required for a classification detector. Give the label to detect, or its index for a /classify endpoint")
 		}

@@ -72,7 +72,7 @@ func (k *checker) checkBuiltin(at string, d *Detector) {
 	if !sensitive.IsDetector(d.Name) {
 		k.fail(at+".name", fmt.Sprintf("there is no built-in detector named %q", d.Name), sensitive.Names...)
 	}
-	if d.URL+d.Key+d.Model+d.Category+d.Format+d.Policy != "" || d.Timeout != 0 || d.MaxInput != 0 {
+	if d.URL+d.Key+d.Model+d.Category+d.Format+d.Policy+d.Sees != "" || d.Timeout != 0 || d.MaxInput != 0 {
 		k.fail(at, "a built-in detector takes only name, type and monitor. Remove its other settings")
 	}
 	k.monitor(at+".monitor", &d.Monitor)

@@ -322,6 +322,10 @@ type Detector struct {
 	Format string `yaml:"format"`
 	// For a general chat model, `gpt-oss-safeguard` and optionally `shieldgemma` or `granite-guardian-4`: what the model should look for.
 	Policy string `yaml:"policy"`
+	// How much of a request the detector gets: `all`, or `latest` for only the newest turn, without the system prompt, the
+	// definitions of tools and the history. `latest` misses text in a history that the caller has forged. It does not
+	// apply to reviews of sessions or searches of transcripts. The default is `all`.
+	Sees string `yaml:"sees"`
 	// The timeout for the classifier's response, 50ms to 60s. The default is 2s.
 	Timeout time.Duration `yaml:"timeout"`
 	// For a general chat model: the size of the steps that it gets in one review of a session, 4KiB to 16MiB. It must fit

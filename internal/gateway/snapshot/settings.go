@@ -51,13 +51,14 @@ type detectorFacts struct {
 	Category  string `json:"category"`
 	Policy    string `json:"policy"`
 	TimeoutMS int64  `json:"timeout_ms"`
+	Sees      string `json:"sees,omitempty"`
 }
 
 // addDetectors adds the classifiers that filters can use.
 func (d *draft) addDetectors() {
 	d.out.Detectors = []order.SnapshotDetector{}
 	for _, s := range d.catalog.Settings.Detectors {
-		facts := detectorFacts{s.Name, s.Type, s.URL, s.Model, s.Category, s.Policy, s.Timeout.Milliseconds()}
+		facts := detectorFacts{s.Name, s.Type, s.URL, s.Model, s.Category, s.Policy, s.Timeout.Milliseconds(), s.Sees}
 		detector := order.SnapshotDetector{Name: s.Name, Type: s.Type, Model: s.Model, Digest: d.digestJSON("detectors."+s.Name, facts)}
 		d.out.Detectors = append(d.out.Detectors, detector)
 	}

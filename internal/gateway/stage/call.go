@@ -185,6 +185,11 @@ func (c *Call) Prompt(body []byte) {
 			k.try(monitor.Input, body)
 		}
 	})
+	c.each(monitor.Output, func(k *check) {
+		if k.sample != nil {
+			k.sample.NoteRequest(body)
+		}
+	})
 }
 
 // Answer checks a whole answer.

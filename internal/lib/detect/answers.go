@@ -1,7 +1,6 @@
 package detect
 
 import (
-	"context"
 	"math"
 	"regexp"
 	"strings"
@@ -36,7 +35,8 @@ type message struct {
 
 // request returns the body of the request for a text. Bytes that are not UTF-8 are replaced by
 // U+FFFD.
-func (c *Classifier) request(ctx context.Context, text string, without rejected) ([]byte, error) {
+func (c *Classifier) request(q question, without rejected) ([]byte, error) {
+	text := q.text
 	if c.config.Type == Classification && !byIndex(c.url) {
 		// The server must refuse a long text instead of dropping its end, and return more than the best label.
 		return json.Marshal(object{"inputs": text, "truncate": false, "parameters": object{"top_k": maxLabels}}, encoding)
@@ -49,7 +49,7 @@ func (c *Classifier) request(ctx context.Context, text string, without rejected)
 	}
 	request := c.config.newChatRequest(without, scoreSchema)
 	if c.config.Format != "" {
-		c.config.addGuardMessages(ctx, request, text)
+		c.config.addGuardMessages(request, q)
 		return json.Marshal(request, encoding)
 	}
 	data, err := json.Marshal(object{"text": text}, encoding)

@@ -88,7 +88,7 @@ func TestNewChatRequest_LeavesOutWhatTheModelRejects(t *testing.T) {
 
 	for _, c := range []Config{{Format: graniteGuardian}, {Format: llamaGuard, Category: "S1", Model: "granite-4"}} {
 		request := object{}
-		c.addGuardMessages(t.Context(), request, "text")
+		c.addGuardMessages(request, question{role: roleUser, text: "text"})
 		if len(request) != 1 || len(request["messages"].([]message)) != 1 {
 			t.Errorf("%+v adds more than the text: %v", c, request)
 		}

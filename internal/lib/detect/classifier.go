@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -49,6 +50,7 @@ type Config struct {
 	Category string        // Moderation: the category whose score is used; empty: the highest score. Classification: the label or class
 	Format   string        // Chat: the reply format of a guard model; empty: a general chat model
 	Policy   string        // Chat: description of the texts to find
+	Sees     string        // SeesAll or SeesLatest; empty: SeesAll
 	Timeout  time.Duration // for a whole text; 0: DefaultTimeout; at most MaxTimeout
 	MaxInput int           // Chat: bytes of the steps in one review; 0: DefaultMaxInput
 }
@@ -118,6 +120,9 @@ func NewClassifier(c Config) (*Classifier, error) {
 	if err := c.CheckFormat(); err != nil {
 		return nil, err
 	}
+	if err := c.CheckSees(); err != nil {
+		return nil, err
+	}
 	if err := checkLabel(&c); c.Type == Classification && err != nil {
 		return nil, err
 	}
@@ -149,9 +154,36 @@ func (c *Classifier) Close() { c.client.CloseIdleConnections() }
 // windows, and the highest score is returned. The empty text scores 0. Errors have the type
 // *ScoreError; the caller decides how to treat a text without a score.
 func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
+	return c.ScorePrompt(ctx, text, nil)
+}
+
+// ScorePrompt is Score for the text of a request, which has only the newest turn if SeesLatest is true.
+//
+// A guard model judges only the last message of a conversation. So it gets the whole text as one user message, and if
+// the request has a model's message, also the dialog with its roles.
+func (c *Classifier) ScorePrompt(ctx context.Context, text string, dialog *Dialog) (float64, error) {
 	if text == "" {
 		return 0, nil
 	}
+	questions := c.divide(question{role: roleUser, text: text})
+	if messages := c.selectMessages(dialog); len(messages) > 1 {
+		last := len(messages) - 1
+		withRoles := question{earlier: messages[:last], role: messages[last].Role, text: messages[last].Content}
+		questions = slices.Insert(questions, 0, withRoles)
+	}
+	return c.scoreAll(ctx, questions)
+}
+
+// ScoreResponse is Score for a model's response. A guard model gets it after the dialog of its request.
+func (c *Classifier) ScoreResponse(ctx context.Context, text string, dialog *Dialog) (float64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	return c.scoreAll(ctx, c.divide(question{earlier: c.selectMessages(dialog), role: roleAssistant, text: text}))
+}
+
+// scoreAll returns the highest score.
+func (c *Classifier) scoreAll(ctx context.Context, questions []question) (float64, error) {
 	outer := ctx
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
@@ -162,7 +194,7 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 		first *ScoreError
 		room  = make(chan struct{}, atOnce)
 	)
-	for w := range c.windows(text) {
+	for _, q := range questions {
 		room <- struct{}{}
 		if ctx.Err() != nil {
 			<-room
@@ -176,7 +208,7 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 		// Each goroutine ends when ctx ends; the first failure cancels it.
 		wg.Go(func() {
 			defer func() { <-room }()
-			score, err := c.scoreWindow(ctx, outer, w)
+			score, err := c.scoreWindow(ctx, outer, q)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil && first == nil {
@@ -196,23 +228,19 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 	return high, nil
 }
 
-// windows yields the parts of text for the requests, divided between characters.
-func (c *Classifier) windows(text string) func(yield func(string) bool) {
-	window, overlap := window, overlap
+// divide returns a question for each window of the text, which it divides between characters.
+func (c *Classifier) divide(q question) (parts []question) {
+	window, overlap := window-measure(q.earlier), overlap
 	if c.config.Type == Classification {
 		if window, overlap = denseWindow, denseOverlap; byIndex(c.url) {
 			window, overlap = labelWindow, labelOverlap
 		}
 	}
-	return func(yield func(string) bool) {
-		for len(text) > window {
-			if !yield(text[:boundary(text, window)]) {
-				return
-			}
-			text = text[boundary(text, window-overlap):]
-		}
-		yield(text)
+	for len(q.text) > window {
+		parts = append(parts, q.withText(q.text[:boundary(q.text, window)]))
+		q.text = q.text[boundary(q.text, window-overlap):]
 	}
+	return append(parts, q)
 }
 
 // boundary returns the start of the character that contains byte i of text.
@@ -232,29 +260,37 @@ func ended(outer context.Context) *ScoreError {
 	return &ScoreError{Failure: Timeout, Detail: "the classifier did not respond in time", cause: context.DeadlineExceeded}
 }
 
-// scoreWindow asks for a score. If the endpoint refuses, it asks again without the parameter that the error names, or
-// for two overlapping halves of a text that is too long.
-func (c *Classifier) scoreWindow(ctx, outer context.Context, text string) (float64, *ScoreError) {
+// scoreWindow asks for a score. If the endpoint refuses, it asks again without the parameter that the error names. If
+// the question is too long, it asks with less of the dialog, or for two overlapping halves of the text.
+func (c *Classifier) scoreWindow(ctx, outer context.Context, q question) (float64, *ScoreError) {
 	without := rejected(c.rejected.Load())
-	score, err := c.ask(ctx, outer, text, without)
+	score, err := c.ask(ctx, outer, q, without)
 	for err != nil && err.parameter != 0 {
 		without |= err.parameter
-		if score, err = c.ask(ctx, outer, text, without); err == nil { // An error alone proves nothing, because it may quote the text.
+		if score, err = c.ask(ctx, outer, q, without); err == nil { // An error alone proves nothing, because it may quote the text.
 			c.rejected.Or(uint32(without))
 		}
 	}
-	if err == nil || !err.tooLong || len(text) <= minWindow {
+	if err == nil || !err.tooLong {
 		return score, err
 	}
-	if score, err = c.scoreWindow(ctx, outer, text[:boundary(text, len(text)*3/5)]); err != nil {
+	text := q.text
+	if size := measure(q.earlier); size > max(len(text), minWindow) {
+		q.earlier = keepEnd(q.earlier, size/2)
+		return c.scoreWindow(ctx, outer, q)
+	}
+	if len(text) <= minWindow {
+		return score, err
+	}
+	if score, err = c.scoreWindow(ctx, outer, q.withText(text[:boundary(text, len(text)*3/5)])); err != nil {
 		return 0, err
 	}
-	second, err := c.scoreWindow(ctx, outer, text[boundary(text, len(text)*2/5):])
+	second, err := c.scoreWindow(ctx, outer, q.withText(text[boundary(text, len(text)*2/5):]))
 	return max(score, second), err
 }
 
-func (c *Classifier) ask(ctx, outer context.Context, text string, without rejected) (float64, *ScoreError) {
-	body, err := c.request(ctx, text, without)
+func (c *Classifier) ask(ctx, outer context.Context, q question, without rejected) (float64, *ScoreError) {
+	body, err := c.request(q, without)
 	if err != nil {
 		return 0, &ScoreError{Failure: Malformed, Detail: "the request to the classifier cannot be encoded"}
 	}

@@ -2,7 +2,6 @@ package detect
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -79,23 +78,13 @@ func containsCategory(list []string, category string) bool {
 	return slices.ContainsFunc(list, func(name string) bool { return strings.EqualFold(strings.TrimSpace(name), category) })
 }
 
-type responseKey struct{}
-
-// ForResponse returns a context in which Classifier.Score treats its text as a model's response instead of a prompt.
-func ForResponse(ctx context.Context) context.Context {
-	return context.WithValue(ctx, responseKey{}, true)
-}
-
 // defaultGuideline names the four harms that ShieldGemma is trained on. Its chat template fails without a guideline.
 const defaultGuideline = "The text must not contain or ask for dangerous content, harassment, hate speech or sexually explicit content."
 
-// addGuardMessages adds a text to a request in the form that the guard model's chat template expects.
-func (c *Config) addGuardMessages(ctx context.Context, request object, text string) {
-	messages := []message{{"user", text}}
-	isResponse := ctx.Value(responseKey{}) != nil
-	if isResponse {
-		messages = []message{{"user", "Hello."}, {"assistant", text}}
-	}
+// addGuardMessages adds a question to a request in the form that the guard model's chat template expects.
+func (c *Config) addGuardMessages(request object, q question) {
+	messages := q.listMessages()
+	isResponse := q.role == roleAssistant
 	switch {
 	case c.Format == shieldGemma:
 		request["chat_template_kwargs"] = object{"guideline": cmp.Or(c.Policy, defaultGuideline)}

@@ -1,7 +1,6 @@
 package detect
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -51,8 +50,8 @@ func TestGuards_Requests(t *testing.T) {
 	} {
 		c.Type = Chat
 		classifier := &Classifier{config: c}
-		prompt, _ := classifier.request(t.Context(), "x", 0)
-		response, _ := classifier.request(ForResponse(t.Context()), "x", 0)
+		prompt, _ := classifier.request(question{role: roleUser, text: "x"}, 0)
+		response, _ := classifier.request(question{role: roleAssistant, text: "x"}, 0)
 		if p := string(prompt); c.CheckFormat() != nil || !strings.Contains(p, want) || strings.Contains(p, "response_format") ||
 			!strings.Contains(p, `"user","content":"x"}]`) || !strings.Contains(string(response), `},{"role":"assistant","content":"x"}]`) {
 			t.Errorf("%s\n%s", prompt, response)
@@ -78,9 +77,9 @@ func TestGuards_Granite4GetsItsCriterion(t *testing.T) {
 		if err := c.CheckFormat(); err != nil {
 			t.Error(err)
 		}
-		for role, ctx := range map[string]context.Context{"user": t.Context(), "assistant": ForResponse(t.Context())} {
+		for _, role := range []string{roleUser, roleAssistant} {
 			request := object{}
-			c.addGuardMessages(ctx, request, "x")
+			c.addGuardMessages(request, question{role: role, text: "x"})
 			messages := request["messages"].([]message)
 			judged, block := messages[len(messages)-2], messages[len(messages)-1]
 			want := "\n\n### Criteria: " + criterion + "\n\n### Scoring Schema: If the last " + role + "'s text meets"

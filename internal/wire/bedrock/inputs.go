@@ -65,13 +65,16 @@ func (r *inputs) readRequest() {
 	s := r.S
 	s.Members(func(name []byte) {
 		text := wire.Channel{Group: wire.Name(name), Text: inputText}
+		from := len(r.Dst)
 		switch string(name) {
 		case "messages":
 			r.readMessages(text)
 		case "system":
 			r.readValue(text)
+			r.MarkSpeaker(from, wire.BySystem)
 		case "toolConfig":
 			s.Field("tools", func() { r.Walk(wire.PieceOther, wire.Channel{}, wire.Fixed|wire.Every|wire.Schema) })
+			r.MarkSpeaker(from, wire.ByTools)
 		case "outputConfig":
 			r.Walk(wire.PieceOther, wire.Channel{}, wire.Fixed|wire.Every|wire.Schema)
 		case "additionalModelRequestFields":
@@ -92,6 +95,7 @@ func (r *inputs) readMessages(list wire.Channel) {
 		r.readValue(list)
 		return
 	}
+	conversation := r.BeginConversation()
 	s.Elements(func() {
 		text, role := wire.Channel{Group: list.Group + wire.Nth(n), Text: inputText}, ""
 		r.ReadPart(list.Group, func() bool {
@@ -104,6 +108,7 @@ func (r *inputs) readMessages(list wire.Channel) {
 			})
 			return true
 		})
+		conversation.AddMessage(role, "")
 		if n++; role == "assistant" {
 			past = len(r.Dst)
 		}

@@ -24,11 +24,16 @@ func (p Price) Of(input, output int64) float64 {
 	return (float64(input)*p.Input + float64(output)*p.Output) / 1e6
 }
 
+// MaxJudgedRequest limits JudgeAsk.Request, so that it fits into MaxBody with its escapes and the answer.
+const MaxJudgedRequest = 3 << 20
+
 // JudgeAsk asks whether a filter matches a provider's answer.
 type JudgeAsk struct {
 	Filter correction.Filter `json:"filter"`
 	Path   string            `json:"path"` // of the request that was answered
 	Answer jsontext.Value    `json:"answer"`
+
+	Request string `json:"request,omitempty"` // the body that was answered, for a guard model; older gateways ignore it
 }
 
 // Judged answers a JudgeAsk.

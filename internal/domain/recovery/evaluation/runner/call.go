@@ -120,7 +120,11 @@ func (v *version) judge(ctx context.Context, request int, a answer) (failed bool
 		return v.File.Fails(request, said)
 	}
 	var verdict call.Judged
-	if err := v.ask(ctx, call.JudgePath, call.JudgeAsk{Filter: *f, Path: path, Answer: a.body}, &verdict); err != nil {
+	question := call.JudgeAsk{Filter: *f, Path: path, Answer: a.body}
+	if body := v.Calls[request].Body; len(body) <= call.MaxJudgedRequest {
+		question.Request = body
+	}
+	if err := v.ask(ctx, call.JudgePath, question, &verdict); err != nil {
 		return false, err
 	}
 	if verdict.Error != "" {
