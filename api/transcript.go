@@ -45,6 +45,25 @@ type TranscriptStep struct {
 	Text    string    `json:"text"`            // for a tool call, its arguments
 	Call    string    `json:"call,omitempty"`  // the ID that links a tool call and its result, if the API has one
 	Model   string    `json:"model,omitempty"` // of the request
+
+	// Transcripts from release 0.4 lack these.
+	Origin string            `json:"origin,omitempty" enum:"request,response,hook"` // whether the caller sent the step, the model returned it, or a hook reported it
+	Parent string            `json:"parent,omitempty"`                              // for a subagent: the nearest session above it in this transcript
+	Tokens *TranscriptTokens `json:"tokens,omitempty"`                              // on the first step of a response, if they are known
+}
+
+// The values of TranscriptStep.Origin.
+const (
+	StepFromRequest  = "request"
+	StepFromResponse = "response"
+	StepFromHook     = "hook"
+)
+
+// TranscriptTokens counts the tokens of one request, as the provider has reported or the gateway has counted them.
+type TranscriptTokens struct {
+	Input  int64 `json:"input"`
+	Output int64 `json:"output"`
+	Cached int64 `json:"cached,omitzero"` // the part of input that the provider had cached
 }
 
 // EvidenceTranscript describes the file in which an evidence snapshot keeps the transcript of one session.

@@ -73,6 +73,22 @@ type Transcript struct {
 	Rebuilt []RebuiltRequest `json:"rebuilt,omitempty"` // those of TranscriptAsk.Rebuild that the gateway has
 	Users   []SessionUsers   `json:"users,omitempty"`   // of the sessions in Steps; older gateways do not send them
 	Key     *SnapshotKey     `json:"key,omitempty"`     // if it was asked for; without it, Gaps says why
+
+	Within []SessionWithin `json:"within,omitempty"` // of the sessions in Steps; older gateways do not send them
+}
+
+// SessionWithin names the other sessions that the requests of a session belonged to, such as its parent.
+type SessionWithin struct {
+	Org     string   `json:"org,omitempty"`
+	Session string   `json:"session"`
+	Others  []string `json:"others"`
+}
+
+// TranscriptTokens counts the tokens of one request. The zero value means that they are unknown.
+type TranscriptTokens struct {
+	Input  int64 `json:"input"`
+	Output int64 `json:"output"`
+	Cached int64 `json:"cached,omitzero"` // a part of Input
 }
 
 // SessionUsers names all end users of a session. A step names only one, although a request can have several.
@@ -95,6 +111,9 @@ type TranscriptStep struct {
 	Tool    string    `json:"tool,omitempty"`
 	Call    string    `json:"call,omitempty"` // the ID of a tool call, also on its result
 	Text    string    `json:"text"`
+
+	Tokens TranscriptTokens `json:"tokens,omitzero"` // on the first step of a response; older gateways do not send them
+	Parent string           `json:"-"`               // of Session; the control plane finds it
 
 	Origin  StepOrigin `json:"origin"`
 	Digest  Hash       `json:"digest"`            // of Kind, Tool and Text
@@ -131,7 +150,10 @@ func TrimTranscript(steps []TranscriptStep) (kept []TranscriptStep, cutAt time.T
 // measure returns an upper estimate of the step's size as JSON.
 func (s *TranscriptStep) measure() int {
 	size := 400 // the names of the members, the time and the digests
-	for _, text := range []string{s.Org, s.Session, s.Request, s.Model, s.User, s.Tool, s.Call, s.Text} {
+	if s.Tokens != (TranscriptTokens{}) {
+		size += 100
+	}
+	for _, text := range []string{s.Org, s.Session, s.Request, s.Model, s.User, s.Tool, s.Call, s.Text, s.Parent} {
 		size += len(text)
 		for i := range len(text) {
 			switch c := text[i]; {

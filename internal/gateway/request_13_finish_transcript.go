@@ -169,6 +169,7 @@ func (x *exchange) finishRecording(c *call) {
 		r.response = new(transcript.Capture)
 		r.response.Add(x.guardrail.check.ChatResponse())
 	}
+	r.facts.Tokens = order.TranscriptTokens{Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached}
 	x.addToTranscript(x.outcome.class)
 }
 

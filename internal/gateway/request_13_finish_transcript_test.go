@@ -95,6 +95,27 @@ func TestRecording_RefusedAndWithheld(t *testing.T) {
 	}
 }
 
+func TestRecording_HasTheTokensOfEachResponse(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), recordText)
+	send(t, g, spoken[0].path, said(spoken[0].stream, "sim: text=Yes."), "Andon-Session", "run-1")
+	p.apply(1, phraseFilter("output", "block"))
+	send(t, g, spoken[0].path, said(spoken[0].plain, `sim: text="a forbidden phrase"`), "Andon-Session", "run-1")
+	p.await("the tokens of both responses", func() bool {
+		g.transcripts.Flush()
+		counted := 0
+		for _, session := range g.transcripts.Find("", "run-1", false) {
+			g.transcripts.Read(session).VisitSteps(func(_ *transcript.Request, s *order.TranscriptStep, _ bool) {
+				if s.Tokens.Input > 0 && s.Tokens.Output > 0 {
+					counted++
+				}
+			})
+		}
+		return counted == 2
+	})
+}
+
 func TestRecording_FollowsConditionAndErasure(t *testing.T) {
 	t.Parallel()
 	g := newPlane(t).start(startSim(t), func(c *Config) {

@@ -26,8 +26,38 @@ type trajectory struct {
 	Notes         string    `json:"notes,omitempty"`
 	Turns         []*turn   `json:"steps"`
 
+	Total totalMetrics    `json:"final_metrics,omitzero"` // with the subagents
+	Extra trajectoryExtra `json:"extra,omitzero"`
+
+	file       string // its name in the export's folder
+	parent     *trajectory
+	subagents  []*trajectory // those that it refers to
+	last       *api.TranscriptStep
 	unanswered []pendingCall
 	callIDs    map[string]bool
+}
+
+type trajectoryExtra struct {
+	Parent string `json:"andon_parent_session,omitempty"`
+}
+
+// metrics is empty for a response whose tokens are unknown.
+type metrics struct {
+	Input  int64 `json:"prompt_tokens,omitzero"`
+	Output int64 `json:"completion_tokens,omitzero"`
+	Cached int64 `json:"cached_tokens,omitzero"`
+}
+
+type totalMetrics struct {
+	Input  int64 `json:"total_prompt_tokens,omitzero"`
+	Output int64 `json:"total_completion_tokens,omitzero"`
+	Cached int64 `json:"total_cached_tokens,omitzero"`
+}
+
+func (m *totalMetrics) add(other totalMetrics) {
+	m.Input += other.Input
+	m.Output += other.Output
+	m.Cached += other.Cached
 }
 
 type atifAgent struct {
@@ -46,7 +76,10 @@ type turn struct {
 	Reasoning   string      `json:"reasoning_content,omitempty"`
 	Calls       []atifCall  `json:"tool_calls,omitempty"`
 	Observation observation `json:"observation,omitzero"`
+	Metrics     *metrics    `json:"metrics,omitzero"` // nil: it is no response
 	Extra       turnExtra   `json:"extra"`
+
+	isBlocked bool // it is a response that Andon has blocked
 }
 
 type turnExtra struct {
@@ -65,8 +98,9 @@ type observation struct {
 }
 
 type atifResult struct {
-	CallID  string `json:"source_call_id,omitempty"`
-	Content string `json:"content"`
+	CallID    string        `json:"source_call_id,omitempty"`
+	Content   string        `json:"content"`
+	Subagents []subagentRef `json:"subagent_trajectory_ref,omitempty"`
 }
 
 // pendingCall is a tool call whose result has not appeared yet.
@@ -74,6 +108,10 @@ type pendingCall struct {
 	step *api.TranscriptStep
 	turn *turn
 	id   string // in the export
+}
+
+func (c pendingCall) answer(result string) {
+	c.turn.Observation.Results = append(c.turn.Observation.Results, atifResult{CallID: c.id, Content: result})
 }
 
 // The sources of turns.
@@ -94,15 +132,32 @@ func convertToATIF(t *api.Transcript) (all []*trajectory) {
 			// ATIF requires the agent's name and version, which a gateway cannot know.
 			agent := atifAgent{Name: "unknown", Version: "unknown", Model: s.Model}
 			session = &trajectory{SchemaVersion: "ATIF-v1.6", SessionID: s.Session, Agent: agent, Notes: notes, callIDs: map[string]bool{}}
+			session.file = nameFile(t.Org, s.Session)
+			session.Extra.Parent = s.Parent
 			bySession[s.Session] = session
 			all = append(all, session)
 		}
 		session.addStep(s)
 	}
+	for _, session := range all {
+		session.endAttempt(session.last)
+		session.answerBlockedCalls()
+	}
+	linkSubagents(all, bySession)
+	for _, session := range all {
+		session.Total = session.sumTokens()
+		for i, turn := range session.Turns {
+			turn.ID = i + 1
+		}
+	}
 	return all
 }
 
 func (t *trajectory) addStep(s *api.TranscriptStep) {
+	if t.last != nil && (t.last.Request != s.Request || t.last.Outcome != s.Outcome) {
+		t.endAttempt(t.last)
+	}
+	t.last = s
 	switch step.Kind(s.Kind) {
 	case step.User:
 		t.beginTurn(sourceUser, s).Message = s.Text
@@ -119,10 +174,22 @@ func (t *trajectory) addStep(s *api.TranscriptStep) {
 	default:
 		t.beginTurn(sourceSystem, s).Message = s.Text
 	}
+	if isResponse(s) {
+		t.Turns[len(t.Turns)-1].noteTokens(s.Tokens)
+	}
+}
+
+// noteTokens marks a turn as a response. Importers make an event of each turn with metrics, even with empty ones.
+func (t *turn) noteTokens(tokens *api.TranscriptTokens) {
+	if tokens != nil {
+		t.Metrics = new(metrics(*tokens))
+	} else if t.Metrics == nil {
+		t.Metrics = &metrics{}
+	}
 }
 
 func (t *trajectory) beginTurn(source string, s *api.TranscriptStep) *turn {
-	next := &turn{ID: len(t.Turns) + 1, At: s.At.UTC(), Source: source, Extra: turnExtra{Request: s.Request, Outcome: s.Outcome}}
+	next := &turn{At: s.At.UTC(), Source: source, Extra: turnExtra{Request: s.Request, Outcome: s.Outcome}}
 	if source == sourceAgent {
 		next.Model = s.Model
 	}
@@ -168,7 +235,7 @@ func (t *trajectory) addResult(s *api.TranscriptStep) {
 	}
 	call := t.unanswered[i]
 	t.unanswered = slices.Delete(t.unanswered, i, i+1)
-	call.turn.Observation.Results = append(call.turn.Observation.Results, atifResult{CallID: call.id, Content: s.Text})
+	call.answer(s.Text)
 }
 
 // findCall returns the index of the first fitting call in the latest turn that has one, or -1. Earlier turns can have

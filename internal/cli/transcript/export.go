@@ -28,7 +28,7 @@ func export(c *term.Command, t *api.Transcript, dir string) error {
 	trajectories := convertToATIF(t)
 	result := exportResult{Missing: t.Missing}
 	for _, trajectory := range trajectories {
-		path := filepath.Join(dir, nameFile(t.Org, trajectory.SessionID))
+		path := filepath.Join(dir, trajectory.file)
 		if _, err := os.Lstat(path); err == nil {
 			return term.Usagef("Choose another folder with --export.", "The transcript was not exported, because the file %s already exists.", path)
 		}

@@ -80,8 +80,12 @@ func (r *Responder) addSessions(ctx context.Context, answer *order.Transcript, a
 		answer.Gaps = append(answer.Gaps, recorded.Gaps...)
 		answer.Steps = append(answer.Steps, dropResentHistory(recorded)...)
 		if len(recorded.Users) > 0 {
-			users := order.SessionUsers{Org: strings.ToValidUTF8(session.Org, "\uFFFD"), Session: strings.ToValidUTF8(session.ID, "\uFFFD"), Users: recorded.Users}
+			users := order.SessionUsers{Org: repairText(session.Org), Session: repairText(session.ID), Users: recorded.Users}
 			answer.Users = append(answer.Users, users)
+		}
+		if len(recorded.Within) > 0 {
+			within := order.SessionWithin{Org: repairText(session.Org), Session: repairText(session.ID), Others: slicesx.Map(recorded.Within, repairText)}
+			answer.Within = append(answer.Within, within)
 		}
 		slices.SortStableFunc(answer.Steps, func(a, b order.TranscriptStep) int { return a.At.Compare(b.At) })
 		var cutAt time.Time
@@ -128,7 +132,9 @@ func dropResentHistory(recorded *transcript.Transcript) (steps []order.Transcrip
 // makeValidUTF8 replaces invalid bytes, with which the answer could not be encoded.
 func makeValidUTF8(s order.TranscriptStep) order.TranscriptStep {
 	for _, text := range []*string{&s.Org, &s.Session, &s.Model, &s.Tool, &s.Call, &s.Text} {
-		*text = strings.ToValidUTF8(*text, "\uFFFD")
+		*text = repairText(*text)
 	}
 	return s
 }
+
+func repairText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }

@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/gateway/record"
 	"andon/internal/wire/step"
+	"andon/order"
 )
 
 // A frame is a list of messages and requests, each after its tag. Messages are numbered within their segment, and a
@@ -81,7 +82,13 @@ func (e *encoder) putRequest(r *storedRequest) {
 	e.putNumber(int64(r.Attempt))
 	e.putNumber(r.At.UnixNano())
 	e.putNumber(int64(r.Outcome))
-	e.putFlags(r.IsRunning, r.IsPartial, r.lacksRequest, r.lacksResponse, r.IsUnread)
+	hasTokens := r.Tokens != order.TranscriptTokens{}
+	e.putFlags(r.IsRunning, r.IsPartial, r.lacksRequest, r.lacksResponse, r.IsUnread, hasTokens)
+	if hasTokens {
+		e.putNumber(r.Tokens.Input)
+		e.putNumber(r.Tokens.Output)
+		e.putNumber(r.Tokens.Cached)
+	}
 	e.putNumber(int64(len(r.sent)))
 	previous := 0
 	for _, number := range r.sent {
@@ -178,7 +185,14 @@ func (d *decoder) takeRequest(r *storedRequest) {
 	r.Attempt = int(d.takeNumber())
 	r.At = time.Unix(0, d.takeNumber()).UTC()
 	r.Outcome = record.Outcome(d.takeNumber())
-	d.takeFlags(&r.IsRunning, &r.IsPartial, &r.lacksRequest, &r.lacksResponse, &r.IsUnread)
+	var hasTokens bool // never in a record of release 0.4
+	d.takeFlags(&r.IsRunning, &r.IsPartial, &r.lacksRequest, &r.lacksResponse, &r.IsUnread, &hasTokens)
+	r.Tokens = order.TranscriptTokens{}
+	if hasTokens {
+		r.Tokens.Input = d.takeNumber()
+		r.Tokens.Output = d.takeNumber()
+		r.Tokens.Cached = d.takeNumber()
+	}
 	r.sent = r.sent[:0]
 	number := 0
 	for range d.takeCount() {

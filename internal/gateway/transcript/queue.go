@@ -8,6 +8,7 @@ import (
 
 	"andon/internal/gateway/record"
 	"andon/internal/wire/step"
+	"andon/order"
 )
 
 // Origin says whose request a record is. Its values must not change after Add.
@@ -28,6 +29,7 @@ type Facts struct {
 	Model   string // as the caller asked for it
 	Path    string // escaped, without the query; "" for a check
 	Hook    string // "": it is not a hook's check
+	Tokens  order.TranscriptTokens
 
 	IsRunning bool // its response has begun, and no record of its end has followed
 	IsPartial bool // the request does not repeat the earlier turns of its conversation

@@ -36,6 +36,7 @@ type Transcript struct {
 	Requests []Request // by time
 	Gaps     []string
 	Users    []string // the pseudonyms of all end users whose erasure deletes the session
+	Within   []string // the other sessions that its requests belonged to
 }
 
 // Request is one recorded request.
@@ -66,6 +67,9 @@ func (r *reading) readSession() *Transcript {
 	}
 	for i := range segments {
 		r.readSegment(&segments[i])
+		for _, other := range segments[i].Within {
+			r.Within = slicesx.AppendUnique(r.Within, other)
+		}
 		for _, user := range segments[i].Users {
 			r.Users = slicesx.AppendUnique(r.Users, fmt.Sprintf("~%016x", user))
 		}

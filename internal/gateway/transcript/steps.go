@@ -76,5 +76,9 @@ func (t *Transcript) listSteps(request *Request, digests stepDigests) []order.Tr
 		}
 		return steps
 	}
-	return order.JoinSteps(convert(request.Sent), convert(request.Received), order.RequestForm{IsHook: request.Hook != "", IsPartial: request.IsPartial})
+	received := convert(request.Received)
+	if len(received) > 0 {
+		received[0].Tokens = request.Tokens
+	}
+	return order.JoinSteps(convert(request.Sent), received, order.RequestForm{IsHook: request.Hook != "", IsPartial: request.IsPartial})
 }

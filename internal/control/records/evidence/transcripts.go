@@ -283,6 +283,11 @@ func (c *Service) readTranscripts(ctx context.Context, v *api.EvidenceView, hidd
 		if why != "" {
 			all.Missing = append(all.Missing, api.MissingRecord{Why: "the transcript of session " + strconv.Quote(api.Short(file.Session)) + " " + why})
 		}
+		for i := range steps {
+			if hidden.Has(file.Org, steps[i].Parent) {
+				steps[i].Parent = ""
+			}
+		}
 		all.Steps = append(all.Steps, steps...)
 	}
 	slices.SortStableFunc(all.Steps, func(a, b api.TranscriptStep) int { return a.At.Compare(b.At) })

@@ -33,6 +33,7 @@ type Collected struct {
 
 	gateways []string                        // those that returned steps
 	users    map[correction.Session][]string // as far as gateways report them beside the steps
+	within   map[correction.Session][]string // likewise: the other sessions that a session's requests belonged to
 }
 
 // ListUsers returns the sorted pseudonyms of the end users of one session, which is given by its steps.
@@ -61,6 +62,7 @@ func (c *Service) CollectSession(ctx context.Context, org, id string) (Collected
 	}
 	all.dropResent()
 	all.dropCheckedPrompts()
+	all.nameParents(id, family.Parents)
 	all.trim()
 	all.noteUnrecorded(family.Called)
 	return all, nil
@@ -144,7 +146,7 @@ func (all *Collected) noteUnrecorded(called []correction.Session) {
 // collect asks all recording gateways, and sorts their steps by time. since is when the session began, or zero.
 func (c *Service) collect(ctx context.Context, ask order.TranscriptAsk, since time.Time) (Collected, error) {
 	recording, missing := c.ListGateways(since)
-	all := Collected{Missing: missing, users: map[correction.Session][]string{}}
+	all := Collected{Missing: missing, users: map[correction.Session][]string{}, within: map[correction.Session][]string{}}
 	bytesLeft := maxAnswerBytes
 	var mu sync.Mutex
 	visitGateways(recording, func(gateway string) {
@@ -165,6 +167,10 @@ func (c *Service) collect(ctx context.Context, ask order.TranscriptAsk, since ti
 		for _, of := range answer.Users {
 			session := correction.Session{Org: of.Org, ID: of.Session}
 			all.users[session] = append(all.users[session], of.Users...)
+		}
+		for _, of := range answer.Within {
+			session := correction.Session{Org: of.Org, ID: of.Session}
+			all.within[session] = append(all.within[session], of.Others...)
 		}
 		all.Missing = append(all.Missing, listGaps(gateway, answer)...)
 	})
@@ -234,8 +240,21 @@ func ViewSteps(steps []order.TranscriptStep) []api.TranscriptStep {
 	for i, s := range steps {
 		views[i] = api.TranscriptStep{
 			At: s.At.UTC(), Session: s.Session, Request: s.Request, Outcome: s.Outcome, Model: s.Model,
-			Kind: s.Kind, Tool: s.Tool, Call: s.Call, Text: s.Text,
+			Kind: s.Kind, Tool: s.Tool, Call: s.Call, Text: s.Text, Origin: nameOrigin(s.Origin), Parent: s.Parent,
+		}
+		if s.Tokens != (order.TranscriptTokens{}) {
+			views[i].Tokens = new(api.TranscriptTokens(s.Tokens))
 		}
 	}
 	return views
+}
+
+func nameOrigin(origin order.StepOrigin) string {
+	switch origin {
+	case order.FromResponse:
+		return api.StepFromResponse
+	case order.FromHook:
+		return api.StepFromHook
+	}
+	return api.StepFromRequest
 }

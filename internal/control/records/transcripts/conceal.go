@@ -95,6 +95,11 @@ func (all *Collected) conceal(hidden Hidden, session string) {
 	all.Steps = slices.DeleteFunc(all.Steps, func(step order.TranscriptStep) bool {
 		return hidden.Has(step.Org, step.Session) || hidden.Has(step.Org, session)
 	})
+	for i := range all.Steps {
+		if step := &all.Steps[i]; hidden.Has(step.Org, step.Parent) {
+			step.Parent = ""
+		}
+	}
 	if len(all.Steps) > 0 && len(all.Steps) < before {
 		all.Missing = append(all.Missing, HiddenGap)
 	}
