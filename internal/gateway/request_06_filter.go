@@ -186,6 +186,9 @@ func (x *exchange) matchExcerpt(rl *ruleset.Ruleset, rule *correction.Rule, data
 	var pieces []wire.Piece
 	if input {
 		pieces = texts.AppendInputs(nil, x.rt, data, &scratch)
+		if f := rule.Filter(); f != nil && filter.SeesLatest(x.catalog.Classifiers[f.Detector]) {
+			pieces = slices.DeleteFunc(pieces, func(p wire.Piece) bool { return !p.IsLatest() })
+		}
 	} else {
 		pieces = texts.AppendPieces(nil, x.rt, data, &scratch)
 	}

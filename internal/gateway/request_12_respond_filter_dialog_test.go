@@ -140,6 +140,17 @@ func TestGuardModel_SeesAllOrLatest(t *testing.T) {
 	}
 }
 
+func TestGuardModel_AHoldShowsWhatTheDetectorSaw(t *testing.T) {
+	r := newStageRig(t)
+	g := newPlane(t).start(startSim(t), startGuardModel(t).configure("latest", settings.Monitor{}))
+	x := r.request("/v1/chat/completions", chatOfTurns("Be brief.", "Hello.", "Hi.", "quartz"), guardModelFilter("input"))
+	x.catalog = g.catalog()
+	shown := x.matchExcerpt(x.g.current.Load(), x.verdict.Filters[0], x.body, true)
+	if string(shown.Text) != "quartz\n" {
+		t.Errorf("the operator sees %q", shown.Text)
+	}
+}
+
 func TestGuardModel_LatestSendsEachTurnOnce(t *testing.T) {
 	t.Parallel()
 	p, model := newPlane(t), startGuardModel(t)
