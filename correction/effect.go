@@ -3,6 +3,8 @@ package correction
 import (
 	"slices"
 	"strings"
+
+	"andon/internal/lib/agenttool"
 )
 
 // effect holds what a rule does other than refuse: what it disables, clamps or filters, and who
@@ -40,15 +42,18 @@ func textCond(d dim, values []string) cond {
 
 func newDisable(p *Params) *effect {
 	e := new(effect)
+	prefixes := slices.Clip(p.DisablePrefixes)
 	for _, name := range p.Disable {
 		if tool, ok := strings.CutPrefix(name, toolPrefix); ok {
 			e.names = append(e.names, tool)
 		} else {
-			e.names = append(e.names, byName[name]...)
+			tools := agenttool.Find(name)
+			e.names = append(e.names, tools.Names...)
+			prefixes = append(prefixes, tools.Prefixes...)
 			e.disable |= FeatureOf(name)
 		}
 	}
-	e.tools = NewToolMatcher(e.names, p.DisablePrefixes)
+	e.tools = NewToolMatcher(e.names, prefixes)
 	e.guards = e.disable&toolFeatures != 0 || e.namesTools()
 	return e
 }

@@ -11,7 +11,7 @@ func TestAFeatureIsSwitchedOffUnderEveryName(t *testing.T) {
 	for feature, tools := range map[string]map[string]bool{
 		"shell": {"exec_command": true, "exec": true, "shell": true, "local_shell": true, "Bash": true, "bash": true, "run_shell_command": true, "unified_exec": true,
 			"read_file": false, "function": false, "execute_query": false, "wait": false},
-		"web_search":     {"web_search": true, "WebSearch": true, "google_web_search": true, "webfetch": true, "Bash": false, "search": false},
+		"web_search":     {"web_search": true, "WebSearch": true, "google_web_search": true, "webfetch": true, "webrun": true, "web__run": true, "Bash": false, "search": false},
 		"code_execution": {"code_interpreter": true, "python": true, "Bash": false},
 		"computer_use":   {"computer": true, "str_replace_based_edit_tool": true, "Edit": false},
 		"file_search":    {"file_search": true, "Grep": false},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/lib/agenttool"
 	"andon/internal/lib/words"
 )
 
@@ -124,10 +125,12 @@ func IsGenericToolType(typ string) bool {
 	return typ == "function" || typ == "custom" || typ == namespaceType
 }
 
-// ToolMatcher matches tools by their names and by prefixes. It is immutable.
+// ToolMatcher matches tools by their names and by prefixes. A prefix that names an MCP server also matches that
+// server's tools as other agents and plugins spell them. A ToolMatcher is immutable.
 type ToolMatcher struct {
 	names    cond
 	prefixes []string
+	servers  []agenttool.ServerPrefix
 	nested   []nestedTool
 }
 
@@ -151,6 +154,13 @@ func NewToolMatcher(names, prefixes []string) ToolMatcher {
 		if strings.HasSuffix(prefix, "_") { // The prefix may end in the middle of the separator.
 			m.nested = append(m.nested, nestedTool{namespace: prefix + "_", isPrefix: true})
 		}
+		if server, ok := agenttool.ParseServerPrefix(prefix); ok {
+			m.servers = append(m.servers, server)
+			namespace := mcpToolPrefix + NameInScript(server.Server) + namespaceSeparator // as Codex spells it
+			if !strings.HasPrefix(prefix, namespace) {
+				m.nested = append(m.nested, nestedTool{namespace: namespace, name: server.Tool, isPrefix: true})
+			}
+		}
 	}
 	return m
 }
@@ -169,6 +179,11 @@ func (m *ToolMatcher) Matches(name string) bool { return m.names.has(name) || m.
 func (m *ToolMatcher) hasPrefix(name string) bool {
 	for _, prefix := range m.prefixes {
 		if strings.HasPrefix(name, prefix) {
+			return true
+		}
+	}
+	for _, server := range m.servers {
+		if server.Matches(name) {
 			return true
 		}
 	}

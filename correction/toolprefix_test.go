@@ -56,6 +56,10 @@ func TestToolMatcher_IsOffered(t *testing.T) {
 	}{
 		{"tool:mcp__github__*", "function mcp__github__push", true},
 		{"tool:mcp__github__*", "function mcp__github2__push", false},
+		{"tool:mcp__github__*", "function mcp__plugin_github_github__push", true},
+		{"tool:mcp__github__*", "function mcp_github_push", true},
+		{"tool:mcp_github_*", "namespace mcp__github function push", true},
+		{"tool:mcp__my-db__*", "namespace mcp__my_db function drop", true},
 		{"tool:mcp__github__*", "namespace mcp__github function push", true},
 		{"tool:mcp__github__*", "namespace mcp__github__ function push", true},
 		{"tool:mcp__github_*", "namespace mcp__github function push", true},

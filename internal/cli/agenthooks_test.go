@@ -56,7 +56,7 @@ func TestConfigHooks_CodexGetsTheSameCommandInTOML(t *testing.T) {
 	if gemini.Timeout != 660_000 || !strings.Contains(gemini.Command, "--max-time 630 ") || strings.Contains(gemini.Command, "$") {
 		t.Errorf("Gemini CLI has the hook %+v", gemini)
 	}
-	command := strings.Replace(gemini.Command, "gemini-cli", "codex", 1)
+	command := strings.Replace(gemini.Command, "gemini-cli?checks=model", "codex", 1)
 	codex := f.run(t, "config", "hooks", "codex", "--url", "http://[::1]:8080")
 	for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
 		want := "[[hooks." + event + ".hooks]]\ntype = \"command\"\ncommand = '''" + command + "'''\ntimeout = 660\n"

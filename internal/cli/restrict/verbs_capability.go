@@ -31,8 +31,8 @@ disabled tool anyway, the response is ended.
 To allow only some tools, disable the feature tools and name them with --except tool=NAME,NAME.
 
 The feature mcp covers only servers that the provider calls. To disable a client's own MCP server,
-use 'tool:PREFIX*', which covers every tool whose name starts with PREFIX. Claude Code and Codex name
-these tools mcp__SERVER__TOOL, and Gemini CLI names them mcp_SERVER_TOOL.`,
+use 'tool:PREFIX*', which covers every tool whose name starts with PREFIX. The prefix mcp__SERVER__
+also covers that server's tools as plugins, Gemini CLI and Copilot CLI spell them.`,
 		example: `  andon disable tools sim-large --reason "runs commands it should not"
   andon disable tools --except tool=read,grep --all --reason "read-only agents"
   andon disable web_search shell org=acme --reason "exfiltration"
