@@ -1,6 +1,7 @@
 package openai
 
 import (
+	"bytes"
 	"strings"
 
 	"andon/correction"
@@ -99,6 +100,11 @@ func (r *reader) caller(name []byte) bool {
 				r.e.Thread = s.Word()
 			case "x-codex-parent-thread-id":
 				r.e.ParentThread = s.Word()
+			case "x-codex-turn-metadata": // On a WebSocket, the headers have only the first turn's.
+				metadata := s.Bytes(s.Skip())
+				if r.e.ParentThread == "" && bytes.Contains(metadata, []byte(CodexForkOrigin)) {
+					r.e.ParentThread = ReadCodexTurn(string(metadata), CodexForkOrigin)
+				}
 			default:
 				s.Skip()
 			}

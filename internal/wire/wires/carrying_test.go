@@ -20,7 +20,7 @@ const (
 // ends in * stands for all that begin like it; that is only for the administration of an account.
 var carrying = []struct{ example, reason, rows string }{
 	{example: `{"model":"m","messages":[{"role":"user","content":` + imageURL + `}]}`, rows: `openai /chat/completions`},
-	{example: `{"model":"m","input":` + inputImage + `}`, rows: `openai /responses /responses/input_tokens /responses/compact /decisions`},
+	{example: `{"model":"m","input":` + inputImage + `}`, rows: `openai /responses /responses/input_tokens /responses/compact /decisions /alpha/search`},
 	{example: `{"input":` + imageURL + `}`, rows: `openai /moderations`},
 	{example: `{"items":` + inputImage + `}`, rows: `openai /conversations /conversations/{conversation}/items`},
 	{example: `{"messages":[{"content":[{"type":"image_file","image_file":{"file_id":"f"}}]}]}`, rows: `openai /threads`},

@@ -184,7 +184,7 @@ func TestRoutesAreTheDocumentedOnes(t *testing.T) {
 		rows                     []string
 		beyond                   []string
 	}{
-		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v3", "", headers(), openai.Routes(), append(sockets, cancelEvalRun)},
+		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v3", "", headers(), openai.Routes(), append(sockets, cancelEvalRun, "POST /alpha/search")},
 		{"anthropic", "anthropic-openapi/mock-spec.json.gz", "github.com/anthropics/anthropic-sdk-go", "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes(), nil},
 	} {
 		documented := readSpec(t, c.file).operations(c.root)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/internal/wire"
+	"andon/internal/wire/openai"
 )
 
 // The headers with which callers name sessions. Of those that name a call's own session, the more
@@ -28,6 +29,7 @@ const (
 	opencodeParent
 	opencodeOwnParent
 	claudeParentAgent // only where subagents are nested
+	codexTurn         // a JSON object with the origin of a fork, and the only place where a search names its thread
 	sessionHeaders
 )
 
@@ -66,6 +68,8 @@ func sessionHeader(name string) int {
 		return opencodeOwnParent
 	case "X-Claude-Code-Parent-Agent-Id":
 		return claudeParentAgent
+	case "X-Codex-Turn-Metadata":
+		return codexTurn
 	}
 	return -1
 }
@@ -139,7 +143,8 @@ func (h *SessionHeaders) Lineage(e *wire.Envelope, claimed []string) (l Lineage)
 		link(within(agent), within(h.first(claudeParentAgent)))
 		link(within(agent), agent) // a stop of the agent's bare id reaches it in every session
 	}
-	thread := cmp.Or(h.first(codexThread), e.Thread)
+	turn := h.first(codexTurn)
+	thread := cmp.Or(h.first(codexThread), e.Thread, openai.ReadCodexTurn(turn, "thread_id"))
 	own(thread)
 	for _, values := range h.Own() {
 		if len(values) > 0 {
@@ -162,7 +167,8 @@ func (h *SessionHeaders) Lineage(e *wire.Envelope, claimed []string) (l Lineage)
 	if len(l.IDs) > 0 {
 		self, l.Named = l.IDs[0], true
 	}
-	if parent := cmp.Or(h.first(codexParent), e.ParentThread); parent != "" {
+	origin := openai.ReadCodexTurn(turn, openai.CodexForkOrigin) // A fork counts as started by its origin, so it shares its stop.
+	if parent := cmp.Or(h.first(codexParent), e.ParentThread, origin); parent != "" {
 		link(cmp.Or(thread, h.first(codexSession), self), parent)
 	} else if thread != "" {
 		link(thread, h.first(codexSession))
