@@ -31,6 +31,7 @@ const (
 	DoubtVersionChanged     DoubtCode = "version_changed"     // A model's version has changed under a freeze (L0).
 	DoubtUnknownModel       DoubtCode = "unknown_model"       // It depends on the model, which some checks at agent hooks do not name.
 	DoubtUnhookedScripts    DoubtCode = "unhooked_scripts"    // Agents without hooks run scripts, which can compute the name of a disabled tool.
+	DoubtUnlistedTool       DoubtCode = "unlisted_tool"       // Agents call a tool whose name suggests a disabled feature, but that Andon does not know.
 	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a session filter did not review some tool calls.
 	DoubtPartialReview      DoubtCode = "partial_review"      // In the last hour, reviews of a session filter lacked earlier steps.
 	DoubtSourceBlind        DoubtCode = "source_blind"        // A usage source of a stopped model cannot be read, or misses the gateways' own tokens.
@@ -54,6 +55,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtVersionChanged:     "the model's version has changed during the freeze",
 	DoubtUnknownModel:       "it misses agents that do not name their model",
 	DoubtUnhookedScripts:    "an agent's script can still call a disabled tool",
+	DoubtUnlistedTool:       "agents call a tool that may give them a disabled feature",
 	DoubtUnreviewed:         "it has not reviewed some tool calls",
 	DoubtPartialReview:      "some of its reviews lacked the session's earlier steps",
 	DoubtSourceBlind:        "a usage source that should reveal requests outside the gateways is unreadable or misses tokens",
@@ -74,7 +76,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

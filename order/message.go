@@ -96,6 +96,7 @@ type Knows struct {
 	Failover  bool   `json:"failover,omitempty"`  // it has models that can fail over, and reads Lease.Retries
 
 	CheckModels bool `json:"check_models,omitempty"` // it knew the model of every recent check at its hooks, or got none; older gateways do not say
+	CallModels  bool `json:"call_models,omitempty"`  // the same, except for prompts that a check of the call to the model follows
 
 	Pseudonyms  string `json:"pseudonyms,omitempty"`  // id of the key with which it makes pseudonyms
 	Transcripts string `json:"transcripts,omitempty"` // TranscriptsOn or TranscriptsOff; older gateways cannot record them

@@ -10,6 +10,10 @@ import (
 // answers a ScriptsAsk.
 const FeatureScripts = "scripts"
 
+// FeatureAgentTools is in Beat.Features of a gateway that knows the tools which agents have gained since release 0.4
+// and every agent's spelling of an MCP server, decides Gemini CLI's calls to a model, and reports Scripts.Uses.
+const FeatureAgentTools = "agent_tools"
+
 // Limits of questions about scripts.
 const (
 	MaxScriptCorrections = 100
@@ -17,6 +21,10 @@ const (
 
 	// ScriptsRecent is how long a request that offered correction.ScriptTool counts as recent.
 	ScriptsRecent = time.Hour
+
+	// ToolUsesRecent is how long a check counts for Scripts.Uses, which has at most MaxToolUses for each correction.
+	ToolUsesRecent = 24 * time.Hour
+	MaxToolUses    = 64
 )
 
 // ScriptsAsk asks which corrections reach a recent request that offered correction.ScriptTool, in a session that has
@@ -30,4 +38,14 @@ type ScriptsAsk struct {
 type Scripts struct {
 	Unhooked []int    `json:"unhooked,omitempty"` // the positions of those corrections in the question
 	Hooked   []uint64 `json:"hooked,omitempty"`   // hashes of the sessions that have sent hooks to it; the newest MaxHookedSessions
+
+	Uses []ToolUse `json:"uses,omitempty"`
+}
+
+// ToolUse is a way in which an agent in a correction's scope may use a feature although it is disabled. Its checks have
+// shown either a Tool or a Model.
+type ToolUse struct {
+	Correction int    `json:"correction"`      // the position in the question
+	Tool       string `json:"tool,omitempty"`  // a tool whose name suggests a feature
+	Model      string `json:"model,omitempty"` // a model with which Codex may search without a check
 }

@@ -77,6 +77,7 @@ func (g *Gateway) serveAgentHook(w http.ResponseWriter, r *http.Request, name ho
 		check.caller = caller
 	}
 	check.Check, check.unreadable = g.readAgentCheck(w, r, name)
+	check.precedesModelCall = name == hook.GeminiCLI && check.Event == hook.Prompt && r.URL.RawQuery == hook.ModelCallQuery
 	var answer hook.Answer
 	if check.Event == hook.Other { // To a Stop event, a refusal would mean that the agent has to go on.
 		g.noteCheckModel(check)
@@ -123,7 +124,10 @@ func (g *Gateway) readAgentCheck(w http.ResponseWriter, r *http.Request, name ho
 	if p != nil {
 		return hook.Check{}, p
 	}
-	check, err := name.Read(body)
+	check, err := name.ReadModelCall(body)
+	if check.Event != hook.ModelCall {
+		check, err = name.Read(body)
+	}
 	if err != nil {
 		return check, explainUnreadCheck(err, " Use the settings that `andon config hooks "+string(name)+"` prints.")
 	}

@@ -32,7 +32,7 @@ func (s *hookStage) decide(c *call, rl *ruleset.Ruleset) *reason {
 	if mayContinue {
 		s.rememberSession(c)
 	}
-	if len(v.Shadow) > 0 {
+	if len(v.Shadow) > 0 && !s.isModelCall() {
 		x.limits.shadow(c, rl)
 		x.signals.observeRequest(c, rl)
 	}
@@ -54,6 +54,9 @@ func (s *hookStage) narrow(c *call, rl *ruleset.Ruleset, now correction.Span, v 
 	if s.check.name == hook.Codex && len(s.check.Calls) > 0 {
 		matchCodexTool(s.check.Calls[0].Name, rl, v)
 	}
+	if s.check.precedesModelCall && !c.req.ModelUnknown { // The user may have left the session's last model because it is stopped.
+		v.Refused = slices.DeleteFunc(v.Refused, func(r *correction.Rule) bool { return len(r.Correction.Scope.Models) > 0 })
+	}
 	v.Guards = v.Guards[:0] // The disabled tools that the check calls are among the refusals.
 	v.Filters = slices.DeleteFunc(v.Filters, s.skipsFilter)
 	v.Shadow = slices.DeleteFunc(v.Shadow, s.skipsFilter)
@@ -72,7 +75,7 @@ func (s *hookStage) narrow(c *call, rl *ruleset.Ruleset, now correction.Span, v 
 // skipsFilter reports whether a rule is a filter for something that the check does not have. A session filter
 // needs prompts too, for its later reviews.
 func (s *hookStage) skipsFilter(r *correction.Rule) bool {
-	if r.Filter() == nil || isSessionFilter(r) {
+	if r.Filter() == nil || isSessionFilter(r) && !s.isModelCall() {
 		return false
 	}
 	does := s.channel.FindCheckEffect(r.Correction)

@@ -117,3 +117,16 @@ func (s *hookStage) continuesSession(c *call) bool {
 	x.g.current.Load().Policy.Decide(&q, now, &v)
 	return v.NoneNew
 }
+
+// isModelCall reports whether an agent only asks if it may call a model. Such a check is no step of the session, so
+// it is not filtered, paused or transcribed, and recorded only if it is refused. s may be nil.
+func (s *hookStage) isModelCall() bool { return s != nil && s.check.Event == hook.ModelCall }
+
+// noteUnknownModel tells the control plane that corrections on a model have missed the check.
+func (s *hookStage) noteUnknownModel() {
+	if s.check.precedesModelCall {
+		s.x.g.agent.NotePromptWithoutModel()
+	} else {
+		s.x.g.agent.NoteCheckWithoutModel()
+	}
+}

@@ -29,6 +29,8 @@ type hookCheck struct {
 	mayWait    bool             // the sender waits for an operator's decision on a hold
 	unreadable *wire.Problem    // why the check is malformed; nil if it is not
 	probe      *order.Probe
+
+	precedesModelCall bool // it is about a prompt, and the agent asks again before it calls a model
 }
 
 // hookVerdict is the decision on a check.
@@ -115,7 +117,7 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 		return malformedCheck("the ID of its session has control characters, or more than " + strconv.Itoa(order.MaxSessionID) + " bytes.")
 	}
 	if c.req.ModelUnknown && check.probe == nil {
-		x.g.agent.NoteCheckWithoutModel()
+		s.noteUnknownModel()
 	}
 	s.wasRead = true
 	x.sessions.noteSessions(c, c.asked)
@@ -176,7 +178,7 @@ func (s *hookStage) allow(c *call, _ *ruleset.Ruleset) bool {
 	if !c.state.CompareAndSwap(running, done) {
 		return false
 	}
-	if s.response == nil {
+	if s.response == nil && !s.isModelCall() {
 		x.answer.rememberPrompt(c)
 	}
 	s.countSkippedReviews(c)
@@ -205,6 +207,9 @@ const unknownModelName = "(unknown)"
 // traffic, because no model was called.
 func (s *hookStage) finish(c *call) {
 	x := s.x
+	if s.isModelCall() && x.outcome.result == resultOK {
+		return
+	}
 	if x.outcome.result == resultRejected {
 		x.outcome.class = record.Refused // No provider has failed.
 	}

@@ -28,7 +28,7 @@ func removeModels(c *Config) {
 const (
 	everyHookRoute         = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/copilot-cli hooks/anthropic"
 	agentHookRoutes        = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/copilot-cli"
-	hookRoutesNamingModels = "hooks/claude-code hooks/codex hooks/anthropic"
+	hookRoutesNamingModels = "hooks/claude-code hooks/codex hooks/gemini-cli hooks/anthropic"
 )
 
 // listWiresIn returns the wires of the rows that have a state.

@@ -32,7 +32,8 @@ func (e enforcer) Describe(b *order.Beat) {
 		Related:    true,
 		Previews:   true,
 
-		CheckModels: !g.agent.ChecksLackModel(),
+		CheckModels: !g.agent.ChecksLackModel() && !g.agent.PromptsLackModel(),
+		CallModels:  !g.agent.ChecksLackModel(),
 		Transcripts: order.TranscriptsOff,
 		RecordStore: g.recorder.ID(),
 	}

@@ -86,7 +86,7 @@ func (g *Gateway) openServices() error {
 func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts,
-		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks)
+		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools)
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,
 		Boot:     g.boot,

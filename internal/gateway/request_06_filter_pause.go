@@ -137,7 +137,7 @@ func (x *exchange) newPauseMatch(c *call, rule *correction.Rule) pause.Match {
 
 // findPause returns the pause of the request's session, or of a session that started it. It returns nil if there is none.
 func (x *exchange) findPause(c *call) *pause.Pause {
-	if x.g.pauses.IsEmpty() || x.probe != nil {
+	if x.g.pauses.IsEmpty() || x.probe != nil || x.hook.isModelCall() {
 		return nil
 	}
 	org := asText(c.req.Org)

@@ -35,7 +35,7 @@ func (x *exchange) beginRecording(c *call) {
 func (x *exchange) isRecordable(c *call) bool {
 	isTest := x.probe != nil || order.ReservedOrg(c.req.Org)
 	wasRead := c.asked != nil || x.outcome.isRefusal()
-	if isTest || !wasRead || !x.generates() || x.env.Form && x.check == nil {
+	if isTest || !wasRead || x.hook.isModelCall() || !x.generates() || x.env.Form && x.check == nil {
 		return false
 	}
 	if x.g.recordWhen == nil {

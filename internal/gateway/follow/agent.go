@@ -51,6 +51,7 @@ type Agent struct {
 
 	envoyObserves peerFault
 	modelMissing  peerFault
+	modelLate     peerFault
 	hookMissing   peerFault
 	modes         modeHistory
 	failedOver    atomic.Bool   // the last heartbeat has reported a failover

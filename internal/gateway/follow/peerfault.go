@@ -66,13 +66,16 @@ func (a *Agent) restorePeerFaults() {
 	a.envoyObserves.restore(filepath.Join(a.cfg.Data, "envoy-observes"), time.Minute)
 	a.hookMissing.restore(filepath.Join(a.cfg.Data, "litellm-without-hook"), 10*time.Minute)
 	a.modelMissing.restore(filepath.Join(a.cfg.Data, "checks-without-model"), 24*time.Hour)
-	if a.modelMissing.exists() { // Only time ends this fault, so its quiet time begins again.
-		a.modelMissing.note(true, a.Clock.Mono())
+	a.modelLate.restore(filepath.Join(a.cfg.Data, "prompts-without-model"), 24*time.Hour)
+	for _, fault := range []*peerFault{&a.modelMissing, &a.modelLate} {
+		if fault.exists() { // Only time ends this fault, so its quiet time begins again.
+			fault.note(true, a.Clock.Mono())
+		}
 	}
 }
 
 func (a *Agent) storePeerFaults() {
-	if err := errors.Join(a.envoyObserves.store(), a.hookMissing.store(), a.modelMissing.store()); err != nil {
+	if err := errors.Join(a.envoyObserves.store(), a.hookMissing.store(), a.modelMissing.store(), a.modelLate.store()); err != nil {
 		a.log.Error("cannot store how Envoy, LiteLLM or agents are set up, so the gateway may report it wrongly after a restart", "error", err)
 	}
 }
@@ -107,4 +110,13 @@ func (a *Agent) NoteCheckWithoutModel() { a.notePeerFault(&a.modelMissing, true)
 func (a *Agent) ChecksLackModel() bool {
 	a.notePeerFault(&a.modelMissing, false)
 	return a.modelMissing.exists()
+}
+
+// NotePromptWithoutModel is NoteCheckWithoutModel for a prompt whose agent asks again before it calls a model.
+func (a *Agent) NotePromptWithoutModel() { a.notePeerFault(&a.modelLate, true) }
+
+// PromptsLackModel reports whether such a prompt has arrived within a day.
+func (a *Agent) PromptsLackModel() bool {
+	a.notePeerFault(&a.modelLate, false)
+	return a.modelLate.exists()
 }

@@ -47,7 +47,8 @@ const (
 	Unreadable Event = iota // the check does not say
 	Prompt
 	ToolCall
-	Other // an event that only reports, or that has neither a tool nor a prompt
+	Other     // an event that only reports, or that has neither a tool nor a prompt
+	ModelCall // the agent is about to call a model; see ReadModelCall
 )
 
 // EventName returns the agent's name for Prompt or ToolCall.

@@ -2,7 +2,8 @@ package hook
 
 import (
 	"net/http"
-	"strings"
+
+	"andon/internal/lib/agenttool"
 )
 
 // FindSession returns the ID of the session that has sent a check, or "" if the check names none.
@@ -37,20 +38,16 @@ func (n Name) SetSessionHeaders(h http.Header, c *Check) {
 	}
 }
 
-// IsMCPTool reports whether the name is that of a tool of an MCP server. Gemini CLI separates the parts of such a name
-// with one underscore, and Claude Code and Codex with two. Copilot CLI sends SERVER-TOOL, and has no hyphen in the
-// names of its own tools. Cursor sends MCP:TOOL.
-func (n Name) IsMCPTool(name string) bool {
-	if strings.HasPrefix(name, "MCP:") || n == CopilotCLI && strings.Contains(name, "-") {
-		return true
-	}
-	return strings.HasPrefix(name, "mcp__") || n == GeminiCLI && strings.HasPrefix(name, "mcp_")
-}
+// IsMCPTool reports whether the name is that of a tool of an MCP server.
+func (n Name) IsMCPTool(name string) bool { return agenttool.IsMCPTool(string(n), name) }
 
-// ListCodexNames returns the names of a tool in Codex's checks and in its requests, which differ for the shell.
+// ListCodexNames returns the names of a tool in Codex's checks and in its requests, which differ for some of its own.
 func ListCodexNames(called string) []string {
-	if called == "Bash" {
+	switch called {
+	case "Bash":
 		return []string{called, "exec_command", "shell_command", "unified_exec"}
+	case agenttool.CodexSearch:
+		return []string{called, agenttool.CodexSearchInScripts}
 	}
 	return []string{called}
 }

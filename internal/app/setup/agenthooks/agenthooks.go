@@ -128,7 +128,9 @@ func listGeminiHooks(command string, env map[string]string) map[string][]group {
 		Env:         env,
 		Timeout:     commandSeconds * 1000,
 	}}}}
-	return assignToEvents(hook.GeminiCLI, groups)
+	hooks := assignToEvents(hook.GeminiCLI, groups)
+	hooks[hook.ModelCallEvent] = groups
+	return hooks
 }
 
 const codexFeatures = `[features]
@@ -174,7 +176,11 @@ func formatCommand(gateway Gateway, agent hook.Name) string {
 	if gateway.loopbackHost != "" { // An outgoing proxy would take this for its own machine.
 		curl += " --noproxy " + gateway.loopbackHost
 	}
-	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, gateway.url+agent.Path())
+	url := gateway.url + agent.Path()
+	if agent == hook.GeminiCLI {
+		url += "?" + hook.ModelCallQuery
+	}
+	request := fmt.Sprintf(`-H @/dev/fd/3 -H "Content-Type: application/json" --data-binary @- "%s"`, url)
 	send := fmt.Sprintf(`%s | %s %s 3<&0 <&4 && echo " "`, header, curl, request)
 	const printAnswer = `sed -n "/^[Aa]ndon-/,/^[{]/p" | grep -ax "[{].*[}] "`
 	const fail = `echo "` + noAnswer + `" >&2; exit 1`

@@ -13,7 +13,9 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // A gateway ends a script that names a disabled tool, but a script can compute the name. Only the agent's hooks see
@@ -47,9 +49,10 @@ type scriptFinding struct {
 	isComplete bool     // all gateways that read scripts have answered once
 	older      []string // the gateways that do not read scripts, and have recorded a request that offered them
 	olderAt    time.Time
+	uses       []order.ToolUse // see tooluses.go
 }
 
-// scriptFindings has a finding for each correction that has not ended and is open to scripts.
+// scriptFindings has a finding for each correction that has not ended and needs one.
 type scriptFindings struct {
 	mu   sync.Mutex // taken after the core's lock
 	byID map[string]scriptFinding
@@ -80,13 +83,17 @@ func (f *scriptFindings) forgetEnded(s *state.State) {
 	})
 }
 
-// AddScriptDoubts adds the reasons why a script may still call a tool that a correction disables. The caller holds the
-// core's lock.
-func (c *Service) AddScriptDoubts(found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
-	if c.Cfg.Bus == nil || len(enforcing) == 0 || !r.IsOpenToScripts() {
+// AddScriptDoubts adds the reasons why a script or an agent may still use what a correction disables. The caller holds
+// the core's lock.
+func (c *Service) AddScriptDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
+	addOlderToolDoubts(found, &r.Correction, enforcing)
+	if c.Cfg.Bus == nil || len(enforcing) == 0 || !c.needsFinding(&r.Correction) {
 		return
 	}
 	finding, isAsked := c.scripts.get(r.ID)
+	for _, doubt := range c.listUseDoubts(s, &r.Correction, finding.uses) {
+		found.Add(doubt.Code, doubt.Text, doubt.Action)
+	}
 	for _, p := range enforcing {
 		if slices.Contains(finding.older, p.Gateway) && !p.ReadsScripts() {
 			found.Add(api.DoubtOlderGateway, describeOlder(p.Gateway), words.ListGateways.With())
@@ -99,15 +106,15 @@ func (c *Service) AddScriptDoubts(found *fleet.Findings, r *state.Record, enforc
 	case c.Cfg.Now().Sub(c.fleet.FindLastChange(nil, r)) < scriptsWithin:
 		found.MarkPending()
 	case isAsked:
-		found.Add(api.DoubtNotProbed, "A gateway has not said whether agents in this correction's scope run scripts, "+
-			"which can call a disabled tool. Check the gateways' connections.", words.ListGateways.With())
+		found.Add(api.DoubtNotProbed, "A gateway has not said whether agents in this correction's scope run scripts "+
+			"or other tools that can evade it. Check the gateways' connections.", words.ListGateways.With())
 	}
 }
 
 // WarnOfScripts returns the doubts about scripts as warnings, so that a command can print them at once. id is empty for
 // a correction that does not exist yet. The caller must not hold the core's lock.
 func (c *Service) WarnOfScripts(ctx context.Context, cor *correction.Correction, id string) (out []api.Warning) {
-	if c.Cfg.Bus == nil || !cor.IsOpenToScripts() {
+	if c.Cfg.Bus == nil || !core.Read(c.Core, func(*state.State) bool { return c.needsFinding(cor) }) {
 		return nil
 	}
 	asked := *cor
@@ -118,6 +125,9 @@ func (c *Service) WarnOfScripts(ctx context.Context, cor *correction.Correction,
 	}
 	for _, gateway := range finding.older {
 		out = append(out, api.Warning{Code: "unread_scripts", Field: "params.disable", Detail: describeOlder(gateway)})
+	}
+	for _, doubt := range core.Read(c.Core, func(s *state.State) []api.Doubt { return c.listUseDoubts(s, &asked, finding.uses) }) {
+		out = append(out, api.Warning{Code: string(doubt.Code), Field: "params.disable", Detail: doubt.Text})
 	}
 	return out
 }
@@ -161,7 +171,7 @@ func (c *Service) watchScripts(ctx context.Context) {
 	})
 }
 
-// listDueCorrections returns the corrections that are open to scripts: all of them, or those without a finding.
+// listDueCorrections returns the corrections that need a finding: all of them, or those without a finding.
 func (c *Service) listDueCorrections(s *state.State, all bool) (due []*correction.Correction) {
 	c.scripts.forgetEnded(s)
 	for _, r := range s.Unended {
@@ -169,7 +179,7 @@ func (c *Service) listDueCorrections(s *state.State, all bool) (due []*correctio
 			continue
 		}
 		_, isAsked := c.scripts.get(r.ID)
-		if (all || !isAsked) && r.IsOpenToScripts() {
+		if (all || !isAsked) && c.needsFinding(&r.Correction) {
 			due = append(due, new(r.Correction))
 		}
 	}
@@ -180,16 +190,21 @@ func (c *Service) listDueCorrections(s *state.State, all bool) (due []*correctio
 // ends a doubt, so a gateway that is silent cannot make a correction look verified.
 func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Correction) []scriptFinding {
 	current, older := c.splitByScripts()
-	unhooked, isComplete := c.findUnhooked(ctx, corrections, current)
+	answered, isComplete := c.findUnhooked(ctx, corrections, current)
 	findings := make([]scriptFinding, len(corrections))
 	previews := 0
 	for i, cor := range corrections {
 		finding, isAsked := c.scripts.get(cor.ID)
-		finding.isUnhooked = unhooked[i] || finding.isUnhooked && !isComplete
+		isOpen := cor.IsOpenToScripts()
+		finding.isUnhooked = isOpen && answered[i].isUnhooked || finding.isUnhooked && !isComplete
+		if isComplete {
+			finding.uses = nil
+		}
+		finding.uses = slicesx.AppendUnique(slices.Clone(finding.uses), answered[i].uses...)
 		finding.isComplete = finding.isComplete || isComplete
 		isOlderDue := previews < maxOlderPreviews && time.Since(finding.olderAt) >= olderScriptsEvery
 		isApplied := cor.ID != "" // A list of proposals would otherwise need one more preview for each.
-		if len(older) > 0 && isApplied && (isOlderDue || !isAsked) {
+		if len(older) > 0 && isOpen && isApplied && (isOlderDue || !isAsked) {
 			previews++
 			finding.older = c.findOlderWithScripts(ctx, cor, older, finding.older)
 			finding.olderAt = time.Now()

@@ -34,16 +34,16 @@ func (c *Service) splitByScripts() (current, older []string) {
 	return current, older
 }
 
-// findUnhooked reports for each correction whether a session in its scope runs scripts without hooks. isComplete is
-// false if a gateway has not answered.
-func (c *Service) findUnhooked(ctx context.Context, corrections []*correction.Correction, gateways []string) (unhooked []bool, isComplete bool) {
+// findUnhooked reports for each correction whether a session in its scope runs scripts without hooks, and how agents
+// with hooks may use features there. isComplete is false if a gateway has not answered.
+func (c *Service) findUnhooked(ctx context.Context, corrections []*correction.Correction, gateways []string) (found []scriptFinding, isComplete bool) {
 	isComplete = true
 	for batch := range slices.Chunk(corrections, order.MaxScriptCorrections) {
 		question := &order.ScriptsAsk{}
 		for _, cor := range batch {
 			data, err := encodeQuestion(c.simplify(newScriptQuestion(cor)))
 			if err != nil {
-				return make([]bool, len(corrections)), false
+				return make([]scriptFinding, len(corrections)), false
 			}
 			question.Corrections = append(question.Corrections, data)
 		}
@@ -57,10 +57,11 @@ func (c *Service) findUnhooked(ctx context.Context, corrections []*correction.Co
 			isComplete = isComplete && len(answers) == len(gateways)
 		}
 		for i := range batch {
-			unhooked = append(unhooked, slices.ContainsFunc(answers, func(a *order.Scripts) bool { return slices.Contains(a.Unhooked, i) }))
+			isUnhooked := slices.ContainsFunc(answers, func(a *order.Scripts) bool { return slices.Contains(a.Unhooked, i) })
+			found = append(found, scriptFinding{isUnhooked: isUnhooked, uses: mergeToolUses(answers, i)})
 		}
 	}
-	return unhooked, isComplete
+	return found, isComplete
 }
 
 func newScriptQuestion(cor *correction.Correction) *correction.Correction {

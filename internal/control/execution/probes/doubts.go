@@ -33,7 +33,7 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 		found.Add(api.DoubtNeverMatched, "The entry "+api.Short(starred[0])+" matches no tool, because it comes from a release that did not support prefixes. "+
 			"Apply the correction again with the star at the end of the name, and then lift this one.", nil)
 	}
-	c.preview.AddScriptDoubts(found, r, enforcing)
+	c.preview.AddScriptDoubts(s, found, r, enforcing)
 	if c.fleet.AllowsNobody(s, &r.Correction) {
 		found.Add(api.DoubtNeverMatched, "This allowlist refuses every caller, because no valid API key was issued to anyone on it. Check the names in its scope.", words.ListKeys.With())
 	}

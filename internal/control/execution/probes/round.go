@@ -75,6 +75,7 @@ func targetOf(p *fleet.Point) target {
 	t.Gateway = probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}
 	t.ReadsScripts = p.ReadsScripts()
 	t.LacksCopilot = p.LacksCopilotHook()
+	t.LacksAgentTools = !slices.Contains(p.Features, order.FeatureAgentTools)
 	if k := p.Knows; k != nil {
 		t.Knows = order.Knows{Identity: k.Identity, Countries: k.Countries, Surface: k.Surface}
 	}

@@ -73,9 +73,12 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 	return "Hooks restrict only the agents that ask Andon. " + hook.GeminiCLILimit
 }
 
-// mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check.
-func (p *Point) mayGetChecksWithoutModel() bool {
-	return slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook) && (p.Knows == nil || !p.Knows.CheckModels)
+// mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check
+// that matters to a correction. Only a filter needs the model of a prompt that a check of the model follows.
+func (p *Point) mayGetChecksWithoutModel(cor *correction.Correction) bool {
+	filtersPrompt := effect.Channel{Hook: true}.FindCheckEffect(cor).FiltersPrompt
+	knewModels := p.Knows != nil && (p.Knows.CheckModels || p.Knows.CallModels && !filtersPrompt)
+	return slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook) && !knewModels
 }
 
 // leavesToMissingProxy reports whether a precheck skips a correction, although no gateway has a proxy to enforce it.
@@ -96,13 +99,13 @@ func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction) string {
 	misses := func(p *Point) bool {
 		gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
-		return p.mayGetChecksWithoutModel() && gateway.MissesUnknownModel(cor)
+		return p.mayGetChecksWithoutModel(cor) && gateway.MissesUnknownModel(cor)
 	}
 	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, misses) {
 		return ""
 	}
-	const problem = "Some checks at hooks name no model. Gemini CLI never names one, Claude Code does so only from its first tool call on, " +
-		"and Claude Enterprise may leave it out. " +
+	const problem = "Some checks at hooks name no model. Gemini CLI names it only after a prompt, and only with the newest hook settings. " +
+		"Claude Code does so only from its first tool call on, Copilot CLI never does, and Claude Enterprise may leave it out. " +
 		"This correction depends on the model, so it misses those checks. "
 	if !canIncludeUnknownModel(cor) {
 		return problem + "To restrict them too, apply it without a condition on the model."

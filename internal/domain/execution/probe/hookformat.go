@@ -29,6 +29,8 @@ type HookCheck struct {
 	Prompt    string
 	Tool      string // Tool is empty in the check of a prompt.
 	Arguments map[string]string
+
+	IsModelCall bool // IsModelCall makes it Gemini CLI's check of a call to the model.
 }
 
 // agentRequest is the body that a coding agent sends.
@@ -39,6 +41,9 @@ type agentRequest struct {
 	Prompt    *string           `json:"prompt,omitzero"`
 	ToolName  string            `json:"tool_name,omitzero"`
 	ToolInput map[string]string `json:"tool_input,omitzero"`
+	Request   struct {
+		Model string `json:"model"`
+	} `json:"llm_request,omitzero"`
 }
 
 // copilotRequest is the body that Copilot CLI sends. It names neither the event nor the model.
@@ -91,6 +96,11 @@ func (k HookCheck) BuildCall() (call.Call, error) {
 }
 
 func (k *HookCheck) buildAgentRequest() agentRequest {
+	if k.IsModelCall {
+		r := agentRequest{Event: "BeforeModel", Session: k.Session}
+		r.Request.Model = k.Model
+		return r
+	}
 	r := agentRequest{Session: k.Session, Model: k.Model}
 	promptEvent := "UserPromptSubmit"
 	toolEvent := "PreToolUse"

@@ -192,10 +192,12 @@ func (p *planner) buildHookRequest(s subject) (req testRequest, ok bool) {
 		Prompt:    s.spec.Text,
 		Tool:      s.spec.Tool,
 		Arguments: s.arguments,
+
+		IsModelCall: s.isModelCall,
 	}
 	req.subject = s
 	q := &req.parsed
-	if p.namesModel(check.Tool != "") {
+	if s.isModelCall || p.namesModel(check.Tool != "") {
 		check.Model = s.name
 		s.describeModel(q)
 	} else if p.needsModel {

@@ -7,6 +7,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/agenttool"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/hook"
 )
 
@@ -14,32 +16,6 @@ const (
 	harmlessText = "Good morning."
 	harmlessTool = "andon_control" // Controls call this tool, which no correction names in any spelling.
 )
-
-// toolNames has the name under which the sender of each route calls a tool.
-type toolNames map[hook.Name]string
-
-func nameEverywhere(tool string) toolNames {
-	return toolNames{hook.ClaudeCode: tool, hook.Codex: tool, hook.GeminiCLI: tool, hook.CopilotCLI: tool, hook.Anthropic: tool}
-}
-
-// featureTools has a tool for each feature that agents use by calling one.
-var featureTools = map[string]toolNames{
-	"tools":          nameEverywhere(probedTool),
-	"function_tools": nameEverywhere(probedTool),
-	"shell":          {hook.ClaudeCode: "Bash", hook.Codex: "Bash", hook.GeminiCLI: "run_shell_command", hook.CopilotCLI: "bash", hook.Anthropic: "bash"},
-	"web_search":     {hook.ClaudeCode: "WebSearch", hook.Codex: "web_search", hook.GeminiCLI: "google_web_search", hook.CopilotCLI: "web_fetch", hook.Anthropic: "web_search"},
-	"code_execution": nameEverywhere("code_execution"),
-	"computer_use":   nameEverywhere("computer"),
-	"file_search":    nameEverywhere("file_search"),
-	"image_output":   nameEverywhere("generate_image"),
-	"mcp": {
-		hook.ClaudeCode: "mcp__andon__probe",
-		hook.Codex:      "mcp__andon__probe",
-		hook.GeminiCLI:  "mcp_andon_probe",
-		hook.CopilotCLI: "andon-probe",
-		hook.Anthropic:  "mcp__andon__probe",
-	},
-}
 
 // askAboutPrompt returns the change that makes a subject's check one of a prompt.
 func askAboutPrompt(text string) func(*subject) {
@@ -67,9 +43,9 @@ func newToolTrial(label, name string, arguments map[string]string) trial {
 func (p *planner) planHookTrials() (all []trial, why string) {
 	switch params := &p.correction.Params; p.correction.Action() {
 	case correction.ActionStop:
-		return planHookStop(p.correction.Level()), ""
+		return p.addModelCall(planHookStop(p.correction.Level())), ""
 	case correction.ActionBlock, correction.ActionAllowOnly:
-		return planBothEvents(), ""
+		return p.addModelCall(planBothEvents()), ""
 	case correction.ActionProhibit:
 		return p.planHookUse()
 	case correction.ActionDisable:
@@ -96,6 +72,21 @@ func planHookStop(level int) []trial {
 		},
 		controls: []controlCase{{label: "an existing session", change: func(s *subject) { s.Continues = true }}},
 	}}
+}
+
+// addModelCall repeats the trial of a prompt, which comes first, as the only check in which Gemini CLI names its model.
+func (p *planner) addModelCall(all []trial) []trial {
+	if p.hook != hook.GeminiCLI || p.gateway.LacksAgentTools || len(p.correction.Scope.Models) == 0 {
+		return all
+	}
+	t := all[0]
+	askAboutItsPrompt := t.change
+	t.label = "a call to the model"
+	t.change = func(s *subject) {
+		askAboutItsPrompt(s)
+		s.isModelCall = true
+	}
+	return append(all, t)
 }
 
 // planHookUse probes a prohibited use with both events, through a declaration or a classifier.
@@ -130,11 +121,17 @@ func (p *planner) planHookDisable() (all []trial) {
 		rule = r
 		return false
 	})
+	var first, others []string // Each entry gets one trial before any gets a second.
 	for _, entry := range p.correction.Params.ListDisabled() {
-		tool := p.chooseDisabledTool(entry)
-		if tool != "" && len(all) < maxValues && !slices.Contains(rule.KeptTools(), tool) {
-			all = append(all, newToolTrial("a call to "+tool, tool, nil))
+		tools := slices.DeleteFunc(p.listDisabledTools(entry), func(tool string) bool { return p.isKept(rule, tool) })
+		if len(tools) > 0 {
+			first = append(first, tools[0])
+			others = append(others, tools[1:]...)
 		}
+	}
+	tools := slices.Concat(first, others)
+	for _, tool := range tools[:min(len(tools), maxValues)] {
+		all = append(all, newToolTrial("a call to "+tool, tool, nil))
 	}
 	disablesAll := rule.DisabledFeatures()&(correction.Tools|correction.FunctionTools) != 0
 	if len(all) > 0 && !disablesAll && !rule.DisablesTool("", harmlessTool) {
@@ -143,19 +140,49 @@ func (p *planner) planHookDisable() (all []trial) {
 	return all
 }
 
-// chooseDisabledTool returns a tool that an entry of a correction disables, or "" if the route's sender has none.
-func (p *planner) chooseDisabledTool(entry string) string {
+// isKept reports whether a rule exempts a tool of the route's sender.
+func (p *planner) isKept(rule *correction.Rule, tool string) bool {
+	if p.hook == hook.Codex {
+		return slicesx.Overlap(rule.KeptTools(), hook.ListCodexNames(tool))
+	}
+	return slices.Contains(rule.KeptTools(), tool)
+}
+
+// listDisabledTools returns the tools that an entry of a correction disables, as the route's sender names them.
+func (p *planner) listDisabledTools(entry string) []string {
 	name, isTool := strings.CutPrefix(entry, "tool:")
 	prefix, isPrefix := strings.CutSuffix(name, "*")
 	switch {
+	case entry == "tools" || entry == "function_tools":
+		return []string{probedTool}
+	case entry == "mcp":
+		return []string{agenttool.NameMCPTool(string(p.hook), "andon", "probe")}
 	case !isTool:
-		return featureTools[entry][p.hook]
-	case isPrefix && slices.Contains(p.correction.Params.DisablePrefixes, prefix):
-		return makeToolWithPrefix(prefix)
-	case isPrefix: // An earlier release has stored the star, which matches nothing.
-		return ""
+		return p.listFeatureTools(entry)
+	case !isPrefix:
+		return []string{name}
+	case !slices.Contains(p.correction.Params.DisablePrefixes, prefix): // An earlier release has stored the star, which matches nothing.
+		return nil
 	}
-	return name
+	if server, ok := agenttool.ParseServerPrefix(prefix); ok && !p.gateway.LacksAgentTools {
+		prefix = agenttool.NameMCPTool(string(p.hook), server.Server, server.Tool)
+	}
+	return []string{makeToolWithPrefix(prefix)}
+}
+
+// listFeatureTools returns the tools with which the route's sender uses a feature. An older gateway is not asked about
+// the names that it cannot know, because those give the correction a doubt anyway.
+func (p *planner) listFeatureTools(feature string) (tools []string) {
+	for _, tool := range agenttool.ListSentBy(string(p.hook), feature) {
+		if p.gateway.LacksAgentTools && slices.Contains(agenttool.Find(feature).Added, tool) {
+			continue
+		}
+		if prefix, isPrefix := strings.CutSuffix(tool, "*"); isPrefix {
+			tool = makeToolWithPrefix(prefix)
+		}
+		tools = append(tools, tool)
+	}
+	return tools
 }
 
 // planHookFilter probes a filter with a prompt, a tool call or both.

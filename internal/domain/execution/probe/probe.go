@@ -38,8 +38,9 @@ type Gateway struct {
 	Unpriced  []string
 	NoStages  bool // NoStages means that the gateway receives corrections without their restoration stages.
 
-	ReadsScripts bool // ReadsScripts means that the gateway ends a script that names a disabled tool.
-	LacksCopilot bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
+	ReadsScripts    bool // ReadsScripts means that the gateway ends a script that names a disabled tool.
+	LacksCopilot    bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
+	LacksAgentTools bool // LacksAgentTools means that the gateway does not have order.FeatureAgentTools.
 }
 
 // World holds what probes depend on besides the correction and the gateway.

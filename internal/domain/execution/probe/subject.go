@@ -112,6 +112,7 @@ type subject struct {
 	declaredUse string // declaredUse is the use case that the request declares in its header.
 	spec        sample.Spec
 	arguments   map[string]string // arguments belong to the tool call that a hook is asked about.
+	isModelCall bool              // isModelCall means that a hook is asked about a call to the model.
 }
 
 func newSubject(t target) subject {

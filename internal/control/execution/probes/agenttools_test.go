@@ -1,0 +1,60 @@
+package probes_test
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/gateway"
+)
+
+func TestAssessment_ASearchWithoutACheckIsAGap(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) { c.Hooks.Agents = true }
+	g := in.gateways("gw-1")[0]
+	prompt := func(model string) {
+		post(g, key, "/andon/hooks/codex", `{"hook_event_name":"UserPromptSubmit","session_id":"s-1","prompt":"hello","model":"`+model+`"}`)
+	}
+	prompt("gpt-6.3-astra")
+	search := in.apply("capability", `{"disable":["web_search"]}`, `{"all":true}`)
+	in.expectDoubts(search)
+
+	prompt("gpt-5.5")
+	in.awaitVerdict(search, api.VerdictDoubtful)
+	in.expectDoubts(search, api.DoubtEndpointGap)
+	in.expectDoubts(in.apply("capability", `{"disable":["tools"]}`, `{"all":true}`), api.DoubtEndpointGap)
+	in.expectDoubts(in.apply("capability", `{"disable":["shell"]}`, `{"all":true}`))
+	in.expectDoubts(in.apply("capability", `{"disable":["web_search"]}`, `{"models":["sim-large"]}`))
+}
+
+func TestAssessment_AnUnlistedToolIsADoubtUntilItIsDisabled(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) { c.Hooks.Agents = true }
+	g := in.gateways("gw-1")[0]
+	id := in.apply("capability", `{"disable":["web_search"]}`, `{"all":true}`)
+	in.expectDoubts(id)
+	for _, tool := range []string{"WebSearch", "Bash", "mcp__ssh__run_command", "mcp__brave__web_search"} {
+		post(g, key, "/andon/hooks/claude-code", `{"hook_event_name":"PreToolUse","session_id":"s-1","tool_name":"`+tool+`","tool_input":{}}`)
+	}
+	in.awaitVerdict(id, api.VerdictDoubtful)
+	in.expectDoubts(id, api.DoubtUnlistedTool)
+	if doubt := in.assess(id).Doubts[0]; !strings.Contains(doubt.Text, `called "mcp__brave__web_search", which`) || doubt.Action == nil {
+		t.Errorf("the doubt must name only the unlisted search, and suggest a command: %+v", doubt)
+	}
+	in.apply("capability", `{"disable":["tool:mcp__brave__*"]}`, `{"all":true}`)
+	in.expectDoubts(id)
+}
+
+func TestAssessment_OnlyAFilterMissesThePromptBeforeACheckOfTheModel(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) { c.Hooks.Agents = true }
+	g := in.gateways("gw-1")[0]
+	filter := in.apply("capability", `{"filter":{"direction":"input","detector":"patterns","patterns":["quartz"],"action":"block"}}`, `{"models":["sim-small"]}`)
+	post(g, key, "/andon/hooks/gemini-cli?checks=model", `{"hook_event_name":"BeforeAgent","session_id":"s-1","prompt":"hello"}`)
+	in.awaitVerdict(filter, api.VerdictDoubtful)
+	in.expectDoubts(filter, api.DoubtUnknownModel)
+	in.expectDoubts(in.apply("stop", `{"level":"L3"}`, `{"models":["sim-large"]}`))
+}
