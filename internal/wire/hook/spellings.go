@@ -23,7 +23,7 @@ var (
 	eventMembers     = []string{"hookeventname", "hookname", "eventname", "event"}
 	toolMembers      = []string{"toolname", "tool"}
 	toolInputMembers = []string{"toolinput", "toolargs", "toolarguments", "arguments", "args", "parameters", "input"}
-	promptMembers    = []string{"prompt", "userprompt", "prompttext", "prompts"}
+	promptMembers    = []string{"prompt", "userprompt", "prompttext", "prompts", "llmrequest"}
 
 	// A check with one of these is about a tool, although Andon may be unable to read it.
 	callMembers = []string{"toolname", "tool", "toolinput", "toolargs", "toolcall", "toolcalls", "tooluse", "toolinfo", "command"}

@@ -48,11 +48,13 @@ func TestRead_DecidesOrRefusesUnknownEvents(t *testing.T) {
 		`"preToolUse","session_id":"c7","what":"Shell"`:                "refused: tool_name is missing",
 		`"preToolUse","session_id":"c7","error":"","tool_name":"a"`:    "refused: tool_input is missing",
 		`"beforeSubmitPrompt","session_id":"c7","text":"hello"`:        "refused: prompt is missing, or is not a string",
+		`"BeforeModel","session_id":"c7","llm_request":{}`:             "refused: prompt is missing, or is not a string",
 		`"beforeShellExecution","command":"ls"`:                        "refused: session_id is missing",
 
 		`"PostToolUse","session_id":"c7","tool_name":"Bash","tool_input":{}`:      "ignored",
 		`"PermissionDenied","session_id":"c7","tool_name":"Bash","tool_input":{}`: "ignored",
 		`"afterShellExecution","conversation_id":"c7","command":"ls"`:             "ignored",
+		`"AfterModel","session_id":"c7","llm_request":{}`:                         "ignored",
 		`"AfterAgent","session_id":"c7","prompt":"hello"`:                         "ignored",
 		`"subagentStop","session_id":"c7","prompt":"hello"`:                       "ignored",
 		`"ToolFinished","session_id":"c7","tool_name":"Bash","tool_response":""`:  "ignored",

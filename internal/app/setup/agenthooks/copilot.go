@@ -9,9 +9,7 @@ import (
 // copilotPolicyFile has hooks that run in every folder, also if a user sets disableAllHooks.
 const copilotPolicyFile = "/etc/github-copilot/policy.d/andon.json"
 
-const copilotLimit = "Copilot CLI ignores this file unless root owns it and nobody else can write to it. " +
-	"A user's own hook can change a tool call after Andon has allowed it, unless you set allowManagedHooksOnly to true " +
-	"in Copilot CLI's managed-settings.json. After a stop, it runs no more tools, but finishes its turn with the model."
+const copilotLimit = hook.CopilotCLILimit + " After a stop, Copilot CLI runs no more tools, but finishes its turn with the model."
 
 type copilotSettings struct {
 	Version int                         `json:"version"`

@@ -70,7 +70,7 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, hasHook) {
 		return ""
 	}
-	return "Hooks restrict only the agents that ask Andon. " + hook.GeminiCLILimit
+	return "Hooks restrict only the agents that ask Andon. " + hook.GeminiCLILimit + " " + hook.CopilotCLILimit
 }
 
 // mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check
