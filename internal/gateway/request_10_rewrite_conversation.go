@@ -19,16 +19,20 @@ import (
 )
 
 // A provider rejects signed reasoning that a correction or a fallback has made stale. The gateway then sends the
-// request once more without it. Package conversation knows the formats, and request_11_send_holder.go handles the
+// request again without it. Package conversation knows the formats, and request_11_send_holder.go handles the
 // state that cannot be removed.
 //
-// The second attempt belongs to the same round. It keeps the round's decision and reservations, and the rejected
-// attempt reaches no limit, signal or failover.
+// These attempts belong to the same round. They keep the round's decision and reservations, and a rejected attempt
+// reaches no limit, signal or failover.
+
+// maxResends limits the repaired attempts of a round. Each one needs a new objection from the provider.
+const maxResends = 3
 
 // carriedState is what a request has learned about the state that it carries from earlier turns.
 type carriedState struct {
 	sent        conversation.Repair // what the current attempt was sent with; zero: no repair
-	planned     conversation.Repair // for the second attempt of this round; zero: there is none
+	planned     conversation.Repair // for the next attempt of this round; zero: there is none
+	resends     int                 // repaired attempts in this round
 	asksToDrop  bool                // the current attempt asks the provider to drop stale blocks
 	holderQueue                     // the search for the model that can read the request
 }
@@ -171,7 +175,8 @@ func (r *relay) checkRejectedStream(event []byte) *reason {
 func (x *exchange) answerRejection(c *call, status int, body []byte) (why *reason, again bool) {
 	rejection := conversation.ReadRejection(status, body)
 	// A fallback's provider may have a wording that ReadRejection does not know, so any invalid request gets a second attempt there.
-	isSuspect := c.model.Upstream != c.asked.Upstream && status == http.StatusBadRequest && !rejection.Missing
+	isInvalid := status == http.StatusBadRequest || status == http.StatusUnprocessableEntity
+	isSuspect := c.model.Upstream != c.asked.Upstream && isInvalid && !rejection.Missing
 	q := x.asConversation(x.body)
 	if (rejection.Signed || isSuspect) && q.WantsError() {
 		return nil, false
@@ -191,12 +196,16 @@ func (x *exchange) answerRejection(c *call, status int, body []byte) (why *reaso
 
 // planRepair reports whether another attempt can go without state that this attempt had.
 func (x *exchange) planRepair(c *call, rejection conversation.Rejection) bool {
-	repair, ok := x.asConversation(x.body).PlanRepair(rejection)
-	if !ok {
+	var sent conversation.Repair
+	if x.carried != nil {
+		sent = x.carried.sent
+	}
+	repair, changesBody := x.asConversation(x.body).PlanRepair(rejection.After(sent))
+	if !changesBody && sent == (conversation.Repair{}) { // After a repair, the original body is a change too.
 		return false
 	}
 	s := x.carry()
-	if repair == s.sent || s.planned != (conversation.Repair{}) {
+	if repair == sent || repair == s.planned || s.resends == maxResends {
 		return false
 	}
 	s.planned = repair
@@ -206,7 +215,7 @@ func (x *exchange) planRepair(c *call, rejection conversation.Rejection) bool {
 	return true
 }
 
-// resendRepaired makes the second attempt of a round, if planRepair has asked for one. After a new order, it leaves
+// resendRepaired makes the further attempts of a round that planRepair asks for. After a new order, it leaves
 // the request to be decided again. It returns what forward returns.
 func (x *exchange) resendRepaired(c *call, rl *ruleset.Ruleset) bool {
 	s := x.carried
@@ -214,11 +223,15 @@ func (x *exchange) resendRepaired(c *call, rl *ruleset.Ruleset) bool {
 		return false
 	}
 	served := false
-	if x.canRepeat(c) && c.state.Load() == running && x.g.current.Load() == rl {
+	var tried conversation.Repair
+	for !served && s.planned != tried && x.canRepeat(c) && c.state.Load() == running && x.g.current.Load() == rl {
+		tried = s.planned
+		s.resends++
 		x.g.metrics.repairs.Inc()
 		x.answer.discard()
 		served = x.forward(c, rl)
 	}
 	s.planned = conversation.Repair{}
+	s.resends = 0
 	return served
 }

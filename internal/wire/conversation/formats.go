@@ -150,16 +150,19 @@ func (r *remover) editResponsesItem(item []byte) []byte {
 	return r.removeMember(item, "id")
 }
 
-// editChatMessage removes the state that routers and Google add to OpenAI's chat format.
+// editChatMessage removes the state that routers and Google add to OpenAI's chat format, and applies the dialect.
 func (r *remover) editChatMessage(message []byte) []byte {
 	if jsonedit.ReadText(message, "role") != "assistant" {
-		return message
+		return r.shortenID(message, "tool_call_id")
 	}
-	for _, name := range []string{"reasoning_details", "thinking_blocks", "reasoning_items", "provider_specific_fields", "extra_content"} {
+	for _, name := range []string{"reasoning", "reasoning_details", "thinking_blocks", "reasoning_items", "provider_specific_fields", "extra_content"} {
 		message = r.removeMember(message, name)
 	}
+	message = r.editReasoningContent(message)
+	message = r.removeResponseMembers(message)
 	message = editList(message, "content", r.editMessagesBlock)
 	return editList(message, "tool_calls", func(call []byte) []byte {
+		call = r.shortenID(call, "id")
 		call = r.removeMember(call, "provider_specific_fields")
 		if !r.fromGemini {
 			return r.removeMember(call, "extra_content")

@@ -9,7 +9,7 @@ import (
 // Rejection is what a provider's error says about the state in a request. The zero value is an error about
 // something else.
 type Rejection struct {
-	Signed  bool // It objects to signed or encrypted data, or to the ID of an item.
+	Signed  bool // It objects to signed or encrypted data, to the ID of an item, or to the form of earlier turns.
 	Missing bool // It does not know a stored object that the request names.
 
 	subject
@@ -19,6 +19,15 @@ type Rejection struct {
 type subject struct {
 	fromGemini bool // The error is about a thought signature, which Gemini requires on function calls.
 	compaction bool // The error is about a compaction.
+	dialect
+}
+
+// After adds what the errors before an earlier repair have shown, because providers name one objection at a time.
+func (r Rejection) After(earlier Repair) Rejection {
+	r.fromGemini = r.fromGemini || earlier.fromGemini
+	r.compaction = r.compaction || earlier.compaction
+	r.dialect = r.addEarlier(earlier.dialect)
+	return r
 }
 
 // maxError is how many bytes of an error are read.
@@ -28,7 +37,8 @@ const maxError = 16 << 10
 // subject of the error. They match text in lower case, without quotes, and with spaces for underscores.
 var (
 	signedSubject = regexp.MustCompile(`signature|crypt|different conversation|block ?binding|compaction|` +
-		`thinking (block|or redacted)|redacted ?thinking|reasoning ?(item|content|details)|extra content|item (with )?id|input\[\d+\]\.id`)
+		`thinking (block|or redacted)|redacted ?thinking|reasoning ?(item|content|details)|extra content|item (with )?id|input\[\d+\]\.id|` +
+		`(messages\.\d+ ?: property |messages\[\d+\]\.|assistant[.,] ?)reasoning\b`)
 	previousSubject = regexp.MustCompile(`previous ?(response|interaction)`)
 	missingObject   = regexp.MustCompile(`not ?found|not exist|no such|expired|unknown (item|response|interaction)`)
 	thoughtSubject  = regexp.MustCompile(`thought ?signature`)
@@ -48,9 +58,10 @@ func MayReject(status int) bool {
 // ReadRejection classifies the body of an error for whose status MayReject is true.
 func ReadRejection(status int, body []byte) Rejection {
 	text := punctuation.Replace(strings.ToLower(string(body[:min(len(body), maxError)])))
+	about := subject{fromGemini: thoughtSubject.MatchString(text), compaction: strings.Contains(text, "compaction"), dialect: readDialect(text)}
 	return Rejection{
-		Signed:  status != http.StatusForbidden && signedSubject.MatchString(text), // A 403 is about the request's own signature.
+		Signed:  status != http.StatusForbidden && (signedSubject.MatchString(text) || about.shortIDs), // A 403 is about the request's own signature.
 		Missing: previousSubject.MatchString(text) || missingObject.MatchString(text) && !strings.Contains(text, "model"),
-		subject: subject{fromGemini: thoughtSubject.MatchString(text), compaction: strings.Contains(text, "compaction")},
+		subject: about,
 	}
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // A Repair removes the signed state that a request had when its provider rejected it. In later turns, it removes only
-// that same state. Newer reasoning was signed without it, so it is valid and stays.
+// that same state. Newer reasoning was signed without it, so it is valid and stays. A repair also puts chat messages
+// into the dialect of their provider.
 type Repair struct {
 	count  int    // how many pieces of state to remove, from the start of the conversation
 	digest uint64 // of those pieces; never 0 in a planned repair
@@ -21,6 +22,7 @@ type Repair struct {
 // PlanRepair returns the repair that removes all signed state. Providers name only the first piece that they reject,
 // and later ones depend on it. ok is false if nothing would change.
 func (q Request) PlanRepair(rejection Rejection) (_ Repair, ok bool) {
+	rejection.dialect = rejection.fitRequest(q)
 	r := newRemover(math.MaxInt, rejection.subject)
 	body := r.editBody(q.Route, q.Body)
 	repair := Repair{count: r.count, digest: r.sumPieces(), subject: rejection.subject}

@@ -1,0 +1,123 @@
+package conversation
+
+import (
+	"bytes"
+	"regexp"
+
+	"github.com/cespare/xxhash/v2"
+
+	"andon/internal/wire/jsonedit"
+)
+
+// Providers that copy OpenAI's chat API disagree about earlier turns. DeepSeek and Moonshot require reasoning_content,
+// and Groq, Mistral and Cerebras reject it. Mistral accepts only tool call IDs of nine letters and digits, and OpenAI
+// only those of up to 40 characters. Andon keeps no list of providers, and learns a provider's rules from its errors.
+
+// dialect is what a provider's errors have said about the form of chat messages. Unlike the removal of signed state,
+// it applies to all turns, including later ones.
+type dialect struct {
+	reasoning reasoningRule
+	shortIDs  bool // The provider has rejected the form of a tool call's ID.
+}
+
+// reasoningRule is what a provider wants of reasoning_content.
+type reasoningRule uint8
+
+const (
+	reasoningUnknown reasoningRule = iota
+	reasoningRejected
+	reasoningRequired
+)
+
+// blankReasoning stands in for reasoning that another model did not return. DeepSeek rejects an empty string.
+const blankReasoning = `" "`
+
+// These patterns match the same form of text as signedSubject.
+var (
+	reasoningSubject = regexp.MustCompile(`reasoning ?content`)
+	reasoningMissing = regexp.MustCompile(`missing reasoning ?content|reasoning ?content (\w+ ){0,5}(is missing|is required|must be passed)`)
+	toolCallIDForm   = regexp.MustCompile(`tool calls?(\[\d+\])?[ .]id\b.{0,200}(length of|too long|match pattern)`)
+)
+
+func readDialect(text string) dialect {
+	d := dialect{shortIDs: toolCallIDForm.MatchString(text)}
+	switch {
+	case reasoningMissing.MatchString(text):
+		d.reasoning = reasoningRequired
+	case reasoningSubject.MatchString(text):
+		d.reasoning = reasoningRejected
+	}
+	return d
+}
+
+// addEarlier adds what an earlier error has shown. A provider that still names reasoning_content after its removal
+// requires it, whatever its wording.
+func (d dialect) addEarlier(earlier dialect) dialect {
+	d.shortIDs = d.shortIDs || earlier.shortIDs
+	switch {
+	case d.reasoning == reasoningUnknown:
+		d.reasoning = earlier.reasoning
+	case earlier.reasoning == reasoningRejected:
+		d.reasoning = reasoningRequired
+	}
+	return d
+}
+
+// fitRequest corrects the reading of an error by the request that caused it. A provider cannot reject a member that
+// the request does not have.
+func (d dialect) fitRequest(q Request) dialect {
+	if findFormat(q.Route) != chatFormat {
+		return dialect{}
+	}
+	if d.reasoning == reasoningRejected && !bytes.Contains(q.Body, []byte(`"reasoning_content"`)) {
+		d.reasoning = reasoningRequired
+	}
+	return d
+}
+
+// editReasoningContent removes or adds that member of an assistant's message.
+func (r *remover) editReasoningContent(message []byte) []byte {
+	const name = "reasoning_content"
+	switch r.reasoning {
+	case reasoningRejected:
+		return jsonedit.RemoveMember(message, name)
+	case reasoningRequired:
+		if jsonedit.ReadText(message, name) == "" {
+			return setMember(message, name, blankReasoning)
+		}
+		return message
+	}
+	return r.removeMember(message, name)
+}
+
+// removeResponseMembers removes what clients copy from OpenAI's responses, and strict providers reject in requests.
+func (r *remover) removeResponseMembers(message []byte) []byte {
+	for _, name := range []string{"refusal", "audio", "function_call"} {
+		if jsonedit.ReadKind(jsonedit.ReadMember(message, name)) == 'n' {
+			message = r.removeMember(message, name)
+		}
+	}
+	return r.removeMember(message, "annotations")
+}
+
+var shortID = regexp.MustCompile(`^[A-Za-z0-9]{9}$`)
+
+// shortenID replaces a tool call's ID with one that every provider accepts, if the provider has asked for that. The
+// new ID depends only on the old one, so a call and its result still match, and prompt caches keep working.
+func (d dialect) shortenID(object []byte, name string) []byte {
+	if !d.shortIDs {
+		return object
+	}
+	id := jsonedit.ReadText(object, name)
+	if id == "" || shortID.MatchString(id) {
+		return object
+	}
+	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+	hash := xxhash.Sum64String(id)
+	var short [9]byte
+	for i := range short {
+		short[i] = alphabet[hash%uint64(len(alphabet))]
+		hash /= uint64(len(alphabet))
+	}
+	return setMember(object, name, `"`+string(short[:])+`"`)
+}
