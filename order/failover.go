@@ -10,7 +10,7 @@ import (
 // The causes of a failover.
 const (
 	CauseWithdrawn = "withdrawn" // the provider no longer offers the model
-	CauseFailing   = "failing"   // the provider answers 5xx or cannot be reached
+	CauseFailing   = "failing"   // the provider answers 5xx, cannot be reached, or says that the account has no credit
 )
 
 // FeatureRestrictedFailover is in Beat.Features of a gateway on which a request keeps the restrictions of the model

@@ -152,6 +152,9 @@ type ModelNames struct {
 	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
 
 	Former *correction.FormerName `json:"former,omitempty"` // what an earlier release derived from its ID, if that differs
+
+	FailsOverIfFailing   bool `json:"fails_over_if_failing,omitzero"`   // it has on_failing: fallback; older gateways do not say
+	FailsOverIfWithdrawn bool `json:"fails_over_if_withdrawn,omitzero"` // it has on_withdrawn: fallback; older gateways do not say
 }
 
 // The phases of an Ack.

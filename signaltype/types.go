@@ -71,6 +71,7 @@ const (
 const (
 	FaultWithdrawn = "withdrawn" // the provider says that it does not have the configured model
 	FaultRequest   = "request"   // the caller's choice of a path, a version or a provider key can explain the error
+	FaultNoCredit  = "no_credit" // the gateway's account at the provider has an empty balance, or has reached its spending cap
 )
 
 // MonitorSource, followed by the name of a detector, is the source of its MonitorFlagged signals.
@@ -85,7 +86,7 @@ var known = []Type{
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a request or ended its response for safety reasons", Fields: []string{"category"}},
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry"},
-		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest}}},
+		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest, FaultNoCredit}}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
 		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},

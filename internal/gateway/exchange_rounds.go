@@ -229,6 +229,9 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 	}
 	r.isFallbackFull = false
 	if c.canSend() && r.fallBack(fallback, why) {
+		if why == &answerLate && x.g.observed != nil {
+			x.signals.reportFailure(c, "timeout")
+		}
 		return true
 	}
 	if f := x.failover; f != nil && f.moved && !withheld && (f.original != nil || c.canSend()) {

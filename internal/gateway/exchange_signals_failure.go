@@ -18,14 +18,16 @@ func (ss *signalStage) reportFailure(c *call, how string) {
 	ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: data})
 }
 
-// classifyFailure says whether a failure means that the model is gone, or may be due to what the caller chose. It
-// returns "" for any other failure of the provider.
+// classifyFailure says whether a failure means that the model is gone, that the account has no credit, or
+// may be due to what the caller chose. It returns "" for any other failure of the provider.
 func (x *exchange) classifyFailure(c *call) string {
 	kind := x.outcome.fault
 	isMissing := kind == fault.NotFound || kind == fault.Withdrawn
 	switch {
 	case x.unknown != nil, !x.runsModel(), !x.showsHealth():
 		return signaltype.FaultRequest
+	case kind == fault.NoCredit:
+		return signaltype.FaultNoCredit
 	case !isMissing && kind != fault.Limited:
 		return ""
 	case !x.ownKey(c), isMissing && !c.model.IsConfiguredID(c.model.UpstreamModel):

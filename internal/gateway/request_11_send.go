@@ -66,7 +66,7 @@ type providerStage struct {
 	transport upstream.Transport
 	decidedBy *ruleset.Ruleset // the ruleset that allowed the current attempt
 	response  head.Response    // memory for the response
-	timer     *time.Timer      // ends the call unless the provider begins to answer; nil: it has
+	timer     *time.Timer      // ends the call unless content arrives within answer_within; nil: it has
 	output    outputAttempt
 }
 
@@ -102,28 +102,6 @@ func (p *providerStage) Attach(body upstream.Body, waited bool) error {
 	}
 	p.x.call.sent = true
 	return nil
-}
-
-// startResponseTimer starts the timeout within which the provider has to begin its response. After it,
-// the call is ended, and the model's fallback serves it if there is one. Calls that start background
-// jobs have a timeout of their own, beginTime.
-func (p *providerStage) startResponseTimer(c *call) {
-	p.stopResponseTimer()
-	if within := c.model.Endpoint.AnswerWithin; within > 0 && !c.model.IsAccount {
-		p.timer = time.AfterFunc(within, func() {
-			if w, ok := c.mark(cut, &answerLate); ok {
-				w.wake()
-			}
-		})
-	}
-}
-
-// stopResponseTimer cancels that timeout, because the provider has begun to answer or the call has ended.
-func (p *providerStage) stopResponseTimer() {
-	if p.timer != nil {
-		p.timer.Stop()
-		p.timer = nil
-	}
 }
 
 // annotate begins an attempt at a provider: it notes what was decided in the outcome, and records it.

@@ -19,7 +19,7 @@ import (
 // findCause returns the cause of a failover that the response's fault is, or "" if it is none.
 func (x *exchange) findCause(c *call) string {
 	switch x.outcome.fault {
-	case fault.Outage:
+	case fault.Outage, fault.NoCredit:
 		return order.CauseFailing
 	case fault.Withdrawn:
 		return order.CauseWithdrawn
@@ -192,13 +192,8 @@ func (r *relay) failOverOpening() bool {
 		x.noteAnswer(c) // An error that follows still counts as a failure.
 		return false
 	}
-	x.provider.stopResponseTimer()
-	within := failover.MaxHold
-	if interval := x.g.cfg.KeepAlive; interval > 0 {
-		within = min(within, interval)
-	}
-	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within)
-	r.conn = opening
+	opening := r.readOpening()
+	opening.ReadRestOfError()
 	switch {
 	case c.state.Load() != running:
 		return false
@@ -223,4 +218,20 @@ func (r *relay) failOverOpening() bool {
 	}
 	opening.Close()
 	return true
+}
+
+// readOpening reads the first events of the stream ahead, unless awaitContent has done so.
+func (r *relay) readOpening() *failover.Opening {
+	x := r.x
+	if opening, isRead := r.conn.(*failover.Opening); isRead {
+		return opening
+	}
+	x.provider.stopResponseTimer()
+	within := failover.MaxHold
+	if interval := x.g.cfg.KeepAlive; interval > 0 {
+		within = min(within, interval)
+	}
+	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within)
+	r.conn = opening
+	return opening
 }

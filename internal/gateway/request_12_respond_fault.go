@@ -3,9 +3,11 @@ package gateway
 import (
 	"net/http"
 	"slices"
+	"strings"
 
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
+	"andon/internal/wire/jsonedit"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -59,6 +61,9 @@ func (x *exchange) noteFault(kind fault.Kind, status int, data []byte) {
 	if kind == fault.None || o.fault != fault.None || isInsideSuccess && !x.runsModel() {
 		return
 	}
+	if kind == fault.NoCredit {
+		kind = x.judgeNoCredit(status, data)
+	}
 	if kind == fault.NotFound || kind == fault.Withdrawn {
 		kind = x.judgeMissing(kind, data)
 	}
@@ -69,6 +74,41 @@ func (x *exchange) noteFault(kind fault.Kind, status int, data []byte) {
 	if isInsideSuccess && kind.IsFailure() {
 		o.failure = failureErrorEvent
 	}
+}
+
+// judgeNoCredit decides whether an error about credit is about the gateway's own account. If it is not, the caller
+// must neither cause an outage nor get the fallback at the operator's expense.
+func (x *exchange) judgeNoCredit(status int, data []byte) fault.Kind {
+	isCallersKey := !x.ownKey(x.call)
+	switch {
+	case isCallersKey && fault.JudgeStatus(status) != fault.Invalid:
+		return fault.Limited // It is reported like a rate limit of that key.
+	case isCallersKey, x.hasKeyInBody(), fault.QuotesRequest(status, data, x.listRequestParts):
+		return fault.Invalid
+	}
+	return fault.NoCredit
+}
+
+// hasKeyInBody reports whether the request gives a router the caller's own provider key, as LiteLLM and Vercel allow.
+func (x *exchange) hasKeyInBody() bool {
+	if x.env.Form || x.env.Unreadable || jsonedit.ReadKind(x.body) != '{' {
+		return false
+	}
+	return jsonedit.ReadText(x.body, "api_key") != "" || len(jsonedit.ReadMember(x.body, "providerOptions", "gateway", "byok")) > 0
+}
+
+// listRequestParts returns what a provider's error can quote. It returns nil if a stream has freed the body.
+func (x *exchange) listRequestParts() [][]byte {
+	if x.body == nil {
+		return nil
+	}
+	parts := [][]byte{x.body, []byte(x.r.URL.Path)}
+	for _, fields := range []map[string][]string{x.r.URL.Query(), x.r.Header} {
+		for name, values := range fields {
+			parts = append(parts, []byte(name+strings.Join(values, "")))
+		}
+	}
+	return parts
 }
 
 // judgeMissing decides whether an error about something missing is about the request's own model. It may also be

@@ -10,6 +10,7 @@ import (
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
+	"andon/internal/wire/fault"
 	"andon/order"
 )
 
@@ -42,7 +43,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.answerFailure(c, retryableFailure("upstream_broke_off", "The provider closed the connection before its response was complete."))
 	}
-	if p := x.misconfigured(c, resp, a.body); p != nil {
+	if p := a.findMisconfiguration(); p != nil {
 		conn.Close()
 		return x.answerFailure(c, p)
 	}
@@ -130,10 +131,15 @@ func (a *plainAnswer) read() (err error) {
 		var k int
 		x.beginWait(a.c)
 		k, err = a.conn.Read(x.buf[n:])
-		if x.endWait(a.c); k > 0 {
+		x.endWait(a.c)
+		if x.provider.timer != nil && (err != nil || !a.isPadding(x.buf[n:n+k])) {
 			x.provider.stopResponseTimer()
 		}
 		n += k
+	}
+	if x.provider.timer != nil { // Padding has filled the buffer.
+		a.c.timeOut()
+		err = errCut
 	}
 	if a.body, a.whole = x.buf[:n], err == io.EOF; a.whole {
 		return nil
@@ -141,10 +147,22 @@ func (a *plainAnswer) read() (err error) {
 	return err
 }
 
+// findMisconfiguration is misconfigured, except that a key without credit is not a wrong key.
+func (a *plainAnswer) findMisconfiguration() *wire.Problem {
+	x, status := a.x, a.resp.StatusCode
+	if upstream.RejectsKey(status, a.body) && fault.Judge(x.rt, fault.Response{Status: status, Data: a.body}) == fault.NoCredit {
+		return nil
+	}
+	return x.misconfigured(a.c, a.resp, a.body)
+}
+
 // check notes the job that the answer tells of. It returns why the caller must not get the answer, or
 // that the call has to be repeated in another form.
 func (a *plainAnswer) check() (why *reason, again bool) {
 	x, c := a.x, a.c
+	if x.outcome.fault == fault.NoCredit && !answered(a.resp) {
+		return nil, false // No other form of the request would help.
+	}
 	if x.limits.retriesWithSmallerMaximum(a.resp.StatusCode, a.body) && x.canRepeat(c) {
 		return nil, true
 	}

@@ -44,6 +44,10 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	r := x.beginRelay(c, conn, resp)
 	x.chooseKeepAlive(c, resp, true)
 	defer c.stopKeepAlives()
+	if !r.awaitContent() {
+		r.conn.Close()
+		return false
+	}
 	if x.usesFailover(c) && r.failOverOpening() {
 		return false
 	}

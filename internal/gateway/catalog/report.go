@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/settings"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -109,6 +110,9 @@ func (m *Model) describeEntry() order.ModelNames {
 		Format:     m.format,
 		NoUpstream: m.Endpoint == NoUpstream,
 		Former:     m.former,
+
+		FailsOverIfFailing:   m.OnFailing == settings.UseFallback,
+		FailsOverIfWithdrawn: m.OnWithdrawn == settings.UseFallback,
 	}
 	if m.Base == "" {
 		entry.Current = m.Version

@@ -25,7 +25,10 @@ type Opening struct {
 	Fault fault.Kind // of the error that precedes all content
 	Error []byte     // the data of that error
 	Ended bool       // The stream has ended or broken off without any content or error.
+	// Flooded means that events without content have filled the buffer.
+	Flooded bool
 
+	limit   int // of held, in bytes
 	held    []byte
 	err     error      // with which the stream ends after held
 	pending chan chunk // the result of the read in progress; nil: there is none
@@ -38,12 +41,25 @@ type chunk struct {
 
 // ReadOpening reads a stream until it has content or an error, for at most the given time and maxHeldBytes.
 func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Duration) *Opening {
-	o := &Opening{Body: body}
+	o := &Opening{Body: body, limit: maxHeldBytes}
 	timer := time.NewTimer(within)
 	defer timer.Stop()
+	o.readEvents(w, rt, timer.C)
+	return o
+}
+
+// AwaitContent is ReadOpening without a time limit, so only Interrupt ends the wait. It holds more for a large request,
+// because each of OpenAI's first three events can repeat most of it.
+func AwaitContent(body upstream.Body, w wire.Wire, rt wire.Route, requestSize int) *Opening {
+	o := &Opening{Body: body, limit: maxHeldBytes + 3*requestSize}
+	o.readEvents(w, rt, nil)
+	return o
+}
+
+func (o *Opening) readEvents(w wire.Wire, rt wire.Route, timeUp <-chan time.Time) {
 	framer := wire.NewFramer(rt)
 	start, end := 0, 0 // of the current event in held, as far as it has arrived
-	for o.readMore(timer.C) {
+	for o.readMore(timeUp) {
 		for end < len(o.held) {
 			n := framer.Frame(o.held[end:])
 			if n == 0 {
@@ -52,8 +68,7 @@ func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Dur
 			}
 			end += n
 			if !o.passEvent(w, rt, &framer, o.held[start:end]) {
-				o.readRestOfError(timer)
-				return o
+				return
 			}
 			start = end
 		}
@@ -61,8 +76,9 @@ func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Dur
 	if o.err != nil {
 		rest := o.held[start:]
 		o.Ended = len(rest) == 0 || rt.Frames || o.err != io.EOF || o.passEvent(w, rt, &framer, rest)
+		return
 	}
-	return o
+	o.Flooded = start > o.limit-maxHeldBytes/2 // Otherwise one large event, such as an image, has filled the buffer.
 }
 
 // passEvent judges an event, and reports whether it has neither content nor an error.
@@ -78,15 +94,16 @@ func (o *Opening) passEvent(w wire.Wire, rt wire.Route, framer *wire.Framer, eve
 		o.Error = response.Data
 		return false
 	}
-	return len(response.Data) == 0 || fault.IsOpening(response.Data)
+	return len(response.Data) == 0 || fault.IsPing(event, data) || fault.IsOpening(response.Data)
 }
 
-// readRestOfError reads the end of a stream that has failed, which the caller gets if the fallback cannot serve it.
-func (o *Opening) readRestOfError(timer *time.Timer) {
+// ReadRestOfError reads the end of a stream that has failed, which the caller gets if the fallback cannot serve it.
+func (o *Opening) ReadRestOfError() {
 	if !o.Fault.IsFailure() {
 		return
 	}
-	timer.Reset(errorGrace)
+	timer := time.NewTimer(errorGrace)
+	defer timer.Stop()
 	for o.readMore(timer.C) {
 	}
 }
@@ -94,8 +111,12 @@ func (o *Opening) readRestOfError(timer *time.Timer) {
 // readMore adds the next bytes to held. It reports false at the end of the stream and at the limits. A Body has no
 // deadlines, so another goroutine reads. If the time is up first, Wait takes that goroutine's result later.
 func (o *Opening) readMore(timeUp <-chan time.Time) bool {
-	if o.err != nil || len(o.held) >= maxHeldBytes {
+	if o.err != nil || len(o.held) >= o.limit {
 		return false
+	}
+	if timeUp == nil {
+		o.addChunk(readChunk(o.Body))
+		return true
 	}
 	body := o.Body
 	result := make(chan chunk, 1)

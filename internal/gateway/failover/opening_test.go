@@ -66,6 +66,29 @@ func TestOpening_HoldsALimitedSize(t *testing.T) {
 	}
 }
 
+func TestAwaitContent_TellsAFloodFromALargeEvent(t *testing.T) {
+	w, rt, _ := wires.Match("POST", "/v1/chat/completions", "", func(string) string { return "" })
+	large := strings.Repeat("x", 2*maxHeldBytes)
+	pings := strings.Repeat(": "+large[:8000]+"\n\n", 200)
+	for _, c := range []struct {
+		name, stream string
+		requestSize  int
+		flooded      bool
+	}{
+		{"pings", pings + contentEvent, 0, true},
+		{"a large request", pings + contentEvent, maxHeldBytes, false},
+		{"a large event", roleEvent + strings.Replace(contentEvent, "Hello", large, 1), 0, false},
+	} {
+		o := AwaitContent(fakeBody{Reader: strings.NewReader(c.stream)}, w, rt, c.requestSize)
+		if o.Flooded != c.flooded || len(o.Held()) > maxHeldBytes+3*c.requestSize+readSize {
+			t.Errorf("%s: it holds %d bytes, and Flooded is %v", c.name, len(o.Held()), o.Flooded)
+		}
+		if got, err := io.ReadAll(o); string(got) != c.stream || err != nil {
+			t.Errorf("%s: the stream has changed: %v", c.name, err)
+		}
+	}
+}
+
 func TestOpening_HoldsForALimitedTime(t *testing.T) {
 	reader, writer := io.Pipe()
 	body := fakeBody{io.MultiReader(strings.NewReader(roleEvent), reader), func() { reader.Close() }}

@@ -13,6 +13,9 @@ const (
 	maxKeyRows    = maxUserRows + 1<<12 // Beyond this many, they also lose their organization and key.
 )
 
+// maxFailedModels limits trafficTotals.hasFailed, because callers can invent names.
+const maxFailedModels = 1 << 10
+
 // sourceTraffic is the source of the signals that gateways compute from all requests.
 const sourceTraffic = "traffic"
 
@@ -20,9 +23,25 @@ const sourceTraffic = "traffic"
 type trafficTotals struct {
 	since time.Time // since is the time of the period's first request, or zero if it has none.
 	rows  map[trafficKey]*trafficRow
+
+	hasFailed map[string]bool // hasFailed has the models whose provider has failed in this period.
 }
 
-type trafficKey struct{ model, entry, org, key, user, outcome string }
+type trafficKey struct {
+	model, entry, org, key, user, outcome string
+	isAfterFailure                        bool
+}
+
+// noteFailure gives a model's later requests rows of their own. A row is dated by its first request, so the figures
+// of an outage would otherwise miss the successes that follow its first failure.
+func (t *trafficTotals) noteFailure(model string) {
+	if t.hasFailed == nil {
+		t.hasFailed = map[string]bool{}
+	}
+	if len(t.hasFailed) < maxFailedModels {
+		t.hasFailed[model] = true
+	}
+}
 
 type trafficRow struct {
 	first                       time.Time
@@ -36,7 +55,7 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 		t.since = now
 		t.rows = map[trafficKey]*trafficRow{}
 	}
-	fullKey := trafficKey{call.Model, call.Entry, call.Org, call.Key, call.User, call.Outcome}
+	fullKey := trafficKey{call.Model, call.Entry, call.Org, call.Key, call.User, call.Outcome, t.hasFailed[call.Model]}
 	key := fullKey
 	row := t.rows[fullKey]
 	if row == nil {

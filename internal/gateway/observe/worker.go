@@ -135,6 +135,9 @@ func (w *worker) drainQueues() time.Time {
 			s.User = w.pseudonym(s.user)
 			s.user = ""
 		}
+		if s.Type == signaltype.UpstreamFailing && s.Data["fault"] != signaltype.FaultRequest {
+			w.traffic.noteFailure(s.Model)
+		}
 		w.addSignal(s)
 	}
 	for range callQueueSize {

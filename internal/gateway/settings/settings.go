@@ -221,7 +221,8 @@ type Upstream struct {
 	// Request headers to forward that the gateway would otherwise remove, such as `x-forwarded-for`.
 	// A name can end in `*`. It also lets a query parameter or a field of that name select an account or a region.
 	PassHeaders []string `yaml:"pass_headers"`
-	// The timeout for the provider to start its response, 1s to 1h. After that, the model's fallback
+	// The timeout for the provider to send text, reasoning or a tool call, 1s to 1h. Pings and
+	// opening events do not count. After that, the model's fallback
 	// serves the request, or the caller gets a 504. By default, the gateway waits as long as the
 	// caller does.
 	AnswerWithin time.Duration `yaml:"answer_within"`
@@ -260,7 +261,8 @@ type Model struct {
 	// `fallback` sends requests to the fallback model. The model must have answered under the
 	// upstream's `key` within the last seven days.
 	OnWithdrawn string `yaml:"on_withdrawn"`
-	// What happens when the provider answers 5xx or 408, reports an error inside a 200, or cannot be reached:
+	// What happens when the provider answers 5xx or 408, reports an error inside a 200, cannot be reached,
+	// or says that the account has no credit left:
 	// `pass` (default) returns the error, and `fallback` sends requests to the fallback model.
 	OnFailing string `yaml:"on_failing"`
 	// Other names that callers may use for this model.

@@ -26,6 +26,7 @@ const (
 	Blocked        // A content policy has refused the request or the response.
 	Invalid        // The request has a mistake, or asks for something that the model does not support.
 	Limited        // The account at the provider has reached a rate limit or a quota, or its key was refused.
+	NoCredit       // The account at the provider has an empty balance, or has reached its spending cap.
 	Outage         // The provider could not produce a response.
 	NotFound       // Either the model is gone, or the request has a wrong path or API version.
 	Withdrawn      // The provider says that it does not have the model.
@@ -47,6 +48,8 @@ func Judge(rt wire.Route, r Response) Kind {
 	switch {
 	case r.Trouble.Refusal != "":
 		return Blocked
+	case saysNoCredit(r):
+		return NoCredit
 	case r.Status < http.StatusBadRequest:
 		return judgeInsideSuccess(r)
 	case r.Status == http.StatusFailedDependency && (rt.Frames || r.Exception != ""):

@@ -130,7 +130,8 @@ func TestFault_ReadEvent(t *testing.T) {
 
 func TestFault_IsOpening(t *testing.T) {
 	for data, want := range map[string]bool{
-		`{"type":"ping"}`: true,
+		`{"type":"ping"}`:                     true,
+		`{"type":"keepalive","time":"12:00"}`: true,
 		`{"type":"message_start","message":{"id":"m","role":"assistant","content":[],"usage":{"inference_geo":"us"}}}`:   true,
 		`{"type":"content_block_start","index":0,"content_block":{"type":"thinking","thinking":"","signature":""}}`:      true,
 		`{"type":"response.created","response":{"instructions":"Be brief.","tools":[{"type":"function","name":"run"}]}}`: true,
@@ -164,7 +165,7 @@ func FuzzFaultJudge(f *testing.F) {
 		fault.IsOpening(data)
 		fault.Judge(rt, fault.ReadEvent(w, rt, data, nil))
 		kind := fault.Judge(rt, fault.Response{Status: status, Data: data, Trouble: w.Trouble(rt, data)})
-		if status == 429 && kind != fault.Limited && kind != fault.Blocked {
+		if status == 429 && kind != fault.Limited && kind != fault.NoCredit && kind != fault.Blocked {
 			t.Errorf("a rate limit has kind %d", kind)
 		}
 	})
@@ -186,7 +187,8 @@ func FuzzOpeningEvent(f *testing.F) {
 		event := fmt.Appendf(nil, `{"text":%s,%s}`, quoteJSON("a"+text), members)
 		var decoded map[string]any
 		json.Unmarshal(event, &decoded)
-		isAnnouncement := strings.Contains(fmt.Sprint(decoded["type"], decoded["event_type"]), "response.")
+		isAnnouncement := strings.Contains(fmt.Sprint(decoded["type"], decoded["event_type"]), "response.") ||
+			fault.IsPing(nil, fmt.Append(nil, decoded["type"])) || fault.IsPing(nil, fmt.Append(nil, decoded["event_type"]))
 		if fault.IsOpening(event) && !isAnnouncement {
 			t.Fatalf("%s is an opening", event)
 		}

@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"bytes"
 	"strings"
 
 	"andon/internal/wire/scan"
@@ -18,6 +19,18 @@ func IsOpening(data []byte) bool {
 	o := opening{s: s}
 	o.readValue("", 0)
 	return s.End() == nil && (o.announces || !o.hasContent)
+}
+
+// IsPing reports whether a server-sent event only keeps the connection open, judging by its name or by data that is
+// a single word.
+func IsPing(event, data []byte) bool {
+	firstLine, _, _ := bytes.Cut(event, []byte("\n"))
+	name, isNamed := bytes.CutPrefix(firstLine, []byte("event:"))
+	return isNamed && isPingName(string(bytes.TrimSpace(name))) || isPingName(string(bytes.TrimSpace(data)))
+}
+
+func isPingName(name string) bool {
+	return name == "ping" || name == "keepalive" || name == "keep-alive" || name == "keep_alive" || name == "heartbeat"
 }
 
 type opening struct {
@@ -50,7 +63,7 @@ func (o *opening) readValue(name string, depth int) {
 func (o *opening) readText(name, text string, depth int) {
 	switch name {
 	case "type", "event_type":
-		if depth == 1 && (text == "response.created" || text == "response.queued" || text == "response.in_progress") {
+		if depth == 1 && (text == "response.created" || text == "response.queued" || text == "response.in_progress" || isPingName(text)) {
 			o.announces = true
 		}
 		if containsAny(text, "call", "tool", "message_stop", "complete") {

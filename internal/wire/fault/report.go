@@ -94,7 +94,7 @@ func containsAny(text string, parts ...string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
 }
 
-// isLimit reports whether the error is about the account at the provider: its rate, its credit or its key.
+// isLimit reports whether the error is about the account at the provider: its rate, its quota or its key.
 func (r *report) isLimit() bool {
 	return r.hasCode("429", "ratelimit", "toomanyrequests", "throttl", "resourceexhausted") ||
 		r.hasCode("402", "quota", "billing", "usagelimit") ||
