@@ -85,6 +85,20 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 	w.ok(404, "GET", "/cases/t-2", "", nil)
 }
 
+func TestOutage_AccountWithoutCredit(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	w.reportFailures("gw-1", 1, "sim-large", 30, map[string]string{"cause": "400", "fault": "no_credit"})
+	w.awaitOutage("sim-large", true)
+	var k api.TriageCase
+	w.ok(200, "GET", "/cases/t-1", "", &k)
+	hints := jsonText(k.Outage.Hints)
+	if k.Outage.Cause != order.CauseFailing || !strings.Contains(k.Outage.Says, "an empty balance or a spending cap for 30 of 30 requests") ||
+		!strings.Contains(hints, "add credit") || !strings.Contains(hints, "set on_failing on the model") {
+		t.Error(jsonText(k.Outage))
+	}
+}
+
 func TestOutage_AfterAutomaticFailover(t *testing.T) {
 	t.Parallel()
 	w := logWorld(t)

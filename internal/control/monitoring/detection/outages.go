@@ -60,6 +60,14 @@ func (d *requestData) classify() (counts, isWithdrawn bool) {
 	return true, d.Cause == "410" || d.Cause == "400" || d.Cause == "422"
 }
 
+// nameError returns the value of outage.Failure.Error.
+func (d *requestData) nameError() string {
+	if d.Fault == signaltype.FaultNoCredit {
+		return outage.ErrorNoCredit
+	}
+	return d.Cause
+}
+
 // checkOutages counts new requests, and records the outages that have begun or ended.
 func (j *outageJob) checkOutages(ctx context.Context) error {
 	now := j.Cfg.Now()
@@ -133,7 +141,7 @@ func (m *watchedModel) add(r *signallog.Record, data *requestData) {
 	switch {
 	case r.Type == signaltype.UpstreamFailing:
 		if counts, isWithdrawn := data.classify(); counts {
-			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.Cause, Withdrawn: isWithdrawn})
+			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.nameError(), Withdrawn: isWithdrawn})
 			m.lastFailure = *r
 			m.isUntested = false
 		}

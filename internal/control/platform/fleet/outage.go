@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -79,7 +80,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 		c.describeFailure(s, op, v, figures)
 	}
 	if stop != nil {
-		c.describeStop(s, v, stop)
+		c.describeStop(s, v, stop, figures)
 	} else if !record.IsOpen() && v.Case != "" && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
 		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
 	}
@@ -114,6 +115,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	v.Fallbacks = c.listFallbacks(s, op, model, figures.AffectsWholeProvider())
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
 	failsOver := figures.Retried || c.Failovers(s)[v.Model] != nil
+	if figures.Error == outage.ErrorNoCredit {
+		v.Hints = append(v.Hints, api.Step{Says: "add credit or raise the spending cap of your account at provider " + v.Provider})
+	}
 	switch {
 	case fallbackWorks && failsOver:
 		v.State = api.OutageFailedOver
@@ -141,21 +145,47 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 		}
 	}
 	if !failsOver {
-		v.Hints = append(v.Hints, c.suggestSettings(v)...)
+		v.Hints = append(v.Hints, c.suggestSettings(v, figures)...)
 	}
 }
 
-// suggestSettings returns the hint on automatic failover. Those settings come too late for a model that is already
-// withdrawn, so that hint ends once they seem to be there. Gateways say only whether any of their models has them.
-func (c *Service) suggestSettings(v *api.Outage) []api.Step {
-	if v.Cause != order.CauseWithdrawn {
-		return []api.Step{{Says: outage.AutomaticFailover}}
-	}
-	canFailOver := func(p *Point) bool { return p.Knows != nil && p.Knows.Failover }
-	if c.ModelNamesLocked().Models[v.Model].Fallback != "" && slices.ContainsFunc(c.Live(), canFailOver) {
+// suggestSettings returns the hint on automatic failover, if a setting is missing and would help. The caller holds mu.
+func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.Step {
+	missing := figures.ListMissingSettings(c.listFailoverSettings(v.Model))
+	if len(missing) == 0 {
 		return nil
 	}
-	return []api.Step{{Says: "to fail over automatically next time, set fallback and on_withdrawn on your models before they are withdrawn"}}
+	names := strings.Join(missing, " and ")
+	if v.Cause == order.CauseWithdrawn { // The settings come too late for this model.
+		return []api.Step{{Says: "to fail over automatically next time, set " + names + " on your models before they are withdrawn"}}
+	}
+	return []api.Step{{Says: "to fail over automatically, set " + names + " on the model"}}
+}
+
+// listFailoverSettings returns what the gateways that could fail over say about a model. A gateway in observe mode
+// never does. If no gateway reports the model, only its fallback is known. The caller holds mu.
+func (c *Service) listFailoverSettings(model string) (reports []order.ModelNames) {
+	isReported := false
+	for _, p := range c.Live() {
+		at := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model })
+		if at < 0 {
+			continue
+		}
+		isReported = true
+		if !p.Observes && !mayHideFailoverSettings(p) {
+			reports = append(reports, p.names[at])
+		}
+	}
+	if !isReported {
+		return []order.ModelNames{{Fallback: c.ModelNamesLocked().Models[model].Fallback}}
+	}
+	return reports
+}
+
+// mayHideFailoverSettings reports whether a gateway is an older one, which says only that some model can fail over.
+func mayHideFailoverSettings(p *Point) bool {
+	namesSetting := func(m order.ModelNames) bool { return m.FailsOverIfFailing || m.FailsOverIfWithdrawn }
+	return p.Knows != nil && p.Knows.Failover && !slices.ContainsFunc(p.names, namesSetting)
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {
@@ -195,14 +225,14 @@ func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.
 }
 
 // describeStop says what to do about a stopped model. An outage that has ended keeps its state.
-func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record) {
+func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record, figures outage.Figures) {
 	v.Stop = stop.ID
 	restoration := s.Restorations.Of(stop.ID)
 	if restoration != nil && slices.Contains(s.Restorations.Live(), restoration) {
 		describeRestoration(v, restoration)
 		return
 	}
-	v.Hints = c.suggestSettings(v)
+	v.Hints = c.suggestSettings(v, figures)
 	if v.Cause == order.CauseWithdrawn && v.EndedAt.IsZero() {
 		c.describeWithdrawal(v, stop)
 		return

@@ -2,7 +2,8 @@
 //
 // Failures arrive at once, but a gateway reports its successes up to ten seconds later, dated by the first of them.
 // The rules therefore count successes from ten seconds earlier than failures, so that they never overstate the share
-// of failures.
+// of failures, and never overlook that another caller was served. The printed figures need no such margin, because a
+// gateway reports the successes before and after a failure separately.
 package outage
 
 import (
@@ -21,6 +22,7 @@ const (
 
 	minRequests    = 20 // at least half of which must fail
 	minWithdrawals = 3  // in a row
+	minOwnFailures = 10 // before another caller's success shows that they are one caller's own
 
 	minSuccesses   = 10              // in a row, for a recovery
 	quietRecovery  = 5 * time.Minute // without failures, after which one success is enough
@@ -86,7 +88,7 @@ type Failure struct {
 	At        time.Time
 	Count     int64
 	Caller    string
-	Error     string // the cause in the signal, such as "503" or "unreachable"
+	Error     string // the cause in the signal, such as "503" or "unreachable", or ErrorNoCredit
 	Withdrawn bool
 }
 
@@ -194,6 +196,9 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 	if h.lastFailure.Before(from) || h.hasServedSinceLastFailure(until) {
 		return time.Time{}, false
 	}
+	if h.hasFailedForOneCallerOnly(from, until) {
+		return time.Time{}, false
+	}
 	var total tally
 	var lateWithdrawals int64 // after the last success, and so long ago that a later success would be known
 	for _, s := range slices.Backward(h.between(from, until)) {
@@ -202,10 +207,14 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 		}
 		isAfterLastSuccess := total.served == 0
 		total.merge(&s.tally)
-		if s.failed == 0 || total.mayBeOneCallersFault(until.Sub(s.start)) {
+		if s.failed == 0 {
 			continue
 		}
-		served := total.served + sum(h.between(s.start.Add(-reportPeriod), s.start.Add(-time.Second))).served
+		earlier := sum(h.between(s.start.Add(-reportPeriod), s.start.Add(-time.Second)))
+		if total.mayBeOneCallersFault(earlier.servedCallers, until.Sub(s.start)) {
+			continue
+		}
+		served := total.served + earlier.served
 		failsHalf := total.failed >= served && total.failed+served >= minRequests
 		isWithdrawn := isAfterLastSuccess && lateWithdrawals >= minWithdrawals
 		if failsHalf || isWithdrawn || hasFailedOver && isAfterLastSuccess {
@@ -217,14 +226,29 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 }
 
 // mayBeOneCallersFault reports whether only one caller's requests have failed, while the model has served another
-// caller or may still turn out to have done so.
-func (t *tally) mayBeOneCallersFault(period time.Duration) bool {
+// caller or may still turn out to have done so. servedEarlier has the callers of the reports that reach into t.
+func (t *tally) mayBeOneCallersFault(servedEarlier distinct, period time.Duration) bool {
 	if t.failedCallers.several {
 		return false
 	}
 	everyone := t.failedCallers
 	everyone.merge(t.servedCallers)
+	everyone.merge(servedEarlier)
 	return everyone.several || period <= reportPeriod
+}
+
+// hasFailedForOneCallerOnly reports whether all failures of a period are one caller's, and the model has served another
+// caller after many of them. Later failures of that caller then prove nothing, even while nobody else uses the model.
+func (h *History) hasFailedForOneCallerOnly(from, until time.Time) bool {
+	var total tally
+	hasServedAnother := false
+	for _, s := range h.between(from, until) {
+		callers := total.failedCallers
+		callers.merge(s.servedCallers)
+		hasServedAnother = hasServedAnother || total.failed >= minOwnFailures && callers.several
+		total.merge(&s.tally)
+	}
+	return hasServedAnother && !total.failedCallers.several
 }
 
 func (h *History) hasServedSinceLastFailure(now time.Time) bool {

@@ -2,6 +2,7 @@ package outage
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -68,12 +69,16 @@ func Headline(model, cause string) string {
 	return model + " is failing"
 }
 
+// ErrorNoCredit is the error of an account that cannot spend, whatever status its provider uses for that.
+const ErrorNoCredit = "no_credit"
+
 // errorPhrases has what a provider did to some requests, for the errors that are not a status.
 var errorPhrases = map[string]string{
 	"unreachable": "was unreachable for",
 	"timeout":     "timed out on",
 	"key_refused": "refused the gateway's credentials for",
 	"broke_off":   "closed the connection on",
+	ErrorNoCredit: "reported an empty balance or a spending cap for",
 }
 
 // Describe returns the figures as a clause, such as "provider primary returned status 503 to 24 of 25 requests since
@@ -90,14 +95,35 @@ func (f Figures) Describe(provider string) string {
 
 // AffectsWholeProvider reports whether the error does not depend on the model.
 func (f Figures) AffectsWholeProvider() bool {
-	return f.Error == "unreachable" || f.Error == "key_refused"
+	return f.Error == "unreachable" || f.Error == "key_refused" || f.Error == ErrorNoCredit
 }
 
 // FormatTime returns the time of day for a sentence.
 func FormatTime(at time.Time) string { return at.UTC().Format("15:04:05 UTC") }
 
-// AutomaticFailover tells an operator how to avoid the next manual failover.
-const AutomaticFailover = "to fail over automatically, set fallback, on_failing and on_withdrawn on the model"
+// ListMissingSettings returns the settings that a model needs to fail over by itself after such errors, but lacks at
+// some gateway. reports has what each gateway says about the model.
+func (f Figures) ListMissingSettings(reports []order.ModelNames) (missing []string) {
+	if slices.Contains(errorsWithoutFailover, f.Error) && f.Cause != order.CauseWithdrawn {
+		return nil
+	}
+	if slices.ContainsFunc(reports, func(m order.ModelNames) bool { return m.Fallback == "" }) {
+		missing = append(missing, "fallback")
+	}
+	switch {
+	case f.Cause == order.CauseWithdrawn:
+		if slices.ContainsFunc(reports, func(m order.ModelNames) bool { return !m.FailsOverIfWithdrawn }) {
+			missing = append(missing, "on_withdrawn")
+		}
+	case f.Error == "timeout": // answer_within needs only a fallback.
+	case slices.ContainsFunc(reports, func(m order.ModelNames) bool { return !m.FailsOverIfFailing }):
+		missing = append(missing, "on_failing")
+	}
+	return missing
+}
+
+// errorsWithoutFailover are rate limits and mistakes in the configuration. Only older gateways report "402".
+var errorsWithoutFailover = []string{"402", "429", "key_refused", "redirect", "web_page"}
 
 // requestFailures has the codes of recorded requests that failed at the provider, in words.
 var requestFailures = map[string]string{
