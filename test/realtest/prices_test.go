@@ -242,6 +242,22 @@ var knownDifferences = []knownDifference{
 		},
 	},
 	{
+		explanation: "LiteLLM's mistake: if an entry has rates for priority, but none for its cache, LiteLLM charges the standard " +
+			"rate for the cache. Andon raises it as much as the input rate.",
+		expect: func(c *priceCase) (float64, bool) {
+			key, tokens, size := "cache_creation_input_token_cost", 16_000.0, ""
+			switch {
+			case c.api == pricedGemini:
+				key, tokens = "cache_read_input_token_cost", 10_000
+			case c.kind.name == "priority with a long prompt":
+				tokens, size = 100_000, "_above_272k_tokens"
+			}
+			surcharge := c.entry.readRate("input_cost_per_token_priority")/c.entry.readRate("input_cost_per_token") - 1
+			lacksRate := strings.HasPrefix(c.kind.name, "priority") && !c.entry.has(key+size+"_priority")
+			return c.liteLLM + tokens*c.entry.readRate(key+size)*surcharge, lacksRate
+		},
+	},
+	{
 		explanation: "Not LiteLLM's mistake: Andon cannot tell a request for images from one for video, so it serves both for a " +
 			"model with a video rate. The table has no rate for the image tokens in the response. LiteLLM counts them as " +
 			"text, and Andon assumes $120 per million.",
