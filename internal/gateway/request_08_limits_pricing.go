@@ -16,6 +16,7 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/wire"
+	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -60,6 +61,8 @@ func (x *exchange) noteOptions(c *call) {
 		return
 	case x.rt.Op == wire.OpImage:
 		p.asked.Images = answerCount(&x.env, x.verdict.Choices)
+	case x.rt.API == openai.Search:
+		p.asked.Searches = 1
 	case x.rt.Op != wire.OpGenerate:
 		return
 	case len(x.verdict.Strips) > 0:

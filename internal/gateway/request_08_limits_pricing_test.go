@@ -93,6 +93,7 @@ func TestPrices_LimitAndHistoryChargeWhatTheProviderBills(t *testing.T) {
 			`"prompt_tokens_details":{"audio_tokens":20000},"completion_tokens_details":{"audio_tokens":10000}}}`, 1.28},
 		"unasked-search": {completions, chat("sonar", "hi"), `{` + tokens + `}`, 0.612},
 		"chat-search":    {completions, chat("full", "hi", `,"web_search_options":{}`), `{` + tokens + `}`, 0.61},
+		"search-route":   {"/v1/alpha/search", `{"model":"full","commands":{"search_query":[{"q":"acme"}]}}`, `{"output":"found"}`, 0.01},
 		"codex-search": {"/v1/responses", `{"model":"small","input":"hi","tools":[{"type":"web_search","external_web_access":false}]}`,
 			`{"output":[{"type":"web_search_call"}],"usage":{"input_tokens":1000}}`, 0.036},
 	}

@@ -13,6 +13,9 @@ const tokensPerImage = 4160
 // measure returns what the provider charges for. What the response leaves open is taken from the request.
 func (t Tariff) measure(u *wire.Usage, estimatedInput int64) order.Consumption {
 	used := order.Consumption{Input: cmp.Or(u.Input, estimatedInput), Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Breakdown: u.Breakdown}
+	if t.isSearch() {
+		return order.Consumption{Input: u.Input, Output: u.Output, Breakdown: order.Breakdown{Searches: t.Asked.Searches}}
+	}
 	if t.Basis == Requests {
 		t.measureMedia(&used, u.Input > 0)
 	}
@@ -27,6 +30,11 @@ func (t Tariff) measure(u *wire.Usage, estimatedInput int64) order.Consumption {
 		t.assumeOptions(&used)
 	}
 	return used
+}
+
+// isSearch reports whether the request is only a web search, which costs the fee that its model has for one.
+func (t Tariff) isSearch() bool {
+	return t.Basis == Requests && t.Asked != nil && t.Asked.Searches > 0 && !t.Price.OnlyPerRequest
 }
 
 // measureMedia completes the usage of a route that may report no tokens.

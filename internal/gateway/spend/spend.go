@@ -65,7 +65,7 @@ func (t Tariff) IsKnown() bool {
 		return true
 	case t.Price == nil:
 		return false
-	case t.Basis == Tokens:
+	case t.Basis == Tokens || t.isSearch():
 		return !t.Price.OnlyPerRequest
 	}
 	return t.Price.PerRequest != nil || t.countImages() > 0 && (t.Price.PerImage != nil || t.Price.ImageOutputPerM != nil)

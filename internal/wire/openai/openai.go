@@ -28,6 +28,7 @@ const (
 	InputTokens     = "openai.responses.input_tokens"
 	Compact         = "openai.responses.compact"
 	Decisions       = "openai.decisions"
+	Search          = "openai.search"
 )
 
 type api struct{ wire.CommonInputs }

@@ -35,7 +35,7 @@ var table = route.NewTable(
 	route.On(as(needsModel, Compact, wire.OpGenerate, 0), `POST:json /responses/compact`),
 	route.On(as(needsModel, Decisions, wire.OpGenerate, 0), `POST:json /decisions`),
 	// Codex's web search is in no document. Like a moderation, it takes texts for a model and generates no tokens.
-	route.On(as(needsModel, "openai.search", wire.OpModerate, correction.Tools|correction.WebSearch), `POST:json /alpha/search`),
+	route.On(as(needsModel, Search, wire.OpModerate, correction.Tools|correction.WebSearch), `POST:json /alpha/search`),
 
 	route.On(as(streams, "openai.audio.transcriptions", wire.OpTranscribe, correction.AudioInput), `POST:form /audio/transcriptions`),
 	route.On(as(needsModel, "openai.audio.translations", wire.OpTranscribe, correction.AudioInput), `POST:form /audio/translations`),
