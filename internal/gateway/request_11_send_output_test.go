@@ -116,7 +116,7 @@ func TestOutputTotals_CountAnAdvisorUnderItsOwnModel(t *testing.T) {
 
 	running := openStream(t, g, "/v1/messages?wait", chat("small", "hi", advisor, `,"stream":true`))
 	awaitOutput(t, g, "dear", 3, 1)
-	p.apply(2, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["dear"]},"reason":"test"}`)
+	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["dear"]},"reason":"test"}`)
 	running.rest(t)
 	expect("a request that the advisor's stop has ended", "dear", 3, 2400)
 	refused := send(t, g, "/v1/messages?advisor=dear", chat("small", "hi", advisor))
