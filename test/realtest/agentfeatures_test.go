@@ -59,7 +59,7 @@ func (p *searchProvider) expectSearches(t *testing.T, want int64) {
 func newSearchingCodex(model string) *realAgent {
 	agent := *realCodex
 	agent.formatUserSettings = func(setup agentSetup, mcpCommand []string) string {
-		settings := fmt.Sprintf(codexUserSettings, model, setup.provider, encodeJSON(mcpCommand))
+		settings := strings.Replace(realCodex.formatUserSettings(setup, mcpCommand), codexModel, model, 1)
 		return strings.Replace(settings, "wire_api", "supports_standalone_web_search = true\nwire_api", 1)
 	}
 	return &agent
