@@ -48,7 +48,7 @@ func TestAgentHooks_DecideUnknownEvents(t *testing.T) {
 		tool   = `{"hook_event_name": "preToolUse", "session_id": "c7", "tool_name": "Shell", "tool_input": {"command": "ls"}}`
 		shell  = `{"hook_event_name":"beforeShellExecution","conversation_id":"c7","command":"ls"}`
 		mcp    = `{"hook_event_name":"beforeMCPExecution","conversation_id":"c7","tool_name":"echo","tool_input":"{}"}`
-		prompt = "\uFEFF" + `{"hook_event_name":"beforeSubmitPrompt","conversation_id":"c7","prompt":"a forbidden phrase"}`
+		prompt = "\uFEFF" + `{"hook_event_name":"beforeSubmitPrompt","conversation_id":"c7","model":"sim-large","prompt":"a forbidden phrase"}`
 		report = `{"hook_event_name":"postToolUse","session_id":"c7","tool_name":"Shell","tool_input":{"command":"ls"}}`
 	)
 	s := startHooked(t, nil)
