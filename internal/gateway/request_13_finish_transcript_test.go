@@ -99,7 +99,7 @@ func TestRecording_HasTheTokensOfEachResponse(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), recordText)
-	send(t, g, spoken[0].path, said(spoken[0].stream, "sim: text=Yes."), "Andon-Session", "run-1")
+	send(t, g, spoken[1].path, said(spoken[1].stream, "sim: text=Yes."), "Andon-Session", "run-1")
 	p.apply(1, phraseFilter("output", "block"))
 	send(t, g, spoken[0].path, said(spoken[0].plain, `sim: text="a forbidden phrase"`), "Andon-Session", "run-1")
 	p.await("the tokens of both responses", func() bool {
