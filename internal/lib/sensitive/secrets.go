@@ -1,6 +1,11 @@
 package sensitive
 
-import "regexp"
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+)
 
 const (
 	judgedToken  = 128 // characters by which a longer token is judged
@@ -86,8 +91,8 @@ var otherRules = []Rule{
 	{Category: "openai", Regexp: `sk-[A-Za-z0-9]{48}|ek_[0-9a-f]{32}`, Check: checkToken},
 	{Category: "google", Regexp: `AIza[\w-]{35}|GOCSPX-[\w-]{28}`, Check: checkToken},
 	{Category: "databricks", Regexp: `dapi[0-9a-f]{32}`, Check: checkGeneratedToken},
-	{Category: "zai", Regexp: hexKeyID + `[A-Za-z0-9]{16}`, Check: checkKeyWithID},
-	{Category: "ollama", Regexp: hexKeyID + `[\w-]{24}`, Check: checkKeyWithID},
+	newKeyWithIDRule("zai", `[A-Za-z0-9]{16}`),
+	newKeyWithIDRule("ollama", `[\w-]{24}`),
 	{Category: "aws", Regexp: awsKeyID, Check: checkAWSKeyID},
 	{Category: "aws", Regexp: awsKeyID + `[\t ,:"']{1,4}[A-Za-z0-9+/]{40}`, Check: checkAWSKeyPair, Rest: base64, named: true},
 	{Category: "azure", Regexp: `AccountKey=[A-Za-z0-9+/]{86}`, Check: checkStorageKey, Rest: base64, named: true},
@@ -160,17 +165,37 @@ func checkGeneratedToken(before, match, after []byte) bool {
 	return checkToken(before, match, after) && isGenerated(match)
 }
 
-// hexKeyID begins the keys of Z.ai and Ollama, which have no prefix.
-const hexKeyID = `[0-9a-f]{32}\.`
+// The keys of Z.ai and Ollama have no prefix, but begin with an ID of hexadecimal digits and a dot. Their expressions
+// match only the end of that ID, because following every run of such digits makes the whole search much slower.
+const (
+	keyIDDigits  = 32
+	keyIDMatched = 3
+	keyIDLead    = keyIDDigits - keyIDMatched
+)
+
+func newKeyWithIDRule(category, secret string) Rule {
+	const format = `[0-9a-f]{%d}\.%s`
+	return Rule{
+		Category:  category,
+		Regexp:    fmt.Sprintf(format, keyIDMatched, secret),
+		Check:     checkKeyWithID,
+		lead:      keyIDLead,
+		unchecked: fmt.Sprintf(format, keyIDDigits, secret),
+	}
+}
 
 // checkKeyWithID accepts an ID, a dot and a secret. A file name or a host name that begins with a hash has the same
 // shape, and so has the ID of a trace with that of a span.
 func checkKeyWithID(before, match, after []byte) bool {
+	start := len(before) - keyIDLead
+	if start < 0 || len(bytes.TrimLeft(before[start:], "0123456789abcdef")) > 0 {
+		return false
+	}
 	secret := match[dashes.findLastRun(match):]
 	if (dashes | dots).Continues(after) || !mixesCases(secret) {
 		return false
 	}
-	return checkGeneratedToken(before, match, after)
+	return checkGeneratedToken(before[:start], slices.Concat(before[start:], match), after)
 }
 
 const awsKeyID = `(?:AKIA|ASIA|ABIA|ACCA)[A-Z0-9]{16}`

@@ -65,7 +65,7 @@ func ListRegexps(name string) (all []string) {
 func ListUnchecked(name string) (all []string) {
 	for _, r := range ListRules(name) {
 		expression := cmp.Or(r.unchecked, r.Regexp)
-		if r.lead > 0 {
+		if r.lead > 0 && r.unchecked == "" {
 			expression = formatRun(leadAlphabet, r.lead, r.lead) + "(?:" + expression + ")"
 		}
 		if r.Rest&base64 != 0 {
