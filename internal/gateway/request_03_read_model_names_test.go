@@ -89,7 +89,7 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 	if got != want {
 		t.Errorf("names: %s\nwant %s", got, want)
 	}
-	knows := order.Knows{Identity: "keys", Surface: "api", Requests: true, Related: true, Previews: true, CheckModels: true,
+	knows := order.Knows{Identity: "keys", Surface: "api", Requests: true, Related: true, Previews: true, CheckModels: true, CallModels: true,
 		Pseudonyms: b.Knows.Pseudonyms, Transcripts: order.TranscriptsOff, RecordStore: b.Knows.RecordStore}
 	if b.Knows.Pseudonyms == "" || *b.Knows != knows {
 		t.Errorf("of callers: %+v, want %+v", b.Knows, knows)

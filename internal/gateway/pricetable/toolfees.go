@@ -13,21 +13,18 @@ type toolFees struct {
 	search, fileSearch, container, image settings.Amount
 }
 
-// unlistedFees has the fees that LiteLLM 1.115.1 keeps in its code instead of its table, by litellm_provider. It takes
-// them from the price lists of OpenAI and xAI. A fee in the table replaces them.
-var unlistedFees = map[string]toolFees{
-	"openai": {fileSearch: "0.0025"},
-	"xai":    {search: "0.005"},
-}
-
-// sharesToolFees reports whether a provider charges for its tools in the same unit with every model. Google's unit
-// depends on the model, Perplexity's models search without being asked, and resellers pass on each maker's fees.
-func sharesToolFees(provider string) bool {
-	switch provider {
-	case "openai", "azure", "anthropic", "vertex_ai-anthropic_models", "xai":
-		return true
-	}
-	return false
+// sharedFees lists, by litellm_provider, the providers that charge for their tools in the same unit with every model.
+// Google's unit depends on the model, Perplexity's models search without being asked, and resellers pass on each
+// maker's fees.
+//
+// Its values are the fees that LiteLLM 1.115.1 keeps in its code instead of its table, and that it takes from the price
+// lists of OpenAI and xAI. A fee in the table replaces them.
+var sharedFees = map[string]toolFees{
+	"openai":                     {fileSearch: "0.0025"},
+	"xai":                        {search: "0.005"},
+	"azure":                      {},
+	"anthropic":                  {},
+	"vertex_ai-anthropic_models": {},
 }
 
 // sizedImageModel matches the entries with the price of one image of OpenAI's image tool, such as
@@ -39,7 +36,7 @@ func collectToolFees(models map[string]map[string]any) map[string]toolFees {
 	byProvider := map[string]toolFees{}
 	for key, fields := range models {
 		provider := readProvider(fields)
-		if !sharesToolFees(provider) {
+		if _, sharesFees := sharedFees[provider]; !sharesFees {
 			continue
 		}
 		c := &converter{Source: Source{Fields: fields, ZeroIsUnknown: true}}
@@ -54,7 +51,7 @@ func collectToolFees(models map[string]map[string]any) map[string]toolFees {
 		}
 		byProvider[provider] = fees
 	}
-	for provider, unlisted := range unlistedFees {
+	for provider, unlisted := range sharedFees {
 		fees := byProvider[provider]
 		fees.search = cmp.Or(fees.search, unlisted.search)
 		fees.fileSearch = cmp.Or(fees.fileSearch, unlisted.fileSearch)
