@@ -35,6 +35,7 @@ type toolCall struct {
 
 type hookAnswer struct {
 	Action, Decision   string
+	PermissionDecision string
 	Continue           *bool
 	HookSpecificOutput struct{ PermissionDecision string }
 }
@@ -56,6 +57,10 @@ var (
 		route: "gemini-cli", promptEvent: "BeforeAgent", callEvent: "BeforeTool",
 		ask: askAsAgent, isRefusal: func(a hookAnswer) bool { return a.Decision == "deny" },
 	}
+	copilotHook = &hook{
+		route: "copilot-cli",
+		ask:   askAsCopilot, isRefusal: func(a hookAnswer) bool { return a.Decision == "block" && a.PermissionDecision == "deny" },
+	}
 	anthropicHook = &hook{
 		route: "anthropic", promptEvent: "prompt", callEvent: "tool_call", promptNamesModel: true, callNamesModel: true,
 		ask: askAsAnthropic, isRefusal: func(a hookAnswer) bool { return a.Action == "deny" },
@@ -63,7 +68,7 @@ var (
 
 	// These agents reach the provider directly.
 	hookEndpoints = []*endpoint{
-		newHookEndpoint(claudeCodeHook), newHookEndpoint(codexHook), newHookEndpoint(geminiHook),
+		newHookEndpoint(claudeCodeHook), newHookEndpoint(codexHook), newHookEndpoint(geminiHook), newHookEndpoint(copilotHook),
 		{
 			name: "anthropic hook", channel: "anthropic_hooks", hook: anthropicHook, speaks: speaksAll, noHeaders: true,
 			configure: configureAnthropicHook, send: sendAsAgent,
@@ -169,6 +174,19 @@ func askAsAgent(ctx context.Context, in *installation, x *exchange, call *toolCa
 	if namesModel {
 		check["model"] = x.model
 	}
+	return postCheck(ctx, in, x, check)
+}
+
+// askAsCopilot names neither the event nor the model, like Copilot CLI.
+func askAsCopilot(ctx context.Context, in *installation, x *exchange, call *toolCall) (int, string, error) {
+	check := object{"sessionId": x.id, "prompt": x.describeQuestion().prompt}
+	if call != nil {
+		check = object{"sessionId": x.id, "toolName": call.name, "toolArgs": call.input}
+	}
+	return postCheck(ctx, in, x, check)
+}
+
+func postCheck(ctx context.Context, in *installation, x *exchange, check object) (int, string, error) {
 	headers := []string{"authorization", "Bearer " + x.caller.secret}
 	if x.declaresUseCase {
 		headers = append(headers, "andon-use-case", "medical")
