@@ -94,9 +94,43 @@ func TestOutage_AccountWithoutCredit(t *testing.T) {
 	w.ok(200, "GET", "/cases/t-1", "", &k)
 	hints := jsonText(k.Outage.Hints)
 	if k.Outage.Cause != order.CauseFailing || !strings.Contains(k.Outage.Says, "an empty balance or a spending cap for 30 of 30 requests") ||
-		!strings.Contains(hints, "add credit") || !strings.Contains(hints, "set on_failing on the model") {
+		!strings.Contains(hints, "add credit") || !strings.Contains(hints, "a fallback at another provider, and set on_failing on the model") {
 		t.Error(jsonText(k.Outage))
 	}
+	if len(k.Outage.Fallbacks) != 0 || !strings.Contains(k.Step.Says, "all models of a provider") {
+		t.Errorf("the case must explain why it offers no model of the same provider: %s", jsonText(k.Outage))
+	}
+}
+
+func TestOutage_FallbackAtTheSameProviderHasCredit(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	// No request has failed for its caller, so the fallback has served them.
+	noCredit := map[string]string{"cause": "429", "fault": "no_credit"}
+	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "sim-large", Count: 25, Age: 15_000, Data: noCredit})
+	w.awaitOutage("sim-large", true)
+	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
+}
+
+func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) {
+		c.Lease = time.Minute
+		c.Models = []api.Model{{Name: "big", Fallback: "small"}, {Name: "small"}}
+	})
+	g := w.gate("gw-1", true)
+	awaitModeChanges := func(n int) {
+		w.eventually(func() bool { return len(w.entriesOf("point.mode_changed")) == n })
+	}
+	g.beatAs(order.ModeObserve)
+	awaitModeChanges(1)
+	w.reportFailures("gw-1", 1, "big", 30, unavailable)
+	w.awaitOutage("big", true)
+	w.expectOutageCase("t-1", api.OutageFailing, "andon requests --model big --outcome failed")
+
+	g.beatAs(order.ModeEnforce)
+	awaitModeChanges(2)
+	w.expectOutageCase("t-1", api.OutageFailing, "andon stop big --fallback small --reason 'provider outage' --preview")
 }
 
 func TestOutage_AfterAutomaticFailover(t *testing.T) {

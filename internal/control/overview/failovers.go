@@ -22,7 +22,7 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 		if model.Outage != nil && model.Outage.State == api.OutageStopped {
 			continue // No request tries a stopped model, so ending its failover would change nothing.
 		}
-		trial := "is its next request"
+		trial := "is the model's next request"
 		if f.NextTrial.After(m.now) {
 			trial = "is at " + f.NextTrial.UTC().Format("15:04:05 UTC")
 		}

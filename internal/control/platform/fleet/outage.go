@@ -112,13 +112,17 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
 	model := c.ModelNamesLocked().Models[v.Model]
-	v.Fallbacks = c.listFallbacks(s, op, model, figures.AffectsWholeProvider())
+	v.Fallbacks = c.listFallbacks(s, op, model, c.isProviderDown(v.Model, figures))
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
 	failsOver := figures.Retried || c.Failovers(s)[v.Model] != nil
 	if figures.Error == outage.ErrorNoCredit {
 		v.Hints = append(v.Hints, api.Step{Says: "add credit or raise the spending cap of your account at provider " + v.Provider})
 	}
+	listFailed := words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed)
 	switch {
+	case c.allGatewaysObserve():
+		v.Fallbacks = nil
+		v.Step = &api.Step{Says: "all gateways are in observe mode, so Andon cannot fail over", Action: listFailed}
 	case fallbackWorks && failsOver:
 		v.State = api.OutageFailedOver
 		v.Says += ", so gateways fail over to " + model.Fallback
@@ -127,11 +131,13 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 			Action: words.ListRequests.With("--model", v.Model),
 		}
 		return
-	case len(v.Fallbacks) == 0:
+	case len(v.Fallbacks) == 0 && c.isProviderDown(v.Model, figures):
 		v.Step = &api.Step{
-			Says:   "no other working model has the same API, so there is nothing to fail over to",
-			Action: words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed),
+			Says:   "this error usually affects all models of a provider, and no other provider has a working model with the same API",
+			Action: listFailed,
 		}
+	case len(v.Fallbacks) == 0:
+		v.Step = &api.Step{Says: "no other working model has the same API, so there is nothing to fail over to", Action: listFailed}
 	case fallbackWorks:
 		v.Fallbacks = v.Fallbacks[:1]
 		v.Step = &api.Step{Says: "fail over to " + model.Fallback, Action: suggestFailover(v, model.Fallback)}
@@ -149,6 +155,32 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	}
 }
 
+// isProviderDown reports whether the other models of a model's provider must be expected to fail too. They need not if
+// one of them serves as the fallback, as happens when a spending cap applies to one model. The caller holds mu.
+func (c *Service) isProviderDown(model string, figures outage.Figures) bool {
+	neighborServes := figures.Retried && c.sharesProviderWithFallback(model)
+	return figures.AffectsWholeProvider() && !neighborServes
+}
+
+// sharesProviderWithFallback reports whether a model has a fallback on its own upstream. The caller holds mu.
+func (c *Service) sharesProviderWithFallback(model string) bool {
+	models := c.ModelNamesLocked().Models
+	fallback, exists := models[models[model].Fallback]
+	return exists && fallback.Upstream == models[model].Upstream
+}
+
+// allGatewaysObserve reports whether gateways are live and all of them are in observe mode. The caller holds mu.
+func (c *Service) allGatewaysObserve() bool {
+	found := false
+	for _, p := range c.Live() {
+		if !p.Observes {
+			return false
+		}
+		found = true
+	}
+	return found
+}
+
 // suggestSettings returns the hint on automatic failover, if a setting is missing and would help. The caller holds mu.
 func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.Step {
 	missing := figures.ListMissingSettings(c.listFailoverSettings(v.Model))
@@ -158,6 +190,9 @@ func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.S
 	names := strings.Join(missing, " and ")
 	if v.Cause == order.CauseWithdrawn { // The settings come too late for this model.
 		return []api.Step{{Says: "to fail over automatically next time, set " + names + " on your models before they are withdrawn"}}
+	}
+	if c.isProviderDown(v.Model, figures) && c.sharesProviderWithFallback(v.Model) {
+		return []api.Step{{Says: "to fail over automatically, choose a fallback at another provider, and set " + names + " on the model"}}
 	}
 	return []api.Step{{Says: "to fail over automatically, set " + names + " on the model"}}
 }
