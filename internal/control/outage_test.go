@@ -112,6 +112,17 @@ func TestOutage_FallbackAtTheSameProviderHasCredit(t *testing.T) {
 	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
 }
 
+func TestOutage_AFailingFallbackHasNotFailedOver(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) {
+		c.Models = []api.Model{{Name: "big", Fallback: "small"}, {Name: "small", Fallback: "tiny"}, {Name: "tiny"}}
+	})
+	// The callers asked for big, so no traffic.calls names small.
+	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "small", Count: 25, Age: 15_000, Data: unavailable})
+	w.awaitOutage("small", true)
+	w.expectOutageCase("t-1", api.OutageFailing, "andon stop small --fallback tiny --reason 'provider outage' --preview")
+}
+
 func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, func(c *core.Config) {

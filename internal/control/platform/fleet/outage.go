@@ -112,6 +112,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
 	model := c.ModelNamesLocked().Models[v.Model]
+	figures.Retried = figures.Retried && !c.failsForOtherModels(v.Model, figures)
 	v.Fallbacks = c.listFallbacks(s, op, model, c.isProviderDown(v.Model, figures))
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
 	failsOver := figures.Retried || c.Failovers(s)[v.Model] != nil
@@ -153,6 +154,17 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	if !failsOver {
 		v.Hints = append(v.Hints, c.suggestSettings(v, figures)...)
 	}
+}
+
+// failsForOtherModels reports whether a model is a fallback that does not fail over itself. The errors that its callers
+// get count for the model that they asked for, so its requests look as if they had been retried. The caller holds mu.
+func (c *Service) failsForOtherModels(model string, figures outage.Figures) bool {
+	for _, other := range c.ModelNamesLocked().Models {
+		if other.Fallback == model {
+			return len(figures.ListMissingSettings(c.listFailoverSettings(model))) > 0
+		}
+	}
+	return false
 }
 
 // isProviderDown reports whether the other models of a model's provider must be expected to fail too. They need not if
