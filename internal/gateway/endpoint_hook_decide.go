@@ -32,8 +32,11 @@ func (s *hookStage) decide(c *call, rl *ruleset.Ruleset) *reason {
 	if mayContinue {
 		s.rememberSession(c)
 	}
-	if len(v.Shadow) > 0 && !s.isModelCall() {
-		x.limits.shadow(c, rl)
+	if len(v.Shadow) == 0 {
+		return nil
+	}
+	x.limits.shadow(c, rl)
+	if !s.isModelCall() {
 		x.signals.observeRequest(c, rl)
 	}
 	return nil
@@ -60,6 +63,11 @@ func (s *hookStage) narrow(c *call, rl *ruleset.Ruleset, now correction.Span, v 
 	v.Guards = v.Guards[:0] // The disabled tools that the check calls are among the refusals.
 	v.Filters = slices.DeleteFunc(v.Filters, s.skipsFilter)
 	v.Shadow = slices.DeleteFunc(v.Shadow, s.skipsFilter)
+	if s.isModelCall() { // The checks of prompts and tool calls already count for all other corrections.
+		v.Shadow = slices.DeleteFunc(v.Shadow, func(r *correction.Rule) bool {
+			return len(r.Correction.Scope.Models) == 0 || !refusesEveryStep(r)
+		})
+	}
 	if !s.channel.Precheck {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/gateway/settings"
 	"andon/internal/wire/hook"
 )
 
@@ -64,6 +65,19 @@ func TestAgentHooks_AStopOfAModelReachesGeminiCLI(t *testing.T) {
 
 	s.expect("llm_request.model", hook.GeminiCLI, formatModelCall("s", "", 1))
 	s.expect("session_id", hook.GeminiCLI, formatModelCall("", "sim-small", 1))
+}
+
+func TestAgentHooks_ObserveModeRecordsAStopOfGeminiCLIsModel(t *testing.T) {
+	t.Parallel()
+	s := startHooked(t, func(c *Config) { c.Mode = settings.Observe })
+	s.apply(1, hookCorrection("access", `"mode":"block"`))
+	id := s.apply(1, stopToFallback)
+	s.expect("", hook.GeminiCLI, formatModelCall("s", "sim-small", 1))
+	s.expect("", hook.GeminiCLI, formatModelCall("s", "sim-large", 1))
+	report := awaitReport(s.plane, s.g, 1)
+	if got := report.Corrections; len(got) != 1 || got[0].ID != id || got[0].Requests != 1 {
+		t.Errorf("got %+v, want only one request for %s", got, id)
+	}
 }
 
 func TestAgentHooks_ACallToAModelIsNoStep(t *testing.T) {

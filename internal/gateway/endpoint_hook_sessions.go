@@ -119,7 +119,7 @@ func (s *hookStage) continuesSession(c *call) bool {
 }
 
 // isModelCall reports whether an agent only asks if it may call a model. Such a check is no step of the session, so
-// it is not filtered, paused or transcribed, and recorded only if it is refused. s may be nil.
+// it is not filtered, paused or transcribed, and recorded only if a correction refuses it or would. s may be nil.
 func (s *hookStage) isModelCall() bool { return s != nil && s.check.Event == hook.ModelCall }
 
 // noteUnknownModel tells the control plane that corrections on a model have missed the check.

@@ -207,7 +207,7 @@ const unknownModelName = "(unknown)"
 // traffic, because no model was called.
 func (s *hookStage) finish(c *call) {
 	x := s.x
-	if s.isModelCall() && x.outcome.result == resultOK {
+	if s.isModelCall() && x.outcome.result == resultOK && len(x.outcome.shadows) == 0 {
 		return
 	}
 	if x.outcome.result == resultRejected {
