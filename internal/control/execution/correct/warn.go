@@ -30,6 +30,7 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	})
 	out = append(out, c.preview.BesideOthers(cor, as.id)...)
 	out = append(out, c.preview.WarnOfScripts(ctx, cor, as.id)...)
+	out = append(out, c.preview.WarnOfUnseenModels(ctx, cor)...)
 	if v == nil {
 		out = append(out, c.preview.RecordedWarnings(ctx, *cor)...)
 	} else {

@@ -93,15 +93,20 @@ func (c *Service) listUseDoubts(s *state.State, cor *correction.Correction, uses
 	}
 	if len(tools) > 0 {
 		doubts = append(doubts, api.Doubt{Code: api.DoubtUnlistedTool, Action: suggestDisabling(*cor, tools),
-			Text: "In the last 24 hours, agents in this correction's scope called " + nameUses(tools) + ", which it does not disable " +
-				"although the name suggests a feature that it does. Disable such a tool by its name, or exempt it if it is harmless."})
+			Text: "In the last 24 hours, agents in this correction's scope called " + nameUses(tools) + ", which Andon does not refuse. " +
+				"By its name, such a tool may give them a disabled feature. Disable the tool too, or exempt it if it is harmless."})
 	}
 	return doubts
 }
 
 // missesTool reports whether a tool seems to give a feature that a correction disables, and still runs in its scope.
 func (c *Service) missesTool(s *state.State, cor *correction.Correction, tool string) bool {
-	if !slices.Contains(cor.Params.Disable, agenttool.GuessFeature(tool)) || disablesTool(cor, tool) || exemptsTool(cor, tool) {
+	return slices.Contains(cor.Params.Disable, agenttool.GuessFeature(tool)) && c.allowsTool(s, cor, tool)
+}
+
+// allowsTool reports whether a tool still runs in a correction's scope, although the correction does not exempt it.
+func (c *Service) allowsTool(s *state.State, cor *correction.Correction, tool string) bool {
+	if disablesTool(cor, tool) || exemptsTool(cor, tool) {
 		return false
 	}
 	now := c.EarliestNow()

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
@@ -19,9 +20,9 @@ import (
 const typedDims = correction.CallerDims &^ correction.DimCountries
 
 // NamesUnknownValues reports whether a correction has names or texts that neither an API key nor a reported agent
-// session shows to exist.
-func NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
-	return namesCallers(cor) && !areCallersKnown(s, cor) || namesContent(cor)
+// session shows to exist, or models that no gateway lists. The caller holds the core's lock.
+func (c *Service) NamesUnknownValues(s *state.State, cor *correction.Correction) bool {
+	return namesCallers(cor) && !areCallersKnown(s, cor) || namesContent(cor) || c.fleet.NamesUnlistedModels(cor)
 }
 
 // namesCallers reports whether a correction restricts only the callers that have the values in its scope.
@@ -81,6 +82,9 @@ func (c *Service) FindUnseen(ctx context.Context, cor *correction.Correction) (u
 			return unseen, isFinal
 		}
 	}
+	if unseen, isFinal = c.findUnseenModels(ctx, cor); unseen != "" {
+		return unseen, isFinal
+	}
 	if namesContent(cor) {
 		return c.findUnseenContent(ctx, cor)
 	}
@@ -115,6 +119,34 @@ func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correct
 		return "No request has matched this correction yet, and the gateways' records do not show whether its callers exist." + advice, isFinal
 	}
 	return "Andon has never seen a caller that this correction names." + advice, true
+}
+
+// findUnseenModels looks for a check of any caller that names one of a correction's models, unless a gateway lists one.
+func (c *Service) findUnseenModels(ctx context.Context, cor *correction.Correction) (unseen string, isFinal bool) {
+	if !core.Read(c.Core, func(*state.State) bool { return c.fleet.NamesUnlistedModels(cor) }) {
+		return "", true
+	}
+	scope := correction.Scope{Models: cor.Scope.Models}
+	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Reason: "look for the models"}
+	v, err := c.Preview(ctx, &block)
+	if err == nil && hasCallers(&v) {
+		return "", true
+	}
+	unseen = "No gateway lists the model " + nameUses(cor.Scope.Models) + ", and Andon found no check at a hook that names it. " +
+		"Compare the name with the models of recent requests."
+	return unseen, err == nil && hasAllAnswers(&v)
+}
+
+// WarnOfUnseenModels warns if only hooks could enforce a correction, and no check has named its models. The caller must
+// not hold the core's lock.
+func (c *Service) WarnOfUnseenModels(ctx context.Context, cor *correction.Correction) []api.Warning {
+	ctx, cancel := context.WithTimeout(ctx, combinedTime)
+	defer cancel()
+	unseen, isFinal := c.findUnseenModels(ctx, cor)
+	if unseen == "" || !isFinal {
+		return nil
+	}
+	return []api.Warning{{Code: "reaches_nobody", Field: "scope.models", Detail: unseen}}
 }
 
 func hasCallers(v *api.Preview) bool {

@@ -1,10 +1,12 @@
 package probes_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/gateway"
 )
 
@@ -57,4 +59,56 @@ func TestAssessment_OnlyAFilterMissesThePromptBeforeACheckOfTheModel(t *testing.
 	in.awaitVerdict(filter, api.VerdictDoubtful)
 	in.expectDoubts(filter, api.DoubtUnknownModel)
 	in.expectDoubts(in.apply("stop", `{"level":"L3"}`, `{"models":["sim-large"]}`))
+}
+
+func TestAssessment_AModelThatNoCheckHasNamedIsADoubt(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) {
+		c.Hooks.Agents = true
+		c.Upstreams = nil
+		c.Models = nil
+	}
+	g := in.gateways("gw-1")[0]
+	prompt := func(model string) {
+		post(g, key, "/andon/hooks/codex", `{"hook_event_name":"UserPromptSubmit","session_id":"s-1","prompt":"hello","model":"`+model+`"}`)
+	}
+	stop := func(model string) string { return in.apply("stop", `{"level":"L3"}`, `{"models":["`+model+`"]}`) }
+	isWarned := func(model string) bool {
+		asked := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Reason: "r",
+			Scope: correction.Scope{Models: []string{model}}}
+		warnings := ask[api.Preview](in, "POST", "/corrections/preview", asked).Warnings
+		return slices.ContainsFunc(warnings, func(w api.Warning) bool { return w.Code == "reaches_nobody" })
+	}
+	prompt("agent-model")
+	in.awaitRecorded(1)
+	if isWarned("agent-model") {
+		t.Error("a stop has a warning, although a check has named its model")
+	}
+	in.expectDoubts(stop("agent-model"))
+
+	in.await("a warning about a mistyped model", func() bool { return isWarned("agent-modle") })
+	mistyped := stop("agent-modle")
+	in.expectDoubts(mistyped, api.DoubtNeverMatched)
+	prompt("agent-modle")
+	in.awaitVerdict(mistyped, api.VerdictVerified)
+}
+
+func TestAssessment_AnotherSpellingOfAnMCPToolIsADoubtUntilItIsDisabled(t *testing.T) {
+	t.Parallel()
+	in, key := installServing(t)
+	in.configure = func(c *gateway.Config) { c.Hooks.Agents = true }
+	g := in.gateways("gw-1")[0]
+	id := in.apply("capability", `{"disable":["tool:mcp__github__push"]}`, `{"all":true}`)
+	in.expectDoubts(id)
+
+	post(g, key, "/andon/hooks/copilot-cli", `{"sessionId":"s-1","toolName":"github-push","toolArgs":{}}`)
+	post(g, key, "/andon/hooks/gemini-cli", `{"hook_event_name":"BeforeTool","session_id":"s-2","tool_name":"mcp_github_push","tool_input":{}}`)
+	in.await("a doubt that names both spellings and suggests a command", func() bool {
+		return slices.ContainsFunc(in.assess(id).Doubts, func(d api.Doubt) bool {
+			return d.Code == api.DoubtUnlistedTool && d.Action != nil && strings.Contains(d.Text, `"github-push", "mcp_github_push"`)
+		})
+	})
+	in.apply("capability", `{"disable":["tool:github-push","tool:mcp_github_push"]}`, `{"all":true}`)
+	in.expectDoubts(id)
 }

@@ -11,7 +11,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/store"
@@ -50,7 +49,7 @@ func (c *Service) addScopeDoubt(s *state.State, found *fleet.Findings, r *state.
 // needsTrafficCheck reports whether only recorded requests can show that a correction's names exist. The caller holds
 // both locks.
 func (c *Service) needsTrafficCheck(s *state.State, r *state.Record) bool {
-	if c.seen[r.ID] || !preview.NamesUnknownValues(s, &r.Correction) {
+	if c.seen[r.ID] || !c.preview.NamesUnknownValues(s, &r.Correction) {
 		return false
 	}
 	if c.fleet.HasMatched(r.ID) {

@@ -22,6 +22,7 @@ type toolNames struct {
 	isChecked bool
 	offered   []string
 	mistyped  map[string]string // the text of a doubt, by name
+	spellings []string          // other names under which agents have used its MCP tools
 }
 
 func (t *toolNames) addFindings(offered []string, mistyped map[string]string) {
@@ -63,6 +64,30 @@ func (c *Service) checkToolNames(ctx context.Context, cor *correction.Correction
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.standingOf(r).tools.addFindings(offered, mistyped)
+	})
+}
+
+// checkSpellings looks for agents that call a correction's MCP tools by other names. The caller holds no lock.
+func (c *Service) checkSpellings(ctx context.Context, cor *correction.Correction) {
+	if len(cor.Tools()) == 0 {
+		return
+	}
+	c.Priority.Yield(ctx)
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	used := c.preview.FindOtherSpellings(ctx, cor)
+	if len(used) == 0 {
+		return
+	}
+	c.View(func(s *state.State) {
+		r := s.Correction(cor.ID)
+		if r.EndRecorded() {
+			return
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		tools := &c.standingOf(r).tools
+		tools.spellings = slicesx.AppendUnique(tools.spellings, used...)
 	})
 }
 

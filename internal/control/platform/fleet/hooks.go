@@ -31,6 +31,18 @@ func listHookChannels(gateways []*Point) (hooks []effect.Channel) {
 	return hooks
 }
 
+// NamesUnlistedModels reports whether a correction names only models that no gateway lists, while hooks accept any name.
+// Only recorded checks can then show that a name is not mistyped. The caller holds mu.
+func (c *Service) NamesUnlistedModels(cor *correction.Correction) bool {
+	if len(cor.Scope.Models) == 0 || len(c.ListHookChannels()) == 0 {
+		return false
+	}
+	isIncluded := func(m order.ModelNames) bool { return effect.IncludesModel(cor, &m) }
+	return !slices.ContainsFunc(c.ordered, func(p *Point) bool {
+		return slicesx.Overlap(p.Models, cor.Scope.Models) || slices.ContainsFunc(p.names, isIncluded)
+	})
+}
+
 // ListHookWarnings says where checks get something else from a correction than requests to a proxy do, although that
 // is no gap. The caller holds mu.
 func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (warnings []api.Warning) {
@@ -104,16 +116,15 @@ func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correctio
 	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, misses) {
 		return ""
 	}
-	const problem = "Some checks at hooks name no model. Gemini CLI names it only after a prompt, and only with the newest hook settings. " +
-		"Claude Code does so only from its first tool call on, Copilot CLI never does, and Claude Enterprise may leave it out. " +
-		"This correction depends on the model, so it misses those checks. "
+	const problem = "Some checks at hooks name no model, so this correction misses them. Copilot CLI never names its model, " +
+		"Claude Code and Gemini CLI do not name it with a prompt, and Claude Enterprise may leave it out. "
 	if !canIncludeUnknownModel(cor) {
 		return problem + "To restrict them too, apply it without a condition on the model."
 	}
 	if c.hasTwinForUnknownModel(s, cor) {
 		return ""
 	}
-	return problem + "To restrict them too, whichever model they use, apply it with --unknown include."
+	return problem + "To restrict them too, apply it with --unknown include. That also affects these agents when they use other models."
 }
 
 func canIncludeUnknownModel(cor *correction.Correction) bool {
