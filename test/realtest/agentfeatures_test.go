@@ -145,7 +145,9 @@ func TestAgentFeatures_AStopOfAModelReachesGeminiCLI(t *testing.T) {
 	if requests := runJSON[struct{ Requests []order.RecordedRequest }](t, h.andon, "requests").Requests; len(requests) != 2 {
 		t.Errorf("A prompt and a tool call have left the records %+v.", requests)
 	}
-	h.andon.awaitVerdict(t, other, api.VerdictVerified)
+	if doubts := h.andon.awaitVerdict(t, other, api.VerdictDoubtful); len(doubts) != 1 || doubts[0].Code != api.DoubtNeverMatched {
+		t.Errorf("The stop of a model that no check has named has the doubts %+v.", doubts)
+	}
 
 	id := h.andon.correct(t, "stop", "gemini-3.1-pro-preview")
 	task := h.provider.addTask(h.mark("shell"))
