@@ -219,6 +219,10 @@ type Params struct {
 
 	Instruct *Instruction `json:"instruct,omitzero"`
 
+	// With filter: the sets of built-in rules for dangerous tool calls (sql, shell, cloud or git). Each gateway applies
+	// its own rules instead of the sets' patterns, which the filter still has for older gateways.
+	Ready []string `json:"ready,omitempty"`
+
 	// Disables every tool whose name starts with one of these. It can stand alone or beside disable, whose entries
 	// "tool:PREFIX*" the control plane moves here.
 	DisablePrefixes []string `json:"disable_prefixes,omitempty"`

@@ -20,6 +20,7 @@ const (
 type CalledTool struct {
 	Name      string   `json:"name"`
 	Matched   []string `json:"matched"`            // the sets of built-in patterns that its arguments matched
+	Rules     []string `json:"rules,omitempty"`    // the names of the built-in rules that they matched
 	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large
 }
 

@@ -14,6 +14,7 @@ import (
 type Call struct {
 	ID, Name  string
 	Arguments jsontext.Value // usually a JSON object, but a model can write anything
+	Folder    string         // the working folder in which the agent would run it, if a hook has said so
 
 	shell bool // OpenAI's shell tool, which calls its argument "commands"
 }
