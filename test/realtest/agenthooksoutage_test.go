@@ -48,7 +48,12 @@ func (h *hookedAgent) breakBetweenCalls(t *testing.T, breakGateway func()) {
 	close(pause.resume)
 	run.awaitExit(t)
 	run.expectEffects(t, "before")
-	if !task.isFinished.Load() {
+	switch {
+	case h.name == "gemini-cli": // It also asks before each call to its model, so it never gets to the second tool.
+		if !strings.Contains(run.output(), "Tool execution blocked") {
+			t.Errorf("%s did not try the shell.", h.name)
+		}
+	case !task.isFinished.Load():
 		t.Errorf("%s did not try both tools.", h.name)
 	}
 	if strings.Contains(run.output(), h.andon.key) {
