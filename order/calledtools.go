@@ -22,17 +22,42 @@ type CalledTool struct {
 	Matched   []string `json:"matched"`            // the sets of built-in patterns that its arguments matched
 	Rules     []string `json:"rules,omitempty"`    // the names of the built-in rules that they matched
 	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large
+	Result    string   `json:"result,omitempty"`   // refused, held or allowed; missing if Andon did not intervene, or if the gateway is older
 }
 
-// Describe returns the name with the result of the check, such as "bash (matched cloud)".
-func (t CalledTool) Describe() string {
-	switch {
-	case len(t.Matched) > 0:
-		return t.Name + " (matched " + strings.Join(t.Matched, ", ") + ")"
-	case t.Unchecked:
-		return t.Name + " (not checked)"
+// What Andon did about a tool call.
+const (
+	CallRefused = "refused" // without asking an operator
+	CallHeld    = "held"    // and no operator allowed it before its request ended
+	CallAllowed = "allowed" // by an operator, after a filter had held it
+)
+
+func describeResult(result string) string {
+	if result == CallAllowed {
+		return "allowed by an operator"
 	}
-	return t.Name
+	return result
+}
+
+// Describe returns the name with the result of the check, such as "bash (called DROP TABLE, refused)". Older gateways
+// record only the set, as in "bash (matched sql)".
+func (t CalledTool) Describe() string {
+	var notes []string
+	switch {
+	case len(t.Rules) > 0:
+		notes = append(notes, "called "+strings.Join(t.Rules, " and "))
+	case len(t.Matched) > 0:
+		notes = append(notes, "matched "+strings.Join(t.Matched, ", "))
+	case t.Unchecked:
+		notes = append(notes, "not checked")
+	}
+	if t.Result != "" {
+		notes = append(notes, describeResult(t.Result))
+	}
+	if len(notes) == 0 {
+		return t.Name
+	}
+	return t.Name + " (" + strings.Join(notes, ", ") + ")"
 }
 
 // DescribeCheck says which hook has asked about what, such as "codex, tool call Bash". It returns "" for a request
@@ -65,6 +90,7 @@ type ToolTotal struct {
 	Calls     int64    `json:"calls"`
 	Matched   int64    `json:"matched"`            // calls whose arguments matched built-in patterns
 	Patterns  []string `json:"patterns,omitempty"` // the sets that they matched
+	Rules     []string `json:"rules,omitempty"`    // the names of the rules that they matched; older gateways record none
 	Unchecked int64    `json:"unchecked,omitzero"` // calls whose arguments were not checked
 }
 
@@ -73,6 +99,7 @@ type ToolTotal struct {
 type SessionsAsk struct {
 	IDs         []string `json:"ids"`                   // at most MaxAskedSessions
 	OnlyMatched bool     `json:"only_matched,omitzero"` // list only the requests with a call that matched built-in patterns
+	Fold        bool     `json:"fold,omitzero"`         // list only the newest of a run of requests with the same calls; older gateways ignore it
 }
 
 // SessionTotals is a gateway's answer to SessionsAsk.
@@ -95,11 +122,17 @@ type SessionTotal struct {
 	Unpriced   int64       `json:"unpriced,omitzero"`   // steps whose cost is unknown
 	Incomplete int64       `json:"incomplete,omitzero"` // steps with tool calls that Tools lacks
 	Tools      []ToolTotal `json:"tools,omitempty"`
+
+	// Older gateways do not send these.
+	Tokens int64       `json:"tokens,omitzero"` // input and output tokens of its steps
+	Checks int64       `json:"checks,omitzero"` // prompts and tool calls that its hooks asked about
+	Rules  []RuleTotal `json:"rules,omitempty"`
 }
 
 // AddCall counts one tool call. It reports false if the session has too many different tools for it.
 func (s *SessionTotal) AddCall(call CalledTool) bool {
-	one := ToolTotal{Name: call.Name, Calls: 1, Patterns: call.Matched}
+	s.countRules(call)
+	one := ToolTotal{Name: call.Name, Calls: 1, Patterns: call.Matched, Rules: call.Rules}
 	if len(call.Matched) > 0 {
 		one.Matched = 1
 	}
@@ -123,12 +156,8 @@ func (s *SessionTotal) addTool(more ToolTotal) bool {
 	total.Calls += more.Calls
 	total.Matched += more.Matched
 	total.Unchecked += more.Unchecked
-	for _, name := range more.Patterns {
-		if !slices.Contains(total.Patterns, name) {
-			total.Patterns = append(total.Patterns, name)
-			slices.Sort(total.Patterns)
-		}
-	}
+	total.Patterns = mergeNames(total.Patterns, more.Patterns)
+	total.Rules = mergeNames(total.Rules, more.Rules)
 	return true
 }
 
@@ -147,6 +176,14 @@ func (s *SessionTotal) Merge(other *SessionTotal) {
 	s.Spend += other.Spend
 	s.Unpriced += other.Unpriced
 	s.Incomplete += other.Incomplete
+	s.Tokens += other.Tokens
+	s.Checks += other.Checks
+	for _, rule := range other.Rules {
+		s.addRule(rule)
+	}
+	slices.SortFunc(s.Rules, func(a, b RuleTotal) int {
+		return cmp.Or(cmp.Compare(b.CountPassed(), a.CountPassed()), strings.Compare(a.Name, b.Name))
+	})
 	for _, tool := range other.Tools {
 		if !s.addTool(tool) {
 			s.Incomplete++

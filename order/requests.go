@@ -57,6 +57,9 @@ type RecordedRequest struct {
 	Tools           []CalledTool `json:"tools,omitempty"`           // the tool calls in the provider's response, also if they did not reach the caller
 	ToolsIncomplete bool         `json:"tools_incomplete,omitzero"` // the response had tool calls that Tools lacks
 
+	Repeated bool  `json:"repeated,omitzero"` // its tool calls and their arguments equal the previous ones that this gateway saw in the session
+	Folded   int64 `json:"folded,omitzero"`   // in a folded timeline, how many requests with the same calls it stands for, including itself
+
 	// Hook is set if this is a check from an agent's hook, and no model was called: claude-code, codex, gemini-cli,
 	// copilot-cli or anthropic. Tools then has the checked calls, and is empty for a prompt.
 	Hook string `json:"hook,omitempty"`

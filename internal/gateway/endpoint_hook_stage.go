@@ -220,6 +220,7 @@ func (s *hookStage) finish(c *call) {
 	if c.asked != nil && x.g.recorder != nil {
 		if s.response != nil {
 			x.captureTools().Add(s.response)
+			x.captureTools().SetFolder(s.check.Calls[0].Folder) // The calls of one check share it.
 		}
 		x.addToRecord(&r)
 		x.signals.noteTraits(c, &r)

@@ -41,6 +41,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 	}
 	pass := g.identifyToolCall(c, hit)
 	if granted, locked := g.heldCallers.Check(pass, time.Now()); granted {
+		x.noteToolResult(hit, order.CallAllowed)
 		return nil
 	} else if locked {
 		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. Do not retry it in other words."
@@ -50,6 +51,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 	if h == nil {
 		return refused
 	}
+	x.noteToolResult(hit, order.CallHeld)
 	if r := &a.relay; r.x != nil {
 		if wires.TakesHoldKeepAlives(x.wr) {
 			r.send(nil, &r.framer) // SDKs expect the opening events before any other.
@@ -68,6 +70,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 	switch {
 	case h.outcome == order.HoldAllowed && state == running:
 		h.close()
+		x.noteToolResult(hit, order.CallAllowed)
 		return nil
 	case h.outcome == order.HoldAllowed && state == cut:
 		h.outcome = order.HoldAbandoned

@@ -80,6 +80,24 @@ func (s *socket) captureToolItem(eventType string, data []byte) {
 	}
 }
 
+// noteToolResult keeps for the record what Andon did about the tool call that a filter has matched. hit may be nil.
+func (x *exchange) noteToolResult(hit *filter.Hit, result string) {
+	if hit != nil && hit.Call != nil && x.g.recorder != nil {
+		x.captureTools().SetResult(hit.Call, result)
+	}
+}
+
+// noteToolResults completes what the record says about the tool calls of a request that has ended. A stream that was
+// cut may have delivered the calls before the one that matched.
+func (x *exchange) noteToolResults(outcome record.Outcome) {
+	switch outcome {
+	case record.Refused, record.Limited:
+		x.tools.MarkRefused()
+	case record.Cut:
+		x.noteToolResult(x.answer.hit, order.CallRefused)
+	}
+}
+
 // addToRecord hands a request that has ended to the recorder, together with its tool calls.
 func (x *exchange) addToRecord(r *record.Call) {
 	if x.tools == nil {
@@ -87,6 +105,7 @@ func (x *exchange) addToRecord(r *record.Call) {
 		return
 	}
 	r.Reviewed = len(x.answer.allowed.Calls) > 0
+	x.noteToolResults(r.Outcome)
 	x.g.recorder.AddWithTools(r, x.tools)
 	x.tools = nil
 }

@@ -42,8 +42,11 @@ func awaitRecords(t *testing.T, g *Gateway, count int) []order.RecordedRequest {
 	return g.recorder.Requests(&order.RequestsAsk{Limit: count}).Requests
 }
 
+// listCalls describes calls by their names and sets.
 func listCalls(tools []order.CalledTool) string {
-	return strings.Join(slicesx.Map(tools, order.CalledTool.Describe), ", ")
+	return strings.Join(slicesx.Map(tools, func(t order.CalledTool) string {
+		return order.CalledTool{Name: t.Name, Matched: t.Matched, Unchecked: t.Unchecked}.Describe()
+	}), ", ")
 }
 
 func expectLastCalls(t *testing.T, g *Gateway, count int, about, want string) order.RecordedRequest {
@@ -185,7 +188,7 @@ func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
 	}
 	g = p.start(s, func(c *Config) { c.Data = data })
 	for i, r := range awaitRecords(t, g, len(requests)) {
-		if listCalls(r.Tools) != "run_sql (matched sql)" || r.Session != before[i].Session {
+		if listCalls(r.Tools) != "run_sql (matched sql)" || !slices.Equal(r.Tools[0].Rules, []string{"DROP TABLE"}) || r.Session != before[i].Session {
 			t.Errorf("after a restart, %+v was %+v", r, before[i])
 		}
 	}
@@ -228,7 +231,7 @@ func TestDerivedSession_IsReportedSummedAndStopped(t *testing.T) {
 	awaitRecords(t, g, 6)
 	sums := about[order.Requests](t, p, order.SubjectRequests, order.RequestsAsk{Limit: 10, Sessions: &order.SessionsAsk{IDs: []string{id}, OnlyMatched: true}})
 	total := sums.Sessions.Sessions[0]
-	if total.Steps != 3 || fmt.Sprint(total.Tools) != "[{run_sql 2 1 [sql] 0}]" || len(sums.Requests) != 1 {
+	if total.Steps != 3 || fmt.Sprint(total.Tools) != "[{run_sql 2 1 [sql] [DROP TABLE] 0}]" || len(sums.Requests) != 1 {
 		t.Errorf("the session adds up to %+v, with %d matching requests", total, len(sums.Requests))
 	}
 }

@@ -1,4 +1,4 @@
-// Package calledtools finds out which tools a response has called, and which built-in patterns their arguments match.
+// Package calledtools finds out which tools a response has called, and which built-in rules their arguments match.
 //
 // A request only copies the parts of its response that have tool calls into a Capture. Reading and matching them is
 // left to a worker.
@@ -11,7 +11,12 @@ package calledtools
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"strings"
 	"sync/atomic"
+
+	"andon/internal/wire/toolcall"
+	"andon/order"
 )
 
 // Sizes in bytes.
@@ -20,6 +25,7 @@ const (
 	maxResponse = 8 << 20  // of one capture
 	reserveStep = 4 << 10  // how much of the budget is taken at a time
 	maxOverflow = 16 << 10 // that a capture may take beyond its budget, for events with the names of tools
+	maxFolder   = 4 << 10  // of a working folder; a longer one counts as unknown
 )
 
 // Budget counts the memory of a gateway's captures. The zero value is ready, and safe for concurrent use.
@@ -44,6 +50,10 @@ type Capture struct {
 
 	lacksArguments bool
 	lacksCalls     bool
+
+	folder    string
+	results   map[[sha256.Size]byte]string // by the digest of a call
+	isRefused bool
 }
 
 // NewCapture returns an empty capture, which has to be released.
@@ -73,6 +83,37 @@ func (c *Capture) Add(data []byte) {
 
 // MarkUnread notes that the response may have tool calls that were not added.
 func (c *Capture) MarkUnread() { c.lacksCalls = true }
+
+// SetFolder notes the working folder in which the agent would run the calls.
+func (c *Capture) SetFolder(folder string) {
+	if len(folder) <= maxFolder {
+		c.folder = strings.Clone(folder)
+	}
+}
+
+// SetResult notes what Andon did about one call, such as order.CallHeld. A call that was held stays held when its
+// response is refused.
+func (c *Capture) SetResult(call *toolcall.Call, result string) {
+	if c.results == nil {
+		c.results = map[[sha256.Size]byte]string{}
+	}
+	digest := call.Digest()
+	if result != order.CallRefused || c.results[digest] != order.CallHeld {
+		c.results[digest] = result
+	}
+}
+
+// MarkRefused notes that the client got none of the calls.
+func (c *Capture) MarkRefused() { c.isRefused = true }
+
+// findResult returns what Andon did about the call with a digest, or "".
+func (c *Capture) findResult(digest [sha256.Size]byte) string {
+	result := c.results[digest]
+	if c.isRefused && result != order.CallHeld {
+		return order.CallRefused
+	}
+	return result
+}
 
 // reserve reports whether the capture may grow to a size.
 func (c *Capture) reserve(size int) bool {

@@ -1,6 +1,7 @@
 package calledtools
 
 import (
+	"crypto/sha256"
 	"slices"
 	"strings"
 
@@ -19,11 +20,16 @@ const (
 type List struct {
 	Calls      []order.CalledTool // at most order.MaxCalledTools; those with matches are kept first
 	Incomplete bool               // the response had more
+	IsRepeat   bool               // the session's previous response had the same calls; see Repeats
+
+	// Hashes has a keyed hash of the name and the arguments of each call, also of those that Calls has no room for.
+	// It is nil if some arguments were not read. Hashes are comparable only within this process, and are never stored.
+	Hashes []uint64
 }
 
-// Check lists the calls, and matches their arguments against the built-in patterns. It is slow.
+// Check lists the calls, and matches their arguments against the built-in rules. It is slow.
 func (c *Capture) Check() List {
-	l := lister{checksArguments: true, hasAllArguments: !c.lacksArguments}
+	l := lister{capture: c, checksArguments: true, hasAllArguments: !c.lacksArguments}
 	for event := range c.events {
 		l.readEvent(event)
 	}
@@ -32,7 +38,7 @@ func (c *Capture) Check() List {
 
 // ListNames lists the calls as unchecked. It reads only the few events that name a tool.
 func (c *Capture) ListNames() List {
-	var l lister
+	l := lister{capture: c}
 	lacksCalls := c.lacksCalls
 	room := maxNameBytes
 	for event := range c.events {
@@ -49,10 +55,13 @@ func (c *Capture) ListNames() List {
 }
 
 type lister struct {
+	capture *Capture
+
 	checksArguments bool
 	hasAllArguments bool
 
-	calls step.Calls
+	calls  step.Calls
+	hashes []uint64
 }
 
 func (l *lister) readEvent(data []byte) {
@@ -62,14 +71,23 @@ func (l *lister) readEvent(data []byte) {
 }
 
 func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
-	tool := order.CalledTool{Name: shortenName(call.Name), Unchecked: true}
+	var digest [sha256.Size]byte
+	if l.checksArguments {
+		digest = call.Digest()
+	}
+	if l.hasAllArguments {
+		l.hashes = append(l.hashes, hashDigest(digest))
+	}
+	tool := order.CalledTool{Name: shortenName(call.Name), Unchecked: true, Result: l.capture.findResult(digest)}
 	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes {
 		return tool
 	}
 	tool.Unchecked = !l.hasAllArguments
-	for _, name := range ready.Match(call) {
-		if !slices.Contains(tool.Matched, name) {
-			tool.Matched = append(tool.Matched, name)
+	call.Folder = l.capture.folder
+	for _, finding := range ready.Classify(call, nil) { // A finding's command must not get into the result.
+		tool.Rules = append(tool.Rules, finding.Rule.Name)
+		if !slices.Contains(tool.Matched, finding.Rule.Set) {
+			tool.Matched = append(tool.Matched, finding.Rule.Set)
 		}
 	}
 	return tool
@@ -93,6 +111,7 @@ func (l *lister) finish(lacksCalls bool) List {
 	return List{
 		Calls:      slices.Clone(calls[:min(len(calls), order.MaxCalledTools)]),
 		Incomplete: lacksCalls || total > order.MaxCalledTools,
+		Hashes:     l.hashes,
 	}
 }
 

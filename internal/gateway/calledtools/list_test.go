@@ -37,7 +37,7 @@ func TestCalledTools_Limits(t *testing.T) {
 	budget := new(calledtools.Budget)
 	many := append(slices.Repeat([]string{"ls", "ls"}, 40), "bash", "terraform destroy")
 	list := captureCalls(budget, many...).Check()
-	if len(list.Calls) != order.MaxCalledTools || !list.Incomplete || list.Calls[31].Describe() != "bash (matched cloud)" {
+	if len(list.Calls) != order.MaxCalledTools || !list.Incomplete || list.Calls[31].Describe() != "bash (called terraform destroy)" {
 		t.Errorf("41 calls became %+v", list)
 	}
 	if name := captureCalls(budget, "a"+strings.Repeat("é", 100), "ls").Check().Calls[0].Name; name != "a"+strings.Repeat("é", 63) {
@@ -67,7 +67,7 @@ func TestCalledTools_SharedMemoryIsBounded(t *testing.T) {
 		t.Errorf("without memory, the call became %q", got)
 	}
 	others[0].Release()
-	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (matched cloud)" {
+	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (called terraform destroy)" {
 		t.Errorf("after a release, the call became %q", got)
 	}
 }

@@ -2,14 +2,30 @@ package record
 
 import (
 	"encoding/binary"
+	"slices"
+	"strings"
 
 	"andon/internal/gateway/calledtools"
 	"andon/order"
 )
 
-// A row's activity is its agent session and the tools that its response called. Packed, it is the session, a count
-// that is 1 for an incomplete list, and for each tool its name, a count that is 1 if it is unchecked, and the number
-// and the names of the patterns that it matched. A row with none of these has no activity.
+// A row's activity is its agent session and the tools that its response called. Packed, it is the session, the flags
+// of the list, and for each tool its name, its flags, and the number and the names of the sets and rules that it
+// matched. A row with none of these has no activity.
+//
+// Release 0.4 wrote only the lowest bit of both flags, and no rules. It can still read these rows after a rollback.
+
+const (
+	listIncomplete = 1 << 0
+	listRepeats    = 1 << 1
+
+	toolUnchecked   = 1 << 0
+	toolResultShift = 1 // The other bits are an index in callResults.
+
+	rulePrefix = "rule " // tells the name of a rule from that of a set
+)
+
+var callResults = []string{"", order.CallRefused, order.CallHeld, order.CallAllowed}
 
 // usualActivity is how many bytes of activity every row may have. Larger ones share as much again for each row
 // of their segment.
@@ -23,11 +39,16 @@ func appendActivity(b []byte, session string, tools calledtools.List) []byte {
 	}
 	var cut bool
 	b = appendText(b, session, &cut)
-	b = append(b, flag(tools.Incomplete))
+	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats)
 	for _, tool := range tools.Calls {
 		b = appendText(b, tool.Name, &cut)
-		b = append(b, flag(tool.Unchecked))
-		b = appendTexts(b, tool.Matched, &cut)
+		result := max(slices.Index(callResults, tool.Result), 0)
+		b = append(b, flag(tool.Unchecked)*toolUnchecked|byte(result)<<toolResultShift)
+		names := slices.Clip(tool.Matched)
+		for _, rule := range tool.Rules {
+			names = append(names, rulePrefix+rule)
+		}
+		b = appendTexts(b, names, &cut)
 	}
 	return b
 }
@@ -67,14 +88,29 @@ func (s *segment) sessionID(x *row) []byte {
 func (s *segment) readTools(x *row) (tools calledtools.List) {
 	r := billingReader{s.activity(x)}
 	r.readText()
-	tools.Incomplete = r.readCount() == 1
+	flags := r.readCount()
+	tools.Incomplete = flags&listIncomplete != 0
+	tools.IsRepeat = flags&listRepeats != 0
 	for len(r.rest) > 0 && len(tools.Calls) < order.MaxCalledTools {
-		tool := order.CalledTool{Name: valid(r.readText())}
-		tool.Unchecked = r.readCount() == 1
-		for range min(r.readCount(), maxNames) {
-			tool.Matched = append(tool.Matched, valid(r.readText()))
-		}
-		tools.Calls = append(tools.Calls, tool)
+		tools.Calls = append(tools.Calls, r.readTool())
 	}
 	return tools
+}
+
+func (r *billingReader) readTool() order.CalledTool {
+	tool := order.CalledTool{Name: valid(r.readText())}
+	flags := r.readCount()
+	tool.Unchecked = flags&toolUnchecked != 0
+	if result := flags >> toolResultShift; result < int64(len(callResults)) {
+		tool.Result = callResults[result]
+	}
+	for range min(r.readCount(), maxNames) {
+		name, isRule := strings.CutPrefix(valid(r.readText()), rulePrefix)
+		if isRule {
+			tool.Rules = append(tool.Rules, name)
+		} else {
+			tool.Matched = append(tool.Matched, name)
+		}
+	}
+	return tool
 }

@@ -125,7 +125,8 @@ type Recorder struct {
 	lost  atomic.Int64 // number of calls that could not be recorded
 
 	unchecked chan *uncheckedCall
-	checking  sync.Mutex // held while a call is taken from unchecked and recorded; no request takes it
+	checking  sync.Mutex          // held while a call is taken from unchecked and recorded; no request takes it
+	repeats   calledtools.Repeats // guarded by checking
 
 	checksBegun, checksEnded atomic.Int64
 

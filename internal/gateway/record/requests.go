@@ -67,6 +67,8 @@ type search struct {
 	by    map[caller]*order.RequestCaller
 	total int64
 
+	folded map[*row]int64 // how many calls a found one stands for, if that is more than one
+
 	replaced replacedCalls
 	recorder *Recorder
 	tariffs  map[*profile]*spend.Tariff
@@ -95,7 +97,9 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	}
 	w.sort()
 	for _, f := range w.found {
-		out.Requests = append(out.Requests, r.describePriced(f))
+		request := r.describePriced(f)
+		request.Folded = w.folded[f.x]
+		out.Requests = append(out.Requests, request)
 	}
 	out.Total, out.Distinct = w.total, int64(len(w.by))
 	for _, c := range w.by {
@@ -307,6 +311,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	d.Session = valid(string(s.sessionID(x)))
 	d.Tools = tools.Calls
 	d.ToolsIncomplete = tools.Incomplete
+	d.Repeated = tools.IsRepeat
 	return d
 }
 

@@ -12,6 +12,9 @@ import (
 // maxSessionTools limits the tools of all sessions in one answer, so that it fits into a message.
 const maxSessionTools = 2500
 
+// maxSessionRules limits the mentions of rules in one answer, for the same reason.
+const maxSessionRules = 2000
+
 // FindApplication returns the application that a caller's attributes name, or "".
 func FindApplication(attributes []string) string {
 	for _, attribute := range attributes {
@@ -24,9 +27,11 @@ func FindApplication(attributes []string) string {
 
 // sessionSums adds up the calls of the agent sessions that a search asks for.
 type sessionSums struct {
-	w     *search
-	byID  map[string][]*order.SessionTotal // one for each organization that uses the ID; nil: none so far
-	tools int
+	w      *search
+	byID   map[string][]*order.SessionTotal // one for each organization that uses the ID; nil: none so far
+	tools  int
+	rules  int
+	folder *folder // nil: repeats are listed
 
 	checked map[*order.SessionTotal]*order.SessionTotal // the tool calls that a session's hooks have asked about
 }
@@ -39,6 +44,10 @@ func (w *search) sumSessions(segments []segment) *order.SessionTotals {
 	sums.checked = map[*order.SessionTotal]*order.SessionTotal{}
 	for _, id := range ids {
 		sums.byID[id] = nil
+	}
+	if w.q.Sessions.Fold && !w.q.Oldest {
+		sums.folder = newFolder()
+		w.folded = sums.folder.sizes
 	}
 	w.scan(segments, sums.addCall)
 	for total, checked := range sums.checked {
@@ -71,6 +80,9 @@ func (s *sessionSums) addCall(p *profile, f found) {
 	if total.First.IsZero() || at.Before(total.First) {
 		total.First = at
 	}
+	if p.hook != "" {
+		total.Checks++
+	}
 	tools := f.s.readTools(f.x)
 	if !f.x.billable(p) && len(tools.Calls) == 0 {
 		return
@@ -81,15 +93,28 @@ func (s *sessionSums) addCall(p *profile, f found) {
 		s.addStep(total, p, f)
 		s.addTools(total, tools)
 	}
+	if len(tools.Calls) > 0 {
+		s.listCall(runKey{total, p.hook != ""}, f, tools)
+	}
+}
+
+// listCall keeps a call for the answer's list, unless it is not asked for or a newer call stands for it.
+func (s *sessionSums) listCall(key runKey, f found, tools calledtools.List) {
+	isFolded := s.folder != nil && s.folder.fold(key, f.x, tools)
 	isMatch := func(t order.CalledTool) bool { return len(t.Matched) > 0 }
-	if len(tools.Calls) > 0 && (!s.w.q.Sessions.OnlyMatched || slices.ContainsFunc(tools.Calls, isMatch)) {
-		s.w.total++
+	if s.w.q.Sessions.OnlyMatched && !slices.ContainsFunc(tools.Calls, isMatch) {
+		return
+	}
+	s.w.total++
+	if !isFolded {
 		s.w.remember(f)
 	}
 }
 
 func (s *sessionSums) addStep(total *order.SessionTotal, p *profile, f found) {
 	total.Steps++
+	input, output, _ := f.x.used()
+	total.Tokens += input + output
 	cost, known := s.w.costOf(p, f)
 	total.Spend += cost
 	if !known {
@@ -118,6 +143,16 @@ func addCheckedTools(total, checked *order.SessionTotal) {
 		more.Matched = max(more.Matched-seen.Matched, 0)
 		more.Unchecked = max(more.Unchecked-seen.Unchecked, 0)
 	}
+	for i := range checked.Rules {
+		more := &checked.Rules[i]
+		at := slices.IndexFunc(total.Rules, func(r order.RuleTotal) bool { return r.Name == more.Name })
+		if at < 0 {
+			continue
+		}
+		seen := &total.Rules[at]
+		more.Calls = max(more.Calls-seen.CountPassed(), 0) // A hook never sees a call that the proxy has withheld.
+		more.Allowed = max(more.Allowed-seen.Allowed, 0)
+	}
 	total.Merge(checked)
 }
 
@@ -143,6 +178,10 @@ func (s *sessionSums) addTools(total *order.SessionTotal, tools calledtools.List
 	for _, call := range tools.Calls {
 		before := len(total.Tools)
 		isNew := !slices.ContainsFunc(total.Tools, func(t order.ToolTotal) bool { return t.Name == call.Name })
+		if !s.reserveRules(total, call) {
+			call.Rules = nil // Its sets still count.
+			isComplete = false
+		}
 		if isNew && s.tools >= maxSessionTools || !total.AddCall(call) {
 			isComplete = false
 		}
@@ -151,4 +190,22 @@ func (s *sessionSums) addTools(total *order.SessionTotal, tools calledtools.List
 	if !isComplete {
 		total.Incomplete++
 	}
+}
+
+// reserveRules reports whether the answer has room for the rules that a call adds to its tool.
+func (s *sessionSums) reserveRules(total *order.SessionTotal, call order.CalledTool) bool {
+	added := 0
+	for _, rule := range call.Rules {
+		isListed := func(t order.ToolTotal) bool {
+			return t.Name == call.Name && (len(t.Rules) == order.MaxSessionRules || slices.Contains(t.Rules, rule))
+		}
+		if !slices.ContainsFunc(total.Tools, isListed) {
+			added++
+		}
+	}
+	if s.rules+added > maxSessionRules {
+		return false
+	}
+	s.rules += added
+	return true
 }

@@ -71,6 +71,8 @@ func (r *Recorder) checkNext(ctx context.Context, onChecked func(*Call)) {
 			onChecked(&u.call)
 		}()
 		tools = u.capture.Check()
+		origin := calledtools.Origin{Org: u.call.Request.Org, Session: u.call.Session, IsHook: u.call.Hook != ""}
+		tools.IsRepeat = r.repeats.Note(origin, &tools)
 	}
 }
 

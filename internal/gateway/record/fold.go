@@ -1,0 +1,44 @@
+package record
+
+import (
+	"slices"
+
+	"andon/internal/gateway/calledtools"
+	"andon/order"
+)
+
+// folder finds the runs of requests in which a session made the same tool calls with the same result. It gets the
+// requests newest first.
+type folder struct {
+	runs  map[runKey]*run
+	sizes map[*row]int64 // the length of each run of two or more requests, by its newest row
+}
+
+type runKey struct {
+	session *order.SessionTotal
+	isHook  bool
+}
+
+type run struct {
+	newest *row
+	calls  []order.CalledTool
+	goesOn bool // its oldest request so far repeats the one before
+}
+
+func newFolder() *folder { return &folder{runs: map[runKey]*run{}, sizes: map[*row]int64{}} }
+
+// fold reports whether a newer request stands for this one.
+func (f *folder) fold(key runKey, x *row, tools calledtools.List) bool {
+	current := f.runs[key]
+	if current == nil || !current.goesOn || current.newest.outcome != x.outcome || !slices.EqualFunc(current.calls, tools.Calls, isSameEntry) {
+		f.runs[key] = &run{newest: x, calls: tools.Calls, goesOn: tools.IsRepeat}
+		return false
+	}
+	current.goesOn = tools.IsRepeat
+	f.sizes[current.newest] = max(f.sizes[current.newest], 1) + 1
+	return true
+}
+
+func isSameEntry(a, b order.CalledTool) bool {
+	return a.Name == b.Name && a.Result == b.Result && a.Unchecked == b.Unchecked && slices.Equal(a.Rules, b.Rules)
+}

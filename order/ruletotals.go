@@ -1,0 +1,92 @@
+package order
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// MaxSessionRules is the largest number of different rules in the totals of one session, or of one of its tools.
+const MaxSessionRules = 32
+
+// RuleTotal counts the calls of an agent session that matched one built-in rule.
+type RuleTotal struct {
+	Name    string `json:"name"`
+	Calls   int64  `json:"calls"`
+	Refused int64  `json:"refused,omitzero"` // calls that Andon refused without asking an operator
+	Held    int64  `json:"held,omitzero"`    // calls that Andon held, and that no operator allowed in time
+	Allowed int64  `json:"allowed,omitzero"` // calls that Andon held, and that an operator allowed
+}
+
+// CountPassed returns how many of the calls may have run, because Andon let them pass.
+func (r RuleTotal) CountPassed() int64 { return r.Calls - r.Refused - r.Held }
+
+// Describe says what the session did, such as "called DROP TABLE 3 times (1 refused)". It never says that a call ran,
+// because Andon cannot know that.
+func (r RuleTotal) Describe() string {
+	text := "called " + r.Name
+	if r.Calls > 1 {
+		text += " " + strconv.FormatInt(r.Calls, 10) + " times"
+	}
+	var results []string
+	addResult := func(count int64, result string) {
+		switch {
+		case count == 0:
+		case r.Calls == 1:
+			results = append(results, describeResult(result))
+		default:
+			results = append(results, strconv.FormatInt(count, 10)+" "+describeResult(result))
+		}
+	}
+	addResult(r.Refused, CallRefused)
+	addResult(r.Held, CallHeld)
+	addResult(r.Allowed, CallAllowed)
+	if len(results) == 0 {
+		return text
+	}
+	return text + " (" + strings.Join(results, ", ") + ")"
+}
+
+// countRules counts a call for each rule that it matched.
+func (s *SessionTotal) countRules(call CalledTool) {
+	one := RuleTotal{Calls: 1}
+	switch call.Result {
+	case CallRefused:
+		one.Refused = 1
+	case CallHeld:
+		one.Held = 1
+	case CallAllowed:
+		one.Allowed = 1
+	}
+	for _, name := range call.Rules {
+		one.Name = name
+		s.addRule(one)
+	}
+}
+
+func (s *SessionTotal) addRule(more RuleTotal) {
+	at := slices.IndexFunc(s.Rules, func(r RuleTotal) bool { return r.Name == more.Name })
+	if at < 0 {
+		at = len(s.Rules)
+		if at >= MaxSessionRules {
+			return
+		}
+		s.Rules = append(s.Rules, RuleTotal{Name: more.Name})
+	}
+	total := &s.Rules[at]
+	total.Calls += more.Calls
+	total.Refused += more.Refused
+	total.Held += more.Held
+	total.Allowed += more.Allowed
+}
+
+// mergeNames adds the names that a sorted list lacks, up to MaxSessionRules.
+func mergeNames(list, more []string) []string {
+	for _, name := range more {
+		at, isListed := slices.BinarySearch(list, name)
+		if !isListed && len(list) < MaxSessionRules {
+			list = slices.Insert(list, at, name)
+		}
+	}
+	return list
+}
