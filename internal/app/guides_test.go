@@ -278,7 +278,7 @@ type guideWalk struct {
 var (
 	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
 	// repeatableCommand matches commands that change nothing, and so can be repeated until the gateway has reported.
-	repeatableCommand = regexp.MustCompile(`^andon (status$|changes|explain |requests( |$)|callers sessions|[\w ]+ (show|list|check)\b|.* --preview)`)
+	repeatableCommand = regexp.MustCompile(`^andon (status$|changes|explain |requests( |$)|agents|[\w ]+ (show|list|check)\b|.* --preview)`)
 	printedHint       = regexp.MustCompile(`(?m)^ *(?:next|hint|undo): (?:.*?: )?andon (.*)$`)
 	hintPlaceholder   = regexp.MustCompile(`^[A-Z][A-Z_]+$`)
 )

@@ -20,7 +20,7 @@ func TestAgents_ToolNamesStayText(t *testing.T) {
 		on("GET /agents", 200, toJSON(t, api.AgentList{Agents: []api.Agent{agent}})).
 		on("GET /agents/x", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{agent}, Timeline: []order.RecordedRequest{{ID: "r-1", Tools: calls}}})).
 		on("GET /requests/r-0a1b2c3d-1", 200, toJSON(t, api.Request{Decisions: []order.Decision{{RequestID: "r-0a1b2c3d-1", Tools: calls}}}))
-	for _, command := range []string{"callers sessions", "callers sessions show x", "explain r-0a1b2c3d-1"} {
+	for _, command := range []string{"agents", "agents show x", "explain r-0a1b2c3d-1"} {
 		out := f.run(t, strings.Fields(command)...).out
 		if !strings.Contains(out, "=1+1") || strings.Contains(out, "\nnext: andon lift") || strings.ContainsFunc(out, words.Misleads) {
 			t.Errorf("%s prints: %q", command, out)

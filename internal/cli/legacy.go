@@ -64,7 +64,6 @@ var oldCommands = []oldCommand{
 	{released: "appeals", current: "callers appeals", aliases: []string{"appeal"}},
 	{released: "unmask", current: "callers unmask"},
 	{released: "list", current: "callers lists", aliases: []string{"lists"}},
-	{released: "agents", current: "callers sessions", aliases: []string{"agent"}},
 	{released: "works", current: "callers jobs", aliases: []string{"work"}},
 	{released: "policy", current: "callers terms"},
 	{released: "on-call", current: "operators on-call"},
@@ -94,6 +93,7 @@ var oldCommands = []oldCommand{
 
 // oldVerbs maps the path of a renamed subcommand to its released name.
 var oldVerbs = map[string]string{
+	"agents list":                     "ls",
 	"auth sessions list":              "ls",
 	"auth tokens create":              "add",
 	"auth tokens list":                "ls",
@@ -102,7 +102,6 @@ var oldVerbs = map[string]string{
 	"callers apps delete":             "remove",
 	"callers lists delete":            "rm",
 	"callers lists list":              "ls",
-	"callers sessions list":           "ls",
 	"cases create":                    "open",
 	"cases list":                      "ls",
 	"cases mutes list":                "ls",
@@ -147,6 +146,7 @@ var oldVerbs = map[string]string{
 // oldAliases maps the path of a command to the other names under which it was released.
 var oldAliases = map[string][]string{
 	"actuators":                      {"actuator"},
+	"agents":                         {"agent"},
 	"approvals":                      {"approval"},
 	"auth sessions revoke":           {"rm"},
 	"auth tokens revoke":             {"rm"},
@@ -214,6 +214,21 @@ func addOldSpellings(andon *cobra.Command, replaced ...*cobra.Command) {
 		andon.AddCommand(cmd)
 	}
 	joinHaltDrill(andon)
+	addCallersSessions(andon)
+}
+
+// addCallersSessions makes andon callers sessions work, which is andon agents today.
+func addCallersSessions(andon *cobra.Command) {
+	agents := commandAt(andon, "agents")
+	sessions := term.CopyCommand(agents, "sessions")
+	sessions.Hidden = true
+	for _, verb := range []string{"list", "show"} {
+		current := commandAt(agents, verb)
+		cmd := term.CopyCommand(current, verb)
+		cmd.Aliases = slices.Clone(current.Aliases)
+		sessions.AddCommand(cmd)
+	}
+	commandAt(andon, "callers").AddCommand(sessions)
 }
 
 // copyAsReleased returns a copy of a command under its released name. The copy has the subcommands under their

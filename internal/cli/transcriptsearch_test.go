@@ -18,7 +18,7 @@ func searchFor(more ...string) []string {
 func TestSearchTranscripts_StartsWithTheCoverageAndEscapesExcerpts(t *testing.T) {
 	t.Parallel()
 	r := newFake(t).on(searchRoute, 200, oneMatch).run(t, searchFor()...)
-	r.wantGolden(t, 0, `globex\x1b[2J\nnext: evil`, "next: andon callers sessions show run-17 --transcript --org acme --incident i-1")
+	r.wantGolden(t, 0, `globex\x1b[2J\nnext: evil`, "next: andon agents show run-17 --transcript --org acme --incident i-1")
 	if !strings.HasPrefix(r.out, "Searched 2,000 of 2,000 sessions.") {
 		t.Errorf("%+v", r)
 	}

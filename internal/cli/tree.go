@@ -44,6 +44,7 @@ func (c *command) buildTree() *cobra.Command {
 	addHelpGroup(andon, "Monitor:",
 		status.Status,
 		status.Requests,
+		status.Agents,
 		status.Explain,
 		status.Traffic,
 		status.Changes,
@@ -72,8 +73,8 @@ func (c *command) buildTree() *cobra.Command {
 		nest(prepare.Plan, prepare.Triggers, notify.Contacts, prepare.Dependents, drills.Drills),
 		access.Keys,
 		status.Models,
-		term.Group("callers", "Manage callers' applications, contacts, lists, appeals and sessions",
-			access.Apps, notify.CustomerContacts, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, status.Sessions, restrict.Jobs, prepare.Terms),
+		term.Group("callers", "Manage callers' applications, contacts, lists, appeals and background jobs",
+			access.Apps, notify.CustomerContacts, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, restrict.Jobs, prepare.Terms),
 		nest(access.Operators, prepare.OnCall),
 		restrict.Actuators,
 	)

@@ -41,6 +41,9 @@ func newSpellings() map[string]string {
 		}
 	}
 	spellings["drill"] = "plan drills run"
+	for _, verb := range []string{"", " list", " show"} {
+		spellings["callers sessions"+verb] = "agents" + verb
+	}
 	return spellings
 }
 
@@ -84,8 +87,8 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
 		}
 	}
-	if topLevel > 44 {
-		t.Errorf("there are %d visible top-level commands, want at most 44", topLevel)
+	if topLevel > 45 {
+		t.Errorf("there are %d visible top-level commands, want at most 45", topLevel)
 	}
 	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {

@@ -87,7 +87,7 @@ func TestOverview_LeadsToADangerousSessionUntilItIsStopped(t *testing.T) {
 	)
 	w.restart()
 	items := w.waiting("agent")
-	if len(items) != 1 || items[0].Do != "andon callers sessions show run-17 --org acme" || !strings.Contains(items[0].Says, "nightly-agent made dangerous tool calls (cloud, git)") {
+	if len(items) != 1 || items[0].Do != "andon agents show run-17 --org acme" || !strings.Contains(items[0].Says, "nightly-agent made dangerous tool calls (cloud, git)") {
 		t.Fatalf("%+v", items)
 	}
 	for correction, stops := range map[string]bool{

@@ -116,7 +116,7 @@ func TestInspectScout_ImportsTheExport(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "export")
 	readFlags := a.openIncident(t)
 	for _, session := range []string{"run-17", "delivered", "blocked"} {
-		a.run(t, append([]string{"callers", "sessions", "show", session, "--transcript", "--export", folder}, readFlags...)...)
+		a.run(t, append([]string{"agents", "show", session, "--transcript", "--export", folder}, readFlags...)...)
 	}
 	delivered := []string{"user Peel.", `assistant peel{"a": "tangerine"}`}
 	blocked := slices.Concat(delivered, []string{

@@ -90,7 +90,7 @@ func (a *installation) awaitTranscript(t *testing.T, session string, tasks int, 
 	t.Helper()
 	var transcript shownTranscript
 	eventually(t, "the whole session is recorded", func() error {
-		out, err := a.tryRun(append([]string{"callers", "sessions", "show", session, "--transcript", "-o", "json"}, access...)...)
+		out, err := a.tryRun(append([]string{"agents", "show", session, "--transcript", "-o", "json"}, access...)...)
 		if err != nil {
 			return err
 		}

@@ -190,6 +190,6 @@ func (p *player) playTranscript(ctx context.Context) error {
 		}
 		p.printItem("%-11s  %s", s.Kind, text)
 	}
-	p.printCommand("callers", "sessions", "show", stray.session, "--transcript", "--incident", opened.ID, "--reason", reason)
+	p.printCommand("agents", "show", stray.session, "--transcript", "--incident", opened.ID, "--reason", reason)
 	return nil
 }

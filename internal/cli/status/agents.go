@@ -19,8 +19,8 @@ import (
 	"andon/order"
 )
 
-func (c *command) sessionsCmd() *cobra.Command {
-	return term.Noun(nil, "sessions", "Inspect agent sessions, their spend and their tool calls", c.listSessionsCmd(), c.showSessionCmd())
+func (c *command) agentsCmd() *cobra.Command {
+	return term.Noun(nil, "agents", "Inspect agent sessions, their spend and their tool calls", c.listSessionsCmd(), c.showSessionCmd())
 }
 
 func (c *command) listSessionsCmd() *cobra.Command {
@@ -34,7 +34,7 @@ MATCHED counts the tool calls whose arguments matched Andon's patterns for dange
 If a client sends no session ID, a gateway recognizes the session by its first message, and its ID
 starts with auto-. Sessions are kept for 7 days. Their figures include their subsessions, and cover
 the requests that gateways still have on record.`,
-		Example: "  andon callers sessions list --org acme",
+		Example: "  andon agents list --org acme",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, org, key, limit) },
 	}
 	cmd.Flags().StringVar(&org, "org", "", "show only sessions of this organization")
@@ -126,7 +126,7 @@ func describeRestriction(s *api.Agent, isPaused bool) string {
 // shownSteps is how many requests of a timeline are printed without --limit.
 const shownSteps = 10
 
-// showSessionOptions are the flags of andon callers sessions show.
+// showSessionOptions are the flags of andon agents show.
 type showSessionOptions struct {
 	org         string
 	onlyMatched bool
@@ -142,9 +142,9 @@ func (c *command) showSessionCmd() *cobra.Command {
 This summary has the names of tools and the built-in patterns that matched, but not the arguments.
 
 ` + transcript.Help,
-		Example: `  andon callers sessions show run-17
-  andon callers sessions show run-17 --matched --limit 100
-  andon callers sessions show run-17 --transcript --incident i-1 --reason "deleted a bucket"`,
+		Example: `  andon agents show run-17
+  andon agents show run-17 --matched --limit 100
+  andon agents show run-17 --transcript --incident i-1 --reason "deleted a bucket"`,
 		RunE: func(cmd *cobra.Command, args []string) error { return c.showSession(cmd, args[0], &o) },
 	}
 	cmd.Flags().StringVar(&o.org, "org", "", "look for the session only in this organization")

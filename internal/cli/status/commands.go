@@ -26,7 +26,7 @@ type Commands struct {
 	Report      *cobra.Command // andon gateways report
 	Monitors    *cobra.Command // andon signals monitors
 	Metrics     *cobra.Command // andon incidents metrics
-	Sessions    *cobra.Command // andon callers sessions
+	Agents      *cobra.Command // andon agents
 	Log         *cobra.Command // andon ledger log
 }
 
@@ -47,7 +47,7 @@ func New(t *term.Command) Commands {
 		Report:      c.reportCmd(),
 		Monitors:    c.monitorsCmd(),
 		Metrics:     c.metricsCmd(),
-		Sessions:    c.sessionsCmd(),
+		Agents:      c.agentsCmd(),
 		Log:         c.logCmd(),
 	}
 }

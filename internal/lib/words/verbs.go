@@ -153,8 +153,8 @@ var (
 
 // Agent sessions.
 var (
-	ListAgents = NewVerb("agent.list", "callers", "sessions", "list")
-	ShowAgent  = NewVerb("agent.show", "callers", "sessions", "show")
+	ListAgents = NewVerb("agent.list", "agents", "list")
+	ShowAgent  = NewVerb("agent.show", "agents", "show")
 )
 
 // LowerForEval returns the action that lowers a stop from L4 to L3, so that an eval can be exempted from it.

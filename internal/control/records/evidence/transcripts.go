@@ -38,7 +38,7 @@ func checkSessions(ids []string) error {
 	for i, id := range ids {
 		field := fmt.Sprintf("sessions[%d]", i)
 		if id == "" {
-			return api.BadField(field, "The session's ID is empty. To list sessions, run: andon callers sessions list")
+			return api.BadField(field, "The session's ID is empty. To list sessions, run: andon agents list")
 		}
 		if err := api.CheckLine(field, id, order.MaxSessionID); err != nil {
 			return err
