@@ -31,6 +31,8 @@ type signalStage struct {
 	session observe.Session // noted early, since a long stream frees its request
 	prompt  *trait.Prompt   // likewise
 
+	firstFailed string // the first model that failed the call, or that a failover skipped
+
 	mu      sync.Mutex  // a realtime session has two goroutines
 	matched []string    // the filters whose match was reported
 	last    *filter.Hit // the last of these matches
@@ -160,7 +162,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	if x.g.observed == nil || c.asked == nil {
 		return
 	}
-	if cause := x.outcome.failure; cause != "" && c.model != nil {
+	if cause := x.outcome.failure; cause != "" && c.model != nil && !x.failover.hasSentOriginalError() {
 		ss.reportFailure(c, cause)
 	}
 	x.restoration.end(c)

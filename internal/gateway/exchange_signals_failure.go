@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"cmp"
+
 	"andon/internal/wire/fault"
 	"andon/order"
 	"andon/signaltype"
@@ -15,8 +17,20 @@ func (ss *signalStage) reportFailure(c *call, how string) {
 	if entry := c.findEntry(); entry != "" {
 		data["entry"] = entry
 	}
+	ss.noteFailedModel(c)
+	if ss.firstFailed != c.nameConfiguredModel() {
+		data["fallback_for"] = ss.firstFailed
+	}
 	ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: data})
 }
+
+// noteFailedModel remembers the call's model, unless another one has failed the call before.
+func (ss *signalStage) noteFailedModel(c *call) {
+	ss.firstFailed = cmp.Or(ss.firstFailed, c.nameConfiguredModel())
+}
+
+// nameConfiguredModel returns the name under which the control plane counts the call's failures.
+func (c *call) nameConfiguredModel() string { return cmp.Or(c.findEntry(), c.req.Model) }
 
 // classifyFailure says whether a failure means that the model is gone, that the account has no credit, or
 // may be due to what the caller chose. It returns "" for any other failure of the provider.

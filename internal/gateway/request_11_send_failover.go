@@ -25,6 +25,8 @@ type failoverAttempt struct {
 	moved    bool              // the request has left a model for its fallback
 	original func()            // sends that model's error; nil: the model was skipped
 	off      bool              // the fallback could not serve the request, so no model is skipped any more
+
+	sentOriginal bool // original has run
 }
 
 var failoverReasons = map[string]*reason{
@@ -51,6 +53,9 @@ func (f *failoverAttempt) isTrial(t *failover.Tracker) bool {
 
 func (f *failoverAttempt) hasSource() bool { return f != nil && f.source != failover.Source{} }
 
+// hasSentOriginalError reports whether the request ends with an error that failOver has already reported.
+func (f *failoverAttempt) hasSentOriginalError() bool { return f != nil && f.sentOriginal }
+
 // skipFailedModel reports whether an admitted call goes straight to its model's fallback.
 func (x *exchange) skipFailedModel(c *call) bool {
 	t, _ := x.failoverTracker(c)
@@ -68,6 +73,7 @@ func (x *exchange) skipFailedModel(c *call) bool {
 		f.trial = t
 		return false
 	}
+	x.signals.noteFailedModel(c)
 	f.ended, f.next, f.moved = failoverReasons[cause], c.model.Fallback, true
 	return true
 }
@@ -148,6 +154,7 @@ func (r *rounds) abandonFailover() bool {
 	}
 	r.c.state.CompareAndSwap(running, done)
 	x.place.leave()
+	f.sentOriginal = true
 	f.original()
 	return false
 }

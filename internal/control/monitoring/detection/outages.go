@@ -47,6 +47,8 @@ type requestData struct {
 	Fault   string `json:"fault"`
 	Entry   string `json:"entry"`
 	Outcome string `json:"outcome"`
+
+	FallbackFor string `json:"fallback_for"`
 }
 
 // classify reports whether a failure says anything about the provider, and whether it says that the model is gone.
@@ -141,7 +143,8 @@ func (m *watchedModel) add(r *signallog.Record, data *requestData) {
 	switch {
 	case r.Type == signaltype.UpstreamFailing:
 		if counts, isWithdrawn := data.classify(); counts {
-			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.nameError(), Withdrawn: isWithdrawn})
+			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.nameError(), Withdrawn: isWithdrawn,
+				FallbackFor: data.FallbackFor})
 			m.lastFailure = *r
 			m.isUntested = false
 		}
@@ -152,6 +155,15 @@ func (m *watchedModel) add(r *signallog.Record, data *requestData) {
 	}
 }
 
+// findWorkingModel returns the history of a model, or nil if it has none or has an outage.
+func (j *outageJob) findWorkingModel(name string) *outage.History {
+	m := j.models[name]
+	if m == nil || core.Read(j.Core, func(s *state.State) bool { return s.Outages[name].IsOpen() }) {
+		return nil
+	}
+	return &m.History
+}
+
 // beginIfFailing records an outage together with its case, so that a crash leaves neither without the other.
 func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
 	m := j.models[name]
@@ -160,7 +172,8 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 	}
 	hasFailedOver := core.Read(j.Core, func(s *state.State) bool { return s.Failovers.Open[name].Model != "" })
 	from := timex.Later(complete.Add(-outage.Window), previous.EndedAt)
-	start, isFailing := m.FindStart(from, complete, hasFailedOver)
+	history := m.OmitOneCallersFailovers(from, complete, j.findWorkingModel)
+	start, isFailing := history.FindStart(from, complete, hasFailedOver)
 	if !isFailing {
 		return nil
 	}

@@ -73,6 +73,8 @@ func (t *tally) merge(other *tally) {
 type slot struct {
 	start time.Time
 	tally
+
+	failedAsFallback map[string]int64 // the part of failed that has a FallbackFor, by that model
 }
 
 // History has the recent requests of one model. The zero value is empty.
@@ -90,6 +92,8 @@ type Failure struct {
 	Caller    string
 	Error     string // the cause in the signal, such as "503" or "unreachable", or ErrorNoCredit
 	Withdrawn bool
+
+	FallbackFor string // the failing model from which the requests have moved to this one, if any
 }
 
 func (h *History) findSlot(at time.Time) *slot {
@@ -108,6 +112,11 @@ func (h *History) AddFailure(f Failure) {
 	s.failed += f.Count
 	if f.Withdrawn {
 		s.withdrawn += f.Count
+	} else if f.FallbackFor != "" && f.Error != ErrorNoCredit { // No prompt causes a withdrawal or an empty balance.
+		if s.failedAsFallback == nil {
+			s.failedAsFallback = map[string]int64{}
+		}
+		s.failedAsFallback[f.FallbackFor] += f.Count
 	}
 	s.errors.add(f.Error)
 	s.failedCallers.add(f.Caller)
