@@ -268,3 +268,16 @@ func TestPrices_RealtimeAudioNeedsAPrice(t *testing.T) {
 		p.lift(1, id)
 	}
 }
+
+func TestPrices_RefusalSaysWhetherTheModelHasAnyPrice(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), usePricedModels)
+	p.apply(1, largeSpendLimit)
+	if a := send(t, g, chatPath, chat("unpriced", "hi")); !strings.Contains(a.body, "no price for the model") {
+		t.Errorf("a model without a price gets %s", a.body)
+	}
+	if a := send(t, g, "/v1/audio/speech", `{"model":"long","input":"hi"}`); !strings.Contains(a.body, "no price for this kind of request") {
+		t.Errorf("a model with a price for tokens gets %s", a.body)
+	}
+}

@@ -124,7 +124,7 @@ func (l *limitStage) checkSpend(rl *ruleset.Ruleset, r *correction.Rule) *reason
 	}
 	x, params := l.x, &r.Correction.Params
 	if !x.tariff(x.call.model).IsKnown() {
-		return refuseUnpriced(rl, r, x.call.req.Model)
+		return refuseUnpriced(rl, r, x.call.req.Model, x.tariff(x.call.model))
 	}
 	if unpriced := x.findUnpricedOptions(x.call.model); len(unpriced) > 0 {
 		return refuseUnpricedOptions(rl, r, x.call.req.Model, unpriced)
@@ -156,8 +156,11 @@ func (l *limitStage) suggestCheaperRequest() string {
 const missingPriceAdvice = "Use another model, or ask the gateway's operator to give this one a price in gateway.models, " +
 	"or to set gateway.prices_file to a price table that lists it."
 
-func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, model string) *reason {
+func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, model string, tariff spend.Tariff) *reason {
+	subject := "the model " + strconv.Quote(model)
+	if tariff.Price != nil {
+		subject = "this kind of request to " + subject
+	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
-		detail: "A spend limit applies, and this gateway has no price for this kind of request to the model " + strconv.Quote(model) +
-			". " + missingPriceAdvice}
+		detail: "A spend limit applies, and this gateway has no price for " + subject + ". " + missingPriceAdvice}
 }

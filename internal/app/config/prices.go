@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/settings"
@@ -62,17 +64,24 @@ func (k *checker) checkPricesFile() {
 	}
 }
 
-// warnOfMissingPrices names each model and version for which the prices file has no price, and each own
+// warnOfMissingPrices gives one warning for all models and versions that get no price, and one for each own
 // price that lacks the higher rates of its entry.
 func (k *checker) warnOfMissingPrices() {
 	table, _ := k.c.Prices()
 	if table == nil {
 		return
 	}
-	warn := func(at, what, upstream, name string) {
-		if table.Find(upstream, name) == nil {
-			k.fail(at, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. Use a newer table, or give the model a price with input_per_m and output_per_m, or with per_request",
-				what, PricesFile, table.ExplainMissing(upstream, name)))
+	var unpriced, reasons []string
+	var firstSetting string
+	check := func(at, what, upstream, name string) {
+		if table.Find(upstream, name) != nil {
+			return
+		}
+		firstSetting = cmp.Or(firstSetting, at)
+		unpriced = append(unpriced, what)
+		reason := table.ExplainMissing(upstream, name)
+		if (len(unpriced) == 1 || table.HasEntry(upstream, name)) && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
 		}
 	}
 	for i, m := range k.c.Gateway.Models {
@@ -82,12 +91,20 @@ func (k *checker) warnOfMissingPrices() {
 		if pricetable.Combine(own, nil) != nil { // It needs no entry.
 			continue
 		}
-		warn(at, m.Name, m.Upstream, cmp.Or(m.UpstreamModel, m.Name))
+		check(at, m.Name, m.Upstream, cmp.Or(m.UpstreamModel, m.Name))
 		for j, v := range m.Versions {
 			if v.Version != m.Version {
-				warn(fmt.Sprintf("%s.versions[%d]", at, j), "the version "+v.Version, cmp.Or(v.Upstream, m.Upstream), cmp.Or(v.UpstreamModel, v.Version))
+				check(fmt.Sprintf("%s.versions[%d]", at, j), m.Name+" version "+v.Version, cmp.Or(v.Upstream, m.Upstream), cmp.Or(v.UpstreamModel, v.Version))
 			}
 		}
+	}
+	const advice = "Use a newer table, or set a price with input_per_m and output_per_m, or with per_request"
+	switch {
+	case len(unpriced) == 1:
+		k.fail(firstSetting, fmt.Sprintf("spend limits will refuse %s, because it gets no price from %s: %s. %s", unpriced[0], PricesFile, reasons[0], advice))
+	case len(unpriced) > 1:
+		k.fail(PricesFile, fmt.Sprintf("spend limits will refuse %s, because they get no price from this file. For example, %s. %s",
+			words.And(unpriced), strings.Join(reasons, "; "), advice))
 	}
 }
 

@@ -76,3 +76,26 @@ gateway:
 		}
 	}
 }
+
+func TestPricesFile_WarnsOnceOfAllModelsWithoutAPrice(t *testing.T) {
+	const table = `{"m": {"input_cost_per_token": 2e-06, "output_cost_per_token": 1e-05}, "c": {"input_cost_per_token": -1, "output_cost_per_token": 1e-05}}`
+	path := filepath.Join(t.TempDir(), "prices.json")
+	if err := os.WriteFile(path, []byte(table), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const file = `
+gateway:
+  prices_file: %q
+  upstreams: [{name: u, wire: openai, base_url: "https://a.example"}]
+  models: [{name: a, upstream: u}, {name: m, upstream: u}, {name: b, upstream: u}, {name: c, upstream: u}]
+`
+	config := Default()
+	err := decode(config, "andon.yaml", fmt.Appendf(nil, file, path), func(string) (string, bool) { return "", false })
+	if err = errors.Join(err, config.Check()); err != nil {
+		t.Fatal(err)
+	}
+	warnings := config.Warnings()
+	if len(warnings) != 1 || !strings.Contains(warnings[0].Error(), "refuse a, b and c,") || !strings.Contains(warnings[0].Error(), `"c" cannot be used`) {
+		t.Errorf("the warnings are %v", warnings)
+	}
+}

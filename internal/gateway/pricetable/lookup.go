@@ -126,6 +126,11 @@ func (t *Table) Find(upstream, name string) *order.Price {
 	return e.price
 }
 
+// HasEntry reports whether the file lists a model, even with a price that cannot be used.
+func (t *Table) HasEntry(upstream, name string) bool {
+	return t.findEntry(cmp.Or(t.sellers[upstream], anySeller), name) != nil
+}
+
 // ExplainMissing says why Find returns no price.
 func (t *Table) ExplainMissing(upstream, name string) string {
 	s := cmp.Or(t.sellers[upstream], anySeller)
