@@ -208,7 +208,7 @@ func (c *command) writeConfig(name string, f *setup.File) error {
 	}
 	err := term.WriteNew(name, []byte(f.String()))
 	if errors.Is(err, fs.ErrExist) {
-		return term.WithHint(fmt.Errorf("the file %s already exists, and Andon does not overwrite it", name), "Choose another name with -f FILE, or print the configuration with -f -")
+		return term.WithHint(fmt.Errorf("the file %s already exists, and Andon does not overwrite it", name), "Choose another name with -f FILE, or use -f - to print the configuration.")
 	}
 	return err
 }

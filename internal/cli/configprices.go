@@ -31,7 +31,8 @@ func (c *command) writeConfigWithPrices(ctx context.Context, name string, f *set
 	}
 	prices, err := f.LoadPrices(ctx, source)
 	if err != nil {
-		return nil, term.WithHint(err, "Nothing was written. Give --prices a complete copy of LiteLLM's table, or its URL: "+setup.PublicPricesURL)
+		return nil, term.WithHint(fmt.Errorf("%w. Nothing was written", err),
+			"Give --prices a complete copy of LiteLLM's table, or its URL ("+setup.PublicPricesURL+").")
 	}
 	f.Prices, err = filepath.Abs(path) // Andon may be started in another folder.
 	if err != nil {
@@ -65,7 +66,7 @@ func choosePricesPath(config, source string) (string, error) {
 	}
 	if _, err := os.Lstat(config); err == nil {
 		return "", term.WithHint(fmt.Errorf("the file %s already exists, and Andon does not overwrite it", config),
-			"To add prices to it, save the table as a file, and set gateway.prices_file to its path")
+			"To add prices to it, save the table as a file, and set gateway.prices_file to its path.")
 	}
 	return filepath.Join(filepath.Dir(config), pricesFileName), nil
 }
@@ -78,7 +79,7 @@ func savePrices(path string, data []byte) (isNew bool, err error) {
 		return false, nil
 	case err == nil || bounded.IsTooLarge(err):
 		return false, term.WithHint(fmt.Errorf("the file %s already exists with other contents, and Andon does not overwrite it", path),
-			"Remove that file, or give its name to --prices to use it")
+			"Remove that file, or give its name to --prices to use it.")
 	case !errors.Is(err, fs.ErrNotExist):
 		return false, fmt.Errorf("cannot save the price table: %w", err)
 	}

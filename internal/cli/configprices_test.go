@@ -43,7 +43,7 @@ func TestConfigInit_SetsUpPrices(t *testing.T) {
 	if saved, err := os.ReadFile("prices.json"); string(saved) != smallPriceTable {
 		t.Errorf("prices.json has %q: %v", saved, err)
 	}
-	inFolder(t, keys, "config", "init", "--prices", url+"/table").want(t, 1, "gateway.prices_file")
+	inFolder(t, keys, "config", "init", "--prices", url+"/table").want(t, 1, "gateway.prices_file to its path.\n")
 	inFolder(t, keys, "config", "init", "--prices", "prices.json", "-f", "second.yaml").want(t, 0, "the prices of 1 model")
 	inFolder(t, keys, "config", "init", "--prices", "prices.json", "-f", "-").want(t, 0, "  prices_file: ")
 	inFolder(t, keys, "config", "init", "--prices", "prices.json", "-f", "${A} b/andon.yaml", "-o", "json").want(t, 0, "unpriced", "gpt-5.4-mini")
@@ -51,7 +51,7 @@ func TestConfigInit_SetsUpPrices(t *testing.T) {
 	if err := os.WriteFile("prices.json", []byte("other contents"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	inFolder(t, keys, "config", "init", "--prices", url+"/table", "-f", "third.yaml").want(t, 1, "already exists with other contents")
+	inFolder(t, keys, "config", "init", "--prices", url+"/table", "-f", "third.yaml").want(t, 1, "already exists with other contents", "to use it.\n")
 	inFolder(t, keys, "config", "print", "--config", "${A} b/andon.yaml").want(t, 0, "${A} b/prices.json")
 }
 
@@ -67,7 +67,7 @@ func TestConfigInit_WritesNothingIfThePricesFail(t *testing.T) {
 		"file:///prices.json": "https://",
 		"missing.json":        "missing.json",
 	} {
-		inFolder(t, nil, "config", "init", "-f", "new/andon.yaml", "--prices", source).want(t, 1, reason)
+		inFolder(t, nil, "config", "init", "-f", "new/andon.yaml", "--prices", source).want(t, 1, reason, "Nothing was written.\n", ".json).\n")
 	}
 	inFolder(t, nil, "config", "init", "--prices", "").want(t, 2, "--prices")
 	inFolder(t, nil, "config", "init", "--prices", url+"/table", "-f", "-").want(t, 2, "-f FILE")
