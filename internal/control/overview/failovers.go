@@ -32,15 +32,16 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 			outage.Hints = append(slices.Clip(outage.Hints), hint)
 			continue
 		}
-		says := "Affected requests for model " + name + " try the fallback " + f.Fallback +
-			", because " + order.DescribeCause(f.Cause) + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
+		summary := "Affected requests for model " + name + " try the fallback " + f.Fallback + ", because " + order.DescribeCause(f.Cause)
+		says := summary + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
 		out = append(out, api.WaitingItem{
 			Kind:    "failover",
 			ID:      f.Model,
 			Late:    true,
 			Yours:   m.may(ops.RetryModel.Spec),
 			Says:    says,
-			Details: "Gateways: " + strings.Join(words.FewItems(f.Gateways, 5), ", "),
+			Summary: summary,
+			Details: "The next trial " + trial + ". Gateways: " + strings.Join(words.FewItems(f.Gateways, 5), ", "),
 			Action:  words.RetryModel.On(f.Model),
 			Route:   ops.RetryModel.Spec.RequestLine(f.Model),
 		})

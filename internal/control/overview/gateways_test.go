@@ -40,6 +40,9 @@ func TestOverview_ListsFailoverOnce(t *testing.T) {
 			if item.ID == "big" {
 				kinds = append(kinds, item.Kind)
 			}
+			if item.Kind == "failover" && (!strings.Contains(item.Summary, "fallback small") || strings.Contains(item.Summary, "andon ")) {
+				t.Errorf("the console's title must name the fallback and no command: %q", item.Summary)
+			}
 		}
 		if !slices.Equal(kinds, want) || len(o.Failovers) != 1 || !strings.Contains(jsonText(o), "next trial") {
 			t.Errorf("%s: %s", state, jsonText(o))
