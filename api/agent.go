@@ -33,6 +33,11 @@ type Agent struct {
 	Tools      []order.ToolTotal `json:"tools"`               // the tools that these steps called, those with matches first
 	Incomplete int64             `json:"incomplete,omitzero"` // steps with tool calls that tools lacks
 
+	// Gateways of release 0.4 do not count these.
+	Tokens int64             `json:"tokens,omitzero"` // input and output tokens of these steps
+	Checks int64             `json:"checks,omitzero"` // prompts and tool calls that hooks asked about
+	Rules  []order.RuleTotal `json:"rules,omitempty"` // the built-in rules that its tool calls matched, and what Andon did about them
+
 	LastMatch time.Time `json:"last_match,omitzero"` // when its client last received a call that matched built-in patterns and that no operator had allowed, to the minute
 	Patterns  []string  `json:"patterns,omitempty"`  // the sets of patterns that such calls matched
 }

@@ -50,6 +50,19 @@ type TranscriptStep struct {
 	Origin string            `json:"origin,omitempty" enum:"request,response,hook"` // whether the caller sent the step, the model returned it, or a hook reported it
 	Parent string            `json:"parent,omitempty"`                              // for a subagent: the nearest session above it in this transcript
 	Tokens *TranscriptTokens `json:"tokens,omitempty"`                              // on the first step of a response, if they are known
+
+	// The control plane sets these when a transcript is read.
+	Rules    *[]string `json:"rules,omitempty"`   // the built-in rules that a tool call matches
+	Times    int64     `json:"times,omitzero"`    // on the first of several identical tool calls in a row: how many there are
+	Repeated bool      `json:"repeated,omitzero"` // it is a later one of such calls, or equals an earlier step between them
+}
+
+// ListRules returns the names of the built-in rules that a tool call matches.
+func (s *TranscriptStep) ListRules() []string {
+	if s.Rules == nil {
+		return nil
+	}
+	return *s.Rules
 }
 
 // The values of TranscriptStep.Origin.

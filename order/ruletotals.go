@@ -90,3 +90,38 @@ func mergeNames(list, more []string) []string {
 	}
 	return list
 }
+
+// MatchNames lists what some tool calls have matched, each name once.
+type MatchNames []string
+
+// Add adds the rules of a call or a tool. Older gateways record none, so it then adds the sets, as in "sql patterns".
+func (m *MatchNames) Add(rules, sets []string) {
+	names := rules
+	if len(rules) == 0 {
+		names = nil
+		for _, set := range sets {
+			names = append(names, set+" patterns")
+		}
+	}
+	for _, name := range names {
+		if !slices.Contains(*m, name) {
+			*m = append(*m, name)
+		}
+	}
+}
+
+// ListRules names what the request's tool calls have matched.
+func (r *RecordedRequest) ListRules() []string {
+	var names MatchNames
+	for _, tool := range r.Tools {
+		names.Add(tool.Rules, tool.Matched)
+	}
+	return names
+}
+
+// ListRules names what the calls to the tool have matched.
+func (t ToolTotal) ListRules() []string {
+	var names MatchNames
+	names.Add(t.Rules, t.Patterns)
+	return names
+}

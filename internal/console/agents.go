@@ -35,14 +35,14 @@ func linkToAgent(id, org string) string {
 
 // agentRow is an agent session as pages show it.
 type agentRow struct {
-	api.Agent
-	Calls   int64
-	Matched int64
-	Paused  bool // set only in the list of sessions
+	*api.Agent // a pointer, so that templates can call its methods
+	Calls      int64
+	Matched    int64
+	Paused     bool // set only in the list of sessions
 }
 
 func newAgentRow(a api.Agent) agentRow {
-	row := agentRow{Agent: a}
+	row := agentRow{Agent: &a}
 	row.Calls, row.Matched = a.CountCalls()
 	return row
 }
@@ -53,8 +53,13 @@ func (a agentRow) Link() string { return linkToAgent(a.ID, a.Org) }
 // Owner names the caller of the session.
 func (a agentRow) Owner() string { return cmp.Or(a.App, a.Key, a.Org, "Unknown caller") }
 
-// Cost returns the session's spend, or a dash if none is known.
-func (a agentRow) Cost() string { return formatSpend(a.Spend) }
+// Cost returns the session's spend, or else its tokens, or a dash if neither is known.
+func (a agentRow) Cost() string {
+	if a.HasOnlyTokens() {
+		return words.Plural(a.Tokens, "token")
+	}
+	return formatSpend(a.Spend)
+}
 
 func formatSpend(amount float64) string {
 	if amount == 0 {
@@ -67,6 +72,16 @@ func formatSpend(amount float64) string {
 func (a agentRow) StopLink() string {
 	scope := a.StopScope()
 	q := url.Values{"do": {"stop"}, "session": scope.Sessions, "key": scope.Keys, "org": scope.Orgs, "reason": {api.StopAgentReason}}
+	return emptyCorrectionForm + "?" + q.Encode()
+}
+
+// CapLink returns the address of a form that caps the steps and the spend of the session.
+func (a agentRow) CapLink() string {
+	scope := a.StopScope()
+	steps, spend := a.SuggestCaps()
+	q := url.Values{"do": {"cap"}, "edit": {"1"}, "session": scope.Sessions, "key": scope.Keys, "org": scope.Orgs, "reason": {api.CapAgentReason}}
+	q.Set("session_steps", steps)
+	q.Set("session_spend", spend)
 	return emptyCorrectionForm + "?" + q.Encode()
 }
 
@@ -101,13 +116,6 @@ func (a agentRow) Unchecked() (calls int64) {
 		calls += tool.Unchecked
 	}
 	return calls
-}
-
-// MatchedSets returns the sets of built-in patterns that the session's calls have matched.
-func (a agentRow) MatchedSets() []ready.Set {
-	return slicesx.Filter(ready.Sets, func(set ready.Set) bool {
-		return slices.ContainsFunc(a.Tools, func(t order.ToolTotal) bool { return slices.Contains(t.Patterns, set.Name) })
-	})
 }
 
 // agentsData is the list of agent sessions.
@@ -164,7 +172,7 @@ func (v *visit) showAgent() error {
 	q := v.r.URL.Query()
 	d := &agentData{OnlyMatched: q.Get("matched") == "true"}
 	request := ops.Call(ops.GetAgentSession, v.r.PathValue("id")).With("org", q.Get("org")).WithFlag("matched", d.OnlyMatched).With("limit", "25")
-	tree, err := fetch(v, request)
+	tree, err := fetch(v, request.WithFlag("fold", true))
 	if err != nil {
 		return err
 	}
@@ -177,10 +185,10 @@ func (v *visit) showAgent() error {
 	d.Top = rows[0]
 	d.Below = rows[1:]
 	d.Pauses = v.findPauses(tree.Sessions)
-	d.HeldBy = v.findToolHolds(&d.Top.Agent)
+	d.HeldBy = v.findToolHolds(d.Top.Agent)
 	d.Steps = slicesx.Map(tree.Timeline, func(r order.RecordedRequest) requestRow { return requestRow{RecordedRequest: r} })
 	if tree.Recorded {
-		d.Transcript, err = v.newTranscriptCard(&d.Top.Agent)
+		d.Transcript, err = v.newTranscriptCard(d.Top.Agent)
 		if err != nil {
 			return err
 		}
@@ -221,6 +229,23 @@ func (d *agentData) Command() string {
 		return d.Top.ReadAction(t.Incident, t.Reason).Command()
 	}
 	return d.Top.ShowAction().Command()
+}
+
+// CountShown returns how many requests the rows of the timeline stand for.
+func (d *agentData) CountShown() int64 { return api.CountRequests(d.Timeline) }
+
+// Repeats says how often the session made the request's tool calls in a row, or returns "".
+func (r requestRow) Repeats() string { return api.DescribeRepeats(len(r.Tools), r.Folded) }
+
+// Rules names what the request's tool calls have matched.
+func (r requestRow) Rules() []string { return r.ListRules() }
+
+// CostOrTokens returns the request's cost, or its tokens if no price is known.
+func (r requestRow) CostOrTokens() string {
+	if tokens := r.InputTokens + r.OutputTokens; r.Cost == nil && tokens > 0 {
+		return words.Plural(tokens, "token")
+	}
+	return dollars(r.Cost)
 }
 
 // HasMatch reports whether a tool call of the request matched built-in patterns.

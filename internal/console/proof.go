@@ -22,6 +22,7 @@ type proof struct {
 // refusal is a request that was refused, or sent to a fallback.
 type refusal struct {
 	Fallback    bool
+	IsCheck     bool // of a hook, whose refusal is in the body of a response with status 200
 	ID, Gateway string
 	Status      int
 	Named       string // the correction that the refusal named, if that is another one
@@ -66,7 +67,7 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 		return p, nil
 	}
 	r := &list.Requests[0]
-	p.First = &refusal{Fallback: fallback, ID: r.ID, Gateway: r.Gateway, Status: r.Status, At: r.At}
+	p.First = &refusal{Fallback: fallback, IsCheck: r.Hook != "", ID: r.ID, Gateway: r.Gateway, Status: r.Status, At: r.At}
 	if !fallback && len(r.Corrections) > 0 && r.Corrections[0] != c.ID {
 		p.First.Named = r.Corrections[0]
 	}

@@ -16,6 +16,9 @@ type stepView struct {
 	Source  string // when the step happened, and in which request
 	Outcome string // of that request, unless it was served
 	Omitted int    // bytes that were cut from the end of Text
+
+	Rules   []string // that a tool call matches
+	Repeats string   // how often the agent made that call in a row
 }
 
 // Label names the kind of the step.

@@ -31,6 +31,7 @@ type transcriptCard struct {
 	Calls    []stepView // tool calls and their results
 	Messages []stepView // all other steps
 	Earlier  int        // number of steps that are not shown
+	Folded   int        // number of steps that only repeat earlier ones
 	Gaps     []string
 }
 
@@ -62,8 +63,18 @@ func (v *visit) newTranscriptCard(session *api.Agent) (*transcriptCard, error) {
 func (card *transcriptCard) setTranscript(t *api.Transcript, session string) {
 	card.IsRead = true
 	card.Gaps = slicesx.Map(t.Missing, api.MissingRecord.DescribeTranscriptGap)
-	card.Earlier = max(0, len(t.Steps)-maxShownSteps)
-	for i := card.Earlier; i < len(t.Steps); i++ {
+	var shown []int
+	for i := range t.Steps {
+		if !t.Steps[i].Repeated {
+			shown = append(shown, i)
+		}
+	}
+	card.Folded = len(t.Steps) - len(shown)
+	if len(shown) > maxShownSteps {
+		shown = shown[len(shown)-maxShownSteps:]
+		card.Earlier = shown[0]
+	}
+	for _, i := range shown {
 		view := newStepView(&t.Steps[i], session)
 		view.Number = i + 1
 		if kind := step.Kind(view.Kind); kind == step.ToolCall || kind == step.ToolResult {
@@ -78,6 +89,8 @@ func (card *transcriptCard) setTranscript(t *api.Transcript, session string) {
 func newStepView(s *api.TranscriptStep, session string) stepView {
 	text := strings.ToValidUTF8(s.Text[:min(len(s.Text), maxShownStepBytes)], "")
 	view := stepView{Kind: s.Kind, Tool: s.Tool, Text: text, Omitted: len(s.Text) - len(text)}
+	view.Rules = s.ListRules()
+	view.Repeats = api.DescribeRepeats(1, s.Times)
 	view.Source = s.At.UTC().Format(time.TimeOnly) + " UTC, " + s.Request
 	if s.Session != session {
 		view.Source += ", in " + api.Short(s.Session)

@@ -42,6 +42,7 @@ var GetAgentSession = declare[None, api.AgentTree](Spec{
 		inPath("id", "The ID of the agent session"),
 		callerOrgFilter,
 		flag("matched", "List only the requests with a tool call that matched built-in patterns in the timeline"),
+		flag("fold", "List only the newest of several requests in a row with the same tool calls, and count them in its field folded"),
 		number("limit", "The maximum number of requests in the timeline (default 100)", 1, 500),
 	},
 })

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/cli/transcript"
-	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -29,7 +29,8 @@ func (c *command) listSessionsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "list", Short: "List top-level agent sessions, most recently active first", Args: cobra.NoArgs,
 		Long: `List the agent sessions that no other session started, so that you can find an agent to stop.
-MATCHED counts the tool calls whose arguments matched Andon's patterns for dangerous commands.
+MATCHED counts the tool calls that matched Andon's rules for dangerous commands, and RULES names them.
+SPEND shows tokens if no price is known. Andon cannot count the steps of an agent that uses only hooks.
 
 If a client sends no session ID, a gateway recognizes the session by its first message, and its ID
 starts with auto-. Sessions are kept for 7 days. Their figures include their subsessions, and cover
@@ -80,7 +81,7 @@ func compareDanger(a, b api.Agent) int {
 
 func (c *command) printAgents(all []api.Agent, holds []order.Hold) {
 	const deepest = 20
-	rows := [][]string{{"SESSION", "ORG", "KEY", "APP", "MODEL", "STEPS", "SPEND", "TOOL CALLS", "MATCHED", "SUBSESSIONS", "LAST ACTIVE", "STATUS"}}
+	rows := [][]string{{"SESSION", "ORG", "KEY", "APP", "MODEL", "STEPS", "SPEND", "TOOL CALLS", "MATCHED", "RULES", "SUBSESSIONS", "LAST ACTIVE", "STATUS"}}
 	for _, s := range all {
 		name := term.Tidy(s.ID)
 		if s.Depth > 0 {
@@ -89,14 +90,36 @@ func (c *command) printAgents(all []api.Agent, holds []order.Hold) {
 		calls, matched := s.CountCalls()
 		rows = append(rows, []string{
 			name, c.Cut(term.Dash(s.Org), 40), c.Cut(term.Dash(s.Key), 40), c.Cut(term.Dash(s.App), 40), c.Cut(term.Dash(s.Model), 40),
-			words.Number(s.Steps), formatSpend(s.Spend), words.Number(calls), words.Number(matched),
+			formatSteps(&s), formatSpendOrTokens(&s), words.Number(calls), words.Number(matched), term.Dash(c.describeRules(s.ListRules())),
 			strconv.Itoa(s.Started), words.Until(s.Last, c.Now()), term.Dash(describeRestriction(&s, isPaused(&s, holds))),
 		})
 	}
 	if !slices.ContainsFunc(all, func(s api.Agent) bool { return s.Started > 0 }) {
 		rows = dropColumn(rows, "SUBSESSIONS")
 	}
+	if !slices.ContainsFunc(all, func(s api.Agent) bool { return len(s.ListRules()) > 0 }) {
+		rows = dropColumn(rows, "RULES")
+	}
 	term.Table(c.Stdout, rows, term.StatusColumn("STATUS"))
+}
+
+// describeRules names the first few rules for the cell of a table.
+func (c *command) describeRules(names []string) string {
+	return c.Cut(term.Tidy(words.Few(names, 3)), 80)
+}
+
+func formatSteps(s *api.Agent) string {
+	if s.HasOnlyChecks() {
+		return "hooks only"
+	}
+	return words.Number(s.Steps)
+}
+
+func formatSpendOrTokens(s *api.Agent) string {
+	if s.HasOnlyTokens() {
+		return words.Plural(s.Tokens, "token")
+	}
+	return formatSpend(s.Spend)
 }
 
 func dropColumn(rows [][]string, heading string) [][]string {
@@ -139,7 +162,8 @@ func (c *command) showSessionCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show what an agent session did and spent, and how to stop it", Args: cobra.ExactArgs(1),
 		Long: `Show the steps, the spend and the tool calls of an agent session, and all sessions that it started.
-This summary has the names of tools and the built-in patterns that matched, but not the arguments.
+This summary has the names of tools and the built-in rules that matched, but not the arguments.
+Requests in a row with the same tool calls share one line, except with -o json.
 
 ` + transcript.Help,
 		Example: `  andon agents show run-17
@@ -148,7 +172,7 @@ This summary has the names of tools and the built-in patterns that matched, but 
 		RunE: func(cmd *cobra.Command, args []string) error { return c.showSession(cmd, args[0], &o) },
 	}
 	cmd.Flags().StringVar(&o.org, "org", "", "look for the session only in this organization")
-	cmd.Flags().BoolVar(&o.onlyMatched, "matched", false, "list only the requests with a tool call that matched built-in patterns")
+	cmd.Flags().BoolVar(&o.onlyMatched, "matched", false, "list only the requests with a tool call that matched a built-in rule")
 	cmd.Flags().IntVar(&o.limit, "limit", shownSteps, "maximum number of requests to list, up to 500")
 	o.transcript.AddFlags(cmd, "show what the session and its subagents sent and received")
 	return cmd
@@ -169,10 +193,18 @@ func (c *command) showSession(cmd *cobra.Command, id string, o *showSessionOptio
 	if hasLimit { // An older control plane rejects it.
 		request = request.With("limit", strconv.Itoa(o.limit))
 	}
-	return term.Run(c.Command, cmd, request, func(t *api.AgentTree) error {
+	printTree := func(t *api.AgentTree) error {
 		c.printSessionTree(cmd.Context(), t, o.limit)
 		return nil
-	})
+	}
+	if c.Output != "json" {
+		err := term.Run(c.Command, cmd, request.WithFlag("fold", true), printTree)
+		problem, isProblem := errors.AsType[*term.Problem](err)
+		if !isProblem || problem.Code != "invalid_query" { // An older control plane cannot fold.
+			return err
+		}
+	}
+	return term.Run(c.Command, cmd, request, printTree)
 }
 
 func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit int) {
@@ -189,6 +221,7 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 	}
 	top := &tops[0]
 	c.printSessionFacts(top, holds)
+	c.printRuleTotals(top)
 	c.printToolTotals(top)
 	c.printTimeline(t, limit)
 	if len(t.Sessions) > 1 {
@@ -216,31 +249,53 @@ func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold) {
 	term.Row(c.Command, "Model", s.Model)
 	term.Row(c.Command, "Started by", term.Tidy(strings.Join(s.Parents, ", ")))
 	term.Row(c.Command, "Last active", words.Until(s.Last, c.Now()))
+	if s.Checks > 0 {
+		term.Row(c.Command, "Hook checks", words.Number(s.Checks))
+	}
+	if s.HasOnlyChecks() {
+		term.Row(c.Command, "Steps", "Unknown, because Andon sees only this session's hooks")
+		return
+	}
 	term.Row(c.Command, "Steps", words.Number(s.Steps))
+	if s.HasOnlyTokens() {
+		term.Row(c.Command, "Tokens", words.Number(s.Tokens)+" (no price is known)")
+		return
+	}
 	spend := formatSpend(s.Spend)
 	if s.Unpriced > 0 {
 		spend += " (without " + words.Plural(s.Unpriced, "step") + " whose cost is unknown)"
 	}
 	term.Row(c.Command, "Spend", spend)
+	if s.Unpriced > 0 && s.Tokens > 0 {
+		term.Row(c.Command, "Tokens", words.Number(s.Tokens))
+	}
+}
+
+func (c *command) printRuleTotals(s *api.Agent) {
+	if len(s.Rules) == 0 {
+		return
+	}
+	c.Printf("\n")
+	for _, rule := range s.Rules {
+		c.Printf("The agent %s.\n", term.Tidy(rule.Describe()))
+	}
+	if s.HasPassedCalls() {
+		c.Printf("Andon cannot know whether the calls that it let pass have run.\n")
+	}
 }
 
 func (c *command) printToolTotals(s *api.Agent) {
 	if len(s.Tools) == 0 {
 		return
 	}
-	rows := [][]string{{"TOOL", "CALLS", "MATCHED", "PATTERNS"}}
+	rows := [][]string{{"TOOL", "CALLS", "MATCHED", "RULES"}}
 	var unchecked int64
 	for _, tool := range s.Tools {
-		rows = append(rows, []string{term.Tidy(tool.Name), words.Number(tool.Calls), words.Number(tool.Matched), term.Dash(strings.Join(tool.Patterns, ", "))})
+		rows = append(rows, []string{term.Tidy(tool.Name), words.Number(tool.Calls), words.Number(tool.Matched), term.Dash(c.describeRules(tool.ListRules()))})
 		unchecked += tool.Unchecked
 	}
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
-	for _, set := range ready.Sets {
-		if slices.ContainsFunc(s.Tools, func(t order.ToolTotal) bool { return slices.Contains(t.Patterns, set.Name) }) {
-			c.Printf("The patterns for %s match %s.\n", set.Name, set.Describe())
-		}
-	}
 	if unchecked > 0 {
 		c.PrintWarning("The arguments of %s were not checked, because they were too large or a gateway was too busy.", words.Plural(unchecked, "call"))
 	}
@@ -257,14 +312,23 @@ func (c *command) printTimeline(t *api.AgentTree, limit int) {
 	rows := [][]string{{"TIME", "OUTCOME", "REQUEST", "TOOL CALLS"}}
 	for i := range shown {
 		r := &shown[i]
-		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), r.ID, c.Cut(describeTools(r.Tools, r.ToolsIncomplete), 100)})
+		calls := words.Join(": ", c.Cut(describeTools(r.Tools, r.ToolsIncomplete), 100), api.DescribeRepeats(len(r.Tools), r.Folded))
+		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), describeStepOutcome(r), r.ID, calls})
 	}
 	addOptionalColumn(rows, "HOOK", shown, func(r order.RecordedRequest) string { return r.Hook })
 	c.Printf("\n")
 	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
-	if t.TimelineTotal > int64(len(shown)) {
-		c.Printf("Showing the latest %d of %s requests with tool calls. Use --limit or --matched to see others.\n", len(shown), words.Number(t.TimelineTotal))
+	if count := api.CountRequests(shown); t.TimelineTotal > count {
+		c.Printf("Showing the latest %s of %s requests with tool calls. Use --limit or --matched to see others.\n", words.Number(count), words.Number(t.TimelineTotal))
 	}
+}
+
+// describeStepOutcome leaves out the status of a stream that was cut, because 200 would suggest that it was served.
+func describeStepOutcome(r *order.RecordedRequest) string {
+	if r.Outcome == order.OutcomeCut {
+		return r.Outcome
+	}
+	return ended(r)
 }
 
 // describeTools lists the tool calls of one response on one line.
@@ -286,6 +350,9 @@ func (c *command) suggestRestrictions(s *api.Agent) {
 		if s.Spend > 0 {
 			c.Printf("hint: To see what all sessions of this API key have spent: %s\n", words.ListAgents.With("--key", s.Key))
 		}
+	}
+	if s.CanCap() {
+		c.Printf("hint: To cap this session instead of stopping it: %s\n", s.CapAction())
 	}
 	switch {
 	case s.Stopped:

@@ -224,6 +224,7 @@ func (c *command) printRequests(l *api.RequestList) {
 		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), c.Cut(r.Model, 40), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User), term.Dash(why(r)), r.ID})
 	}
 	addOptionalColumn(rows, "HOOK", l.Requests, func(r order.RecordedRequest) string { return c.Cut(term.Tidy(r.DescribeCheck()), 80) })
+	addOptionalColumn(rows, "RULES", l.Requests, func(r order.RecordedRequest) string { return c.describeRules(r.ListRules()) })
 	addOptionalColumn(rows, "TRACE", l.Requests, func(r order.RecordedRequest) string { return r.TraceID })
 	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
 	if l.Next != "" {

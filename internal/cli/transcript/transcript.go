@@ -96,19 +96,37 @@ func printSteps(c *term.Command, t *api.Transcript) {
 		c.Printf("Andon could not read any steps.\n")
 		return
 	}
-	var calls int64
+	var calls, folded int64
+	var previous *api.TranscriptStep
 	for i := range t.Steps {
 		step := &t.Steps[i]
-		// After a failover, one request has a withheld response and a served one.
-		if i == 0 || step.Request != t.Steps[i-1].Request || step.Outcome != t.Steps[i-1].Outcome {
-			printRequestHeading(c, step, i == 0)
-		}
-		c.PrintTranscriptStep(step.Kind, step.Tool, step.Text, "")
 		if step.Kind == string(wirestep.ToolCall) {
 			calls++
 		}
+		if step.Repeated {
+			folded++
+			continue
+		}
+		// After a failover, one request has a withheld response and a served one.
+		if previous == nil || step.Request != previous.Request || step.Outcome != previous.Outcome {
+			printRequestHeading(c, step, previous == nil)
+		}
+		c.PrintTranscriptStep(step.Kind, step.Tool, step.Text, describeMarks(step))
+		previous = step
 	}
 	c.Printf("\nThe transcript has %s, including %s.\n", words.Plural(int64(len(t.Steps)), "step"), words.Plural(calls, "tool call"))
+	if folded > 0 {
+		c.Printf("Andon folded %s. Use -o json or --export to see every step.\n", words.Plural(folded, "exact repeat"))
+	}
+}
+
+// describeMarks says which rules a tool call matches, and how often the agent made it.
+func describeMarks(step *api.TranscriptStep) string {
+	var danger string
+	if rules := step.ListRules(); len(rules) > 0 {
+		danger = "dangerous: " + term.Tidy(strings.Join(rules, ", "))
+	}
+	return words.Join("; ", danger, api.DescribeRepeats(1, step.Times))
 }
 
 func printRequestHeading(c *term.Command, step *api.TranscriptStep, isFirst bool) {

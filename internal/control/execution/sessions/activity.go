@@ -67,6 +67,7 @@ type timelineQuery struct {
 	org         string
 	limit       int
 	onlyMatched bool
+	fold        bool
 }
 
 // addActivity fills in the steps, spend and tools of the shown sessions. Each includes the deeper ones that follow it.
@@ -75,7 +76,7 @@ func (c *Service) addActivity(ctx context.Context, shown []api.Agent, counted *r
 		return &traffic.SessionRecords{}, nil
 	}
 	since := slices.MinFunc(shown, func(a, b api.Agent) int { return a.First.Compare(b.First) }).First
-	ask := order.SessionsAsk{IDs: counted.listIDs(), OnlyMatched: q.onlyMatched}
+	ask := order.SessionsAsk{IDs: counted.listIDs(), OnlyMatched: q.onlyMatched, Fold: q.fold}
 	records, err := c.Traffic.SumSessions(ctx, ask, q.org, since, q.limit)
 	if err != nil {
 		return nil, err
@@ -119,6 +120,9 @@ func setTotal(v *api.Agent, total *order.SessionTotal) {
 	v.Unpriced = total.Unpriced
 	v.Incomplete = total.Incomplete
 	v.Tools = total.Tools
+	v.Tokens = total.Tokens
+	v.Checks = total.Checks
+	v.Rules = total.Rules
 	v.Key = cmp.Or(v.Key, total.Key)
 	v.Model = cmp.Or(v.Model, total.Model)
 	if v.Key == total.Key {

@@ -183,7 +183,7 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 		p.Hint = words.ListAgents.With().Command()
 		return api.AgentTree{}, p
 	}
-	timeline := timelineQuery{org: org, limit: q.Number("limit", 100), onlyMatched: q.Get("matched") == "true"}
+	timeline := timelineQuery{org: org, limit: q.Number("limit", 100), onlyMatched: q.Get("matched") == "true", fold: q.Get("fold") == "true"}
 	records, err := c.addActivity(ctx, v.Sessions, counted, timeline)
 	if err != nil {
 		return api.AgentTree{}, err

@@ -34,7 +34,12 @@ func (c *Service) readTranscript(cl *core.Call, ask api.TranscriptRead) (api.Tra
 	case <-cl.R.Context().Done():
 		return api.Transcript{}, cl.R.Context().Err()
 	}
-	return read(cl.R.Context())
+	transcript, err := read(cl.R.Context())
+	if err != nil {
+		return api.Transcript{}, err
+	}
+	err = markSteps(cl.R.Context(), transcript.Steps)
+	return transcript, err
 }
 
 func checkRead(ask *api.TranscriptRead) error {
