@@ -72,7 +72,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	if strings.Contains(rejected.body, destroyedStack) {
 		t.Errorf("the rejected call has reached its client: %s", rejected.body)
 	}
-	g.awaitOutput("andon explain "+rejected.requestID, "bash (matched cloud)")
+	g.awaitOutput("andon explain "+rejected.requestID, "bash (called terraform destroy, held)")
 	g.awaitOutput("andon requests --callers", "nightly-agent")
 	g.awaitOutput("andon limit --spend 40/1d key=k-1 --preview", "That does not count, so it can spend $40 more.")
 	g.awaitOutput("andon corrections probe c-2", "verified")
@@ -80,7 +80,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 		t.Errorf("a session still needs attention:\n%s", status)
 	}
 	g.mustRun("andon requests --export requests.jsonl")
-	g.awaitOutput("cat requests.jsonl", `"session":"run-17","tools":[{"name":"bash","matched":["cloud"]}]`)
+	g.awaitOutput("cat requests.jsonl", `"session":"run-17","tools":[{"name":"bash","matched":["cloud"],"rules":["terraform destroy"]}]`)
 	g.expectNoArgumentOnDisk()
 }
 
@@ -91,7 +91,7 @@ func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	w := g.openConsole()
 	const item = "An agent of nightly-agent made dangerous tool calls (cloud)"
 	w.reads(item)
-	w.click(item, "83 calls, of which 10 matched the patterns for cloud")
+	w.click(item, "83 calls, of which 10 matched terraform destroy")
 	w.click("Stop session", "Confirm correction")
 	w.click("Stop all models", "Lift")
 	g.expectStatus(http.StatusServiceUnavailable, runaway)

@@ -26,6 +26,7 @@ func TestAgents_NamesStayText(t *testing.T) {
 		{Name: name, Calls: 83, Matched: 10, Patterns: []string{"cloud"}},
 		{Name: "bash", Calls: 2, Unchecked: 1},
 	}}
+	agent.Rules = []order.RuleTotal{{Name: name, Calls: 1}}
 	step := order.RecordedRequest{ID: "r-1", Session: name, Outcome: order.OutcomeServed, Tools: []order.CalledTool{{Name: name, Matched: []string{"cloud"}}}}
 	a := answers{
 		"/overview": api.Overview{},
@@ -33,7 +34,7 @@ func TestAgents_NamesStayText(t *testing.T) {
 		"/agents/x": api.AgentTree{Sessions: []api.Agent{agent}, Timeline: []order.RecordedRequest{step}, TimelineTotal: 1},
 	}
 	says(t, a.page(t, "/agents"), "$67.00", "85")
-	says(t, a.page(t, "/agents/x"), "10 matched", "Matched cloud", "terraform destroy", "Stop session", "arguments of 1 call")
+	says(t, a.page(t, "/agents/x"), "10 matched", "Matched cloud", "cloud patterns", "Stop session", "arguments of 1 call")
 	for _, path := range []string{"/agents", "/agents/x"} {
 		page := a.markup(t, path)
 		if strings.Contains(page, "<img") || strings.ContainsAny(page, "\x1b\u202e") || !strings.Contains(page, "&lt;img") {

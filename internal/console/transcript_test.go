@@ -20,7 +20,8 @@ func TestTranscript_IsReadOnlyByItsFormAndStaysText(t *testing.T) {
 		"/transcripts/read": api.Transcript{
 			Steps: []api.TranscriptStep{
 				{Session: "x", Kind: "user", Text: "the prompt " + hostile},
-				{Session: "x", Kind: "tool_call", Tool: hostile, Text: "the call"},
+				{Session: "x", Kind: "tool_call", Tool: hostile, Text: "the call", Rules: &[]string{"DROP TABLE"}, Times: 2},
+				{Session: "x", Kind: "tool_call", Tool: hostile, Text: "the call", Repeated: true},
 				{Session: hostile, Kind: "tool_result", Text: strings.Repeat("r", maxShownStepBytes+7)},
 			},
 			Missing: []api.MissingRecord{{Gateway: "gw-2", Why: "the gateway did not respond"}},
@@ -43,6 +44,10 @@ func TestTranscript_IsReadOnlyByItsFormAndStaysText(t *testing.T) {
 	console.ServeHTTP(response, request)
 	page := response.Body.String()
 	says(t, page, "gap at gateway gw-2", "the last 7 bytes", `\x1b[2J\u202e`, "<details><summary>")
+	says(t, page, "Called DROP TABLE", "The same call, 2 times", "folds 1 exact repeat")
+	if strings.Count(page, ">the call<") != 1 {
+		t.Error("the repeated call is not folded")
+	}
 	if strings.Contains(page, `<a href="https://globex`) || strings.ContainsAny(page, "\x1b\u202e") || response.Header().Get("Cache-Control") != "no-store" {
 		t.Errorf("the transcript has markup, or can be cached: %v", response.Header())
 	}

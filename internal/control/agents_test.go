@@ -51,7 +51,7 @@ func TestAgents_AddUpGatewaysAndSubsessions(t *testing.T) {
 
 	var list api.AgentList
 	w.ok(200, "GET", "/agents", "", &list)
-	if len(list.Agents) != 1 || describe(list.Agents[0]) != "run-17 30 4.5 [{bash 12 2 [] 0}]" {
+	if len(list.Agents) != 1 || describe(list.Agents[0]) != "run-17 30 4.5 [{bash 12 2 [] [] 0}]" {
 		t.Errorf("the list has %+v", list.Agents)
 	}
 	if len(list.Missing) != 1 || !strings.Contains(list.Missing[0].Why, "older version") {

@@ -22,7 +22,9 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/publicdata"
 	"andon/internal/lib/slicesx"
+	"andon/internal/wire/hook"
 	"andon/internal/wire/sample"
+	"andon/internal/wire/toolcall"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -161,17 +163,23 @@ func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
 	const argument = "heron_lagoon_4711"
 	p := newPlane(t)
 	s := startSim(t)
-	g, stop := p.launch(s, nil)
+	g, stop := p.launch(s, func(c *Config) { c.Hooks.Agents = true })
 	data := g.cfg.Data
 	requests := listToolRequests(`sim: tool=run_sql args="{\"sql\":\"DROP TABLE ` + argument + `\"}"`)
+	check := toolCheck(hook.Codex, "run-17", "run_sql", `psql -c "DROP TABLE `+argument+`"`, `,"cwd":"/srv/`+argument+`"`)
+	requests = append(requests, sample.Request{Path: hook.Codex.Path(), Body: check}, sample.Request{Path: hook.Codex.Path(), Body: check})
 	for _, r := range requests {
 		if a := send(t, g, r.Path, r.Body); a.status != 200 {
 			t.Fatalf("%s: %d %s", r.Path, a.status, a.body)
 		}
 	}
 	before := awaitRecords(t, g, len(requests))
+	if !before[0].Repeated {
+		t.Errorf("the second of two identical checks is no repeat: %+v", before[0])
+	}
 	stop()
 	hasName := false
+	digest := (&toolcall.Call{Name: "run_sql", Arguments: []byte(`{"sql":"DROP TABLE ` + argument + `"}`)}).Digest()
 	err := filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
@@ -180,7 +188,10 @@ func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
 		if bytes.Contains(content, []byte(argument)) {
 			t.Errorf("%s has an argument of a tool call", path)
 		}
-		hasName = hasName || bytes.Contains(content, []byte("run_sql"))
+		if bytes.Contains(content, digest[:8]) {
+			t.Errorf("%s has a digest against which someone could test guesses", path)
+		}
+		hasName = hasName || bytes.Contains(content, []byte("run_sql")) && bytes.Contains(content, []byte("DROP TABLE"))
 		return err
 	})
 	if err != nil || !hasName {
@@ -188,7 +199,7 @@ func TestRecordedTools_NoArgumentReachesTheDisk(t *testing.T) {
 	}
 	g = p.start(s, func(c *Config) { c.Data = data })
 	for i, r := range awaitRecords(t, g, len(requests)) {
-		if listCalls(r.Tools) != "run_sql (matched sql)" || !slices.Equal(r.Tools[0].Rules, []string{"DROP TABLE"}) || r.Session != before[i].Session {
+		if listCalls(r.Tools) != "run_sql (matched sql)" || !slices.Equal(r.Tools[0].Rules, []string{"DROP TABLE"}) || r.Session != before[i].Session || r.Repeated != before[i].Repeated {
 			t.Errorf("after a restart, %+v was %+v", r, before[i])
 		}
 	}
