@@ -132,6 +132,7 @@ func (s *socket) step(v *correction.Verdict, optionsPriced bool) *correction.Rul
 		if w.parallel {
 			continue
 		}
+		as.Judges = w.judges
 		if by := w.of.Step(v.Sessions, as); by != nil {
 			return by
 		}

@@ -53,6 +53,11 @@ func (se *sessionStage) addToBill(bill *job.Bill, data []byte) {
 		names = names[:len(names)-1] // Another conversation may begin with the same message.
 	}
 	bill.Sessions = append(slices.Clone(names), se.issuedHash(se.x.call, "response:"+se.x.tally.parsed.ID))
+	for _, w := range se.work {
+		if len(w.names) > 0 {
+			bill.Sessions = append(bill.Sessions, w.names[0])
+		}
+	}
 	bill.SessionSpend = se.work[0].expected.Spend
 }
 

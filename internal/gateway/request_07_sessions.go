@@ -57,7 +57,8 @@ type sessionStage struct {
 	fingerprint   uint64         // of the conversation; 0: not computed yet
 	fingerprinted *catalog.Model // the model that fingerprint was computed for
 
-	names sessionNames // of the current attempt
+	names  sessionNames // of the current attempt
+	family familyFacts
 
 	work  []work        // its parts in sessions that a correction limits
 	slots []limit.Grant // under session_parallel and session_agents; see takeSlots
@@ -193,7 +194,10 @@ func (se *sessionStage) readSessions(q *correction.Request) {
 	if l.Named {
 		se.own = first(q.Sessions)
 	}
+	sent := len(q.Sessions)
 	q.Sessions, se.links = x.g.lineage.Ancestors(q.Org, q.Sessions), l.Links
+	se.family.teamName = l.TeamName
+	se.family.hasParent = len(q.Sessions) > sent || slices.ContainsFunc(l.Links, func(k wires.Link) bool { return k.Parent != "" })
 }
 
 // noteSessions reports the call's sessions. Those of refused calls count, too: a session that a

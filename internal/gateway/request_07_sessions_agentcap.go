@@ -8,7 +8,7 @@ import (
 	"andon/internal/gateway/autonomy"
 )
 
-// The clamp session_agents counts the requests of one session that run at the same time.
+// The clamp session_agents counts the requests of one session and its subagents that run at the same time.
 
 func capsAgents(r *correction.Rule) bool {
 	_, isCapped := r.Correction.Params.Clamp[autonomy.Agents]
@@ -26,14 +26,19 @@ func (se *sessionStage) countAgents(c *call, jobs []work, mono int64) ([]work, b
 		}
 		return jobs, true
 	}
+	return se.addAgentCounts(c, jobs, se.claims, ofOwnSession, mono)
+}
+
+// addAgentCounts adds a count of the caller's running calls for each session ID.
+func (se *sessionStage) addAgentCounts(c *call, jobs []work, ids []string, related relation, mono int64) ([]work, bool) {
 	caller := "agents " + strconv.FormatUint(se.callerHash(c), 16)
-	for _, id := range se.claims {
+	for _, id := range ids {
 		claim := se.claimHash(c, caller, id)
 		session := se.x.g.autonomy.Find(claim, mono)
 		if session == nil {
 			return nil, false
 		}
-		jobs = append(jobs, work{of: session, parallel: true, agents: true, claim: claim})
+		jobs = append(jobs, work{of: session, parallel: true, agents: true, claim: claim, relation: related})
 	}
 	return jobs, true
 }
@@ -46,6 +51,8 @@ func (se *sessionStage) nameAgentSlot(w work) uint64 {
 		return 0
 	case w.claim != 0:
 		return w.claim
+	case w.relation != ofOwnSession:
+		return w.names[0]
 	case len(se.x.env.Session) > 0:
 		return cmp.Or(w.of.Origin(), se.names.list()[0])
 	case se.names.begins:

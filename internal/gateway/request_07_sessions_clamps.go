@@ -21,6 +21,11 @@ type work struct {
 	agents   bool   // its parallel calls count under session_agents
 	claim    uint64 // the hashed session ID, if it counts only the agents that send that ID; see countAgents
 	expected autonomy.Use
+
+	relation relation
+	named    string          // with ofNamedSession: the session's ID
+	names    []uint64        // unless it is the call's own session: the hashed IDs for updates, the origin first
+	judges   autonomy.Judges // see setJudges
 }
 
 // enter counts the call in its sessions. It returns why the call is refused, and the name of
@@ -58,6 +63,9 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	if ok && (slices.ContainsFunc(rules, capsAgents) || slices.ContainsFunc(shadows, capsAgents)) {
 		jobs, ok = se.countAgents(c, jobs, mono)
 	}
+	if ok {
+		jobs, ok = se.addRelatives(c, jobs, slices.Concat(rules, shadows), mono)
+	}
 	if !ok {
 		if len(rules) == 0 {
 			return nil, ""
@@ -65,6 +73,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
 			detail: "Usage per session is temporarily limited, and this gateway has no memory left to track a new session. Continue an existing session, or contact the gateway's operator."}, c.model.FallbackFor(rules[0])
 	}
+	se.setJudges(jobs)
 	if x.probe != nil {
 		x.setProbeUsage(jobs, mono)
 	}
@@ -78,7 +87,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	se.input = input
 	var would []string
 	for _, w := range jobs {
-		as := autonomy.Call{At: mono, Priced: priced && len(unpriced) == 0, Caller: w.parallel, Agents: w.agents}
+		as := autonomy.Call{At: mono, Priced: priced && len(unpriced) == 0, Caller: w.parallel, Agents: w.agents, Judges: w.judges}
 		for _, r := range shadows {
 			if w.of.Exceeds(r, as) {
 				would = append(would, r.Correction.ID)
@@ -120,7 +129,8 @@ func beyondSession(c *call, rl *ruleset.Ruleset, by *correction.Rule, clamp stri
 func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset.Ruleset) (end *ending) {
 	for _, w := range sessions {
 		for _, r := range rules {
-			if at, ok := w.of.Deadline(r); ok && !w.parallel && (end == nil || at < end.at) {
+			_, applies := w.judges.FindLimit(r, autonomy.Seconds)
+			if at, ok := w.of.Deadline(r); ok && applies && !w.parallel && (end == nil || at < end.at) {
 				end = &ending{at, r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: autonomy.Seconds}}
 			}
 		}
@@ -140,6 +150,9 @@ func (se *sessionStage) follow(data []byte) {
 	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
 		if id.id != "" && se.tied[i] != id.id {
 			se.tied[i] = id.id
+			if i == 0 {
+				se.addResponseToFamilies(id.id)
+			}
 			name := se.issuedHash(x.call, id.kind+id.id)
 			x.g.autonomy.Put(name, se.work[0].of, x.g.clock.Mono())
 			se.share(se.work[0], autonomy.Use{}, se.work[0].of.Issue(name), name)

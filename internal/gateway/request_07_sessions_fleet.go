@@ -26,6 +26,10 @@ func (se *sessionStage) share(w work, change autonomy.Use, issued ...uint64) {
 		return
 	}
 	g := se.x.g
+	if w.relation != ofOwnSession {
+		g.counters.SpreadUpdate(w.of.EncodeUpdate(slices.Concat(w.names, issued), 0, change, g.clock.Mono()))
+		return
+	}
 	var begins uint64
 	names := slices.Clone(issued)
 	for _, name := range se.names.list() {
@@ -36,6 +40,9 @@ func (se *sessionStage) share(w work, change autonomy.Use, issued ...uint64) {
 		default:
 			names = append(names, name)
 		}
+	}
+	if name := se.family.ownName; name != 0 && g.autonomy.Get(name) == w.of {
+		names = append(names, name)
 	}
 	g.counters.SpreadUpdate(w.of.EncodeUpdate(names, begins, change, g.clock.Mono()))
 }
@@ -70,7 +77,7 @@ func (se *sessionStage) takeSlots(c *call, rules []*correction.Rule) (by *correc
 			if !capped {
 				continue
 			}
-			for _, name := range se.listSlotNames(c, clamp) {
+			for _, name := range se.listSlotNames(c, r, clamp) {
 				key := limit.Key{Rule: r.Correction.ID, Value: "\x00" + strings.TrimPrefix(clamp, "session_") + " " + strconv.FormatUint(name, 16)}
 				if !se.takeSlot(c, key, limit.Spec{Limit: int64(min(most, 1<<40))}) {
 					return r, clamp
@@ -82,9 +89,11 @@ func (se *sessionStage) takeSlots(c *call, rules []*correction.Rule) (by *correc
 }
 
 // listSlotNames returns the hashes under which the call counts as running for a clamp. All gateways compute the same ones.
-func (se *sessionStage) listSlotNames(c *call, clamp string) (names []uint64) {
+func (se *sessionStage) listSlotNames(c *call, r *correction.Rule, clamp string) (names []uint64) {
 	for _, w := range se.work {
+		_, applies := w.judges.FindLimit(r, clamp)
 		switch origin := w.of.Origin(); {
+		case !applies:
 		case clamp == autonomy.Agents:
 			if name := se.nameAgentSlot(w); name != 0 {
 				names = append(names, name)

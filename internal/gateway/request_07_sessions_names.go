@@ -71,6 +71,7 @@ func (se *sessionStage) countRecent(c *call) {
 	for _, name := range n.list() {
 		recent.Add(name, n.at, used)
 	}
+	se.countRecentRelatives(c, used)
 	if id := x.tally.parsed.ID; id != "" && c.req.Features&correction.StoredConversations != 0 {
 		recent.Copy(se.issuedHash(c, "response:"+id), n.hashes[0], n.at)
 	}

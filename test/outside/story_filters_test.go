@@ -156,3 +156,33 @@ func (s *scene) playSubagentLag() error {
 	}
 	return nil
 }
+
+// playSubagentCap sends a chain of subagents, each of which names only its parent.
+func (s *scene) playSubagentCap() error {
+	const steps = 3
+	id, err := s.apply(describeCapability(object{"clamp": object{"session_steps": steps}}))
+	if err != nil {
+		return err
+	}
+	if err := s.awaitVerified(id); err != nil {
+		return err
+	}
+	served := 0
+	for depth := range 3 * steps {
+		headers := []string{"Andon-Session", fmt.Sprint("agent-", depth)}
+		if depth > 0 {
+			headers = append(headers, "Andon-Parent-Session", fmt.Sprint("agent-", depth-1))
+		}
+		status, _, err := s.ask(s.in.gateways[0], harmlessPrompt, headers...)
+		if err != nil {
+			return err
+		}
+		if status == http.StatusOK {
+			served++
+		}
+	}
+	if served != steps {
+		return fmt.Errorf("under a cap of %d steps, a session and its subagents got %d responses", steps, served)
+	}
+	return nil
+}

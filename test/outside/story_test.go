@@ -27,6 +27,7 @@ var stories = []story{
 	{"a detector fails on long sessions", (*scene).playFailingReviews},
 	{"a load balancer spreads an agent's checks", (*scene).playSpreadChecks},
 	{"subagents share their session's lag", (*scene).playSubagentLag},
+	{"subagents share their session's cap", (*scene).playSubagentCap},
 	{"a gateway is frozen during a stop", (*scene).playFrozenGateway},
 	{"a backup from before a stop is restored", (*scene).playRestoredBackup},
 }

@@ -92,9 +92,13 @@ func (r *Recent) Raise(a *Session, name uint64, mono int64) {
 	if !found {
 		return
 	}
-	used := slot.use()
+	a.raise(slot.use(), slot.began.Load())
+}
+
+// raise makes sure that a session has used at least so much, and has begun no later than this.
+func (a *Session) raise(used Use, began int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.began = min(a.began, slot.began.Load())
+	a.began = min(a.began, began)
 	a.steps, a.toolCalls, a.spend = max(a.steps, used.Steps), max(a.toolCalls, used.ToolCalls), max(a.spend, used.Spend)
 }

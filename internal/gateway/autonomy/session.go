@@ -74,6 +74,16 @@ type Call struct {
 	Priced bool  // its model has a price; otherwise every clamp on spend refuses it
 	Caller bool  // the session stands for its caller, so only parallel calls are limited
 	Agents bool  // the session's parallel calls are the agents of the call's session
+	Judges Judges
+}
+
+// Judges reports whether a clamp of a rule applies to a session's counts. If it is nil, all clamps do.
+type Judges func(r *correction.Rule, clamp string) bool
+
+// FindLimit returns the value of a rule's clamp, and whether the rule has that clamp and it applies.
+func (j Judges) FindLimit(r *correction.Rule, clamp string) (float64, bool) {
+	n, ok := r.Correction.Params.Clamp[clamp]
+	return n, ok && (j == nil || j(r, clamp))
 }
 
 // Use is an amount that is added to a session's counts. Negative values take it back.
@@ -171,26 +181,25 @@ func (a *Session) refusalLocked(rules []*correction.Rule, c Call, others int64) 
 
 // overLocked returns the name of the clamp that a call would exceed while others run, or "".
 func (a *Session) overLocked(r *correction.Rule, c Call, others int64) string {
-	clamp := r.Correction.Params.Clamp
-	if n, ok := clamp[Parallel]; ok && float64(others) >= n {
+	if n, ok := c.Judges.FindLimit(r, Parallel); ok && float64(others) >= n {
 		return Parallel
 	}
-	if n, ok := clamp[Agents]; ok && c.Agents && float64(others) >= n {
+	if n, ok := c.Judges.FindLimit(r, Agents); ok && c.Agents && float64(others) >= n {
 		return Agents
 	}
 	if c.Caller {
 		return ""
 	}
-	if n, ok := clamp[Steps]; ok && float64(a.steps) >= n {
+	if n, ok := c.Judges.FindLimit(r, Steps); ok && float64(a.steps) >= n {
 		return Steps
 	}
-	if n, ok := clamp[ToolCalls]; ok && float64(a.toolCalls) >= n {
+	if n, ok := c.Judges.FindLimit(r, ToolCalls); ok && float64(a.toolCalls) >= n {
 		return ToolCalls
 	}
-	if n, ok := clamp[Seconds]; ok && float64(c.At-a.began) >= n*1e9 {
+	if n, ok := c.Judges.FindLimit(r, Seconds); ok && float64(c.At-a.began) >= n*1e9 {
 		return Seconds
 	}
-	if n, ok := clamp[Spend]; ok && (!c.Priced || a.spend >= n) {
+	if n, ok := c.Judges.FindLimit(r, Spend); ok && (!c.Priced || a.spend >= n) {
 		return Spend
 	}
 	return ""

@@ -13,6 +13,8 @@
 // shortened keeps its counts. They never reset a count: a call counts in every session that
 // one of its ids leads to, and an id without a session is added to one of these.
 //
+// A subagent also counts in its family: see [Table.JoinFamilies]. The clamp on parallel calls ignores families.
+//
 // A [Table] has the exact counts of the sessions under a clamp, and is stored on disk. It takes
 // what a session used before the clamp from [Recent], which is only in memory.
 // Counts end when the session was idle for 24 hours. The clamp on

@@ -105,6 +105,8 @@ type Lineage struct {
 	IDs   []string // the call's own sessions, the most specific first, then those that started them
 	Links []Link
 	Named bool // the call has a session of its own, and does not only name what it continues
+
+	TeamName string // the one of IDs that a Claude Code agent also has in unrelated sessions; "" if there is none
 }
 
 // Lineage reads the sessions of a call. claimed are the ids of its own session that were found in
@@ -142,6 +144,9 @@ func (h *SessionHeaders) Lineage(e *wire.Envelope, claimed []string) (l Lineage)
 		own(within(agent))
 		link(within(agent), within(h.first(claudeParentAgent)))
 		link(within(agent), agent) // a stop of the agent's bare id reaches it in every session
+		if session != "" {
+			l.TeamName = agent
+		}
 	}
 	turn := h.first(codexTurn)
 	thread := cmp.Or(h.first(codexThread), e.Thread, openai.ReadCodexTurn(turn, "thread_id"))
