@@ -56,7 +56,9 @@ type Correction struct {
 	HeldByCriteria  bool      `json:"held_by_criteria,omitzero"` // a binding criterion is not met, so a lift or an exception needs override_criteria
 	PostponedExpiry time.Time `json:"postponed_expiry,omitzero"` // the expiry that binding criteria have postponed; expires_at is missing until they are met
 
-	RevocableKeys []string `json:"revocable_keys,omitempty"` // of a stop or block that names API keys: the IDs of the first 20 that are still valid
+	RevocableKeys []string `json:"revocable_keys,omitempty"` // of a stop or block that names API keys but no agent session: the IDs of the first 20 that are still valid
+
+	OtherTraffic string `json:"other_traffic,omitempty"` // only of a single one for certain agent sessions: a sentence about the traffic that it leaves alone
 
 	PausedSessions []PausedSession `json:"paused_sessions,omitempty"` // only of a single session filter: the paused sessions that continue when it ends, and for a day afterward those that it left undecided
 
@@ -68,6 +70,10 @@ type Correction struct {
 
 // Title states the effect of the correction: "3 users of initech blocked".
 func (c Correction) Title() string { return c.Wording().Title }
+
+// SuitsStages reports whether a restoration in stages is worth suggesting. An agent gets its access back all at once, so
+// it needs stages only if the plan requires them.
+func (c Correction) SuitsStages() bool { return !c.IsOfAgents() || c.Staged }
 
 // Wording states the effect of the correction as a title, a command and a result.
 func (c Correction) Wording() correction.Wording { return c.DescribeInContext(c.ListSize, c.Context) }

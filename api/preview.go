@@ -38,9 +38,10 @@ type Preview struct {
 	Instead        []Instead       `json:"instead,omitempty"`    // what callers of the refused models get instead
 	Command        *Trial          `json:"command,omitempty"`    // what would happen if the same correction was sent now
 
-	Sessions     []correction.Session `json:"sessions,omitempty"`     // the sessions that it names and those that they started, as far as gateways have reported them
-	MoreSessions bool                 `json:"more_sessions,omitzero"` // they have started more than a correction can hold
-	Monitor      *order.Monitor       `json:"monitor,omitempty"`      // what the filter's detector has found as a monitor
+	Sessions     []correction.Session `json:"sessions,omitempty"`      // the sessions that it names and those that they started, as far as gateways have reported them
+	MoreSessions bool                 `json:"more_sessions,omitzero"`  // they have started more than a correction can hold
+	OtherTraffic string               `json:"other_traffic,omitempty"` // as in Correction
+	Monitor      *order.Monitor       `json:"monitor,omitempty"`       // what the filter's detector has found as a monitor
 
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
 	Context  correction.Context  `json:"context,omitzero"`   // what the correction's title says beyond its own fields

@@ -49,6 +49,27 @@ type Session struct {
 	ID  string `json:"id"`
 }
 
+// NameAgents returns "this agent" or "these agents" if the correction applies only to the agent sessions that it names
+// and their subagents, and "" otherwise. Its other conditions, such as an API key, then only say whose sessions they
+// are, so no text or suggestion may treat them as its subject.
+func (c *Correction) NameAgents() string {
+	switch len(c.Scope.Sessions) {
+	case 0:
+		return ""
+	case 1:
+		return "this agent"
+	}
+	return "these agents"
+}
+
+// IsOfAgents reports whether the correction applies only to certain agents. See NameAgents.
+func (c *Correction) IsOfAgents() bool { return c.NameAgents() != "" }
+
+// StopsAgents reports whether the correction is a stop that keeps certain agents from every model.
+func (c *Correction) StopsAgents() bool {
+	return c.IsOfAgents() && c.Kind == Stop && c.Params.Level != "L0" && c.Params.Level != "L1" && !c.Scope.Has(DimModels|DimVersions)
+}
+
 // SessionOrgs returns the orgs of the sessions that a correction reaches; nil if it names none, or
 // one that no gateway had reported when it was accepted.
 func (c *Correction) SessionOrgs() (orgs []string) {

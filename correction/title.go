@@ -132,18 +132,22 @@ func (d describer) describeAction() Wording {
 
 // describeStop names every level except L3, the default.
 func (d describer) describeStop(on, whom string) Wording {
+	suffix := ""
 	switch level := d.Params.Level; level {
 	case "L0":
 		return conjugateVerb("stop", "stopped", "fine-tuning", on+whom+" (L0)")
 	case "L1":
 		return conjugateVerb("stop", "stopped", "new sessions", on+whom+" (L1)")
 	case "L2":
-		whom += " (L2, " + cmp.Or(d.Params.Drain, Duration(DefaultDrain)).String() + " to drain)"
+		suffix = " (L2, " + cmp.Or(d.Params.Drain, Duration(DefaultDrain)).String() + " to drain)"
 	case "L3", "":
 	default:
-		whom += " (" + level + ")"
+		suffix = " (" + level + ")"
 	}
-	return d.conjugateForModels("stop", "stopped", whom)
+	if d.StopsAgents() {
+		return conjugateVerb("stop", "stopped", d.describeCallers(), suffix)
+	}
+	return d.conjugateForModels("stop", "stopped", whom+suffix)
 }
 
 func describeDisabled(p *Params) string {

@@ -93,7 +93,8 @@ func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	w.reads(item)
 	w.click(item, "83 calls, of which 10 matched terraform destroy")
 	w.click("Stop session", "Confirm correction")
-	w.click("Stop all models", "Lift")
+	w.reads("acme's other traffic continues.")
+	w.click("Stop this agent", "View agent")
 	g.expectStatus(http.StatusServiceUnavailable, runaway)
 
 	w.click("Agents", "Stopped")

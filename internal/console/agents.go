@@ -85,6 +85,19 @@ func (a agentRow) CapLink() string {
 	return emptyCorrectionForm + "?" + q.Encode()
 }
 
+// AgentLink returns the page of the agent that a correction applies to, or "" unless it names exactly one. A correction
+// that is hidden from the reader lists no sessions that it has reached.
+func (d *correctionData) AgentLink() string {
+	if len(d.Scope.Sessions) != 1 || len(d.Reached) == 0 {
+		return ""
+	}
+	org := ""
+	if orgs := slicesx.Union(d.Scope.Orgs, d.SessionOrgs()); len(orgs) == 1 {
+		org = orgs[0]
+	}
+	return linkToAgent(d.Scope.Sessions[0], org)
+}
+
 // HoldLink returns the address that confirms holding every call to a tool, or "" if that is not possible.
 func (a agentRow) HoldLink(tool string) string {
 	if !api.CanHoldTool(tool) {

@@ -198,6 +198,13 @@ func further(c *correction.Correction) string {
 	if c.Incident != "" {
 		q.Set("incident", c.Incident)
 	}
+	if c.IsOfAgents() { // Without the sessions, the form would restrict their whole API key or organization.
+		q.Set("do", "stop")
+		q["session"] = c.Scope.Sessions
+		q["key"] = c.Scope.Keys
+		q["org"] = c.Scope.Orgs
+		return emptyCorrectionForm + "?" + q.Encode()
+	}
 	return stopAbout(q, c.Scope.Models, c.Scope.Orgs, c.Scope.Users, c.Scope.Keys)
 }
 

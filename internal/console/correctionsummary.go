@@ -46,10 +46,14 @@ func (s *correctionSummary) GoodFaith() string {
 	return authority.GoodFaith
 }
 
-// Button returns the label of the final button. It names the decision for a failover, and for a filter that blocks a
-// prompt with common text.
+// Button returns the label of the final button. It names the decision for a failover, for a stop of an agent, and for a
+// filter that blocks a prompt with common text.
 func (s *correctionSummary) Button() string {
-	if s.isFailover() {
+	c := s.asCorrection()
+	if c.StopsAgents() && !s.Shadow() {
+		return "Stop " + c.NameAgents()
+	}
+	if s.isFailover() && !c.IsOfAgents() {
 		return "Fail over"
 	}
 	p := s.Preview.Prompt
@@ -63,6 +67,9 @@ func (s *correctionSummary) Button() string {
 func (s *correctionSummary) isFailover() bool {
 	return s.Fallback != "" && s.ServedInstead() == s.Fallback
 }
+
+// NameAgents returns "this agent" or "these agents" if the correction applies only to them.
+func (s *correctionSummary) NameAgents() string { return s.asCorrection().NameAgents() }
 
 // Shadow reports whether the correction only counts requests.
 func (s *correctionSummary) Shadow() bool { return s.Mode == correction.Shadow }
@@ -138,16 +145,21 @@ func (s *correctionSummary) Consequences() (all []string) {
 	}
 	add(s.InsteadOf != "", "This limit replaces "+s.InsteadOf+" and keeps the amount already spent.")
 	everyModel := !s.Scope.Has(correction.DimModels | correction.DimVersions)
-	add(everyModel, "The correction covers every model.")
+	add(c.IsOfAgents(), "The correction covers "+c.NameAgents()+" with all subagents, also those that start later.")
+	add(everyModel && !c.IsOfAgents(), "The correction covers every model.")
 	add(s.AcknowledgeIn > 0, "Callers have "+s.AcknowledgeIn.String()+" to acknowledge the restriction.")
 	if s.Shadow() {
 		return append(all, "All requests are served as usual.")
 	}
-	add(!everyModel && c.Action() == correction.ActionBlock, "These callers can still use other models. To prevent that, set Model to “Any”.")
+	add(!everyModel && c.Action() == correction.ActionBlock, words.Capital(cmp.Or(c.NameAgents(), "these callers"))+" can still use other models. To prevent that, set Model to “Any”.")
 	add(p.OnExceed == "queue", "Requests over the limit wait for up to 30 seconds.")
 	for _, i := range s.Preview.Instead[:min(listed, len(s.Preview.Instead))] {
-		add(i.By != "", words.Join(", but ", "Callers of "+i.Model+" get "+i.By+" instead", i.But)+".")
-		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
+		callers := "Callers of " + i.Model
+		if c.IsOfAgents() {
+			callers = "Requests from " + c.NameAgents() + " to " + i.Model
+		}
+		add(i.By != "", words.Join(", but ", callers+" get "+i.By+" instead", i.But)+".")
+		add(i.By == "" && c.Action() == correction.ActionStop && !(everyModel && c.IsOfAgents()), callers+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
 	refuses := c.Action().Refuses() && !s.isFailover() || p.Maximum() > 0

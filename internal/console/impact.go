@@ -64,11 +64,23 @@ func (p impactView) ShareInScope() *float64 {
 	return new(min(1, *p.ShareOfTraffic+float64(whole(p.Undecided))/float64(max(1, p.Coverage.Recorded))))
 }
 
+// SessionIDs returns the known sessions of the agents that the correction names.
+func (p impactView) SessionIDs() (ids []string) {
+	for _, session := range p.Sessions {
+		ids = append(ids, words.Shorten(session.ID, 60))
+	}
+	return ids
+}
+
+// EndsRequests reports whether the correction would end a running request.
+func (p impactView) EndsRequests() bool { return whole(p.LiveStreams) > 0 }
+
 // Cautions returns everything that the reader must know before confirming.
 func (p impactView) Cautions() (all []string) {
 	switch c := p.Coverage; {
 	case c.Answered == 0 && p.Requests == nil:
 		all = append(all, "The impact is unknown, because no gateway responded.")
+	case p.OtherTraffic != "": // Gateways count only the running requests of an agent.
 	case p.Requests == nil:
 		all = append(all, "The impact is unknown, because gateways have no recorded requests.")
 	case c.Recorded > 0 && 2*p.countRefused() > c.Recorded:

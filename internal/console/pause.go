@@ -80,7 +80,7 @@ type unlinkedStop struct {
 // findUnlinkedStop returns the offer to add a correction to an incident, or nil if it is no such stop or the reader
 // cannot add it.
 func (v *visit) findUnlinkedStop(c *api.Correction) *unlinkedStop {
-	if c.Kind != correction.Stop || len(c.Scope.Sessions) == 0 || c.Incident != "" || c.CurrentStatus.Ended() {
+	if c.Kind != correction.Stop || !c.IsOfAgents() || c.Incident != "" || c.CurrentStatus.Ended() {
 		return nil
 	}
 	reader, err := v.fetchReader()

@@ -59,6 +59,10 @@ func (c *command) printImpact(p *api.Preview, namesCallers bool, now time.Time) 
 		c.printCoverage(&p.Coverage)
 		return
 	}
+	if p.OtherTraffic != "" {
+		c.printAgentImpact(p)
+		return
+	}
 	column := c.printImpactSummary(p)
 	c.printShares("ORG", column, p.ByOrg)
 	if len(p.ByModel) > 1 || !namesCallers {
@@ -86,6 +90,24 @@ func (c *command) printImpact(p *api.Preview, namesCallers bool, now time.Time) 
 	}
 	c.printCoverage(&p.Coverage)
 	c.printUnknown(p.Unknown)
+}
+
+// printAgentImpact prints the preview of a correction for certain agents. Gateways count only their running requests.
+func (c *command) printAgentImpact(p *api.Preview) {
+	c.Printf("%s\n", term.Tidy(p.OtherTraffic))
+	if text := term.Sessions(p.Sessions, p.MoreSessions); text != "" {
+		c.Printf("Agent sessions: %s\n", term.Tidy(text))
+	}
+	if n := p.LiveStreams; n != nil && *n > 0 {
+		c.Printf("This would end %s.\n", words.Plural(*n, "running request"))
+	}
+	for _, m := range term.Meant(p.Named) {
+		c.Printf("%s\n", term.Tidy(m))
+	}
+	for _, f := range term.Fallen(p.Instead) {
+		c.Printf("In these sessions, callers of %s.\n", term.Tidy(f))
+	}
+	c.printCoverage(&p.Coverage)
 }
 
 // printImpactSummary says what would have happened to recent requests, and returns the heading for their numbers.

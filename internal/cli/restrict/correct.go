@@ -235,7 +235,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
 		c.Eprintf("Agent sessions: %s\n", term.Tidy(sessions))
 	}
-	if known := coverageLine(&p.Coverage); known != "" {
+	if known := cmp.Or(term.Tidy(p.OtherTraffic), coverageLine(&p.Coverage)); known != "" {
 		c.Eprintf("%s\n", known)
 	}
 	for _, w := range p.Warnings {
@@ -275,6 +275,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		o.Result += " The filter expires " + words.Until(v.ExpiresAt, c.Now()) + "."
 	}
 	o.Details = func() {
+		if v.OtherTraffic != "" {
+			c.Printf("%s\n", term.Tidy(v.OtherTraffic))
+		}
 		if sessions := term.Sessions(v.Reached, v.ReachedMore); sessions != "" {
 			c.Printf("Agent sessions: %s\n", sessions)
 		}
@@ -285,7 +288,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 			c.Printf("hint: To allow or reject what it holds: %s\n", term.ListHeld.With())
 		}
 		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
-		c.covered(ctx, cl, d)
+		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.
+			c.covered(ctx, cl, d)
+		}
 		c.PrintUnreached(v.Unreached)
 		c.offerRevocation(&v)
 	}
@@ -328,6 +333,8 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 		requests = "Requests over the limit"
 	case !v.Action().Refuses(), !v.Params.AcknowledgeBy.IsZero():
 		return text
+	case v.StopsAgents() && len(v.Scope.Sessions) == 1:
+		requests = "Its requests"
 	case v.Level() >= 2 && v.CoversWholeModels():
 		requests = "New requests"
 	}

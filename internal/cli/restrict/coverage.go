@@ -54,7 +54,7 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 	if known := coverageLine(&p.Coverage); known != "" {
 		c.Printf("%s\n", known)
 	}
-	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && d.Scope.Sessions == nil { // recorded calls have no sessions
+	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 {
 		c.PrintWarning("None of the %s recent requests matches this correction. Check the names in its scope.", words.Number(p.Coverage.Recorded))
 	}
 }

@@ -47,7 +47,7 @@ func (c *command) offerIncidentForStop(ctx context.Context, cl *term.Client, id 
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	stop, err := term.Do(ctx, cl, ops.Call(ops.GetCorrection, id))
-	if err != nil || stop.Incident != "" || len(stop.Scope.Sessions) == 0 {
+	if err != nil || stop.Incident != "" || !stop.IsOfAgents() {
 		return
 	}
 	open, err := term.Do(ctx, cl, ops.Call(ops.ListIncidents).WithFlag("open", true))
@@ -60,6 +60,6 @@ func (c *command) offerIncidentForStop(ctx context.Context, cl *term.Client, id 
 			in.ID, c.Cut(in.Title, 60), words.AddCorrection.On(in.ID, "--correction", id))
 	}
 	title := "Agent session " + words.Shorten(term.Tidy(stop.Scope.Sessions[0]), 60)
-	c.Printf("hint: Evals gate the restoration of %s only if it belongs to an incident. To create one: %s\n",
+	c.Printf("hint: To track %s in an incident: %s\n",
 		id, words.OpenIncident.With(title, "--correction", id))
 }

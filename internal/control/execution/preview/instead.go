@@ -210,7 +210,7 @@ func (c *Service) fallbackRefusers(instead []api.Instead) (out []fallbackRefuser
 // refusedAtFallback warns about callers who are refused instead of getting the fallback.
 func (c *Service) refusedAtFallback(instead []api.Instead) (out []api.Warning) {
 	for _, r := range c.fallbackRefusers(instead) {
-		if r.Kind == correction.Stop && len(r.Scope.Sessions) > 0 && !r.Scope.Has(correction.DimModels|correction.DimVersions) {
+		if r.StopsAgents() {
 			continue // These sessions get no model, with or without the new correction.
 		}
 		who := r.Scope

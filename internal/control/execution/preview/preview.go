@@ -46,6 +46,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	v.Instead = c.Instead(cor)
 	c.View(func(s *state.State) {
 		v.StatusVaries = c.fleet.HasOtherStatus(s, cor)
+		v.OtherTraffic = c.fleet.DescribeOtherTraffic(s, cor)
 	})
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)

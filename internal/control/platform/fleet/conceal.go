@@ -13,6 +13,7 @@ func concealView(v *api.Correction) {
 	v.Context.ReadyMade = false
 	v.Criteria = nil
 	v.RevocableKeys = nil
+	v.OtherTraffic = ""
 	v.PausedSessions = nil
 	v.History = state.ConcealHistory(v.History)
 	v.Assessment = concealAssessment(v.Assessment)

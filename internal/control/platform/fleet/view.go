@@ -158,6 +158,7 @@ func (c *Service) viewInDetail(s *state.State, op *state.Operator, id string) (a
 	if !v.CurrentStatus.Ended() {
 		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(s.ListsPseudonyms))...)
 		v.Unreached = c.findUnreached(s, r)
+		v.OtherTraffic = c.DescribeOtherTraffic(s, &r.Correction)
 	}
 	v.StatusVaries = !v.CurrentStatus.Ended() && c.HasOtherStatus(s, &r.Correction)
 	v.PausedSessions = c.listPausedSessions(s, op, r)

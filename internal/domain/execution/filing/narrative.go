@@ -198,6 +198,9 @@ func describeMeasure(c *correction.Correction) string {
 	case correction.ActionStop:
 		verb := []string{"refused new fine-tuning jobs on", "refused new agent sessions on", "refused new requests to", "stopped"}[min(max(c.Level(), 0), 3)]
 		text = "We " + verb + " " + models + callers + "."
+		if c.StopsAgents() {
+			text = "We stopped " + words.Plural(int64(len(c.Scope.Sessions)), "agent session") + "."
+		}
 	case correction.ActionBlock:
 		text = "We blocked access to " + models + callers + "."
 	case correction.ActionAllowOnly:

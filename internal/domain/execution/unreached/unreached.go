@@ -48,6 +48,9 @@ const maxActuators = 3
 // are offered only if the stop applies to all callers.
 func Find(stop *correction.Correction, enabled []Actuator, p *plan.Plan) *api.Unreached {
 	v := &api.Unreached{Says: Describe(cmp.Or(stop.Params.Level, "L3"))}
+	if stop.StopsAgents() && stop.Level() == 3 {
+		v.Says = "The stop does not reach an agent that takes a new session ID, or that bypasses Andon's gateways and hooks."
+	}
 	if stop.CoversWholeModels() {
 		v.Offers = slices.Concat(offerActuators(stop, enabled), offerNotice(stop, p))
 	}

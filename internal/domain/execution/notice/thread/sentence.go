@@ -183,6 +183,8 @@ func (t telling) describeStop(place string) string {
 		return "paused new fine-tuning jobs" + place
 	case level == 1:
 		return "paused new agent sessions" + place
+	case level == 2 && t.StopsAgents():
+		return "stopped new requests" + introduce("for", t.nameTarget())
 	case level == 2:
 		return "stopped new requests to " + models + introduce("for", t.nameTarget())
 	case noun != "" && t.nameModels() == "":
@@ -273,6 +275,9 @@ func (t telling) describeEffect() string {
 	case correction.ActionStop:
 		if t.Level() == 2 {
 			return "Requests that were already running can finish."
+		}
+		if t.StopsAgents() && t.own && t.alone {
+			return "Your other traffic continues."
 		}
 	case correction.ActionBlock:
 		if noun, _ := t.nameCallers(); noun != "" && t.own && t.alone && len(p.Linked) == 0 {

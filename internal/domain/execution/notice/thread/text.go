@@ -41,6 +41,9 @@ func describePrefix(prefix string) string { return "the tools whose names start 
 func Does(c *correction.Correction) string {
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
+		if c.IsOfAgents() && c.Level() >= 3 {
+			return "their requests are stopped"
+		}
 		return []string{"new fine-tuning jobs are refused", "new agent sessions are refused", "new requests are stopped, but running requests can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
 	case correction.ActionAllowOnly:
 		return "only selected callers have access"
@@ -88,7 +91,9 @@ func WithheldPin(pin *correction.Correction) string {
 // what describes a restriction without naming a caller.
 func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
-	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
+	if r.IsOfAgents() && !r.Scope.Has(correction.DimModels|correction.DimVersions) {
+		models = whose(r)
+	} else if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
 		models += ", for " + whose(r)
 	} else if r.Links != nil {
 		models += ", for some or all requests"
@@ -140,6 +145,8 @@ func whose(r *Restriction) string {
 	switch {
 	case r.Action() == correction.ActionAllowOnly, len(r.Params.Linked) > 0:
 		return "some requests"
+	case r.IsOfAgents():
+		who = "certain agent sessions"
 	case len(r.Scope.Users) > 0, listed("users"):
 		who = "certain end users"
 	case len(r.Scope.Keys) > 0, listed("keys"):
@@ -148,6 +155,7 @@ func whose(r *Restriction) string {
 		return "some requests"
 	}
 	rest := Restriction{Correction: r.Correction}
+	rest.Scope.Sessions = nil
 	if rest.Scope.Users, rest.Scope.Lists = nil, nil; rest.Partial() || r.Share > 0 && r.Share < 1 {
 		return "some requests from " + who
 	}

@@ -29,6 +29,8 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 		return words.Step{Says: "see which callers the correction restricts by mistake, and on which gateways", Action: look}
 	case c.Mode == correction.Shadow:
 		return words.Step{Says: "see on which gateways the correction fails to match", Action: look}
+	case c.IsOfAgents() && (c.Level() >= 3 || len(c.Scope.Sessions) > mostValues):
+		return words.Step{Says: "see which gateways still serve " + c.NameAgents(), Action: look}
 	case c.Level() >= 3:
 		return words.Step{Says: "no stronger correction exists, so find the gateways that still serve the model and take them out of service, or revoke the provider's API key", Action: look}
 	}
@@ -44,6 +46,9 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 	}
 	step, verb, args := words.Step{Says: "stop the affected models"}, words.Stop, called
 	switch {
+	case c.IsOfAgents():
+		step.Says = "stop " + c.NameAgents()
+		args = append([]string{words.Condition("session", s.Sessions...)}, callers...)
 	case len(called) > mostValues:
 		return words.Step{Says: "stop the models that the correction names", Action: words.ShowRecord.On(c.ID)}
 	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
