@@ -225,7 +225,7 @@ func (s *guardrailStage) recordBlockedResponse(c *call) {
 	s.x.g.checked.Put(s.check, &remembered, time.Now())
 	r.Request.Live, r.Outcome, r.Code = false, record.Cut, record.ResponseBlocked
 	r.At, r.Took = remembered.began, time.Since(remembered.began)
-	s.x.g.recorder.Add(&r)
+	s.x.addToRecord(&r)
 }
 
 // admit implements checkStage. A precheck runs only the filters that would make the proxy refuse the request.
@@ -262,6 +262,7 @@ func (s *guardrailStage) allow(c *call, rl *ruleset.Ruleset) bool {
 		response := s.check.ChatResponse()
 		x.signals.observeAnswer(http.StatusOK, response)
 		if why := s.screenResponse(c, response); why != nil {
+			x.captureBlockedTools(response)
 			return x.deny(c, why, "")
 		}
 	}

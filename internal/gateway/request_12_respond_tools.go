@@ -73,6 +73,13 @@ func (a *plainAnswer) captureTools() {
 	}
 }
 
+// captureBlockedTools copies a response that LiteLLM's guardrail has blocked. One that it allows gets no record.
+func (x *exchange) captureBlockedTools(response []byte) {
+	if x.g.recorder != nil && calledtools.MayBeginCall(response) {
+		x.captureTools().Add(response)
+	}
+}
+
 // captureToolItem copies an event of a realtime session that completes a tool call.
 func (s *socket) captureToolItem(eventType string, data []byte) {
 	if eventType == "response.output_item.done" && s.x.g.recorder != nil && bytes.Contains(data, []byte(`_call"`)) {

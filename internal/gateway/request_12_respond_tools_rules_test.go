@@ -72,3 +72,14 @@ func TestRecordedRules_AHookKnowsTheWorkingFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordedRules_OfAResponseThatTheGuardrailBlocks(t *testing.T) {
+	t.Parallel()
+	s := startGuardrail(t, nil)
+	id := s.apply(1, blockDrops)
+	const calls = `,"tool_calls":[{"id":"1","type":"function","function":{"name":"run_sql","arguments":"{\"sql\":\"DROP TABLE users\"}"}}]`
+	s.expect("", checkOf("request", "1", "sim-large", "hello", acmeKey))
+	s.expect(id, checkOf("response", "1", "sim-large", "", acmeKey, calls))
+	s.await("the record of the blocked response", func() bool { return awaitRecords(t, s.g, 1)[0].Outcome == order.OutcomeCut })
+	expectLastDrop(t, s.g, 1, "at the guardrail", order.CallRefused)
+}
