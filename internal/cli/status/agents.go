@@ -20,7 +20,8 @@ import (
 )
 
 func (c *command) agentsCmd() *cobra.Command {
-	return term.Noun(nil, "agents", "Inspect agent sessions, their spend and their tool calls", c.listSessionsCmd(), c.showSessionCmd())
+	return term.Noun(nil, "agents", "Inspect agent sessions, their spend and their tool calls",
+		c.listSessionsCmd(), c.showSessionCmd(), c.scanAgentsCmd())
 }
 
 func (c *command) listSessionsCmd() *cobra.Command {
