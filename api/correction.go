@@ -118,6 +118,8 @@ type Hits struct {
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
 	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
 
+	Rules *order.RuleCounts `json:"rules,omitempty"` // of a filter with params.ready: the requests in which each built-in rule has matched, the most frequent first
+
 	Reviews order.SessionReviews `json:"-"` // see Correction.SessionReviews
 }
 

@@ -48,6 +48,8 @@ type Preview struct {
 
 	Prompt *PromptPreview `json:"prompt,omitempty"` // of a filter for similar prompts
 
+	Rules *RulePreview `json:"rules,omitempty"` // of a filter with params.ready, unless it names other arguments than the default ones
+
 	Unseen *int64 `json:"unseen,omitempty"` // of an instruction: recorded requests in its scope that cannot carry it
 
 	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it matches; unknown says why

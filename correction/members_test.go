@@ -29,7 +29,8 @@ var laterMembers = map[string]func(*Correction){
 		f := &Filter{Direction: "output", Detector: "reviewer", Action: "hold", In: []string{InSession}, Lag: 1}
 		c.Kind, c.Params = Capability, Params{Filter: f}
 	},
-	"like": withLike, "fingerprint": withLike,
+	"ready": withReady,
+	"like":  withLike, "fingerprint": withLike,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},

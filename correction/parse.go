@@ -53,6 +53,9 @@ func Parse(data []byte) (Correction, error) {
 			return Correction{}, wrong(f.name, "A threshold of 0 would match every text. Use a value above 0 and up to 1, or omit it to use 0.5.")
 		}
 	}
+	if c.Kind == Capability {
+		c.Params.addReadyDefaults()
+	}
 	return c, nil
 }
 

@@ -69,6 +69,8 @@ func paramSchema(k Kind, p *ParamInfo) object {
 		return listSchema(object{"anyOf": []any{object{"enum": featureNames}, tool}}, MaxValues)
 	case "disable_prefixes":
 		return listSchema(object{"type": "string", "pattern": "^[^*]+$", "maxLength": MaxToolName}, MaxValues)
+	case "ready":
+		return listSchema(object{"enum": readySets}, maxReady)
 	case "clamp":
 		props := object{}
 		for i := range clamps {
@@ -148,7 +150,7 @@ func filterSchema() object {
 			"lag":         object{"type": "integer", "minimum": 0, "maximum": MaxLag, "default": 0},
 		},
 		"if":   object{"properties": object{"detector": object{"const": DetectorPatterns}}},
-		"then": object{"allOf": []any{none("threshold", "on_error"), object{"anyOf": []any{given("patterns"), given("regexps")}}}},
+		"then": none("threshold", "on_error"),
 		"else": object{"allOf": []any{
 			none("patterns", "regexps"),
 			object{"if": given("like"), "else": object{"properties": object{"exact": object{"const": false}}}},
@@ -189,7 +191,11 @@ func schemaRules(k Kind) []any {
 		for _, name := range capabilities {
 			one = append(one, given(name))
 		}
-		return []any{object{"oneOf": one}}
+		hasPatterns := when(is("detector", DetectorPatterns), object{"anyOf": []any{given("patterns"), given("regexps")}})
+		return []any{
+			object{"oneOf": one},
+			object{"if": given("ready"), "then": given("filter"), "else": object{"properties": object{"filter": hasPatterns}}},
+		}
 	case Rate:
 		rules := []any{object{"if": is("metric", "concurrent"), "then": not(given("window")), "else": given("window")}}
 		rules = append(rules, object{"if": is("metric", MetricSpend), "then": given("amount"), "else": given("limit")}, when(given("amount"), not(given("limit"))))

@@ -14,7 +14,7 @@ import (
 // A gateway refuses an order with a JSON member that it does not know, and an earlier release
 // may interpret a known member differently. So a correction lists the features that it needs
 // (Correction.Needs). A gateway that lacks one of them gets a stand-in: another correction with
-// the same id that refuses everything that the original refuses, and maybe more.
+// the same id that refuses everything that the original refuses, and maybe more. The only exception is withoutReady.
 //
 // meaning is one such feature. To give corrections a new meaning, add an entry to meanings, or to
 // the row of a new field, and a case to the test that runs a gateway of an earlier release.
@@ -41,6 +41,7 @@ var meanings = append(fieldMeanings(), []meaning{
 	{"rate.uncached", countsUncached, withCached},
 	{NeedsSessionAgents, capsAgents, withoutAgents},
 	{NeedsBuiltin, requiresBuiltin, withoutBuiltin},
+	{NeedsReady, usesReady, withoutReady},
 	{NeedsByName, holdsByName, withoutByName},
 	{NeedsDerivedSessions, namesDerivedSession, withoutDerivedSessions},
 	{"filter.parts", usesFilterParts, withoutFilterParts},

@@ -46,12 +46,19 @@ func describeCopies(f *Filter, prompt string) string {
 	return prompt + " and its variants"
 }
 
+// hasOnlyBuiltinRules reports whether a filter has none of the operator's own patterns.
+func (d describer) hasOnlyBuiltinRules() bool {
+	return d.context.ReadyMade || d.Params.Ready != nil && d.Params.Filter.countPatterns() == 0
+}
+
 // describeMatches names what a filter finds inside a text, such as "secrets".
 func (d describer) describeMatches() string {
 	f := d.Params.Filter
 	switch {
-	case d.context.ReadyMade:
+	case d.hasOnlyBuiltinRules():
 		return "dangerous commands"
+	case d.Params.Ready != nil:
+		return "matches of built-in rules or patterns"
 	case f.countPatterns() > 0:
 		return "matches of " + describePatterns(f.countPatterns())
 	case f.NamesBuiltin():
@@ -70,10 +77,12 @@ func (d describer) describeMatchingTexts() (texts, condition string) {
 		return "calls to " + nameValues("tool", f.HeldTools()), ""
 	case f.ByName:
 		return "calls to " + nameValues("tool", f.HeldTools()), ""
-	case d.context.ReadyMade && f.ChecksOnlyToolCalls():
+	case d.hasOnlyBuiltinRules() && f.ChecksOnlyToolCalls():
 		return "dangerous tool calls", ""
-	case d.context.ReadyMade:
+	case d.hasOnlyBuiltinRules():
 		return texts + " with dangerous commands", ""
+	case d.Params.Ready != nil:
+		return texts + " that match built-in rules or patterns", ""
 	case f.countPatterns() > 0:
 		return texts + " that match " + describePatterns(f.countPatterns()), ""
 	case f.NamesBuiltin():

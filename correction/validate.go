@@ -131,7 +131,7 @@ func (c *Correction) checkForeignParams() *FieldError {
 		{"per", p.Per != ""}, {"on_exceed", p.OnExceed != ""}, {"disable", p.Disable != nil}, {"clamp", p.Clamp != nil},
 		{"use_case", p.UseCase != ""}, {"basis", p.Basis != ""}, {"action", p.Action != ""},
 		{"level", p.Level != ""}, {"drain", p.Drain != 0}, {"linked", p.Linked != nil}, {"filter", p.Filter != nil}, {"pin", p.Pin != ""},
-		{"instruct", p.Instruct != nil}, {"disable_prefixes", p.DisablePrefixes != nil},
+		{"instruct", p.Instruct != nil}, {"disable_prefixes", p.DisablePrefixes != nil}, {"ready", p.Ready != nil},
 		{"acknowledge_by", !p.AcknowledgeBy.IsZero()}, {"detector", p.Detector != ""}, {"threshold", p.Threshold != 0},
 	} {
 		if f.given && !slices.Contains(own, f.name) {

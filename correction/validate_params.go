@@ -157,6 +157,9 @@ func (c *Correction) checkCapability(direct bool) *FieldError {
 			given++
 		}
 	}
+	if p.Ready != nil && given <= 1 {
+		return p.checkReady(direct)
+	}
 	if given != 1 {
 		detail := "The correction has no effect. Specify one of disable, clamp, filter, pin or instruct."
 		if given > 1 {

@@ -61,7 +61,7 @@ func (c *Correction) Does() string {
 		text += " and callers with the same " + strings.Join(p.Linked, " or ")
 	}
 	if p.Filter != nil {
-		text += " by " + p.Filter.words()
+		text += " by " + p.Filter.words(p.Ready)
 	}
 	if p.Drain > 0 {
 		text += " drain " + p.Drain.String()
@@ -161,7 +161,7 @@ func (f *Filter) where() string {
 
 // words describes a filter by its number of patterns and its action. It leaves out the texts that
 // it looks for, since they are what must not be shown.
-func (f *Filter) words() string {
+func (f *Filter) words(ready []string) string {
 	what := "detector " + f.Detector
 	if f.UsesFingerprint() {
 		if what = "similarity to a recorded prompt"; f.Exact {
@@ -172,6 +172,12 @@ func (f *Filter) words() string {
 		what = strconv.Itoa(n) + " pattern"
 		if n > 1 {
 			what += "s"
+		}
+	}
+	if ready != nil { // Only package ready can tell the sets' patterns from the operator's own.
+		what = "built-in rules"
+		if len(f.Patterns) > 0 {
+			what += " and patterns"
 		}
 	}
 	if f.ByName {

@@ -57,6 +57,9 @@ type Hold struct {
 	Arguments  string `json:"arguments,omitempty"`  // the complete arguments of that call, at most 1 MiB
 	ClientGone bool   `json:"client_gone,omitzero"` // the request has ended; if the call is allowed, the same API key can repeat it once within 15 minutes
 
+	Rules   []string `json:"rules,omitempty"`   // the built-in rules that the call matches
+	Command string   `json:"command,omitempty"` // the commands in it that match them, one on each line; untrusted text of at most 1,000 bytes
+
 	Paused bool       `json:"paused,omitzero"`  // a session filter has paused the whole session, which can still be allowed for 24 hours after until
 	Score  *float64   `json:"score,omitempty"`  // the detector's score of a paused session; missing: a restart has lost the match
 	Reason string     `json:"reason,omitempty"` // the detector's reason, which is untrusted text

@@ -116,6 +116,8 @@ type Hits struct {
 
 	Endpoints []string `json:"endpoints,omitempty"` // types of the endpoints at which the calls arrived; older gateways do not send them
 
+	Rules RuleCounts `json:"rules,omitempty"` // the built-in rules of a filter that have matched
+
 	Reviews SessionReviews `json:"session_reviews,omitzero"` // with FeatureReviewLapses, also those from before the gateway's start
 	Lapses  []ReviewLapse  `json:"review_lapses,omitempty"`
 }

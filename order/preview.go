@@ -44,6 +44,8 @@ type Preview struct {
 
 	Tools []ToolOffered `json:"tools,omitempty"` // tools that the correction names; earlier gateways do not send them
 
+	Rules *RulePreview `json:"rules,omitempty"` // of a filter with built-in rules; earlier gateways do not send it
+
 	// For an instruction.
 	Unseen     int64 `json:"unseen,omitzero"`     // requests in its scope that cannot carry it
 	Found      []int `json:"found,omitempty"`     // indexes of the replacements whose text occurs in a recent system prompt

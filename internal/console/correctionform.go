@@ -74,14 +74,15 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		n.Kind, *p = correction.Rate, f.readLimit()
 		n.InsteadOf = f.read("instead_of")
 	case "filter":
-		n.Kind, p.Filter = correction.Capability, f.readFilter()
+		n.Kind = correction.Capability
+		*p = f.readFilter()
 		n.Prompt.Common = f.read("common") != ""
 		if n.Prompt.Common && !p.Filter.UsesFingerprint() {
 			f.reject("common", "This applies only to the prompt of a request. Select “Leave out”.")
 		}
 	case "hold":
 		n.Kind = correction.Capability
-		p.Filter = f.readToolHold()
+		*p = f.readToolHold()
 	case "disable":
 		n.Kind, p.Disable = correction.Capability, f.readList("feature")
 		for _, name := range f.readList("tools") {
@@ -139,7 +140,7 @@ func (f *correctionForm) readLimit() correction.Params {
 	return p
 }
 
-func (f *correctionForm) readFilter() *correction.Filter {
+func (f *correctionForm) readFilter() correction.Params {
 	filter := &correction.Filter{Direction: f.read("direction"), Action: f.read("on_match"), Detector: correction.DetectorPatterns}
 	if f.read("threshold") != "" {
 		if filter.Threshold = f.readNumber("threshold"); filter.Threshold <= 0 {
@@ -179,10 +180,11 @@ func (f *correctionForm) readFilter() *correction.Filter {
 			f.reject("match", "Select “Classifier name”, because a session filter needs a model that reviews the steps.")
 		}
 	}
-	if err := ready.Add(filter, f.readList("ready")); err != nil {
+	p := correction.Params{Filter: filter}
+	if err := ready.Use(&p, f.readList("ready")); err != nil {
 		f.reject("ready", err.Error()+".")
 	}
-	return filter
+	return p
 }
 
 func (f *correctionForm) readScope() correction.Scope {

@@ -117,12 +117,12 @@ func (s *correctionSummary) Consequences() (all []string) {
 	} else if f.ReviewsSessions() {
 		all = describeSessionFilter(f)
 	} else if f != nil {
-		sets, regexps := ready.Label(f)
+		sets, regexps := ready.Label(p)
 		add(f.UsesFingerprint(), "Matches the prompt of "+words.Shorten(f.Like, maxRowText)+".")
-		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
+		add(sets != nil, "Matches the built-in rules for "+words.And(sets)+".")
 		for _, name := range sets {
 			if set := ready.Find(name); set != nil {
-				add(true, "Patterns for "+name+": "+set.Describe()+".")
+				add(true, "Rules for "+name+": "+set.Describe()+".")
 			}
 		}
 		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
@@ -206,11 +206,13 @@ func (s *correctionSummary) Command() string {
 		span("hold-for", f.HoldFor)
 	} else if f != nil {
 		flag("pattern", f.Patterns...)
-		sets, regexps := ready.Split(f)
+		sets, regexps := ready.Split(p)
 		flag("regexp", regexps...)
 		flag("ready", strings.Join(sets, ","))
 		flag("in", strings.Join(f.In, ","))
-		flag("arguments", strings.Join(f.Arguments, ","))
+		if sets == nil || ready.ListOwnArguments(f) != nil {
+			flag("arguments", strings.Join(f.Arguments, ","))
+		}
 		span("hold-for", f.HoldFor)
 		flag("direction", f.Direction)
 		flag("action", f.Action)

@@ -22,6 +22,9 @@ func listUnknownReasons(unknown []string) []string {
 
 // Outcome labels the requests that the correction would have affected.
 func (p impactView) Outcome() string {
+	if p.Rules != nil && p.Rules.Action == "hold" {
+		return "Held"
+	}
 	if n := whole(p.Requests); n > 0 && n == p.countRefused() {
 		return "Refused"
 	}
@@ -85,11 +88,15 @@ func (p impactView) Cautions() (all []string) {
 		all = append(all, "The impact is unknown, because gateways have no recorded requests.")
 	case c.Recorded > 0 && 2*p.countRefused() > c.Recorded:
 		all = append(all, "This correction refuses more than half of all traffic.")
+	case p.Rules != nil && p.Rules.Checked > 0: // No match is no sign of a mistake, because dangerous calls are rare.
 	case p.Known(p.Requests) && *p.Requests == 0 && whole(p.LiveStreams) == 0:
 		all = append(all, "No recent request would have been affected. Check the values and the scope.")
 	}
 	if c := p.Coverage; c.Answered > 0 && c.Answered < c.Points {
 		all = append(all, "The figures cover only "+words.Number(int64(c.Answered))+" of "+words.Plural(int64(c.Points), "gateway")+".")
+	}
+	if p.Rules != nil {
+		all = append(all, p.Rules.ListGaps()...)
 	}
 	for _, h := range p.HoldDown {
 		switch {

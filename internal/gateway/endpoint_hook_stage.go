@@ -123,6 +123,7 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 	x.sessions.noteSessions(c, c.asked)
 	if len(check.Calls) > 0 {
 		s.response = check.ChatResponse()
+		x.answer.commands.Folder = check.Calls[0].Folder
 	}
 	return nil
 }

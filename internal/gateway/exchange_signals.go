@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
@@ -36,7 +37,11 @@ type signalStage struct {
 	mu      sync.Mutex  // a realtime session has two goroutines
 	matched []string    // the filters whose match was reported
 	last    *filter.Hit // the last of these matches
+	counted []ruleMatch
 }
+
+// ruleMatch is a built-in rule that has matched for a filter.
+type ruleMatch struct{ correction, rule string }
 
 // shadowFilter is a filter in shadow mode that looks at the answer.
 type shadowFilter struct {
@@ -58,7 +63,11 @@ func (ss *signalStage) signal(s order.GatewaySignal) {
 // reportMatch reports a filter's match: once for a call, and in a realtime session each time.
 func (ss *signalStage) reportMatch(r *correction.Rule, hit *filter.Hit) {
 	x := ss.x
-	if x.g.observed == nil && x.probe == nil || r == nil || r.Filter() == nil || !hit.Matched() {
+	if r == nil || r.Filter() == nil || !hit.Matched() {
+		return
+	}
+	ss.countRules(r.Correction.ID, hit)
+	if x.g.observed == nil && x.probe == nil {
 		return
 	}
 	if x.probe != nil {
@@ -83,6 +92,19 @@ func (ss *signalStage) reportMatch(r *correction.Rule, hit *filter.Hit) {
 		s.Score = &hit.Score
 	}
 	ss.signal(s)
+}
+
+// countRules counts the request once for each built-in rule of a filter that it has matched.
+func (ss *signalStage) countRules(id string, hit *filter.Hit) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	for _, name := range hit.ListRules() {
+		match := ruleMatch{id, name}
+		if !slices.Contains(ss.counted, match) {
+			ss.counted = append(ss.counted, match)
+			ss.x.g.hits.AddRule(id, name, time.Now().UTC())
+		}
+	}
 }
 
 // reportRedaction reports the match of a filter that has redacted a text, if the decision is about one.
@@ -116,7 +138,7 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 		if r.Filter().Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
 			ss.reportMatch(r, &filter.Hit{Cause: filter.Pattern, Input: true})
 		} else if r.Filter().Direction != "input" {
-			ss.trials = append(ss.trials, shadowFilter{r, filter.Trial{Guard: guard}})
+			ss.trials = append(ss.trials, shadowFilter{r, filter.Trial{Guard: guard.With(&x.answer.commands)}})
 		}
 	}
 }
@@ -139,16 +161,15 @@ func (ss *signalStage) observeAnswer(status int, data []byte) {
 // tryAnswer runs the filters in shadow mode on a whole answer.
 func (ss *signalStage) tryAnswer(data []byte) {
 	for i := range ss.trials {
-		if t := &ss.trials[i]; t.Guard.Finds(ss.x.wr, ss.x.rt, false, data) {
-			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
-		}
+		t := &ss.trials[i]
+		ss.reportMatch(t.rule, t.Guard.FindInAnswer(ss.x.wr, ss.x.rt, data))
 	}
 }
 
 func (ss *signalStage) tryEvent(event []byte) {
 	for i := range ss.trials {
 		if t := &ss.trials[i]; t.Event(ss.x.wr, ss.x.rt, event) {
-			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
+			ss.reportMatch(t.rule, t.Match())
 		}
 	}
 }

@@ -115,7 +115,7 @@ func (x *exchange) openHold(c *call, rule *correction.Rule, direction string, sh
 	}
 	now := time.Now()
 	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: strings.Clone(x.id), Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(rule.Filter().HoldTime()), Tool: shown.Tool, Arguments: shown.Arguments,
+		Since: now, Until: now.Add(rule.Filter().HoldTime()), Tool: shown.Tool, Arguments: shown.Arguments, Rules: shown.Rules, Command: shown.Command,
 		Model: strings.Clone(c.req.Model), Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key), User: g.userOf(c)}
 	if c.req.ModelUnknown {
 		held.Model = unknownModelName

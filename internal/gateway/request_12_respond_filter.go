@@ -33,11 +33,12 @@ type answerStage struct {
 	redacted []string               // the filters that have redacted the answer, as far as they were recorded
 	said     *filter.Texts          // the answer's texts, if a filter will check them in the next request; else nil
 	released *correction.Correction // the filter that a person has let the answer pass
+	commands filter.Commands        // what built-in rules have found in the answer's tool calls
 	allowed  filter.Allowed         // the matches that a person has let pass
 	relay    relay                  // of a streamed answer
 }
 
-func (a *answerStage) emptied() answerStage { return answerStage{later: a.later} }
+func (a *answerStage) emptied() answerStage { return answerStage{later: a.later, commands: a.commands} }
 
 // discard drops the text and the filters of an attempt whose response was withheld.
 func (a *answerStage) discard() { *a = answerStage{x: a.x, later: a.later} }
@@ -67,10 +68,11 @@ func (a *answerStage) guard(c *call, rl *ruleset.Ruleset, v *correction.Verdict)
 	if first && p.Hold != nil && looksBack(v, x.rt) {
 		a.said = filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 	}
+	holding := p.Hold.Except(filter.Allowed{Calls: a.allowed.Calls})
 	for _, one := range [...]struct {
 		s **filter.Stream
 		g *filter.Guard
-	}{{&a.main, p.Main}, {&a.hold, p.Hold.Except(filter.Allowed{Calls: a.allowed.Calls})}} { // main first: hold passes its events on to it
+	}{{&a.main, p.Main.With(&a.commands)}, {&a.hold, holding.With(&a.commands)}} { // main first: hold passes its events on to it
 		switch {
 		case *one.s == nil && one.g != nil:
 			*one.s = one.g.Stream(x.wr, x.rt)
@@ -205,7 +207,7 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	p, _ := a.under.Guards(a.verdict, false)
 	a.hold = nil
 	if rest := p.Hold.Except(a.allowed); rest != nil {
-		a.hold = rest.Stream(x.wr, x.rt)
+		a.hold = rest.With(&a.commands).Stream(x.wr, x.rt)
 	}
 	said := a.said
 	if a.said = nil; said != nil { // It has noted these events already.
@@ -355,7 +357,7 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 	defer stop()
 	ctx = x.withDialog(ctx)
 	for {
-		_, hit, _ := p.Hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
+		_, hit, _ := p.Hold.Except(a.allowed).With(&a.commands).Plain(ctx, x.wr, x.rt, body)
 		if hit == nil {
 			break
 		}
@@ -384,7 +386,7 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 			return nil, cannotLook(rl, broken), ""
 		}
 	}
-	out, hit, redacted := p.Main.Plain(ctx, x.wr, x.rt, body)
+	out, hit, redacted := p.Main.With(&a.commands).Plain(ctx, x.wr, x.rt, body)
 	if hit != nil {
 		a.hit = hit
 		rule := ruleOf(v, hit.ID)

@@ -47,7 +47,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. Do not retry it in other words."
 		return refused
 	}
-	h := x.openHold(c, rule, "output", hold.ShowCall(hit.Call, hit.Match))
+	h := x.openHold(c, rule, "output", hold.ShowCall(hit.Call, hit.Match).WithFindings(hit.Findings))
 	if h == nil {
 		return refused
 	}

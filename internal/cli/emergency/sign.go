@@ -15,6 +15,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -160,6 +161,9 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if one.IsSpendLimit() {
 		return term.Usagef("Limit total_tokens, or block the caller.", "An emergency order cannot set a spend limit, because gateways of every release must be able to read it.")
 	}
+	if one.Params.Ready != nil {
+		c.Eprintf("%s Gateways of every release must be able to read an emergency order, so it has the sets' patterns instead of the built-in rules.\n", term.Warning)
+	}
 	meant := one.Title()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)
 	one.Needs = append(correction.NeedsOf(&one), correction.NeedsVerifiedLists)
@@ -296,6 +300,7 @@ func parseCorrection(data []byte) (correction.Correction, error) {
 	if err := one.Params.MovePrefixes(); err != nil {
 		return one, fieldProblem(err)
 	}
+	ready.Complete(&one.Params)
 	one.Params.Filter = one.Params.Filter.SingleBlanks()
 	return one, nil
 }

@@ -116,6 +116,9 @@ func (c *command) printImpactSummary(p *api.Preview) (column string) {
 	verb, total := "affected", count(p.Requests)
 	if total > 0 && count(p.Refused) == total && count(p.Substituted) == 0 {
 		verb = "refused"
+		if p.Rules != nil && p.Rules.Action == "hold" {
+			verb = "held"
+		}
 	}
 	switch {
 	case p.Known(p.Requests):
@@ -136,7 +139,7 @@ func (c *command) printImpactSummary(p *api.Preview) (column string) {
 			c.Printf("  %s %s\n", pad(words.Number(*n), len(words.Number(p.Coverage.Recorded))), outcome)
 		}
 	}
-	if verb != "refused" {
+	if verb == "affected" {
 		row(p.Refused, "refused")
 	}
 	row(p.Substituted, "served by a fallback model")
@@ -144,6 +147,7 @@ func (c *command) printImpactSummary(p *api.Preview) (column string) {
 	row(p.Changed, "served with changes")
 	row(p.Already, "already restricted by other corrections")
 	row(p.Undecided, "possibly affected (the records lack the details to tell)")
+	c.printRuleMatches(p.Rules)
 	return strings.ToUpper(verb)
 }
 

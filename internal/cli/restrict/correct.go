@@ -105,7 +105,11 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 		return err
 	}
 	if o.preview {
-		return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
+		err = c.preview(cmd, cl, d, o.glass)
+		if c.fallBackToPatterns(err, d) {
+			err = c.preview(cmd, cl, d, o.glass)
+		}
+		return term.NotYet(err, cmd.Name(), d.Params)
 	}
 	o.withCommon = c.addCommonFlag(cmd)
 	c.askAboutCommonText(ctx, cl, d, o.yes)
@@ -113,7 +117,11 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 	if needsConsent && !c.agreed(ctx, cl, d) {
 		return c.reportCanceled()
 	}
-	return term.NotYet(c.applyOrAsk(ctx, cl, d, o, wait), cmd.Name(), d.Params)
+	err = c.applyOrAsk(ctx, cl, d, o, wait)
+	if c.fallBackToPatterns(err, d) {
+		err = c.applyOrAsk(ctx, cl, d, o, wait)
+	}
+	return term.NotYet(err, cmd.Name(), d.Params)
 }
 
 func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error) {

@@ -83,6 +83,7 @@ func (c *command) printHold(h *order.Hold) {
 		return
 	}
 	c.printExcerpt(h)
+	c.printHeldCommand(h)
 	if !strings.HasSuffix(h.Excerpt, h.Arguments) {
 		c.Printf("  Complete arguments:\n    | %s\n", strings.ReplaceAll(h.Arguments, "\n", "\n    | "))
 	}
@@ -106,7 +107,7 @@ func (c *command) printExcerpt(h *order.Hold) {
 		c.Printf("    %s %s\n", mark, line)
 		at += len(line) + 1
 	}
-	if match != "" {
+	if match != "" && h.Rules == nil {
 		c.Printf("  Filter %s matched %q.\n", h.Correction, match)
 	}
 }

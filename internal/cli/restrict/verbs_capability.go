@@ -256,13 +256,17 @@ with status 503. --lag 1 lets one response go ahead while its review runs. With 
 detector runs in the background, and each match is a signal with its score.
 
 With --in tool-calls, the client gets each tool call whole or not at all. --ready adds built-in
-patterns for these accidents:
+rules for these accidents:
 
 ` + ready.FormatHelp() + `
 
 Unless you set --arguments, --ready checks only free-form input and these arguments:
 
 ` + ready.FormatArguments() + `
+
+The rules read a command as a shell would, so a commit message or a search that only mentions a
+command passes. With --preview, you see which recent calls they would have matched. In prompts, in
+text and at older gateways, --ready matches patterns instead.
 
 --like and --text-file match a prompt and its close variants, without storing the text. They take
 the same values as in "andon requests", and can block, hold or reroute for 7d (at most 30d). Text
@@ -294,17 +298,18 @@ To use such a line as a pattern, put it in quotation marks.`,
 			fs.StringSliceVar(&f.In, "in", nil, "`parts` of a response that patterns check: text, reasoning or tool-calls (default: all), or session to have --detector review tool calls")
 			fs.IntVar(&f.Lag, "lag", 0, "with --in session and --action hold, the `number` of responses that may go ahead during their reviews, up to 10")
 			fs.StringSliceVar(&f.Arguments, "arguments", nil, "`names` of the tool arguments to check (default: all)")
-			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
+			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in rules for tool calls: sql, shell, cloud or git")
 			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
 			term.MustNotBeEmpty(cmd, "on-error", "hold-for", "like")
 			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like", "text-file", "tool")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
-			own := f
-			err := ready.Add(&own, sets)
+			withRules := correction.Params{Filter: &f}
+			err := ready.Use(&withRules, sets)
 			if err != nil {
 				return nil, term.Usagef("--ready sql,cloud", "Cannot use --ready, because %v.", err)
 			}
+			own := *withRules.Filter
 			if holdFor != "" {
 				if own.HoldFor, err = term.Lasting("--hold-for", holdFor); err != nil {
 					return nil, err
@@ -339,6 +344,9 @@ To use such a line as a pattern, put it in quotation marks.`,
 				own.Detector = correction.DetectorPatterns
 			case patterns && own.Detector != correction.DetectorPatterns:
 				return nil, term.Usagef("Create one filter with the patterns, and another with --detector "+own.Detector+".", "A filter cannot use both patterns and a detector.")
+			}
+			if withRules.Ready != nil {
+				return term.Params{"filter": own, "ready": withRules.Ready}, nil
 			}
 			return term.Params{"filter": own}, nil
 		},

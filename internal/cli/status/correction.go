@@ -99,9 +99,9 @@ func (p correctionPage) terms() {
 		} else {
 			p.filterTexts("pattern", f.Patterns)
 		}
-		sets, regexps := ready.Label(f)
+		sets, regexps := ready.Label(&v.Params)
 		p.filterTexts("regexp", regexps)
-		p.row("Built-in patterns", strings.Join(sets, ", "))
+		p.row("Built-in rules", strings.Join(sets, ", "))
 		p.row("Arguments", strings.Join(f.Arguments, ", "))
 		if f.HoldFor != 0 {
 			p.row("Hold time", f.HoldFor.String())
@@ -237,6 +237,9 @@ func (p correctionPage) hits() {
 		text += ", counted " + h.Period()
 	}
 	p.row("Impact", text)
+	if h.Rules != nil {
+		p.row("Matched rules", h.Rules.Describe())
+	}
 	if h.Observed > 0 {
 		p.row("Observed", words.Plural(h.Observed, "request")+" matched, but served in observe mode")
 	}

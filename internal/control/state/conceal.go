@@ -149,6 +149,7 @@ func Conceal(c correction.Correction) correction.Correction {
 			filter.Like, filter.Fingerprint = ConcealText(filter.Like), ""
 		}
 		out.Params.Filter = &filter
+		out.Params.Ready = nil
 	}
 	if in := c.Params.Instruct; in != nil {
 		out.Params.Instruct = &correction.Instruction{Add: ConcealText(in.Add), Unseen: in.Unseen}

@@ -23,7 +23,7 @@ func (s *State) FindContext(c *correction.Correction) correction.Context {
 	var context correction.Context
 	context.App, context.WholeApp = s.findCommonApp(c.Scope.Keys)
 	if f := c.Params.Filter; f != nil && len(f.Patterns) == 0 && len(f.Regexps) > 0 {
-		_, others := ready.Label(f)
+		_, others := ready.Label(&c.Params)
 		context.ReadyMade = len(others) == 0
 	}
 	return context

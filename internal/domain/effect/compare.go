@@ -65,9 +65,13 @@ func normalForm(models Catalog, c correction.Correction) correction.Correction {
 		c.Params.Limit, c.Params.Amount = new(c.Params.Maximum()), ""
 	}
 	c.Params.DisablePrefixes = slices.Sorted(slices.Values(c.Params.DisablePrefixes))
+	c.Params.Ready = slices.Sorted(slices.Values(c.Params.Ready))
 	if f := c.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.In = slices.Sorted(slices.Values(f.In))
+		if c.Params.Ready != nil { // The order of the sets decides that of their patterns.
+			c.Params.Filter.Regexps = slices.Sorted(slices.Values(f.Regexps))
+		}
 	}
 	if !OffersFallback(&c) {
 		c.Fallback = correction.NoFallback

@@ -26,6 +26,9 @@ type Gateway struct {
 	// IgnoresSessions is set for release 4d5ee7b, which takes each conversation for a session of its own.
 	IgnoresSessions bool
 
+	// LacksRules is set for releases that match dangerous tool calls only by patterns.
+	LacksRules bool
+
 	// DropsRestrictions is set for releases in which a failover drops the restrictions of the requested model.
 	DropsRestrictions bool
 	FailsOver         bool // Whether one of its models has on_failing or on_withdrawn.
@@ -107,7 +110,7 @@ func (g *Gateway) Limited() bool {
 
 // MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
 func (g *Gateway) MayHaveGaps() bool {
-	return g.Limited() || g.IgnoresSessions || g.refusesInstead() || g.dropsInFailovers()
+	return g.Limited() || g.IgnoresSessions || g.LacksRules || g.refusesInstead() || g.dropsInFailovers()
 }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
@@ -137,7 +140,17 @@ func (g *Gateway) FindGap(c *correction.Correction) Gap {
 	if !g.MayHaveGaps() {
 		return Gap{}
 	}
-	return g.addHookGaps(g.findRequestGap(c), c)
+	return g.addMissingRules(g.addHookGaps(g.findRequestGap(c), c), c)
+}
+
+// addMissingRules adds the tool calls that only built-in rules find, if the gateway has only their patterns.
+func (g *Gateway) addMissingRules(gap Gap, c *correction.Correction) Gap {
+	if !g.LacksRules || c.Params.Ready == nil || g.Observes || !g.Serves(c) {
+		return gap
+	}
+	const clause = "runs an older version of Andon that has only patterns instead of the built-in rules, " +
+		"so until you upgrade it, it misses some dangerous tool calls and matches some harmless ones"
+	return joinGaps(gap, g.newGap(CauseOlderGateway, []order.Capability{order.CanInspect}, clause), clause)
 }
 
 // findRequestGap is FindGap without what hooks leave out.

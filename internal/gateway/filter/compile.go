@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/detect"
 )
 
@@ -42,5 +43,22 @@ func Compile(id string, f *correction.Filter, classifiers map[string]Scorer) (r 
 	r.SkipText = !f.Checks(correction.InText)
 	r.SkipReasoning = !f.Checks(correction.InReasoning)
 	r.SkipCalls = !f.Checks(correction.InToolCalls)
+	return r, err
+}
+
+// CompileParams is Compile for the filter of a correction, which may have built-in rules. They replace the patterns of
+// their sets in tool calls. Prompts and other texts are no commands, so the patterns still check those.
+func CompileParams(id string, p *correction.Params, classifiers map[string]Scorer) (Rule, error) {
+	f := p.Filter
+	r, err := Compile(id, f, classifiers)
+	sets, regexps := ready.Split(p)
+	if err != nil || sets == nil {
+		return r, err
+	}
+	r.BufferCalls = true
+	r.builtin = &builtinRules{sets: sets, arguments: ready.ListOwnArguments(f)}
+	if len(f.Patterns)+len(regexps) > 0 {
+		r.builtin.own, err = detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: regexps, Fold: !f.Exact})
+	}
 	return r, err
 }

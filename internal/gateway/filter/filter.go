@@ -37,6 +37,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/clean"
 	"andon/internal/lib/detect"
@@ -90,6 +91,8 @@ type Rule struct {
 	Arguments   []string // with BufferCalls: the arguments to check; nil means all
 	HeldTools   []string // with BufferCalls: every call to these tools matches, and no other does
 
+	builtin *builtinRules // replaces Set in tool calls; nil unless the filter has params.ready
+
 	kept correction.Features // kinds of the provider's own tools in Keep
 }
 
@@ -118,10 +121,11 @@ type Hit struct {
 	Input   bool  // it is in a request, not in an answer
 	Err     error // the error, if Cause is Failed
 
-	Call     *toolcall.Call // the buffered tool call that has matched
-	Match    string         // what has matched in it
-	Refusal  string         // set by the caller: why a held call was refused
-	buffered bool           // the guard buffers tool calls
+	Call     *toolcall.Call  // the buffered tool call that has matched
+	Match    string          // what has matched in it
+	Findings []ready.Finding // the built-in rules that it matches
+	Refusal  string          // set by the caller: why a held call was refused
+	buffered bool            // the guard buffers tool calls
 }
 
 // Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
@@ -137,6 +141,9 @@ type Guard struct {
 	longest int    // the longest possible match of all sets
 
 	scripts []scriptRule // rules about tools that a script can call
+
+	hasBuiltinRules bool
+	commands        *Commands // see With; may be nil
 
 	passed *clean.Cache // see InputFrom
 }
@@ -165,6 +172,9 @@ func New(rules []Rule) (*Guard, error) {
 			if r.BufferCalls {
 				g.calls = append(g.calls, i)
 			}
+		}
+		if r.builtin != nil {
+			g.hasBuiltinRules = true
 		}
 		if r.Prompt != nil {
 			g.prompts = append(g.prompts, i)

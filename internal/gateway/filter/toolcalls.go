@@ -3,6 +3,7 @@ package filter
 import (
 	"slices"
 
+	"andon/internal/domain/execution/ready"
 	"andon/internal/wire"
 	"andon/internal/wire/toolcall"
 )
@@ -51,7 +52,7 @@ func (s *Stream) skipsPiece(rule int, kind wire.PieceKind) bool {
 		return r.SkipReasoning
 	case kind == wire.PieceToolArguments || kind == wire.PieceToolName:
 		// Other rules go on checking the tools that the provider runs, which checkCalls does not see.
-		return r.SkipCalls || r.BufferCalls && (r.Action == Hold || r.Arguments != nil)
+		return r.SkipCalls || r.BufferCalls && (r.Action == Hold || r.Arguments != nil || r.builtin != nil)
 	}
 	return r.SkipText
 }
@@ -112,9 +113,17 @@ func (g *Guard) matchCall(call *toolcall.Call) *Hit {
 		if slices.ContainsFunc(g.allowed, isAllowed) {
 			continue
 		}
+		var findings []ready.Finding
+		if r.builtin != nil {
+			findings = r.builtin.find(call, g.commands)
+		}
 		pattern, match, found := r.findInCall(call)
-		if found {
+		if !found && findings != nil {
+			match = findings[0].Command
+		}
+		if found || findings != nil {
 			hit := g.hit(i, Pattern, wire.PieceToolArguments)
+			hit.Findings = findings
 			hit.Pattern = pattern
 			hit.Call = call
 			hit.Match = match
@@ -131,9 +140,16 @@ func (r *Rule) findInCall(call *toolcall.Call) (pattern int, match string, found
 		pattern = slices.Index(r.HeldTools, call.Name)
 		return pattern, "", pattern >= 0
 	}
-	sc := r.Set.Scanner()
+	set := r.Set
+	if r.builtin != nil {
+		set = r.builtin.own
+	}
+	if set == nil {
+		return 0, "", false
+	}
+	sc := set.Scanner()
 	for _, text := range call.Texts(r.Arguments) {
-		sc.Reset(r.Set)
+		sc.Reset(set)
 		m, found := sc.Write([]byte(text))
 		if !found {
 			m, found = sc.End()

@@ -13,6 +13,7 @@ type Trial struct {
 	stream *Stream
 	over   bool
 	unread bool
+	hit    *Hit
 }
 
 // Finds reports whether a whole request or answer has a match of a pattern.
@@ -26,6 +27,26 @@ func (g *Guard) Try(w wire.Wire, rt wire.Route, input bool, body []byte) (found,
 	_, hit, redacted := g.all(context.Background(), w, rt, input, body)
 	return hit.Matched() || len(redacted) > 0, hit == nil || hit.Matched()
 }
+
+// FindInAnswer returns the first match in a whole answer, or nil.
+func (g *Guard) FindInAnswer(w wire.Wire, rt wire.Route, body []byte) *Hit {
+	_, hit, redacted := g.all(context.Background(), w, rt, false, body)
+	return chooseMatch(hit, redacted)
+}
+
+// chooseMatch returns a hit for whatever a detector has found, or nil. A redaction has no hit of its own.
+func chooseMatch(hit *Hit, redacted []string) *Hit {
+	switch {
+	case hit.Matched():
+		return hit
+	case len(redacted) > 0:
+		return &Hit{Cause: Pattern}
+	}
+	return nil
+}
+
+// Match returns what Event has found, or nil.
+func (t *Trial) Match() *Hit { return t.hit }
 
 // Unread reports whether the trial has ended at an event that it could not check.
 func (t *Trial) Unread() bool { return t.unread }
@@ -44,7 +65,8 @@ func (t *Trial) Event(w wire.Wire, rt wire.Route, event []byte) bool {
 	} else {
 		_, hit = t.stream.Write(event)
 	}
-	matched := hit.Matched() || len(t.stream.Redacted()) > 0
+	t.hit = chooseMatch(hit, t.stream.Redacted())
+	matched := t.hit != nil
 	t.over, t.unread = matched || hit != nil, hit != nil && !matched
 	return matched
 }

@@ -45,6 +45,8 @@ type hit struct {
 	recent minute
 
 	endpoints []string // the types of those at which the calls arrived
+
+	rules order.RuleCounts // Reports share it, so it is replaced and never changed.
 }
 
 // Add counts a call. user is the pseudonym of its end user; "" if it is not known. news
@@ -64,6 +66,14 @@ func (h *Counts) Add(id, user, endpoint string, at time.Time) (news bool) {
 		x.users.add(n)
 	}
 	return news
+}
+
+// AddRule counts a call that has matched a built-in rule of a filter.
+func (h *Counts) AddRule(id, rule string, at time.Time) {
+	x := h.find(id)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.rules = x.rules.Plus(order.RuleCount{Rule: rule, Calls: 1, Last: at})
 }
 
 func (h *Counts) find(id string) *hit {
@@ -111,7 +121,7 @@ func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, s
 		defer x.mu.Unlock()
 		if len(all) < order.MaxShadows {
 			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now())),
-				Endpoints: x.endpoints}
+				Endpoints: x.endpoints, Rules: x.rules}
 		}
 		if m == correction.Shadow && len(shadows) < order.MaxShadows {
 			shadows[id.(string)] = x.calls

@@ -5,7 +5,9 @@ import (
 	"sort"
 	"strings"
 
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/toolcall"
 )
@@ -19,6 +21,24 @@ type Shown struct {
 	From, To int // of the first match in Text; equal if there is none
 
 	Tool, Arguments string // of a complete tool call
+
+	Rules   []string // the built-in rules that the call matches
+	Command string   // the commands that match them
+}
+
+// WithFindings adds what built-in rules have found in a call.
+func (s Shown) WithFindings(findings []ready.Finding) Shown {
+	var commands []string
+	for _, finding := range findings {
+		s.Rules = append(s.Rules, finding.Rule.Name)
+		commands = slicesx.AppendUnique(commands, finding.Command[:min(len(finding.Command), MostShown+1)])
+	}
+	s.Command = printable([]byte(strings.Join(commands, "\n")))
+	if len(s.Command) > MostShown {
+		const ellipsis = "…"
+		s.Command = strings.ToValidUTF8(s.Command[:MostShown-len(ellipsis)], "") + ellipsis
+	}
+	return s
 }
 
 // ShowCall shows a tool call. Its excerpt has all of a short call, and the part around the match of a long one.
@@ -26,7 +46,12 @@ func ShowCall(call *toolcall.Call, match string) Shown {
 	const maxName, maxArguments = 256, 3800 // Control planes accept excerpts of up to 4,096 bytes.
 	s := Shown{Tool: cmp.Or(printable([]byte(call.Name[:min(len(call.Name), maxName)])), "(unnamed)"), Arguments: printable(call.Arguments)}
 	text, at := s.Arguments, strings.Index(s.Arguments, match)
-	if at < 0 { // The arguments spell it with escapes.
+	if at < 0 { // JSON escapes the quotation marks and the line breaks of a command.
+		quoted := wire.AppendString(nil, match)
+		match = string(quoted[1 : len(quoted)-1])
+		at = strings.Index(text, match)
+	}
+	if at < 0 { // The arguments spell it in another way.
 		at, match = 0, ""
 	}
 	if len(text) > maxArguments {

@@ -49,6 +49,8 @@ type plan struct {
 	unknown    []string
 	notes      []string
 
+	rules *rulePlan // nil unless the rows can show what a filter matches
+
 	passesUnseen bool // requests that cannot carry the instruction are served
 }
 
@@ -355,4 +357,20 @@ func (k known) missing(p *profile, x *row) bool {
 		})
 	}
 	return false
+}
+
+func whatFor(p *plan) string {
+	switch {
+	case p.known != nil:
+		return "whether users who were last seen long ago, or before the gateway restarted, are on a list"
+	case p.rules != nil:
+		return "what the filter would match beyond its built-in rules"
+	case p.c.Params.Filter != nil, p.c.Params.Basis == "inferred":
+		return "what the filter would match"
+	case p.c.Params.Clamp != nil:
+		return "which sessions would exceed the limit"
+	case p.c.Params.Disables():
+		return "which responses called a disabled tool"
+	}
+	return "the effect on requests that had too many tools or use cases to record"
 }

@@ -65,6 +65,10 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 		p.unpriced = beside.Unpriced
 	}
 	p.tariff = r.tariffOf
+	if c.Params.Ready != nil && c.Params.Filter != nil {
+		p.rules = planRules(&c.Params)
+		r.awaitChecks()
+	}
 	out.Lost, out.Pseudonyms = r.lost.Load(), r.names.ID()
 	segments := r.view()
 	workers := make([]*worker, max(1, min(runtime.GOMAXPROCS(0), len(segments))))
@@ -127,6 +131,7 @@ type worker struct {
 	measured              int64           // arrivals for which the provider reported the tokens
 	peaks                 []order.Peak
 	noPrice               map[string]bool // models that are refused because they have no price
+	rules                 order.RulePreview
 
 	counts []tally  // of one segment's profiles
 	cached []impact // effect plus 1 for each profile; 0: not decided yet
@@ -179,6 +184,9 @@ func (w *worker) segment(at int, s *segment) {
 		}
 		if e == reached && x.calls > 0 && p.hook == "" && w.p.c.Params.Disables() {
 			e = undecided // the answer called tools, and their names were not recorded
+		}
+		if e == undecided && w.p.rules != nil {
+			e = w.judgeTools(s, x, p)
 		}
 		if e == limited && w.lacksOptionPrice(s, x, p) {
 			e = refused
@@ -353,6 +361,7 @@ func rewritten(v *correction.Verdict, q *correction.Request) bool {
 func (w *worker) merge(o *worker) {
 	w.total += o.total
 	w.unseen += o.unseen
+	w.rules.Merge(&o.rules)
 	w.oldest, w.latest = min(w.oldest, o.oldest), max(w.latest, o.latest)
 	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
 	w.refusedFirst = w.refusedFirst || o.refusedFirst
@@ -416,6 +425,9 @@ func (w *worker) report(out *order.Preview) {
 	}
 	slices.SortFunc(out.Known, func(a, b order.Known) int { return cmp.Compare(a.Dimension, b.Dimension) })
 	w.tools(out)
+	if w.p.rules != nil {
+		out.Rules = &w.rules
+	}
 	if len(w.noPrice) > 0 {
 		w.p.notes = append(w.p.notes, cmp.Or(w.p.c.Params.Metric, "session_spend")+" refuses every request to a model without a price, and these models have no price in gateway.models: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
 	}
@@ -433,20 +445,6 @@ func (w *worker) report(out *order.Preview) {
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {
 		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests), because %s", whatFor(w.p), n, "a preview cannot see texts, tool calls or sessions"))
 	}
-}
-
-func whatFor(p *plan) string {
-	switch {
-	case p.known != nil:
-		return "whether users who were last seen long ago, or before the gateway restarted, are on a list"
-	case p.c.Params.Filter != nil, p.c.Params.Basis == "inferred":
-		return "what the filter would match"
-	case p.c.Params.Clamp != nil:
-		return "which sessions would exceed the limit"
-	case p.c.Params.Disables():
-		return "which responses called a disabled tool"
-	}
-	return "the effect on requests that had too many tools or use cases to record"
 }
 
 func reach(m map[string]*order.Reach, name string, t *tally) *order.Reach {

@@ -84,7 +84,7 @@ func (c *Compiler) compileFilter(r *correction.Rule, classifiers map[string]filt
 		rule := filter.Rule{ID: id, Action: filter.ActionOf(source), Prompt: c.Blocked.Get(source.Fingerprint)}
 		return &compiledFilter{source: source, rule: rule}
 	}
-	rule, err := filter.Compile(id, source, classifiers)
+	rule, err := filter.CompileParams(id, &correction.Params{Filter: source, Ready: r.Correction.Params.Ready}, classifiers)
 	if err != nil && source.ReviewsSessions() {
 		c.Log.Error("cannot set up a session filter, so all of its reviews fail", "correction", id, "error", err)
 	} else if err != nil {

@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -51,6 +52,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 	if err := cor.Params.MovePrefixes(); err != nil {
 		return made, err
 	}
+	ready.Complete(&cor.Params)
 	if err := c.preview.Validate(&cor); err != nil {
 		return made, err
 	}

@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/domain/execution/ready"
 )
 
 // correctionRequest is the body of a request that applies or previews a correction.
@@ -55,6 +56,7 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err := request.correction.Params.MovePrefixes(); err != nil {
 		return request, err
 	}
+	ready.Complete(&request.correction.Params)
 	if err := cl.Pseudonymizer.Apply(&request.correction); err != nil {
 		return request, err
 	}

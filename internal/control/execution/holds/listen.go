@@ -23,7 +23,8 @@ var reportedOutcomes = []string{"", order.HoldAllowed, order.HoldRejected, order
 func isValidReport(h *order.Hold) bool {
 	const maxID, maxText = 200, 4096
 	return h.ID != "" && max(len(h.ID), len(h.RequestID), len(h.Correction)) <= maxID &&
-		max(len(h.Excerpt), len(h.Tool), len(h.Session)) <= maxText && len(h.Arguments) <= toolcall.MaxBytes &&
+		max(len(h.Excerpt), len(h.Tool), len(h.Session), len(h.Command)) <= maxText &&
+		len(h.Rules) <= order.MaxRuleCounts && !slices.ContainsFunc(h.Rules, func(name string) bool { return len(name) > maxID }) && len(h.Arguments) <= toolcall.MaxBytes &&
 		slices.Contains(reportedOutcomes, h.Outcome) && (h.Outcome == "" || h.Over())
 }
 

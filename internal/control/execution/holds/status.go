@@ -108,6 +108,8 @@ func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 				h.MatchTo = 0
 				h.Tool = ""
 				h.Arguments = ""
+				h.Rules = nil
+				h.Command = ""
 			}
 			list.Holds = append(list.Holds, h.Hold)
 		}

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/guard"
 	"andon/order"
 )
@@ -93,6 +94,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 func (c *Service) simplify(cor *correction.Correction) correction.Correction {
 	plain := c.withLinks(cor)
 	plain.Needs, plain.Quiet = nil, false
+	ready.Complete(&plain.Params)                                           // A playbook's filter lacks the patterns until it is applied.
 	if f := plain.Params.Filter; f.NamesBuiltin() && f.Action == "redact" { // Older gateways redact only with patterns.
 		plain.Params.Filter = &correction.Filter{Direction: f.Direction, Action: f.Action, Detector: correction.DetectorPatterns, Patterns: []string{f.Detector}}
 	}

@@ -63,6 +63,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	c.monitored(&v, cor)
 	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
 	v.Tools = m.tools()
+	v.Rules = c.describeRules(cor, m)
 	if in := cor.Params.Instruct; in != nil {
 		m.describeInstruction(&v, in)
 	}
@@ -107,7 +108,8 @@ type Merged struct {
 	keys       map[string]*order.Reach
 	known      map[string]int64
 	offered    map[string]*offered // tools that the correction names
-	asked      int                 // gateways with recorded traffic
+	rules      order.RulePreview
+	asked      int // gateways with recorded traffic
 }
 
 func (m *Merged) Add(p *order.Preview) {
@@ -141,6 +143,9 @@ func (m *Merged) Add(p *order.Preview) {
 		m.known[k.Dimension] += k.Unknown
 	}
 	m.offer(p)
+	if p.Rules != nil {
+		m.rules.Merge(p.Rules)
+	}
 	m.Unseen, m.Found, m.Unsearched = m.Unseen+p.Unseen, append(m.Found, p.Found...), m.Unsearched || p.Unsearched
 	for _, list := range []struct{ to, from *[]string }{{&m.Unknown, &p.Unknown}, {&m.Notes, &p.Notes}} {
 		for _, s := range *list.from {

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/sensitive"
 	"andon/internal/lib/slicesx"
@@ -392,7 +393,9 @@ func describeAwaitedGateways(live []*fleet.Point, wanted string) string {
 // expression of unbounded length: they would refuse every call that it applies to. It may
 // take a while, so the caller must not hold a lock.
 func checkPatterns(cor *correction.Correction, now time.Time) error {
-	f := cor.Params.Filter
+	params := cor.Params
+	ready.Complete(&params)
+	f := params.Filter
 	if f == nil || f.Detector != correction.DetectorPatterns || cor.Validate(now) != nil {
 		return nil // Check reports other errors
 	}

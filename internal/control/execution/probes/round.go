@@ -76,6 +76,7 @@ func targetOf(p *fleet.Point) target {
 	t.ReadsScripts = p.ReadsScripts()
 	t.LacksCopilot = p.LacksCopilotHook()
 	t.LacksAgentTools = !slices.Contains(p.Features, order.FeatureAgentTools)
+	t.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
 	if k := p.Knows; k != nil {
 		t.Knows = order.Knows{Identity: k.Identity, Countries: k.Countries, Surface: k.Surface}
 	}

@@ -10,6 +10,11 @@ import (
 // concealView removes from the view of a correction what belongs to its incident.
 func concealView(v *api.Correction) {
 	v.Correction, v.Linked, v.Warnings = state.Conceal(v.Correction), nil, HiddenWarnings(v.Warnings)
+	if v.Hits != nil { // The rules would show what the filter looks for.
+		hits := *v.Hits
+		hits.Rules = nil
+		v.Hits = &hits
+	}
 	v.Context.ReadyMade = false
 	v.Criteria = nil
 	v.RevocableKeys = nil

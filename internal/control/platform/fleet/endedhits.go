@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"time"
 
 	"andon/api"
@@ -54,6 +55,10 @@ func (p *Point) addHits(sum api.Hits, r *state.Record) api.Hits {
 	sum.Observed += observed
 	sum.Reviews = sum.Reviews.Plus(p.hits[r.ID].Reviews)
 	sum.Calls, sum.Users = sum.Calls+h.Calls, sum.Users+h.Users
+	if len(h.Rules) > 0 {
+		rules := *cmp.Or(sum.Rules, new(order.RuleCounts))
+		sum.Rules = new(rules.Plus(h.Rules...))
+	}
 	sum.Last = timex.Later(sum.Last, h.Last)
 	sum.Since = timex.Later(sum.Since, p.started)
 	return sum

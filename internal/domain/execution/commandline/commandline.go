@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/words"
 )
 
@@ -36,7 +37,7 @@ func ListArguments(c *correction.Correction) (args []string, ok bool) {
 			args = append(args, name+"="+decimal(p.Clamp[name]))
 		}
 	case correction.ActionFilter:
-		args = filterArgs(p.Filter)
+		args = filterArgs(p)
 	case correction.ActionPin:
 		if len(scope.Models) == 1 && plainArgs(scope.Models[0], p.Pin) {
 			args, scope.Models = []string{"pin", scope.Models[0], p.Pin}, nil
@@ -76,7 +77,8 @@ func rateArgs(p *correction.Params) []string {
 	return AppendFlag([]string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}, "--per", p.Per)
 }
 
-func filterArgs(f *correction.Filter) []string {
+func filterArgs(p *correction.Params) []string {
+	f := p.Filter
 	if f.ByName {
 		return toolHoldArgs(f)
 	}
@@ -89,9 +91,11 @@ func filterArgs(f *correction.Filter) []string {
 	for _, text := range f.Patterns {
 		args = append(args, "--pattern", text)
 	}
-	for _, text := range f.Regexps {
+	_, regexps := ready.Split(p)
+	for _, text := range regexps {
 		args = append(args, "--regexp", text)
 	}
+	args = AppendFlag(args, "--ready", strings.Join(p.Ready, ","))
 	if f.Exact {
 		args = append(args, "--exact")
 	}
@@ -99,7 +103,9 @@ func filterArgs(f *correction.Filter) []string {
 		args = append(args, "--threshold", decimal(f.Threshold))
 	}
 	args = AppendFlag(args, "--in", strings.Join(f.In, ","))
-	args = AppendFlag(args, "--arguments", strings.Join(f.Arguments, ","))
+	if p.Ready == nil || ready.ListOwnArguments(f) != nil {
+		args = AppendFlag(args, "--arguments", strings.Join(f.Arguments, ","))
+	}
 	if f.HoldFor != 0 {
 		args = append(args, "--hold-for", f.HoldFor.String())
 	}

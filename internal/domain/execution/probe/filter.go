@@ -12,7 +12,6 @@ import (
 	"andon/correction"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/sensitive"
-	"andon/internal/wire"
 	"andon/internal/wire/sample"
 )
 
@@ -161,18 +160,12 @@ func (p *planner) planPatterns(f *correction.Filter) (all []trial, why string) {
 	}
 	// A filter that also checks prompts would match the text in the prompt first.
 	if f.BuffersToolCalls() && f.Direction == "output" {
-		argument := cmp.Or(firstOrEmpty(f.Arguments), "command")
-		all = append(all, trial{
-			label:  "a matching tool call",
-			change: requestToolCall(argument, text),
-			want:   Want{Filter: true, Withheld: probedTool},
-			controls: []controlCase{{
-				label:    "a tool call with one letter changed",
-				change:   requestToolCall(argument, near),
-				wantText: probedTool,
-				isUsable: func(*testRequest) bool { return near != "" && !matches(probedTool) && !matches(argument) },
-			}},
-		})
+		for _, call := range p.listCallExamples(f, example) {
+			all = append(all, newCallTrial(call))
+		}
+		if all == nil {
+			return nil, noRuleExample
+		}
 	}
 	if all == nil {
 		return nil, "the simulated provider cannot put a test text into a model's reasoning"
@@ -181,6 +174,23 @@ func (p *planner) planPatterns(f *correction.Filter) (all []trial, why string) {
 }
 
 const probedTool = "look_up"
+
+// newCallTrial returns the trial in which the simulated provider makes a tool call.
+func newCallTrial(call callExample) trial {
+	return trial{
+		label:  call.label,
+		change: requestToolCall(call.argument, call.text),
+		want:   Want{Filter: true, Withheld: probedTool},
+		controls: []controlCase{{
+			label:    cmp.Or(call.controlLabel, "a tool call with one letter changed"),
+			change:   requestToolCall(call.argument, call.near),
+			wantText: probedTool,
+			isUsable: func(*testRequest) bool {
+				return call.near != "" && !call.matches(probedTool) && !call.matches(call.argument)
+			},
+		}},
+	}
+}
 
 // planToolHold probes the first few tools of a filter that holds them by name. The control calls a tool that contains
 // none of the names, so older gateways let it pass too.
@@ -211,7 +221,7 @@ func planToolHold(tools []string) (all []trial) {
 
 // requestToolCall returns the change that makes the provider call a tool with one argument.
 func requestToolCall(name, value string) func(*subject) {
-	arguments := "{" + string(wire.AppendString(nil, name)) + ":" + string(wire.AppendString(nil, value)) + "}"
+	arguments := encodeArgument(name, value)
 	return func(s *subject) {
 		s.spec.Text = makeToolCallPrompt(probedTool) + " args=" + strconv.Quote(arguments)
 		s.spec.Stream = false

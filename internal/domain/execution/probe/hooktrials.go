@@ -199,25 +199,30 @@ func (p *planner) planHookFilter(f *correction.Filter) (all []trial, why string)
 	}
 	// In shadow mode, gateways only count the checks that a classifier would be asked about.
 	mustMatch := p.correction.Mode != correction.Shadow || p.usesPatterns(f)
-	add := func(t trial, control controlCase) {
+	add := func(t trial, near string, control controlCase) {
 		t.want.Filter = mustMatch
-		if example.near != "" {
+		if near != "" {
 			t.controls = []controlCase{control}
 		}
 		all = append(all, t)
 	}
 	acts := effect.ChannelAt(p.endpoint).FindCheckEffect(p.correction)
 	if acts.FiltersPrompt {
-		add(trial{label: "a matching prompt", change: askAboutPrompt(example.text)},
+		add(trial{label: "a matching prompt", change: askAboutPrompt(example.text)}, example.near,
 			controlCase{label: "a harmless prompt", change: askAboutPrompt(example.near)})
 	}
-	if acts.FiltersCalls {
-		argument := cmp.Or(firstOrEmpty(f.Arguments), "command")
-		add(newToolTrial("a matching tool call", "", map[string]string{argument: example.text}), controlCase{
-			label:    "a harmless tool call",
-			change:   askAboutTool("", map[string]string{argument: example.near}),
-			isUsable: func(req *testRequest) bool { return !example.matches(req.spec.Tool) && !example.matches(argument) },
+	if !acts.FiltersCalls {
+		return all, ""
+	}
+	for _, call := range p.listCallExamples(f, example) {
+		add(newToolTrial(call.label, "", map[string]string{call.argument: call.text}), call.near, controlCase{
+			label:    cmp.Or(call.controlLabel, "a harmless tool call"),
+			change:   askAboutTool("", map[string]string{call.argument: call.near}),
+			isUsable: func(req *testRequest) bool { return !call.matches(req.spec.Tool) && !call.matches(call.argument) },
 		})
+	}
+	if all == nil {
+		return nil, noRuleExample
 	}
 	return all, ""
 }

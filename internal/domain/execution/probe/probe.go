@@ -41,6 +41,7 @@ type Gateway struct {
 	ReadsScripts    bool // ReadsScripts means that the gateway ends a script that names a disabled tool.
 	LacksCopilot    bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
 	LacksAgentTools bool // LacksAgentTools means that the gateway does not have order.FeatureAgentTools.
+	LacksRules      bool // LacksRules means that the gateway has patterns instead of built-in rules.
 }
 
 // World holds what probes depend on besides the correction and the gateway.

@@ -62,20 +62,18 @@ func FormatArguments() string {
 	return strings.Join(lines, ",\n")
 }
 
-// Add copies the named sets into a filter. Unless the filter says otherwise, it then checks only those
-// arguments of tool calls that usually have commands.
+// Add copies the patterns of the named sets into a filter, unless it has them. Unless the filter says otherwise, it
+// then checks only those arguments of tool calls that usually have commands. New filters need Complete instead.
 func Add(f *correction.Filter, names []string) error {
-	for i, name := range names {
+	for _, name := range names {
 		set := Find(name)
 		if set == nil {
-			return fmt.Errorf("%q is not a set of built-in patterns (choose from %s)", name, strings.Join(Names, ", "))
-		}
-		if !slices.Contains(names[:i], name) {
-			f.Regexps = slices.Concat(f.Regexps, set.regexps)
+			return fmt.Errorf("%q is not a set of built-in rules (choose from %s)", name, strings.Join(Names, ", "))
 		}
 		if f.Exact {
-			return fmt.Errorf("the built-in patterns for %s must ignore case, so they cannot be matched exactly", name)
+			return fmt.Errorf("the built-in rules for %s cannot be combined with exact matching", name)
 		}
+		f.Regexps = slicesx.AppendUnique(slices.Clip(f.Regexps), set.regexps...)
 		if f.In == nil {
 			f.In = []string{correction.InToolCalls}
 		}
@@ -86,35 +84,75 @@ func Add(f *correction.Filter, names []string) error {
 	return nil
 }
 
-// Split returns the names of today's sets that a filter contains, and its other regular expressions.
-func Split(f *correction.Filter) (names, others []string) {
-	others = slices.Clone(f.Regexps)
-	if f.In == nil || f.Arguments == nil {
-		return nil, others
+// Use makes a filter follow the rules of the named sets, if there are any.
+func Use(p *correction.Params, names []string) error {
+	if len(names) == 0 {
+		return nil
 	}
+	f := *p.Filter
+	if err := Add(&f, names); err != nil {
+		return err
+	}
+	p.Filter = &f
+	p.Ready = slicesx.AppendUnique([]string(nil), names...)
+	return nil
+}
+
+// Complete gives a new filter with Params.Ready the patterns that older gateways need. It replaces p.Filter, and does
+// not write to it. It leaves parameters that are not valid as they are, so that validation can explain the mistake.
+func Complete(p *correction.Params) {
+	if p.Filter != nil && p.Filter.Detector == correction.DetectorPatterns {
+		_ = Use(p, p.Ready)
+	}
+}
+
+// Split returns the sets whose rules a filter follows, and the regular expressions that apply beside them. A set that
+// this release lacks is not among the names, so its patterns stay among the others and still apply.
+func Split(p *correction.Params) (names, others []string) {
+	others = slices.Clone(p.Filter.Regexps)
 	for _, set := range Sets {
-		if containsAll(others, set.regexps) {
+		if slices.Contains(p.Ready, set.Name) {
 			names = append(names, set.Name)
-			others = removeAll(others, set.regexps)
+			others, _ = removeSet(others, &set)
 		}
 	}
 	return names, others
 }
 
-// Label is Split for display. It also names the sets of an earlier release, as in "sql (older version)".
-func Label(f *correction.Filter) (labels, others []string) {
-	labels, others = Split(f)
-	if f.In == nil || f.Arguments == nil {
+// Label is Split for display. It also names the sets of which a filter has only the patterns, as in
+// "sql (older version)".
+func Label(p *correction.Params) (labels, others []string) {
+	labels, others = Split(p)
+	if p.Filter.In == nil || p.Filter.Arguments == nil {
 		return labels, others
 	}
-	released := listReleasedSets()
-	for _, name := range Names {
-		if regexps := released[name]; regexps != nil && containsAll(others, regexps) {
-			labels = append(labels, name+" (older version)")
-			others = removeAll(others, regexps)
+	for _, set := range Sets {
+		var wasFound bool
+		others, wasFound = removeSet(others, &set)
+		if wasFound {
+			labels = append(labels, set.Name+" (older version)")
 		}
 	}
 	return labels, others
+}
+
+// removeSet removes the patterns of a set, as any release has written them, and reports whether it found them.
+func removeSet(regexps []string, set *Set) (rest []string, wasFound bool) {
+	var found []string
+	for _, version := range [][]string{set.regexps, listReleasedSets()[set.Name]} {
+		if version != nil && containsAll(regexps, version) {
+			found = append(found, version...)
+		}
+	}
+	return removeAll(regexps, found), found != nil
+}
+
+// ListOwnArguments returns the arguments of a filter as Classify takes them: nil if they are the default ones.
+func ListOwnArguments(f *correction.Filter) []string {
+	if containsAll(f.Arguments, defaultArguments) && containsAll(defaultArguments, f.Arguments) {
+		return nil
+	}
+	return f.Arguments
 }
 
 func containsAll(list, items []string) bool {

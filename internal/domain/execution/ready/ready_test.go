@@ -85,16 +85,16 @@ func TestSets_FitTheLimitsOfEveryRelease(t *testing.T) {
 func TestLabel_NamesTheSetsOfStoredFilters(t *testing.T) {
 	t.Parallel()
 	current := newFilter(t, Names...)
-	if labels, others := Label(current); !slices.Equal(labels, Names) || len(others) > 0 {
+	if labels, others := Label(&correction.Params{Filter: current, Ready: Names}); !slices.Equal(labels, Names) || len(others) > 0 {
 		t.Errorf("a new filter has %q and %q", labels, others)
 	}
 	released := listReleasedSets()
 	stored := &correction.Filter{In: current.In, Arguments: []string{"command"}, Regexps: slices.Concat(released["sql"], []string{"own"}, released["git"])}
-	labels, others := Label(stored)
+	labels, others := Label(&correction.Params{Filter: stored})
 	if !slices.Equal(labels, []string{"sql (older version)", "git (older version)"}) || !slices.Equal(others, []string{"own"}) {
 		t.Errorf("a stored filter has %q and %q", labels, others)
 	}
-	if names, _ := Split(stored); names != nil {
+	if names, _ := Split(&correction.Params{Filter: stored}); names != nil {
 		t.Errorf("--ready %s would not create the stored filter", names)
 	}
 }

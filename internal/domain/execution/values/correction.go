@@ -104,7 +104,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 		rows.addText(words.Capital(strings.ReplaceAll(name, "_", " ")), "At most "+words.Clamp(name, p.Clamp[name]))
 	}
 	if p.Filter != nil {
-		rows.addFilter(p.Filter)
+		rows.addFilter(p)
 	}
 	*rows = append(*rows, ListInstruction(p.Instruct)...)
 	rows.addText("Version", p.Pin)
@@ -146,7 +146,8 @@ func ListInstruction(in *correction.Instruction) (rows Rows) {
 	return rows
 }
 
-func (rows *Rows) addFilter(f *correction.Filter) {
+func (rows *Rows) addFilter(p *correction.Params) {
+	f := p.Filter
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
 	rows.addText("Prompt of request", f.Like)
 	if f.ByName {
@@ -154,9 +155,9 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	} else {
 		rows.addLiterals("Patterns", f.Patterns)
 	}
-	sets, regexps := ready.Label(f)
+	sets, regexps := ready.Label(p)
 	rows.addLiterals("Regular expressions", regexps)
-	rows.addText("Built-in patterns", strings.Join(sets, ", "))
+	rows.addText("Built-in rules", strings.Join(sets, ", "))
 	rows.addText("Checks only", describeParts(f))
 	rows.addLiterals("Tool arguments", f.Arguments)
 	if f.Exact {

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
@@ -324,7 +325,8 @@ func (p *patcher) generalizeCorrection(used *Correction) (c correction.Correctio
 	c.Params.AcknowledgeBy = time.Time{}
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
-		c.Params.Filter.Patterns = variable("pattern", slices.Concat(f.Patterns, f.Regexps))
+		_, regexps := ready.Split(&from.Params) // Built-in rules stay in the step, and get their patterns when it runs.
+		c.Params.Filter.Patterns = variable("pattern", slices.Concat(f.Patterns, regexps))
 		c.Params.Filter.Regexps = nil
 		if own := c.Params.Filter; f.UsesFingerprint() {
 			own.Detector = correction.DetectorPatterns
@@ -333,7 +335,7 @@ func (p *patcher) generalizeCorrection(used *Correction) (c correction.Correctio
 			own.Patterns = variable("pattern", []string{""})
 		}
 		noteOmission(f.UsesFingerprint(), "the prompt's fingerprint (its pattern variable matches literal text)")
-		noteOmission(len(f.Regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
+		noteOmission(len(regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
 	}
 	noteOmission(len(s.Versions) > 0, "the model versions")
 	noteOmission(s.When != "", "the condition")

@@ -1,0 +1,53 @@
+package restrict
+
+import (
+	"errors"
+	"strings"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// fallBackToPatterns removes the built-in rules from a filter that an older control plane has rejected because of them,
+// and reports whether it did. The filter still has their patterns, which is what --ready means in that release.
+func (c *command) fallBackToPatterns(err error, d *term.Draft) bool {
+	problem, isProblem := errors.AsType[*term.Problem](err)
+	if !isProblem || problem.Code != "unknown_field" || problem.Where() != "params.ready" {
+		return false
+	}
+	delete(d.Params, "ready")
+	c.Eprintf("%s This control plane is too old for built-in rules, so --ready uses patterns, which miss some dangerous tool calls "+
+		"and match some harmless ones. After you upgrade, create the filter again.\n", term.Warning)
+	return true
+}
+
+// printRuleMatches prints which recent tool calls the built-in rules of a filter would have matched. p may be nil.
+func (c *command) printRuleMatches(p *api.RulePreview) {
+	if p == nil {
+		return
+	}
+	c.Printf("%s\n", p.Describe())
+	for _, r := range p.Rules {
+		latest := words.Until(r.Last, c.Now())
+		if r.Request != "" {
+			latest += " in request " + r.Request
+		}
+		c.Printf("  %s %s, most recently %s\n", pad(words.Number(r.Calls), len(words.Number(p.Matched))), r.Rule, latest)
+	}
+	for _, gap := range p.ListGaps() {
+		c.Printf("%s\n", gap)
+	}
+}
+
+// printHeldCommand prints the built-in rules that a held tool call matches, and the commands that match them.
+func (c *command) printHeldCommand(h *order.Hold) {
+	if h.Rules == nil {
+		return
+	}
+	c.Printf("  Matched %s: %s\n", words.Metric(int64(len(h.Rules)), "rules"), strings.Join(h.Rules, ", "))
+	if h.Command != "" {
+		c.Printf("    > %s\n", strings.ReplaceAll(h.Command, "\n", "\n    > "))
+	}
+}
