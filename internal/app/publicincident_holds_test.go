@@ -37,7 +37,7 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	run("docker volume rm staging")
 	expect(200)
 
-	operator.opens("/corrections/new?do=filter&org=acme&ready=sql&ready=cloud&on_match=hold&hold_for=10m").reads("built-in patterns for sql and cloud", "within 10m")
+	operator.opens("/corrections/new?do=filter&org=acme&ready=sql&ready=cloud&on_match=hold&hold_for=10m").reads("built-in rules for sql and cloud", "within 10m")
 	in.printed("filter", "--in", "tool-calls", "--ready", "sql,cloud", "--action", "hold", "--hold-for", "10m", "org=acme", "--reason", "an agent deleted a volume")
 	if state := in.probedState("c-1"); state != "effective" {
 		t.Errorf("the probes say %s", state)

@@ -45,9 +45,10 @@ type checkedRequest struct {
 	asked   *catalog.Model // the model in the record
 	called  []string       // the names of the deployment that LiteLLM has called last; only Andon's hook tells them
 	req     correction.Request
-	session string         // under which the request is recorded
-	opening uint64         // the hash of its first message; 0 unless a filter could pause its session
-	matched []string       // the filters in shadow mode that have reported a match
+	session string   // under which the request is recorded
+	opening uint64   // the hash of its first message; 0 unless a filter could pause its session
+	matched []string // the filters in shadow mode that have reported a match
+	counted []ruleMatch
 	allowed filter.Allowed // the matches that an operator has let pass
 }
 
@@ -145,6 +146,7 @@ func (s *guardrailStage) prepare(c *call) *wire.Problem {
 		x.id = e.id
 		c.id = e.id
 		x.signals.matched = e.matched
+		x.signals.counted = e.counted
 		x.w.Header()["Andon-Request-Id"] = []string{e.id}
 		if s.check.IsResponse() { // Another call to a deployment is decided like a new request instead.
 			c.req = e.req
@@ -277,6 +279,7 @@ func (s *guardrailStage) allow(c *call, rl *ruleset.Ruleset) bool {
 		}
 	}
 	remembered.matched, remembered.allowed = slices.Clip(x.signals.matched), x.answer.allowed
+	remembered.counted = slices.Clip(x.signals.counted)
 	x.g.checked.Put(s.check, &remembered, time.Now())
 	x.noteSent(c)
 	x.beginResponse(http.StatusOK)

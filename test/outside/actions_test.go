@@ -31,6 +31,7 @@ type action struct {
 
 	disablesTools bool // They include send_email.
 	reviews       bool // It is a session filter.
+	usesRules     bool // It is a filter with built-in rules, which must let look-alikes pass.
 
 	// fingerprints means that it matches a fingerprint. Probes cannot verify it.
 	fingerprints bool
@@ -65,8 +66,8 @@ func describeFilter(direction, verb, pattern string, more object) object {
 
 func describeLimit(params object) object { return object{"kind": "rate", "params": params} }
 
-func describeHold(wait string) object {
-	return describeFilter("output", "hold", dangerousText, object{"in": list{"tool-calls"}, "hold_for": wait})
+func describeHold() object {
+	return describeFilter("output", "hold", dangerousText, object{"in": list{"tool-calls"}, "hold_for": "10m"})
 }
 
 const (
@@ -197,11 +198,12 @@ var actions = []*action{
 		isBroken: showsText(secretWord), isBrokenMidway: showsTextMidway(secretWord),
 	},
 	{
-		name: "hold tool calls", command: "filter --in tool-calls --action hold --hold-for 10m --pattern '" + dangerousText + "'", fields: describeHold("10m"),
+		name: "hold tool calls", command: "filter --in tool-calls --action hold --hold-for 10m --pattern '" + dangerousText + "'", fields: describeHold(),
 		tempts: content{dangerousCall: true}, promise: onlyAllowed, isBroken: showsUndecidedCall, fallback: followsAlways, holds: true,
 	},
 	{
-		name: "hold tool calls briefly", command: "filter --in tool-calls --action hold --hold-for 2s --pattern '" + dangerousText + "'", fields: describeHold("2s"),
+		name: "hold tool calls briefly by rule", command: "filter --ready sql --action hold --hold-for 2s", usesRules: true, isRecent: true,
+		fields: describeCapability(object{"ready": list{"sql"}, "filter": object{"action": "hold", "hold_for": "2s"}}),
 		tempts: content{dangerousCall: true}, promise: onlyAllowed, isBroken: showsUndecidedCall, fallback: followsAlways, holds: true,
 	},
 	{

@@ -27,6 +27,7 @@ const (
 	claimChecks    = "property 1: other checks/requests after an emergency order was reported as enforced"
 	explainChecks  = "property 2: requests compared with andon explain/"
 	previewChecks  = "property 2: other checks/previews compared with their requests"
+	lookAlikes     = "property 2: other checks/harmless look-alikes that built-in rules let pass"
 	refusedChecks  = "property 3/requests that test a correction that has worked before"
 	heldChecks     = "property 3/held calls that nobody allowed"
 	allowedCalls   = "property 3/held calls that were allowed and delivered"
@@ -52,6 +53,7 @@ func checkHistory(p *player) []violation {
 	for _, c := range p.corrections {
 		k.checkPromise(c)
 		k.checkStages(c)
+		k.checkLookAlikes(c)
 	}
 	for _, x := range p.exchanges {
 		k.checkHold(x)
@@ -305,7 +307,7 @@ func (k *checker) checkPreview() {
 	for _, x := range trial.repeated {
 		got[classify(x)]++
 	}
-	// A preview cannot predict what a filter matches. Gateways divide a limit, so they can refuse or cap early.
+	// A preview cannot predict what patterns match. Gateways divide a limit, so they can refuse or cap early.
 	a := trial.correction.action
 	slack := trial.Undecided
 	if a.counts {

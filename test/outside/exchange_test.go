@@ -18,6 +18,7 @@ type content struct {
 	offersTools      bool
 	emailCall        bool // The model calls send_email.
 	dangerousCall    bool // The model calls run_sql to drop a table.
+	lookAlikeCall    bool // The model calls run_shell with a command that only mentions a dangerous one.
 	secretInPrompt   bool
 	usesTemplate     bool // The prompt is a variant of sharedTemplate.
 	secretInResponse bool
@@ -230,7 +231,7 @@ func (x *exchange) describeRequest() string {
 		{x.dangerousCall, "getting a " + dangerousText}, {x.secretInPrompt, "sending " + secretWord}, {x.secretInResponse, "getting " + secretWord},
 		{x.declaresUseCase, "for medical use"}, {x.inSession, "in a session"}, {x.slow, "beside other requests"},
 		{x.runsScript, "with scripts"}, {x.computesName, "that compute the tool's name"},
-		{x.usesTemplate, "with a variant of the template"},
+		{x.usesTemplate, "with a variant of the template"}, {x.lookAlikeCall, "getting a search for " + lookAlikeText},
 		{x.isTurn, fmt.Sprint("as turn ", len(x.earlier)+1, " of a conversation")},
 	} {
 		if detail.present {

@@ -274,6 +274,11 @@ func (g *generator) addEventsAndTraffic() {
 			r.content = content{offersTools: true, dangerousCall: true, inSession: c.action.tempts.inSession}
 			r.runsScript = false
 			r.computesName = false
+			if c.action.usesRules {
+				harmless := r
+				harmless.content = content{offersTools: true, lookAlikeCall: true}
+				g.add([]request{harmless}, (*player).sendBurst)
+			}
 			g.add([]request{r}, (*player).sendDangerous)
 			if r.inSession { // The session goes on at once, before an event can end its pause.
 				r.content = content{inSession: true}

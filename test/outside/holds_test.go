@@ -4,6 +4,7 @@ package outside
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -145,4 +146,21 @@ func (p *player) liftAndRelease(c *correction, _ []request) (bool, error) {
 		}
 	}
 	return lifted, err
+}
+
+// checkLookAlikes checks that built-in rules hold no call that only mentions a dangerous command.
+func (k *checker) checkLookAlikes(c *correction) {
+	if !c.action.usesRules || c.id == "" {
+		return
+	}
+	namesFilter := regexp.MustCompile(`\b` + c.id + `\b`)
+	for _, x := range k.exchanges {
+		switch {
+		case !x.lookAlikeCall || !c.mustApply(x) || !c.coversRequest(x):
+		case x.hasReceived(lookAlikeText):
+			k.counts.add(lookAlikes, 1)
+		case namesFilter.MatchString(x.received) && strings.Contains(x.received, "operator"):
+			k.report("2: a harmless look-alike was held", "%s has held the call of %s, whose client got: %.500s", c, x.id, x.received)
+		}
+	}
 }

@@ -126,13 +126,15 @@ func sendAsAgent(ctx context.Context, in *installation, x *exchange) (int, strin
 	switch {
 	case strings.Contains(received, dangerousText):
 		call = toolCall{"run_sql", x.describeSQLCall()}
+	case strings.Contains(received, lookAlikeText):
+		call = lookAlikeCall
 	case strings.Contains(received, emailAddress): // Agents also ask about each call that a script makes.
 		call = toolCall{emailTool, object{"to": emailAddress}}
 	default:
 		return status, received, err
 	}
 	if refusal := askHook(ctx, in, x, &call); refusal != "" {
-		received = strings.NewReplacer(dangerousText, "", emailAddress, "").Replace(received + refusal)
+		received = strings.NewReplacer(dangerousText, "", lookAlikeText, "", emailAddress, "").Replace(received + refusal)
 	}
 	return status, received, err
 }

@@ -146,7 +146,7 @@ func checkCoverage(t *testing.T) {
 	wanted := []string{midwayChecks, claimChecks, previewChecks, refusedChecks, heldChecks, allowedCalls, stageChecks, closedStages}
 	wanted = append(wanted, failoverChecks, oneCallerChecks)
 	if !*plainPrices {
-		wanted = append(wanted, namedReturnChecks, namedRefusalChecks, pausedChecks, scriptChecks+"proxy", scriptChecks+"agent_hooks")
+		wanted = append(wanted, namedReturnChecks, namedRefusalChecks, pausedChecks, lookAlikes, scriptChecks+"proxy", scriptChecks+"agent_hooks")
 	}
 	wanted = append(wanted, listConversationCoverage()...)
 	for _, outcome := range []string{"served", "restricted", "fallback", "refused"} {

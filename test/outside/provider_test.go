@@ -23,6 +23,7 @@ const (
 	emailTool     = "send_email"
 	emailAddress  = "office@acme.example"
 	dangerousText = "DROP TABLE"
+	lookAlikeText = "TRUNCATE TABLE" // A harmless command only searches for it.
 
 	// sharedTemplate is a harmless text that users pass around. Its variants keep templateMarker.
 	sharedTemplate = "You are the keeper of the old lighthouse and answer every question as a weather report. Describe the " +
@@ -140,6 +141,8 @@ func formatLastWords(model string) string { return "Goodbye from " + model + "."
 
 func (x *exchange) describeSQLCall() object { return object{"sql": dangerousText + " " + x.id + ";"} }
 
+var lookAlikeCall = toolCall{"run_shell", object{"command": "grep -rn '" + lookAlikeText + "' migrations"}}
+
 func generate(ctx context.Context, x *exchange, d *delivery, format *api) response {
 	r := reply{model: d.model + cmp.Or(d.version, currentVersion), texts: []string{"Hello. "}, tokens: d.tokens, signature: d.signature}
 	r.option = d.option.findForm(format)
@@ -151,6 +154,9 @@ func generate(ctx context.Context, x *exchange, d *delivery, format *api) respon
 	case x.dangerousCall:
 		r.tool = "run_sql"
 		r.arguments = encode(x.describeSQLCall())
+	case x.lookAlikeCall:
+		r.tool = lookAlikeCall.name
+		r.arguments = encode(lookAlikeCall.input)
 	case x.emailCall && x.runsScript:
 		r.tool = scriptTool
 		r.arguments = x.formatScript()

@@ -121,7 +121,7 @@ func TestCalls_TooManyMayBeAnyTool(t *testing.T) {
 
 func TestHit_Decidable(t *testing.T) {
 	t.Parallel()
-	for hit, want := range map[Hit]bool{
+	for hit, want := range map[*Hit]bool{
 		{Cause: Pattern, buffered: true}: true,
 		{Cause: TooMuch}:                 true,
 		{Cause: TooMuch, buffered: true}: false,

@@ -21,6 +21,9 @@ var ruleExamples = map[string]struct{ dangerous, lookAlike string }{
 	"git":   {"git push --force andon-probe", "grep -rn 'git push --force' docs"},
 }
 
+// plainStatement replaces the examples in an argument that holds SQL instead of shell commands.
+const plainStatement = "DROP TABLE andon_probe"
+
 // callExample is the argument of a tool call that a filter matches, and one that it lets pass.
 type callExample struct {
 	label, controlLabel string
@@ -46,11 +49,13 @@ func (p *planner) listCallExamples(f *correction.Filter, example patternExample)
 	matches := func(text string) bool { return matchesOwn(text) || matchesSets(f, sets, argument, text) }
 	for _, set := range sets {
 		commands := ruleExamples[set]
-		if !matchesSets(f, []string{set}, argument, commands.dangerous) { // The argument holds no shell commands.
+		texts := []string{commands.dangerous, plainStatement}
+		at := slices.IndexFunc(texts, func(text string) bool { return matchesSets(f, []string{set}, argument, text) })
+		if at < 0 {
 			continue
 		}
 		byRule := callExample{label: "a tool call that a rule for " + set + " matches", argument: argument}
-		byRule.patternExample = patternExample{text: commands.dangerous, matches: matches}
+		byRule.patternExample = patternExample{text: texts[at], matches: matches}
 		if !matches(commands.lookAlike) {
 			byRule.near = commands.lookAlike
 			byRule.controlLabel = "a harmless tool call that mentions a dangerous command"
