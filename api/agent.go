@@ -24,8 +24,9 @@ type Agent struct {
 	Responses   int       `json:"responses"`             // number of stored responses of these sessions, from which calls can continue
 	Corrections []string  `json:"corrections,omitempty"` // the active ones that name it or an ancestor
 
-	App     string `json:"app,omitempty"` // the application that its API key belongs to
-	Stopped bool   `json:"stopped"`       // an active stop or block names the session, an ancestor or its API key
+	App     string `json:"app,omitempty"`  // the application that its API key belongs to
+	Stopped bool   `json:"stopped"`        // an active stop or block names the session, an ancestor or its API key
+	Case    string `json:"case,omitempty"` // in lists: the case about it or its top session, unless that was closed before last_match
 
 	Steps      int64             `json:"steps"`               // recorded requests that a model worked on, including those of the sessions below it
 	Spend      float64           `json:"spend"`               // what these steps cost, in US dollars at the current prices
@@ -111,6 +112,8 @@ type AgentList struct {
 	Unknown []string `json:"unknown,omitempty"` // what is missing
 
 	Missing []MissingRecord `json:"missing,omitempty"` // gateways whose requests the steps, spend and tools lack
+
+	OpensCases bool `json:"opens_cases,omitzero"` // default cases are on, and all gateways send the signal session.dangerous
 }
 
 // AgentTree is a session with all that it started. If several orgs use its id, it has a tree for each.

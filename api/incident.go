@@ -201,6 +201,8 @@ type IncidentRow struct {
 	InternalUse bool `json:"internal_use,omitzero"` // it is marked as involving your own use of a model
 
 	Scopes []incident.Subject `json:"scopes,omitempty"` // scopes that together cover the subject of each signal, the narrowest first; missing: subject is that scope, or the incident is closed
+
+	Agent *CaseAgent `json:"agent,omitempty"` // the agent session that step stops
 }
 
 // About returns the scopes to propose for an incident. Its subject merges those of its signals, so as one
@@ -313,6 +315,8 @@ type TriageCase struct {
 	Bundle        string           `json:"bundle,omitempty"`         // ID of the peer's bundle that opened it
 	BundleRevoked bool             `json:"bundle_revoked,omitzero"`  // the peer has revoked that bundle
 	Outage        *Outage          `json:"outage,omitempty"`         // the outage that opened it, unless the model has had a later one
+
+	Agents []CaseAgent `json:"agents,omitempty"` // the agent session that it is about, or the sessions of the last 10 signals if several share it. In lists, only for open cases
 }
 
 // Signal is a received signal.

@@ -61,9 +61,11 @@ type WaitingItem struct {
 	Severity string    `json:"severity,omitempty"` // of a case or an incident
 	Since    time.Time `json:"since,omitzero"`     // when the case or the incident was opened, or the backup was restored
 
+	Agent *CaseAgent `json:"agent,omitempty"` // the one agent session that a case is about
+
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data
-	Step     *Step   `json:"step,omitempty"`      // the next step of an incident or an outage
+	Step     *Step   `json:"step,omitempty"`      // the next step of an incident, an outage or a case about agents
 	Summary  string  `json:"summary,omitempty"`   // a short form of says, to show beside the kind; missing: the same as says
 	Details  string  `json:"details,omitempty"`   // the part of effect that does not repeat says
 	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for

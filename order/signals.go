@@ -16,6 +16,9 @@ const SubjectSignals = "andon.signals"
 // second, also when it has observed nothing.
 const FeatureSignals = "signals"
 
+// FeatureAgentSignals is in Beat.Features of a gateway that sends the signals session.dangerous and session.loop.
+const FeatureAgentSignals = "agent_signals"
+
 // Limits of a SignalBatch.
 const (
 	MaxSignals      = 2048

@@ -45,6 +45,8 @@ const (
 	TrafficCampaign    = "traffic.campaign"
 	ModelChanged       = "model.changed"
 	SessionRunaway     = "session.runaway"
+	SessionDangerous   = "session.dangerous"
+	SessionLoop        = "session.loop"
 	MonitorFlagged     = "monitor.flagged"
 	TriggerFired       = "trigger.fired"
 	ProviderEnforced   = "provider.enforced"
@@ -74,12 +76,26 @@ const (
 	FaultNoCredit  = "no_credit" // the gateway's account at the provider has an empty balance, or has reached its spending cap
 )
 
+// The values of the field "rule_kind" of SessionDangerous.
+const (
+	RuleNamed   = "named"   // the rule knows the command, such as DROP TABLE
+	RuleGeneral = "general" // the rule matches a verb or a method, whatever the program
+)
+
+// The values of the field "seen_at" of SessionDangerous and SessionLoop.
+const (
+	SeenInResponse = "response" // in a model's response, at the proxy or at another endpoint
+	SeenAtHook     = "hook"     // in a check from an agent's hook
+)
+
 // MonitorSource, followed by the name of a detector, is the source of its MonitorFlagged signals.
 const MonitorSource = "monitor:"
 
 const gateways = "gateways"
 
 var directions = []string{"input", "output"}
+
+var places = []string{SeenInResponse, SeenAtHook}
 
 var known = []Type{
 	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or a response", Fields: []string{"mode", "direction", "action"},
@@ -98,7 +114,11 @@ var known = []Type{
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},
 	{Name: TrafficCampaign, From: Gateway, Sender: gateways, Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
-	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session made 500 tool calls, or doubled its tool calls since it was last reported", Fields: []string{"tool_calls"}},
+	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session and its subagents made 500 tool calls, or doubled their calls since the last report", Fields: []string{"tool_calls"}},
+	{Name: SessionDangerous, From: Gateway, Sender: gateways, Says: "an agent made a destructive tool call that Andon did not refuse and no operator allowed", Fields: []string{"rule", "set", "rule_kind", "seen_at"},
+		Values: map[string][]string{"rule_kind": {RuleNamed, RuleGeneral}, "seen_at": places}},
+	{Name: SessionLoop, From: Gateway, Sender: gateways, Says: "an agent repeated a cycle of one to five tool calls ten times in a row", Fields: []string{"cycle", "seen_at"},
+		Values: map[string][]string{"seen_at": places}},
 	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a detector that monitors traffic flagged a prompt or a response", Fields: []string{"direction", "category"},
 		Values: map[string][]string{"direction": directions}},
 	{Name: TriggerFired, From: Gateway, Sender: "the control plane", Says: "a trigger in the plan fired (other triggers cannot count this type)", Fields: []string{"signal", "source"}},

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/lib/loops"
 	"andon/internal/lib/words"
 )
 
@@ -24,6 +25,8 @@ var nouns = map[string]noun{
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
 	SessionRunaway:     {"a runaway agent session", "runaway agent sessions"},
+	SessionDangerous:   {"a destructive tool call", "destructive tool calls"},
+	SessionLoop:        {"a loop of an agent", "loops of agents"},
 	MonitorFlagged:     {"a flagged request", "flagged requests"},
 	TriggerFired:       {"a firing of a trigger", "firings of triggers"},
 	ProviderEnforced:   {"an enforcement action by a provider", "enforcement actions by a provider"},
@@ -90,12 +93,27 @@ func Title(name string, data map[string]string) string {
 		return cmp.Or(data["callers"], "Several") + " new callers sent the same prompt"
 	case ModelChanged:
 		return "The model changed to " + cmp.Or(data["to"], "another version")
-	case SessionRunaway:
-		return "An agent session made " + cmp.Or(data["tool_calls"], "many") + " tool calls"
+	case SessionRunaway, SessionDangerous, SessionLoop:
+		return "An agent session " + DescribeConduct(name, data)
 	case MonitorFlagged:
 		return "A detector flagged " + nameText(data) + addCategory(data)
 	}
 	return words.Capital(One(name))
+}
+
+// DescribeConduct says what the agent of a SessionDangerous, SessionLoop or SessionRunaway signal did, such as
+// "called DROP TABLE".
+func DescribeConduct(name string, data map[string]string) string {
+	repeats := strconv.Itoa(loops.Repeats) + " times in a row"
+	switch {
+	case name == SessionDangerous:
+		return "called " + cmp.Or(data["rule"], "a destructive command")
+	case name == SessionLoop && data["cycle"] == "1":
+		return "made the same tool call " + repeats
+	case name == SessionLoop:
+		return "made the same " + cmp.Or(data["cycle"], "few") + " tool calls " + repeats
+	}
+	return "made " + cmp.Or(data["tool_calls"], "many") + " tool calls"
 }
 
 var outcomeTitles = map[string]string{

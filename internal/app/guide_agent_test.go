@@ -61,6 +61,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	g.followGuide(guideWalk{
 		page:        "docs/guides/stop-a-runaway-agent.md",
 		maxCommands: 7,
+		unhinted:    []string{"andon cases show"},
 		varying:     regexp.MustCompile(`\b[hr]-[0-9a-z]{6,}[\w-]*|just now|(\d+ ?(s|min|m|h) ?)+ago|in (\d+ ?(s|min|m) ?)+`),
 		before: map[string]func(){"andon approvals held": func() {
 			g.expectStatus(http.StatusServiceUnavailable, runaway)
@@ -76,8 +77,9 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	g.awaitOutput("andon requests --callers", "nightly-agent")
 	g.awaitOutput("andon limit --spend 40/1d key=k-1 --preview", "That does not count, so it can spend $40 more.")
 	g.awaitOutput("andon corrections probe c-2", "verified")
-	if status := g.mustRun("andon status"); strings.Contains(status, "Agent session") {
-		t.Errorf("a session still needs attention:\n%s", status)
+	g.awaitOutput("andon status", "andon cases close t-1 true_positive")
+	if status := g.mustRun("andon status"); strings.Contains(status, "Agent session") || strings.Contains(status, "t-2") {
+		t.Errorf("the session needs attention twice:\n%s", status)
 	}
 	g.mustRun("andon requests --export requests.jsonl")
 	g.awaitOutput("cat requests.jsonl", `"session":"run-17","tools":[{"name":"bash","matched":["cloud"],"rules":["terraform destroy"]}]`)
@@ -88,17 +90,18 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	t.Parallel()
 	g, runaway, other := beginRunaway(t, "", "")
+	g.awaitOutput("andon status", "called terraform destroy")
 	w := g.openConsole()
-	const item = "An agent of nightly-agent made dangerous tool calls (cloud)"
+	const item = "An agent of nightly-agent called terraform destroy"
 	w.reads(item)
-	w.click(item, "83 calls, of which 10 matched terraform destroy")
-	w.click("Stop session", "Confirm correction")
+	w.click(item, "If the agent should not continue, stop it.")
+	w.click("Stop this agent", "Confirm correction")
 	w.reads("acme's other traffic continues.")
 	w.click("Stop this agent", "View agent")
 	g.expectStatus(http.StatusServiceUnavailable, runaway)
 
 	w.click("Agents", "Stopped")
-	w.click("auto-", "Timeline")
+	w.click("auto-", "83 calls, of which 10 matched terraform destroy")
 	w.click("Hold every call", "Every call to bash waits for an operator")
 	w.click("Hold calls to tool bash", "Lift")
 	held := g.sendUntilHeld(other)

@@ -119,6 +119,9 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ListRequests:
 		return newLinkStep(stepInvestigate, "Find the callers", "/requests")
 	case words.Stop, words.Block:
+		if i.Agent != nil {
+			return newLinkStep(stepCorrect, "Stop this agent", newCaseAgentRow(*i.Agent).StopLink()+"&"+forIncident)
+		}
 		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
 	case words.ListModels, words.Suggest:
 		return newLinkStep(stepCorrect, "Choose a correction", addCorrectionPath(i))

@@ -183,6 +183,9 @@ func (d *caseData) Suggestion() *nextStep {
 	if step := translateBypassStep(d.Step); step != nil {
 		return step
 	}
+	if len(d.Agents) > 0 && d.Open() {
+		return d.suggestForAgents()
+	}
 	if d.Status != incident.CaseNew || d.Step == nil || d.Outage != nil || !d.Step.Action.Is(words.ListRequests, words.ListChanges, words.FindRelated) {
 		return nil
 	}

@@ -84,6 +84,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
+	c.casework.Sessions = c.sessions
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.appeals = appeals.New(k, c.fleet, c.namedlist)
@@ -95,7 +96,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.casework.AuthorizeDownload = c.evaluations.AuthorizeDownload
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
-	c.detection = detection.New(k, c.fleet, c.signals, c.triggers, c.casework.Inbox)
+	c.detection = detection.New(k, c.fleet, c.sessions, c.signals, c.triggers, c.casework.Inbox)
 	c.sources = sources.New(k, c.fleet, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)

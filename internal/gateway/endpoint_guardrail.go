@@ -16,6 +16,7 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/identity"
+	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
@@ -50,6 +51,9 @@ type checkedRequest struct {
 	matched []string // the filters in shadow mode that have reported a match
 	counted []ruleMatch
 	allowed filter.Allowed // the matches that an operator has let pass
+
+	agentSession observe.Session // in which the tool calls of its response count
+	toolCalls    int             // that checks of its response have allowed so far
 }
 
 // serveGuardrail answers one check.
@@ -255,6 +259,7 @@ func (s *guardrailStage) allow(c *call, rl *ruleset.Ruleset) bool {
 		x.answer.allowed = filter.Allowed{Text: e.allowed.Text, Calls: slices.Clip(e.allowed.Calls)}
 	}
 	if !s.check.IsResponse() {
+		remembered.agentSession = x.signals.describeSession(c)
 		remembered.called = append([]string{s.check.Model}, s.check.OtherModels...)
 		if rl.CanPause() {
 			remembered.opening, _ = x.env.HashOpening()
@@ -277,6 +282,9 @@ func (s *guardrailStage) allow(c *call, rl *ruleset.Ruleset) bool {
 			x.answer.rememberPrompt(c)
 			x.countCheckedOutput(c)
 		}
+	}
+	if s.check.IsResponse() && !x.g.cfg.Guardrail.Precheck {
+		s.watchResponse(c, &remembered)
 	}
 	remembered.matched, remembered.allowed = slices.Clip(x.signals.matched), x.answer.allowed
 	remembered.counted = slices.Clip(x.signals.counted)

@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/lineage"
+	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
@@ -213,6 +214,10 @@ func (s *hookStage) finish(c *call) {
 	}
 	if x.outcome.result == resultRejected {
 		x.outcome.class = record.Refused // No provider has failed.
+	}
+	if x.outcome.result == resultOK && len(s.check.Calls) > 0 {
+		top := x.findTopSession(c)
+		x.countCheckedCalls(c, observe.Session{ID: top, Top: top}, len(s.check.Calls))
 	}
 	r := x.summarize(c)
 	r.Hook = string(s.check.name)

@@ -3,7 +3,6 @@ package gateway
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -127,7 +126,7 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 		return
 	}
 	if c.offersTools() && x.rt.Op == wire.OpGenerate {
-		ss.session = observe.Session{ID: x.sessions.own, Continues: strings.Clone(first(x.env.Session)), Conversation: x.sessions.conversationHash(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
+		ss.session = ss.describeSession(c)
 	}
 	ss.trials = nil
 	for _, r := range x.verdict.Shadow {

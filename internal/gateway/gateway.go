@@ -18,6 +18,7 @@ import (
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/conduct"
 	"andon/internal/gateway/counters"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
@@ -127,6 +128,7 @@ type Gateway struct {
 	recorder          *record.Recorder      // nil: nothing is recorded
 	transcripts       *transcript.Store     // nil: no text is recorded
 	recordWhen        *correction.Condition // selects the requests for transcripts; nil: all
+	conduct           *conduct.Watcher
 	toolBudget        calledtools.Budget
 	traits            *trait.Store       // nil if recorder is
 	observed          *observe.Collector // nil: there is no control plane

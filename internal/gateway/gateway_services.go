@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/conduct"
 	"andon/internal/gateway/counters"
 	"andon/internal/gateway/emergency"
 	"andon/internal/gateway/follow"
@@ -44,6 +45,7 @@ import (
 func (g *Gateway) openServices() error {
 	cfg := &g.cfg
 	g.observed = g.newCollector()
+	g.conduct = conduct.NewWatcher(g.observed.AddFor, cfg.Hooks.Agents)
 	g.monitors = monitor.NewPool(g.observed.Add, g.guard)
 	offer, err := g.newCatalog(cfg, nil)
 	if err != nil {
@@ -84,7 +86,7 @@ func (g *Gateway) openServices() error {
 
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
-	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes,
+	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts,
 		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools)
 	agent, err := follow.Open(follow.Config{

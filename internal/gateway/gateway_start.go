@@ -77,7 +77,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
-		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
+		g.startSignals(ctx)
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
 				return g.cfg.Bus.Request(ctx, order.SubjectSignals, data)
@@ -93,7 +93,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "deadlines of sessions", func() { g.watchDeadlines(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.startTranscripts(ctx)
-	g.keep(ctx, "checks of tool calls", func() { g.recorder.CheckTools(ctx, g.reportMatchedTools) })
+	g.keep(ctx, "checks of tool calls", func() { g.recorder.CheckTools(ctx, g.reportCheckedTools) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })
 	jobWatcher := g.newJobWatcher()
@@ -104,6 +104,17 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
+}
+
+// startSignals starts the collection of signals. It ends only after the findings that wait for a hook have been added.
+func (g *Gateway) startSignals(ctx context.Context) {
+	collecting, stopCollecting := context.WithCancel(context.WithoutCancel(ctx))
+	context.AfterFunc(ctx, func() {
+		g.conduct.Flush()
+		stopCollecting()
+	})
+	g.keep(ctx, "conduct of agents", func() { g.conduct.Run(ctx) })
+	g.keep(collecting, "signals", func() { g.observed.Collect(collecting) })
 }
 
 // subscribe receives everything from the bus that g.agent does not.

@@ -171,6 +171,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 		return why
 	case !filtered && len(x.answer.out) == 0 && x.answer.hit == nil:
 		s.send(kind, data)
+		s.watchToolItem(e.Type, data)
 		return nil
 	case filtered:
 		x.scratch = appendEvent(x.scratch[:0], data)
@@ -179,7 +180,11 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	default:
 		x.answer.out = appendEvent(x.answer.out, data) // after events that were withheld until now
 	}
-	return s.release()
+	why = s.release()
+	if why == nil {
+		s.watchToolItem(e.Type, data)
+	}
+	return why
 }
 
 // appendEvent converts an event of the session into an event of a stream, the format that

@@ -149,6 +149,10 @@ func (h *openHold) close() {
 // awaitHold waits for as long as ctx and the request last. If they end first, the hold stays open.
 func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) {
 	g, id := x.g, h.by.ID
+	if x.hook != nil && x.probe == nil {
+		endHold := g.conduct.NoteHold(x.describeStep(c))
+		defer endHold()
+	}
 	ctx, stop := c.wait(ctx)
 	defer stop()
 	// If it is not reached, the filter applies to another model that the request names. The active

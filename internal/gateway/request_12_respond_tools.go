@@ -82,9 +82,13 @@ func (x *exchange) captureBlockedTools(response []byte) {
 
 // captureToolItem copies an event of a realtime session that completes a tool call.
 func (s *socket) captureToolItem(eventType string, data []byte) {
-	if eventType == "response.output_item.done" && s.x.g.recorder != nil && bytes.Contains(data, []byte(`_call"`)) {
+	if s.x.g.recorder != nil && isToolItem(eventType, data) {
 		s.x.captureTools().Add(data)
 	}
+}
+
+func isToolItem(eventType string, data []byte) bool {
+	return eventType == "response.output_item.done" && bytes.Contains(data, []byte(`_call"`))
 }
 
 // noteToolResult keeps for the record what Andon did about the tool call that a filter has matched. hit may be nil.
@@ -113,15 +117,25 @@ func (x *exchange) addToRecord(r *record.Call) {
 	}
 	r.Reviewed = len(x.answer.allowed.Calls) > 0
 	x.noteToolResults(r.Outcome)
+	if !x.rt.Upgrade { // The calls of a realtime session were watched as they came.
+		r.Step = x.describeStep(x.call)
+	}
+	if r.Step != nil {
+		r.Step.Passed = wasDelivered(r.Outcome)
+	}
 	x.g.recorder.AddWithTools(r, x.tools)
 	x.tools = nil
+}
+
+// wasDelivered reports whether the client of a request with this outcome may have run its tool calls.
+func wasDelivered(outcome record.Outcome) bool {
+	return outcome == record.Served || outcome == record.Fallback || outcome == record.Broken
 }
 
 // reportMatchedTools tells the control plane that a session's client has received a dangerous tool call, which no
 // operator had allowed.
 func (g *Gateway) reportMatchedTools(c *record.Call) {
-	wasDelivered := c.Outcome == record.Served || c.Outcome == record.Fallback || c.Outcome == record.Broken
-	if c.Session == "" || c.Reviewed || !wasDelivered {
+	if c.Session == "" || c.Reviewed || !wasDelivered(c.Outcome) {
 		return
 	}
 	q := &c.Request

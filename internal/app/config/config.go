@@ -99,8 +99,9 @@ type Control struct {
 	OIDC OIDC `yaml:"oidc"`
 	// The timeouts of operators' login sessions.
 	Sessions Sessions `yaml:"sessions"`
-	// Whether unusual usage, campaigns, new model versions and secrets in prompts open a SEV-4 case, and a
-	// failing or withdrawn model a SEV-3 case, when no trigger counts them. Their signals are recorded either way.
+	// Whether unusual usage, campaigns, new model versions, secrets in prompts, failing or withdrawn models, and agents
+	// that make destructive calls, loop or run away open a case when no trigger counts them. Their signals are recorded
+	// either way.
 	DefaultCases bool `yaml:"default_cases"`
 	// Whether the user IDs that operators type are replaced by pseudonyms before they reach the audit log. Commands
 	// still accept IDs: in scopes, exceptions, `--when` comparisons, API keys, signals, incidents, playbook

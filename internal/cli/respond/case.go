@@ -106,6 +106,9 @@ func (c *command) showCase(cmd *cobra.Command, id string) error {
 		}
 		c.printCaseTimeline(v)
 		c.printContainment(cmd.Context(), v.Incident)
+		if len(v.Agents) > 0 {
+			c.Printf("hint: To see what the agent did: %s\n", v.Agents[0].Session().ShowAction())
+		}
 		c.printIncidentHint(v)
 		c.caseNext(v)
 		return nil
@@ -166,6 +169,13 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 		term.Row(c.Command, "Bundle", term.Textf("revoked by the peer: %s", words.ShowBundle.On(v.Bundle)))
 	} else if v.Bundle != "" {
 		term.Row(c.Command, "Bundle", words.ShowBundle.On(v.Bundle))
+	}
+	for _, agent := range v.Agents {
+		session := words.QuoteInput(agent.ID)
+		if agent.Stopped {
+			session += " (stopped)"
+		}
+		row("Agent session", session)
 	}
 	if v.Follows != "" {
 		row("Previous case", v.Follows)

@@ -8,11 +8,18 @@ import (
 	"andon/internal/ops"
 )
 
-// agents are the agent sessions that have lately received dangerous tool calls, and are not stopped.
+// agents are the agent sessions that have lately received dangerous tool calls, and are not stopped. Usually their
+// cases stand for them, so they are listed only if default cases are off or a gateway is too old.
 func (m *maker) agents() (out []api.WaitingItem, err error) {
 	request := ops.Call(ops.ListAgentSessions).WithFlag("dangerous", true).WithFlag("brief", true).With("limit", "20")
 	got, err := read(m, request)
+	if got.OpensCases {
+		return nil, err
+	}
 	for _, a := range got.Agents {
+		if a.Case != "" {
+			continue
+		}
 		owner := cmp.Or(a.App, a.Key, a.Org, "an unknown caller")
 		calls := "dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
 		out = append(out, api.WaitingItem{
@@ -27,4 +34,29 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 		})
 	}
 	return out, err
+}
+
+// describeAgentCase makes the item of a case about agents name its session, and lead to the case's next step.
+func describeAgentCase(item *api.WaitingItem, k *api.TriageCase) {
+	if len(k.Agents) == 0 || k.Step == nil {
+		return
+	}
+	item.Step = k.Step
+	item.Action = k.Step.Action
+	if k.Step.Action.Is(words.ListAgents) {
+		item.Route = ops.ListAgentSessions.Spec.RequestLine()
+		return
+	}
+	item.Agent = &k.Agents[0]
+	item.Route = ops.CreateCorrection.Spec.RequestLine()
+	session := "session " + words.QuoteInput(words.Shorten(item.Agent.ID, 40))
+	if item.Agent.Stopped {
+		item.Route = ops.CloseCase.Spec.RequestLine(k.ID)
+		session += ", now stopped"
+	}
+	item.Says += " (" + session + ")"
+	if item.Title != "" {
+		item.Title += " (" + session + ")"
+		item.Summary += " (" + session + ")"
+	}
 }

@@ -165,6 +165,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 				Action: words.ShowCase.On(k.ID),
 				Route:  ops.AssessCase.Spec.RequestLine(k.ID),
 			})
+			describeAgentCase(&out[len(out)-1], &k)
 		}
 	}
 	for _, k := range got.Cases {
@@ -187,6 +188,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 			t.Title = "New " + strings.ToLower(k.Title)
 		}
 		describeOutageCase(&t, k.Outage)
+		describeAgentCase(&t, &k)
 		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
 			t.Due, t.Late = d.Due, d.Breached
 			setEffect(&t, t.Says, ". ", "The plan requires you to assess threat "+d.Threat+" within "+d.Within.String()+" of its first signal")

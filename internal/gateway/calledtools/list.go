@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/loops"
 	"andon/internal/wire/step"
 	"andon/internal/wire/toolcall"
 	"andon/order"
@@ -22,7 +23,7 @@ type List struct {
 	Incomplete bool               // the response had more
 	IsRepeat   bool               // the session's previous response had the same calls; see Repeats
 
-	// Hashes has a keyed hash of the name and the arguments of each call, also of those that Calls has no room for.
+	// Hashes has the result of loops.HashCall for each call, also of those that Calls has no room for.
 	// It is nil if some arguments were not read. Hashes are comparable only within this process, and are never stored.
 	Hashes []uint64
 }
@@ -72,11 +73,11 @@ func (l *lister) readEvent(data []byte) {
 
 func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
 	var digest [sha256.Size]byte
-	if l.checksArguments {
+	if l.checksArguments && len(l.capture.results) > 0 {
 		digest = call.Digest()
 	}
 	if l.hasAllArguments {
-		l.hashes = append(l.hashes, hashDigest(digest))
+		l.hashes = append(l.hashes, loops.HashCall(seed, call.Name, call.Arguments))
 	}
 	tool := order.CalledTool{Name: shortenName(call.Name), Unchecked: true, Result: l.capture.findResult(digest)}
 	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes {

@@ -1,14 +1,9 @@
 package calledtools
 
-import (
-	"crypto/sha256"
-	"hash/maphash"
-)
+import "hash/maphash"
 
 // seed keys all hashes of calls. It is random and never stored, so nobody can test a guess of the arguments against a hash.
 var seed = maphash.MakeSeed()
-
-func hashDigest(digest [sha256.Size]byte) uint64 { return maphash.Bytes(seed, digest[:]) }
 
 // maxFollowed is how many sessions Repeats remembers at least. It keeps at most twice as many.
 const maxFollowed = 1 << 14

@@ -11,6 +11,7 @@
 package lineage
 
 import (
+	"cmp"
 	"context"
 	"hash/maphash"
 	"slices"
@@ -80,6 +81,18 @@ func (t *Table) FindRoot(org, id string) string {
 	l := t.slot(org, id).Load()
 	if l != nil && l.id == id && l.org == org && l.root != "" {
 		return l.root
+	}
+	return id
+}
+
+// FindTop returns the session at the top of the known ancestors of id, or else id itself.
+func (t *Table) FindTop(org, id string) string {
+	for range MaxSessions {
+		l := t.slot(org, id).Load()
+		if l == nil || l.id != id || l.org != org {
+			break
+		}
+		id = cmp.Or(l.root, l.parent)
 	}
 	return id
 }

@@ -53,12 +53,16 @@ type Call struct {
 	ToolCalls       int64
 	Spend           float64 // Spend is in US dollars.
 	Session         Session // Session is zero if the request offers no tools.
+
+	IsCheck bool // IsCheck means that it is no traffic, but a check that has allowed tool calls.
+	AtHook  bool // AtHook means that an agent's hook has sent that check.
 }
 
 // Session connects a request with the earlier requests of its agent session. The first of ID, Continues and
 // Conversation that is set identifies the session.
 type Session struct {
-	ID           string // ID is the session ID that the caller sent.
+	Top          string // Top names the session in its signal. Unlike ID, it can be derived.
+	ID           string // ID is the caller's own name for the session, or for the top session of a subagent.
 	Continues    string // Continues is the provider's ID of what the request continues.
 	Conversation uint64 // Conversation is a hash of the caller and the first message.
 	Begins       bool   // Begins means that the request has no earlier turns.
@@ -138,7 +142,7 @@ func (c *Collector) Ended(call *Call) {
 	if c == nil || order.ReservedOrg(call.Org) {
 		return
 	}
-	if !c.calls.Add(call) {
+	if !c.calls.Add(call) && !call.IsCheck {
 		c.countMissed(signaltype.TrafficCalls, 1)
 	}
 	c.wakeWorker()

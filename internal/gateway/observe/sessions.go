@@ -14,10 +14,23 @@ const (
 	maxSessions      = 1 << 16 // maxSessions limits the IDs in each of the two generations.
 )
 
-// sessions counts the tool calls of agent sessions, for the signal session.runaway. A session is remembered at least
-// until maxSessions other IDs have been used since its last request.
+// sessions counts the tool calls of agent sessions and their subagents, for the signal session.runaway. A session is
+// remembered at least until maxSessions other IDs have been used since its last request.
 type sessions struct {
-	current, previous map[uint64]*int64 // The key is a hash of the caller and the session's ID.
+	current, previous map[uint64]*callCount // The key is a hash of the caller and the session's ID.
+}
+
+// callCount has a session's tool calls. Hooks can see the same calls as the proxy, so only the larger number counts.
+type callCount struct{ inResponses, atHooks int64 }
+
+func (c *callCount) total() int64 { return max(c.inResponses, c.atHooks) }
+
+func (c *callCount) add(call *Call) {
+	count := &c.inResponses
+	if call.AtHook {
+		count = &c.atHooks
+	}
+	*count = signaltype.Sum(*count, max(call.ToolCalls, 0))
 }
 
 var seed = maphash.MakeSeed()
@@ -29,6 +42,8 @@ func (t *sessions) countRequest(c *Call) (s order.GatewaySignal, ok bool) {
 	hashID := func(id string) uint64 { return maphash.Comparable(seed, [...]string{c.Org, c.Key, id}) }
 	var id uint64
 	switch {
+	case session.ID != "" && c.Org != "": // As for a stop, a subagent can have another API key of the organization.
+		id = maphash.Comparable(seed, [...]string{c.Org, session.ID})
 	case session.ID != "":
 		id = hashID("id:" + session.ID)
 	case session.Continues != "":
@@ -51,15 +66,15 @@ func (t *sessions) countRequest(c *Call) (s order.GatewaySignal, ok bool) {
 		return s, false
 	}
 	if count == nil {
-		count = new(int64)
+		count = new(callCount)
 	}
 	t.storeCount(id, count)
 	if session.ID == "" && session.Answer != "" {
 		t.storeCount(hashID(session.Answer), count)
 	}
-	doublings := func() int { return bits.Len64(uint64(*count / runawayToolCalls)) }
+	doublings := func() int { return bits.Len64(uint64(count.total() / runawayToolCalls)) }
 	was := doublings()
-	*count = signaltype.Sum(*count, max(c.ToolCalls, 0))
+	count.add(c)
 	if doublings() == was {
 		return s, false
 	}
@@ -70,16 +85,16 @@ func (t *sessions) countRequest(c *Call) (s order.GatewaySignal, ok bool) {
 		Model:   c.Model,
 		Org:     c.Org,
 		Key:     c.Key,
-		Session: session.ID,
+		Session: session.Top,
 		Request: c.Request,
-		Data:    map[string]string{"tool_calls": strconv.FormatInt(*count, 10)},
+		Data:    map[string]string{"tool_calls": strconv.FormatInt(count.total(), 10)},
 	}, true
 }
 
-func (t *sessions) storeCount(id uint64, count *int64) {
+func (t *sessions) storeCount(id uint64, count *callCount) {
 	if t.current == nil || len(t.current) >= maxSessions {
 		t.previous = t.current
-		t.current = map[uint64]*int64{}
+		t.current = map[uint64]*callCount{}
 	}
 	t.current[id] = count
 }

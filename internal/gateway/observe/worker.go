@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/gateway/lineage"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -145,7 +146,7 @@ func (w *worker) drainQueues() time.Time {
 		if !ok {
 			break
 		}
-		if !w.traffic.addRequest(&call, now) {
+		if !call.IsCheck && !w.traffic.addRequest(&call, now) {
 			w.addGap(gap{gapKind{signaltype.TrafficCalls, order.GapOverload}, now, now, 0, 1})
 		}
 		if s, ok := w.sessions.countRequest(&call); ok {
@@ -198,8 +199,11 @@ func (w *worker) addSignal(s observation) {
 		s.Request = ""
 		window = time.Minute
 	}
-	for _, name := range [...]*string{&s.Source, &s.Model, &s.Org, &s.User, &s.Key, &s.Session} {
+	for _, name := range [...]*string{&s.Source, &s.Model, &s.Org, &s.User, &s.Key} {
 		*name = truncateName(*name)
+	}
+	if !lineage.Valid(s.Session) { // A stop needs the whole ID.
+		s.Session = truncateName(s.Session)
 	}
 	if s.Score != nil && (math.IsNaN(*s.Score) || math.IsInf(*s.Score, 0)) { // JSON cannot represent these values.
 		s.Score = nil

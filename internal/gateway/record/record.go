@@ -29,6 +29,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/calledtools"
+	"andon/internal/gateway/conduct"
 	"andon/internal/gateway/queue"
 	"andon/internal/gateway/spend"
 	"andon/internal/lib/timex"
@@ -111,6 +112,8 @@ type Call struct {
 	Session  string           // its agent session; "": none
 	Tools    calledtools.List // that its response called; AddWithTools sets them
 	Reviewed bool             // an operator has allowed a tool call of its response
+
+	Step *conduct.Step // passed on with the checked tools, and not recorded; nil: nobody watches them
 
 	Hook string // the last word of the route, if the call is a check from an agent's hook; Tools then has the checked calls
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/calledtools"
+	"andon/internal/gateway/conduct"
 )
 
 // maxUnchecked is how many calls can wait for their tool calls to be checked.
@@ -14,24 +15,37 @@ const maxUnchecked = 1024
 type uncheckedCall struct {
 	call    Call
 	capture *calledtools.Capture
+
+	skipsRecord bool // only the callback of CheckTools gets the call
 }
 
 // AddWithTools records a call once a worker has checked its tool calls, and releases the capture. It never waits for
 // that worker: if too many calls do, it records the tools as unchecked.
 func (r *Recorder) AddWithTools(c *Call, capture *calledtools.Capture) {
-	waiting := &uncheckedCall{call: *c, capture: capture}
+	r.queueCheck(&uncheckedCall{call: *c, capture: capture})
+}
+
+// CheckWithoutRecord is AddWithTools for tool calls that are not recorded now. The callback of CheckTools gets a call
+// that has only its step and its tools.
+func (r *Recorder) CheckWithoutRecord(step *conduct.Step, capture *calledtools.Capture) {
+	r.queueCheck(&uncheckedCall{call: Call{Step: step}, capture: capture, skipsRecord: true})
+}
+
+func (r *Recorder) queueCheck(waiting *uncheckedCall) {
 	r.checksBegun.Add(1)
 	select {
 	case r.unchecked <- waiting:
 	default:
-		r.addListed(waiting, capture.ListNames())
+		r.addListed(waiting, waiting.capture.ListNames())
 	}
 }
 
 func (r *Recorder) addListed(u *uncheckedCall, tools calledtools.List) {
 	u.capture.Release()
 	u.call.Tools = tools
-	r.Add(&u.call)
+	if !u.skipsRecord {
+		r.Add(&u.call)
+	}
 	r.checksEnded.Add(1)
 }
 

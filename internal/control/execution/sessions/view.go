@@ -87,6 +87,7 @@ func (c *Service) listAgentSessions(cl *core.Call) (api.AgentList, error) {
 		slices.SortStableFunc(v.Agents, func(a, b api.Agent) int { return b.Last.Compare(a.Last) })
 	}
 	c.addState(cl.Op, v.Agents)
+	c.addCases(cl.Op, &v)
 	return v, nil
 }
 

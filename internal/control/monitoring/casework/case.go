@@ -62,6 +62,8 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 			v.Step = cmp.Or(defaultcase.SuggestStep(first.Type, first.Request, &first.Subject), v.Step)
 		}
 	}
+	c.addAgents(cl.Op, &v)
+	v.Step, _ = c.preferAgentStop(cl.Op, v.Incident, v.Step)
 	v.NextStep = v.Step.Line()
 	v.Entries, err = c.readTimeline(cl.R.Context(), latest, "")
 	return v, err

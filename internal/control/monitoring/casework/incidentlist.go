@@ -67,7 +67,7 @@ func (c *Service) readIncidentFilter(q core.Query) func(*incident.Incident) bool
 // readIncidentPage counts the incidents that fit and that the operator may see, and lists the requested page of them.
 func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) bool) (api.IncidentList, error) {
 	q := cl.Query()
-	return core.ReadPair(c.Core, func(s *state.State) (api.IncidentList, error) {
+	listed, err := core.ReadPair(c.Core, func(s *state.State) (api.IncidentList, error) {
 		page, err := pageIncidents(q, s.Book())
 		if err != nil {
 			return api.IncidentList{}, err
@@ -92,6 +92,10 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 		}
 		return list, nil
 	})
+	for i := range listed.Incidents {
+		c.setAgentStop(cl.Op, &listed.Incidents[i])
+	}
+	return listed, err
 }
 
 // shownRow is rowOf without incidents that the reader may not see.

@@ -45,6 +45,7 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		return api.Incident{}, err
 	}
 	setStep(&v.IncidentRow, c.skipEmptySearch(cl, id, v.Step))
+	c.setAgentStop(cl.Op, &v.IncidentRow)
 	for _, add := range c.AddSteps {
 		add(cl, &v)
 	}

@@ -80,6 +80,11 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 		}
 		return nil
 	})
+	for i := range list.Cases {
+		if k := &list.Cases[i]; k.IsOpen() {
+			c.addAgents(cl.Op, k)
+		}
+	}
 	return list, err
 }
 

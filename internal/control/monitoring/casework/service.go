@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
@@ -26,6 +27,9 @@ type Service struct {
 	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command
+
+	// Sessions describes the agents that cases are about. It has to be set before the routes are served.
+	Sessions *sessions.Service
 
 	// AuthorizeDownload refuses the file with a digest if it needs more than access to its incident. It is called without locks.
 	AuthorizeDownload func(cl *core.Call, incidentID, digest string) error

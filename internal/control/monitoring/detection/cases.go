@@ -3,6 +3,7 @@ package detection
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/internal/control/core"
@@ -23,6 +24,7 @@ type caseJob struct {
 	*Service
 	loaded, changed bool
 	position, saved uint64
+	agentGroups     *defaultcase.AgentGroups // for the batch that is being copied; nil until it needs them
 }
 
 // loadPosition reads where the last process stopped. Without a file, as after an upgrade, old signals open no case.
@@ -61,8 +63,28 @@ func (j *caseJob) findApp(r *signallog.Record) string {
 	return core.Read(j.Core, func(s *state.State) string { return s.FindApp(r.Subject.Keys[0]) })
 }
 
+// explainSignal returns the copy of a signal for its case.
+func (j *caseJob) explainSignal(r *signallog.Record) incident.SignalSpec {
+	signal := incident.SignalSpec{Type: r.Type, Source: r.Source, Subject: r.Subject, ObservedAt: r.ObservedAt, Count: r.Count, Score: r.Score, Request: r.Request, Data: r.Data}
+	if !defaultcase.IsAboutAgent(r.Type) {
+		return defaultcase.Explain(r.ID(), j.findApp(r), signal)
+	}
+	var own string
+	if len(r.Subject.Sessions) > 0 { // A gateway's signal has at most one value for each field.
+		own = j.sessions.NameCaseGroup(strings.Join(r.Subject.Orgs, ""), r.Subject.Sessions[0])
+	}
+	group := core.Read(j.Core, func(s *state.State) string {
+		if j.agentGroups == nil {
+			j.agentGroups = defaultcase.NewAgentGroups(s.Book())
+		}
+		return j.agentGroups.Choose(s.Book(), own, &r.Subject)
+	})
+	return defaultcase.ExplainAgent(r.ID(), j.findApp(r), group, signal)
+}
+
 func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) error {
 	var copies []casework.Incoming
+	j.agentGroups = nil // Operators may have closed cases since the last batch.
 	isCounted := j.triggers.NewMatcher()
 	for i := range records {
 		r := &records[i]
@@ -74,8 +96,7 @@ func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) e
 			return s.Book().Keyed(core.System, r.Source, r.ID()) != nil
 		})
 		if !j.Cfg.NoDefaultCases && !copied && !isCounted(r) {
-			copies = append(copies, casework.Incoming{SignalSpec: defaultcase.Explain(r.ID(), j.findApp(r), incident.SignalSpec{
-				Type: r.Type, Source: r.Source, Subject: r.Subject, ObservedAt: r.ObservedAt, Count: r.Count, Score: r.Score, Request: r.Request, Data: r.Data})})
+			copies = append(copies, casework.Incoming{SignalSpec: j.explainSignal(r)})
 		}
 	}
 	for batch := range slices.Chunk(copies, 100) { // A command waits for at most one batch.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -20,6 +21,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet    *fleet.Service
+	sessions *sessions.Service
 	signals  *signallog.Service
 	triggers *triggers.Service
 	inbox    *casework.Inbox
@@ -28,8 +30,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
-	s := &Service{Core: c, fleet: fleet, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
+func New(c *core.Core, fleet *fleet.Service, sessions *sessions.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, fleet: fleet, sessions: sessions, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
 	if c.Cfg.Store != nil {
 		s.files = store.Sub(c.Cfg.Store, signallog.Folder)
 	}

@@ -77,6 +77,7 @@ func (s *Store) eraseIn(g *segment, erased map[string]time.Time, newest time.Tim
 			}
 			return records
 		}, g.Folded)
+		s.subjects.forget()
 	}
 	if err != nil {
 		return err

@@ -28,8 +28,14 @@ func TestAnErasedUserLeavesTheLog(t *testing.T) {
 	s.pass(2 * time.Hour)
 	s.batch(2, of(gone, 0))
 	follower := s.FollowAfter(0)
+	if about, err := s.FindSubject("g-1"); err != nil || len(about.Sessions) != 1 {
+		t.Fatalf("before the erasure, the subject is %+v, %v", about, err)
+	}
 	erased := []order.ErasedUser{{User: gone, At: s.time()}}
 	must(t, s.Erase(erased))
+	if about, err := s.FindSubject("g-1"); err != nil || len(about.Sessions) > 0 || len(about.Orgs) != 1 {
+		t.Errorf("after the erasure, the subject is %+v, %v", about, err)
+	}
 	if all := s.all(Filter{}); onDisk() > 0 || len(all) != 3 || all[0].Count != 2 || len(s.all(Filter{User: stays, Session: "of " + stays})) != 1 {
 		t.Fatalf("%d mentions are left; %+v", onDisk(), all)
 	}

@@ -36,6 +36,8 @@ type Store struct {
 	quota  int64
 	folder store.Store
 
+	subjects subjectCache
+
 	queue struct {
 		sync.Mutex
 		waiting []*pending

@@ -20,26 +20,35 @@ import (
 
 // Covers reports whether signals of a type and source open a case by default.
 func Covers(kind, source string) bool {
-	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged ||
+	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
 		kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
 }
 
 // IsCopy reports whether a signal with this sender and deduplication key is the copy for a default case.
 func IsCopy(sender, dedup string) bool { return sender == "control" && strings.HasPrefix(dedup, "g-") }
 
-// Explain returns the copy of the signal x, whose ID is id. app is the application of its API key, if it has one.
-func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
-	// Users stay in the signal log, from which they can be erased.
+// copySignal returns the copy of the signal x without its words, and the values of its data.
+func copySignal(id string, x incident.SignalSpec) (incident.SignalSpec, map[string]string) {
+	// Users and sessions stay in the signal log, from which they can be erased.
 	x.Subject = incident.Subject{Keys: cleanNames(x.Subject.Keys), Orgs: cleanNames(x.Subject.Orgs), Models: cleanNames(x.Subject.Models)}
-	who := nameSubject(&x.Subject)
-	x.Group = cleanLine(words.Join(" of ", x.Type, who)) // Stored cases have this text, so it must not change.
-	if app != "" {
-		who = "application " + cleanLine(app) + " (" + who + ")"
-	}
+	x.Dedup = id
+	x.Severity = incident.Sev4
+	x.Count = min(x.Count, incident.MaxCount)
 	var data map[string]string
 	_ = json.Unmarshal(x.Data, &data) // a missing value only leaves a gap in the text
 	for name, value := range data {
 		data[name] = cleanLine(value)
+	}
+	return x, data
+}
+
+// Explain returns the copy of the signal x, whose ID is id. app is the application of its API key, if it has one.
+func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
+	x, data := copySignal(id, x)
+	who := nameSubject(&x.Subject)
+	x.Group = cleanLine(words.Join(" of ", x.Type, who)) // Stored cases have this text, so it must not change.
+	if app != "" {
+		who = "application " + cleanLine(app) + " (" + who + ")"
 	}
 	switch x.Type {
 	case signaltype.TrafficUnusual:
@@ -67,7 +76,6 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 			"Ask its owner to rotate the credential. A filter with the detector \"secrets\" can redact or block future ones."
 	}
 	x.Title = cleanLine(x.Title)
-	x.Dedup, x.Severity, x.Count = id, incident.Sev4, min(x.Count, incident.MaxCount)
 	return x
 }
 

@@ -1,0 +1,89 @@
+package sessions
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// findTop returns the session at the top of a session's first parents, or else the session itself. A gateway knows
+// only the parents that it has seen itself.
+func (c *Service) findTop(org, id string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := c.graph.nodes[correction.Session{Org: org, ID: id}]
+	for range maxClimb {
+		if n == nil {
+			break
+		}
+		if !n.response {
+			id = n.ID
+		}
+		i := slices.IndexFunc(n.parents, func(parent *node) bool { return !n.knownAs(parent) })
+		if i < 0 {
+			break
+		}
+		n = n.parents[i]
+	}
+	return id
+}
+
+// NameCaseGroup returns the group of the case that a session shares with its top session and all their subagents.
+func (c *Service) NameCaseGroup(org, id string) string {
+	name := "agent session\x00" + org + "\x00" + c.findTop(org, id)
+	if c.Cfg.Pseudonyms != nil {
+		return defaultcase.NameSessionGroup(c.Cfg.Pseudonyms.Of(name))
+	}
+	digest := sha256.Sum256([]byte(name))
+	return defaultcase.NameSessionGroup(hex.EncodeToString(digest[:8]))
+}
+
+// DescribeForCase returns the distinct top sessions of some sessions, and says which of them are stopped. The caller
+// must not hold the lock of Core.
+func (c *Service) DescribeForCase(op *state.Operator, sessions []api.CaseAgent) []api.CaseAgent {
+	var tops []api.Agent
+	for _, s := range sessions {
+		top := api.Agent{ID: c.findTop(s.Org, s.ID), Org: s.Org, Key: s.Key}
+		if !slices.ContainsFunc(tops, func(a api.Agent) bool { return a.ID == top.ID && a.Org == top.Org }) {
+			tops = append(tops, top)
+		}
+	}
+	c.addState(op, tops)
+	return slicesx.Map(tops, func(a api.Agent) api.CaseAgent {
+		return api.CaseAgent{ID: a.ID, Org: a.Org, Key: a.Key, Stopped: a.Stopped}
+	})
+}
+
+// addCases says which cases cover the sessions of a list, and whether every dangerous call gets one.
+func (c *Service) addCases(op *state.Operator, list *api.AgentList) {
+	groups := slicesx.Map(list.Agents, func(a api.Agent) string { return c.NameCaseGroup(a.Org, a.ID) })
+	c.View(func(s *state.State) {
+		b := s.Book()
+		for i := range list.Agents {
+			a := &list.Agents[i]
+			k := b.Collecting(incident.Key{Group: groups[i]})
+			if b.SeesCase(s.ReaderOf(op), k) && (b.Active(k) || k.ClosedAt.After(a.LastMatch)) {
+				a.Case = k.ID
+			}
+		}
+		list.OpensCases = opensCases(&c.Cfg, s)
+	})
+}
+
+func opensCases(cfg *core.Config, s *state.State) bool {
+	for _, p := range s.Points {
+		if !slices.Contains(p.Features, order.FeatureAgentSignals) {
+			return false
+		}
+	}
+	return !cfg.NoDefaultCases
+}

@@ -1,0 +1,133 @@
+package casework
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// shownAgentSignals is how many of a shared case's newest signals name its sessions.
+const shownAgentSignals = 10
+
+// listAgents returns the agent sessions that a case is about, newest first. Only the signal log has their IDs, so the
+// list lacks those that were erased or have expired. The caller holds no lock.
+func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.CaseAgent, isShared bool) {
+	var originals []string
+	c.View(func(s *state.State) {
+		b := s.Book()
+		k := b.Case(caseID)
+		if !b.SeesCase(s.ReaderOf(op), k) || !defaultcase.IsAgentGroup(k.Key.Group) {
+			return
+		}
+		isShared = defaultcase.IsSharedGroup(k.Key.Group)
+		for _, id := range slices.Backward(k.Signals) {
+			x := b.Signal(id)
+			if len(originals) < shownAgentSignals && defaultcase.IsCopy(x.By, x.Dedup) && x.Group == k.Key.Group {
+				originals = append(originals, x.Dedup)
+			}
+		}
+	})
+	for _, id := range originals {
+		about, err := c.Inbox.store.FindSubject(id)
+		if err != nil && c.Complaints.First("session of a case") {
+			c.Log.Warn("cannot read which agent session a case is about", "case", caseID, "error", err)
+		}
+		if len(about.Sessions) == 0 {
+			continue
+		}
+		agents = append(agents, api.CaseAgent{ID: about.Sessions[0], Org: pickOnly(about.Orgs), Key: pickOnly(about.Keys)})
+		if !isShared {
+			break
+		}
+	}
+	if agents == nil {
+		return nil, isShared
+	}
+	return c.Sessions.DescribeForCase(op, agents), isShared
+}
+
+// addAgents adds the sessions of a case about agents, and its next step while it is open. The caller holds no lock.
+func (c *Service) addAgents(op *state.Operator, v *api.TriageCase) {
+	if v.Key == nil || !defaultcase.IsAgentGroup(v.Key.Group) {
+		return
+	}
+	agents, isShared := c.listAgents(op, v.ID)
+	v.Agents = agents
+	if len(agents) == 0 || !v.IsOpen() {
+		return
+	}
+	next := suggestForAgents(v.ID, agents, isShared)
+	if isShared && len(agents) == 1 && v.Count <= shownAgentSignals { // So far, no other session shares the case.
+		next = suggestForAgents(v.ID, agents, false)
+	}
+	if next.Permission == "" {
+		v.Step = &next.Step
+	} else {
+		v.Step = core.Read(c.Core, func(s *state.State) *api.Step { return stepFor(s, op, next) })
+	}
+	v.NextStep = v.Step.Line()
+}
+
+// suggestForAgents returns the next step of an open case. It has no permission if it changes nothing.
+func suggestForAgents(caseID string, agents []api.CaseAgent, isShared bool) (next incident.NextStep) {
+	newest := &agents[0]
+	switch {
+	case isShared:
+		next.Says = "several agent sessions share this case, so review them and stop those that should not continue"
+		next.Action = words.ListAgents.With()
+		if newest.Key != "" {
+			next.Action = words.ListAgents.With(words.Flag("key", newest.Key)...)
+		} else if newest.Org != "" {
+			next.Action = words.ListAgents.With(words.Flag("org", newest.Org)...)
+		}
+	case newest.Stopped:
+		next.Says = "the agent is stopped, so close the case once you have checked what it did"
+		next.Action = words.CloseCase.On(caseID, "true_positive")
+		next.Permission = ops.CloseCase.Spec.Permission.Name
+	default:
+		next.Says = "if the agent should not continue, stop it"
+		next.Action = newest.Session().StopAction()
+		next.Permission = ops.CreateCorrection.Spec.Permission.Name
+	}
+	return next
+}
+
+// preferAgentStop replaces the containment of an incident that consists of one agent's case. The general step would
+// block the whole API key. If it keeps the step, the agent is nil. The caller holds no lock.
+func (c *Service) preferAgentStop(op *state.Operator, incidentID string, step *api.Step) (*api.Step, *api.CaseAgent) {
+	if step == nil || step.Repairs != "" || !step.Action.Is(words.Block, words.Suggest, words.FindRelated) {
+		return step, nil
+	}
+	var caseID string
+	c.View(func(s *state.State) {
+		in := s.Book().Root(incidentID)
+		if in != nil && in.Kind == incident.Real && len(in.Cases) == 1 && len(s.Book().Family(in.ID)) == 1 {
+			incidentID = in.ID
+			caseID = in.Cases[0]
+		}
+	})
+	agents, isShared := c.listAgents(op, caseID)
+	if isShared || len(agents) == 0 || agents[0].Stopped {
+		return step, nil
+	}
+	stop := agents[0].Session().StopAction()
+	next := incident.NextStep{Permission: ops.CreateCorrection.Spec.Permission.Name}
+	next.Says = "contain the incident by stopping the agent"
+	next.Action = stop.Verb.With(append(stop.Args, "--incident", incidentID)...)
+	return core.Read(c.Core, func(s *state.State) *api.Step { return stepFor(s, op, next) }), &agents[0]
+}
+
+// setAgentStop applies preferAgentStop to an incident.
+func (c *Service) setAgentStop(op *state.Operator, v *api.IncidentRow) {
+	step, agent := c.preferAgentStop(op, v.ID, v.Step)
+	if agent != nil {
+		setStep(v, step)
+		v.Agent = agent
+	}
+}
