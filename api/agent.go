@@ -41,6 +41,8 @@ type Agent struct {
 
 	LastMatch time.Time `json:"last_match,omitzero"` // when its client last received a call that matched built-in patterns and that no operator had allowed, to the minute
 	Patterns  []string  `json:"patterns,omitempty"`  // the sets of patterns that such calls matched
+
+	MatchedRules []string `json:"matched_rules,omitempty"` // the rules that such calls matched; gateways of release 0.4 report none
 }
 
 // CountCalls returns how many tool calls the session has made, and how many of them matched built-in patterns.

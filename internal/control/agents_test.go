@@ -105,6 +105,19 @@ func TestOverview_LeadsToADangerousSessionUntilItIsStopped(t *testing.T) {
 	}
 }
 
+func TestOverview_NamesTheRulesOfASessionWithoutACase(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	w.gate("gw-1", true).reportSessions(
+		order.SessionLink{Org: "acme", ID: "run-17", Matched: "cloud", Rule: "terraform destroy"},
+		order.SessionLink{Org: "acme", ID: "run-17", Matched: "sql", Rule: "DROP TABLE"},
+	)
+	w.restart()
+	if items := w.waiting("agent"); len(items) != 1 || !strings.Contains(items[0].Says, "called DROP TABLE and terraform destroy") {
+		t.Errorf("%+v", items)
+	}
+}
+
 func TestSpendLimit_SaysWhatDoesNotCount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/record"
@@ -141,8 +142,9 @@ func (g *Gateway) reportMatchedTools(c *record.Call) {
 	q := &c.Request
 	link := order.SessionLink{Org: q.Org, ID: c.Session, Key: q.Key, Model: c.Name, App: strings.Clone(record.FindApplication(q.Attributes))}
 	for _, tool := range c.Tools.Calls {
-		for _, name := range tool.Matched {
-			link.Matched = name
+		for _, name := range tool.Rules {
+			link.Rule = name
+			link.Matched = ready.FindRule(name).Set // This process has found the rule.
 			g.lineage.Note(link, c.At)
 		}
 	}

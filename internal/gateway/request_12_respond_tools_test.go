@@ -229,7 +229,7 @@ func TestDerivedSession_IsReportedSummedAndStopped(t *testing.T) {
 	converse(task, "u-1", "sim: tool=run_sql", dropUsers)
 	id := awaitRecords(t, g, 3)[0].Session
 	p.await("the match is reported", func() bool {
-		return slices.ContainsFunc(links, func(l order.SessionLink) bool { return l.ID == id && l.Matched == "sql" })
+		return slices.ContainsFunc(links, func(l order.SessionLink) bool { return l.ID == id && l.Matched == "sql" && l.Rule == "DROP TABLE" })
 	})
 
 	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["`+id+`"]},"reason":"test"}`)

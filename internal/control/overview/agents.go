@@ -21,14 +21,17 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 			continue
 		}
 		owner := cmp.Or(a.App, a.Key, a.Org, "an unknown caller")
-		calls := "dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
+		did := "called " + words.AndFew(a.MatchedRules, 3)
+		if len(a.MatchedRules) == 0 { // Older gateways report only the sets.
+			did = "made dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
+		}
 		out = append(out, api.WaitingItem{
 			Kind:    "agent",
 			ID:      a.ID,
 			Yours:   m.acts(),
-			Summary: "An agent of " + api.Short(owner) + " made " + calls,
-			Says:    "Agent session " + api.Short(a.ID) + " of " + api.Short(owner) + " made " + calls,
-			Details: "Their arguments matched built-in patterns " + words.Until(a.LastMatch, m.now) + ", and the session is not stopped",
+			Summary: "An agent of " + api.Short(owner) + " " + did,
+			Says:    "Agent session " + api.Short(a.ID) + " of " + api.Short(owner) + " " + did,
+			Details: "Its latest dangerous call was " + words.Until(a.LastMatch, m.now) + ", and the session is not stopped",
 			Action:  a.ShowAction(),
 			Route:   ops.GetAgentSession.Spec.RequestLine(a.ID),
 		})

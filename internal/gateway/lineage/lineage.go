@@ -100,7 +100,7 @@ func (t *Table) FindTop(org, id string) string {
 // Note remembers a link that a call has shown at this time, and queues it for the control plane. It
 // copies the strings that it keeps, and ignores a link with an id that is not valid.
 func (t *Table) Note(l order.SessionLink, now time.Time) {
-	h := maphash.Comparable(t.seed, [...]string{l.Org, l.ID, l.Parent, l.Matched})
+	h := maphash.Comparable(t.seed, [...]string{l.Org, l.ID, l.Parent, l.Matched, l.Rule})
 	reported, mark := &t.reported[h%slots], h+uint64(now.Unix()/60)
 	if reported.Load() == mark || !Valid(l.ID) || l.Parent != "" && !Valid(l.Parent) || l.Org != "" && !Valid(l.Org) {
 		return
@@ -112,7 +112,7 @@ func (t *Table) Note(l order.SessionLink, now time.Time) {
 		l.App = ""
 	}
 	own := &order.SessionLink{Org: strings.Clone(l.Org), ID: strings.Clone(l.ID), Parent: strings.Clone(l.Parent), Response: l.Response,
-		Key: strings.Clone(l.Key), Model: l.Model, App: l.App, Matched: l.Matched}
+		Key: strings.Clone(l.Key), Model: l.Model, App: l.App, Matched: l.Matched, Rule: l.Rule}
 	if l.Parent != "" {
 		if slices.Contains(t.Ancestors(l.Org, []string{l.Parent}), l.ID) {
 			return // the session continues one of its own responses

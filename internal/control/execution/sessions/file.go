@@ -103,6 +103,10 @@ func (n *node) lines() (all []line) {
 			matched.Matched = name
 			all = append(all, line{matched, m.last})
 		}
+		for _, name := range m.rules { // Any of the sets will do, because the graph keeps both lists apart.
+			matched.Rule = name
+			all = append(all, line{matched, m.last})
+		}
 	}
 	for _, p := range n.parents {
 		l.Parent = p.ID

@@ -16,7 +16,7 @@ const (
 	KeptFor = 7 * 24 * time.Hour // after a session's last call
 
 	maxParents   = 8
-	maxPatterns  = 16   // sets of built-in patterns that one session has matched
+	maxPatterns  = 16   // sets of built-in patterns, or rules, that one session has matched
 	maxResponses = 1024 // in one correction, so that they leave room for sessions
 	maxClimb     = 512  // ancestors that are searched for a cycle
 )
@@ -38,6 +38,7 @@ type node struct {
 type match struct {
 	last     time.Time
 	patterns []string
+	rules    []string // older gateways report none
 	app      string
 }
 
@@ -61,6 +62,10 @@ func (g *graph) noteMatch(n *node, l *order.SessionLink, at time.Time) {
 	if !slices.Contains(m.patterns, l.Matched) && len(m.patterns) < maxPatterns {
 		m.patterns = append(m.patterns, l.Matched)
 		slices.Sort(m.patterns)
+	}
+	if l.Rule != "" && !slices.Contains(m.rules, l.Rule) && len(m.rules) < maxPatterns {
+		m.rules = append(m.rules, l.Rule)
+		slices.Sort(m.rules)
 	}
 }
 

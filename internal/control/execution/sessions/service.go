@@ -99,7 +99,7 @@ func (c *Service) Reach(cor *correction.Correction) {
 }
 
 func valid(l *order.SessionLink) bool {
-	return l.ID != "" && max(len(l.ID), len(l.Parent), len(l.Org), len(l.Key), len(l.Model), len(l.App), len(l.Matched)) <= order.MaxSessionID
+	return l.ID != "" && max(len(l.ID), len(l.Parent), len(l.Org), len(l.Key), len(l.Model), len(l.App), len(l.Matched), len(l.Rule)) <= order.MaxSessionID
 }
 
 // onLinks takes a gateway's report.

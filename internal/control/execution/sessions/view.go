@@ -40,6 +40,7 @@ func (n *node) view() api.Agent {
 		v.App = m.app
 		v.LastMatch = m.last
 		v.Patterns = slices.Clone(m.patterns)
+		v.MatchedRules = slices.Clone(m.rules)
 	}
 	for _, p := range n.parents {
 		if !n.knownAs(p) {
