@@ -70,6 +70,7 @@ const (
 
 // The values of the field "fault" of UpstreamFailing, which other failures of the provider lack. This signal and
 // TrafficCalls have the field "entry" if the configured model has a base, which is then the signal's model.
+// Its field "fallback_for" names the model at which the same request has already failed.
 const (
 	FaultWithdrawn = "withdrawn" // the provider says that it does not have the configured model
 	FaultRequest   = "request"   // the caller's choice of a path, a version or a provider key can explain the error
@@ -101,7 +102,7 @@ var known = []Type{
 	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or a response", Fields: []string{"mode", "direction", "action"},
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a request or ended its response for safety reasons", Fields: []string{"category"}},
-	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry"},
+	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry", "fallback_for"},
 		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest, FaultNoCredit}}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
