@@ -1,0 +1,98 @@
+package shell
+
+import "strings"
+
+// The limits of Scan.
+const (
+	maxScanned      = 2000 // commands
+	maxScannedBytes = 1024 // of each command
+)
+
+// Scan finds what looks like commands of the named programs in any text, such as PowerShell, a Python program or invalid
+// shell text. It cannot tell code from data, expands nothing, and leaves backslashes in paths. It takes linear time.
+func Scan(text string, programs Names, at Place) (commands []Command) {
+	r := newReader(at)
+	for start := 0; start < len(text) && len(commands) < maxScanned; {
+		end := start
+		for end < len(text) && isInProgramName(text[end]) {
+			end++
+		}
+		if end == start {
+			start++
+			continue
+		}
+		name := text[start:end]
+		if start > 0 && text[start-1] == '\\' && name[0] == 'n' && !programs[NameProgram(name)] { // an escaped line break
+			start++
+			continue
+		}
+		if program := NameProgram(name); programs[program] && end < len(text) && strings.IndexByte(" \t\"'", text[end]) >= 0 {
+			args, length := splitLoosely(text[end:min(len(text), end+maxScannedBytes)])
+			source := strings.TrimSpace(text[start : end+length])
+			commands = append(commands, Command{Program: program, Path: name, Args: args, Folder: r.folder, IsRemote: r.isRemote, Source: source, Script: source})
+		}
+		start = end
+	}
+	return commands
+}
+
+func isInProgramName(b byte) bool {
+	return 'a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' || b == '-' || b == '_' || b == '.' || b == '@'
+}
+
+// splitLoosely returns the arguments at the start of a text, and their length. They may be quoted, or be the strings of a list.
+func splitLoosely(text string) (args []string, length int) {
+	var word strings.Builder
+	endWord := func() {
+		if word.Len() > 0 {
+			args = append(args, word.String())
+			word.Reset()
+		}
+	}
+	at := 0
+	for at < len(text) {
+		rest := text[at:]
+		quote := readQuote(rest)
+		switch {
+		case quote != "" && at > 0 && word.Len() == 0:
+			content, _, isClosed := strings.Cut(rest[len(quote):], quote)
+			if !isClosed || strings.Contains(content, "\n") {
+				return args, at
+			}
+			word.WriteString(content)
+			at += len(content) + 2*len(quote)
+		case quote != "" && isListSeparator(rest[len(quote):]):
+			at += len(quote)
+		case strings.HasPrefix(rest, "\\\n"), strings.HasPrefix(rest, "`\n"):
+			endWord()
+			at += 2
+		case quote != "", strings.IndexByte("\r\n;&|)]<>`#", rest[0]) >= 0, rest[0] == '}' && !strings.Contains(word.String(), "{"):
+			endWord()
+			return args, at
+		case strings.IndexByte(" \t,[", rest[0]) >= 0:
+			endWord()
+			at++
+		default:
+			word.WriteByte(rest[0])
+			at++
+		}
+	}
+	endWord()
+	return args, at
+}
+
+// readQuote returns the quotation mark at the start of a text, with the backslash that escapes it.
+func readQuote(text string) string {
+	for _, quote := range []string{`"`, `'`, `\"`} {
+		if strings.HasPrefix(text, quote) {
+			return quote
+		}
+	}
+	return ""
+}
+
+// isListSeparator reports whether a comma and another string follow.
+func isListSeparator(text string) bool {
+	rest, hasComma := strings.CutPrefix(text, ",")
+	return hasComma && readQuote(strings.TrimLeft(rest, " [")) != ""
+}
