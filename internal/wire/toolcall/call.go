@@ -101,9 +101,4 @@ func (t *collector) readValue(d *jsontext.Decoder, wanted bool) (text string) {
 }
 
 // isNamed reports whether a member's name, which may be a JSON path, has one of the wanted names.
-func (t *collector) isNamed(path string) bool {
-	parts := append(strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' }), path)
-	return slices.ContainsFunc(parts, func(part string) bool {
-		return slices.ContainsFunc(t.names, func(name string) bool { return strings.EqualFold(name, part) })
-	})
-}
+func (t *collector) isNamed(path string) bool { return findName(t.names, path) != "" }
