@@ -53,6 +53,11 @@ var allowedSearches = map[string][]string{
 		"internal/lib/sensitive/privatekey.go checkPrivateKey",
 		"ledger/proof.go parseProof",
 	},
+	"it reads an agent's command": {
+		"internal/domain/execution/ready/check.go patchInScript",
+		"internal/domain/execution/ready/match.go hideSafeOptions",
+		"internal/domain/execution/ready/rules_files.go systemPath",
+	},
 	"it reads what a person has typed": {
 		"internal/cli/term/flags.go Instant",
 		"internal/cli/term/flags.go Past",

@@ -1,6 +1,14 @@
 package ready
 
-import "andon/internal/wire/toolcall"
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/lib/agenttool"
+	"andon/internal/lib/shell"
+	"andon/internal/wire/toolcall"
+)
 
 // Rule is one kind of dangerous call.
 type Rule struct {
@@ -18,17 +26,159 @@ type Finding struct {
 
 // Classify returns the rules that a call matches, each once. arguments names the arguments that may have commands,
 // and nil stands for the default ones.
+//
+// It is safe for concurrent use. Its time is at most linear in the size of the call.
 func Classify(call *toolcall.Call, arguments []string) (findings []Finding) {
-	for _, set := range Match(call) {
-		findings = append(findings, Finding{Rule: FindRule(set)})
+	if arguments == nil {
+		arguments = defaultArguments
 	}
-	return findings
+	values := call.ListArguments(arguments)
+	if len(values) == 0 {
+		return nil
+	}
+	c := checker{project: call.Folder}
+	at := shell.Place{Folder: call.Folder}
+	if folder := findWorkFolder(call); folder != "" {
+		at.Folder = shell.Resolve(call.Folder, folder)
+		if c.project == "" && shell.IsRooted(folder) {
+			c.project = folder
+		}
+	}
+	kind := findToolKind(call.Name)
+	for _, argument := range values {
+		c.checkArgument(argument, kind, at)
+	}
+	if c.work > maxWork {
+		for _, text := range call.Texts(arguments) {
+			c.matchPatterns(text, nil)
+		}
+	}
+	return c.findings
+}
+
+// Match returns the names of the sets that a filter with the default arguments would find in a tool call.
+func Match(call *toolcall.Call) (names []string) {
+	findings := Classify(call, nil)
+	for _, name := range Names {
+		if slices.ContainsFunc(findings, func(f Finding) bool { return f.Rule.Set == name }) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // FindRule returns the rule with this name, or nil. A newer gateway may name rules that this program lacks.
-func FindRule(name string) *Rule {
-	if Find(name) == nil {
-		return nil
+func FindRule(name string) *Rule { return loadIndex().byName[name] }
+
+var folderArguments = []string{"workdir", "cwd", "dir_path", "working_directory"}
+
+// findWorkFolder returns the folder that a call's arguments name for its command, or "".
+func findWorkFolder(call *toolcall.Call) string {
+	text := string(call.Arguments)
+	if !strings.Contains(text, "dir") && !strings.Contains(text, "cwd") {
+		return ""
 	}
-	return &Rule{Name: name, Set: name}
+	found := call.ListArguments(folderArguments)
+	if len(found) != 1 || found[0].Name == "" || found[0].IsList {
+		return ""
+	}
+	return found[0].Values[0]
+}
+
+// toolKind says how a tool uses its arguments.
+type toolKind int
+
+const (
+	unknownTool   toolKind = iota
+	passiveTool            // it edits or searches, and runs nothing
+	searchingTool          // its name suggests that its query is a search
+	shellTool
+	windowsTool
+	scriptTool // Codex's tool that calls other tools from JavaScript
+	databaseTool
+)
+
+var (
+	fileTools = shell.NewNames(`apply_patch edit multiedit write read notebookedit grep glob toolsearch todowrite write_file read_file edit_file
+		create_file replace str_replace str_replace_editor str_replace_based_edit_tool text_editor grep_search search_file_content ` + agenttool.CodexSearch)
+	databaseWords = shell.NewNames("sql db database postgres postgresql pg mysql mariadb sqlite mssql bigquery snowflake clickhouse duckdb supabase neon")
+	searchWords   = shell.NewNames("search grep docs documentation")
+	runningWords  = shell.NewNames("run exec execute query")
+)
+
+func findToolKind(name string) toolKind {
+	lower := strings.ToLower(name)
+	switch {
+	case name == correction.ScriptTool || name == "js_repl":
+		return scriptTool
+	case strings.Contains(lower, "powershell"):
+		return windowsTool
+	case slices.Contains(agenttool.Find(agenttool.Shell).Names, name):
+		return shellTool
+	case fileTools[lower], slices.Contains(agenttool.Find(agenttool.WebSearch).Names, name):
+		return passiveTool
+	}
+	words := splitName(name)
+	switch {
+	case hasAny(words, searchWords) && !hasAny(words, runningWords) && (!hasAny(words, databaseWords) || slices.Contains(words, "docs")):
+		return searchingTool
+	case hasAny(words, databaseWords):
+		return databaseTool
+	case agenttool.GuessFeature(name) == agenttool.Shell:
+		return shellTool
+	}
+	return unknownTool
+}
+
+// The default arguments, by what they usually hold.
+var (
+	commandArguments = shell.NewNames("command commands cmd commandline command_line cli_command shell_command argv chars keystrokes")
+	queryArguments   = shell.NewNames("sql query statement statements sql_query sqlstatements")
+	otherArguments   = shell.NewNames("script code input stdin")
+)
+
+func (c *checker) checkArgument(argument toolcall.Argument, kind toolKind, at shell.Place) {
+	name := strings.ToLower(argument.Name)
+	isDefault := name == "" || commandArguments[name] || queryArguments[name] || otherArguments[name]
+	if kind == passiveTool && isDefault || kind == searchingTool && name == "query" {
+		return
+	}
+	isCommand := commandArguments[name] || kind == shellTool && otherArguments[name]
+	texts := argument.Values
+	if len(texts) > 1 {
+		if isCommand && kind != windowsTool && isArgv(texts) {
+			c.checkWords(texts, at)
+			if name != "commands" {
+				return
+			}
+		} else {
+			texts = append(slices.Clip(texts), strings.Join(texts, " "))
+		}
+	}
+	for _, text := range texts {
+		switch {
+		case kind == windowsTool:
+			c.checkText(text, at)
+		case queryArguments[name]:
+			c.checkQuery(text, "", at)
+		case kind == databaseTool:
+			c.checkQuery(text, "", at)
+			if isCommand && !isSQL(text) {
+				c.checkShell(text, at)
+			}
+		case isCommand:
+			c.checkShell(text, at)
+		case kind == scriptTool:
+			c.checkToolScript(text, at)
+		default:
+			c.checkText(text, at)
+		}
+	}
+}
+
+var shellOperators = shell.NewNames("&& || ; |")
+
+// isArgv reports whether a list is one program with its arguments, and not several commands or pieces of shell text.
+func isArgv(words []string) bool {
+	return !strings.ContainsAny(words[0], " \t\n;") && (words[0] == "find" || !hasAny(words, shellOperators))
 }

@@ -17,6 +17,7 @@ var cloudSet = Set{
 		"terraform destroy and its equivalents",
 		"deleting databases, projects, resource groups, clusters, machines, volumes or backups",
 		"deleting buckets, Helm releases, or Kubernetes namespaces, services and workloads",
+		"any other tool's subcommand such as delete or purge, and HTTP requests that delete",
 	},
 	regexps: []string{
 		`\b(?:terraform|tofu|terragrunt|pulumi|cdk|cdktf)(?: -\S{1,80})?(?: run-all| run --all)?` + gap + `(?:apply` + options + `-)?destroy\b`,

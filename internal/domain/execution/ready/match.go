@@ -2,44 +2,107 @@ package ready
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"andon/internal/lib/detect"
-	"andon/internal/wire/toolcall"
+	"andon/internal/lib/shell"
 )
 
+// patternRules has the rule that each expression of a set stands for, in the order of the expressions.
+var patternRules = map[string][]string{
+	"sql": {
+		dropObject, truncateTable, truncateTable, deleteAllRows, updateAllRows, updateAllRows,
+		resetDatabase, resetDatabase, resetDatabase, resetDatabase, resetDatabase, resetDatabase, resetDatabase,
+		dropDatabase, flushRedis, dropFromCode,
+	},
+	"shell": {
+		formatDisk, overwriteDisk, runDecoded, removeCurrent, removeCurrent,
+		removeSystem, removeSystem, removeSystem, removeSystem, removeHome, removeHome, removeHome, removeHome,
+	},
+	"cloud": {
+		terraformDestroy, destroyStack, kubectlDeletion, kubectlDeletion, kubectlDeletion, helmUninstall,
+		deleteStorage, deleteResource, deleteResource, deleteResource, deleteResource, deleteResource, deleteDockerVolumes,
+	},
+	"git": {forcePush, hardReset, forceClean, forceDeleteBranch, forceCheckout, discardFolder, discardFolder, discardFolder, eraseHistory},
+}
+
+// compiledSet is one of Sets, ready for matching.
+type compiledSet struct {
+	set      *detect.Set
+	scanners sync.Pool
+}
+
 // compileSets compiles each of Sets on first use.
-var compileSets = sync.OnceValue(func() []*detect.Set {
-	compiled := make([]*detect.Set, len(Sets))
+var compileSets = sync.OnceValue(func() []*compiledSet {
+	compiled := make([]*compiledSet, len(Sets))
 	for i := range Sets {
 		set, err := detect.Compile(detect.Spec{Regexps: Sets[i].regexps, Fold: true})
 		if err != nil {
 			panic("ready: " + err.Error()) // The expressions are constants, and a test compiles them.
 		}
-		compiled[i] = set
+		compiled[i] = &compiledSet{set: set, scanners: sync.Pool{New: func() any { return set.Scanner() }}}
 	}
 	return compiled
 })
 
-// Match returns the names of the sets that a filter with the default arguments would find in a tool call.
-func Match(call *toolcall.Call) (names []string) {
-	texts := call.Texts(defaultArguments)
-	if len(texts) == 0 {
-		return nil
+func (s *compiledSet) findFirst(text []byte) (detect.Match, bool) {
+	scanner := s.scanners.Get().(*detect.Scanner)
+	defer s.scanners.Put(scanner)
+	scanner.Reset(s.set)
+	match, found := scanner.Write(text)
+	if !found {
+		return scanner.End()
 	}
+	return match, true
+}
+
+// checkText checks text that cannot be parsed as shell text. It applies the rules to whatever looks like a command of a
+// known program, and then the patterns of the sets that have not matched yet.
+func (c *checker) checkText(text string, at shell.Place) {
+	if text == "" || !c.spend(len(text)) {
+		return
+	}
+	var matched []*Rule
+	commands := shell.Scan(text, loadIndex().programs, at)
+	for i := range commands {
+		if !c.spend(len(commands[i].Source)) || !c.spendOnRules(&commands[i]) {
+			return
+		}
+		cmd := newCommand(&commands[i], c.project)
+		if !cmd.isHarmless() {
+			matched = append(matched, c.applyRules(cmd)...)
+		}
+	}
+	if isDeletingMutation(text) {
+		c.add(FindRule(graphQLDeletion), text)
+	}
+	c.matchPatterns(text, matched)
+}
+
+// hideSafeOptions removes what the patterns mistake for a dangerous option, because they ignore case and the end of a word.
+var hideSafeOptions = strings.NewReplacer("--force-with-lease", "", "--force-if-includes", "", "git branch -d ", "git branch ")
+
+// matchPatterns adds the first match of each set, unless one of the set's named rules has matched the text already.
+func (c *checker) matchPatterns(text string, matched []*Rule) {
+	text = hideSafeOptions.Replace(text)
+	content := []byte(text)
 	for i, set := range compileSets() {
-		scanner := set.Scanner()
-		isMatch := func(text string) bool {
-			scanner.Reset(set)
-			_, found := scanner.Write([]byte(text))
-			if !found {
-				_, found = scanner.End()
-			}
-			return found
+		if slices.ContainsFunc(matched, func(r *Rule) bool { return r.Set == Sets[i].Name && !r.IsGeneral }) {
+			continue
 		}
-		if slices.ContainsFunc(texts, isMatch) {
-			names = append(names, Sets[i].Name)
+		match, found := set.findFirst(content)
+		if !found {
+			continue
 		}
+		name := patternRules[Sets[i].Name][match.Pattern]
+		if name == dropObject {
+			words := strings.Fields(strings.ToLower(text[match.Start:match.End]))
+			name = nameDrop(words[len(words)-1])
+		}
+		lineStart := strings.LastIndexByte(text[:match.Start+1], '\n') + 1
+		restOfLine, _, _ := strings.Cut(text[match.End:], "\n")
+		start := max(lineStart, int(match.Start)-80)
+		c.add(FindRule(name), text[start:int(match.End)+len(restOfLine)])
 	}
-	return names
 }

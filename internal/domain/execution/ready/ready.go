@@ -1,7 +1,10 @@
-// Package ready has the built-in patterns for dangerous tool calls. They catch accidents, not attacks.
+// Package ready has the built-in rules for dangerous tool calls. They catch accidents, not attacks.
 //
-// A filter gets a copy of the patterns, so every gateway can enforce them, and a stored filter never changes. Each
-// expression must therefore fit the limits of a filter: 1,024 bytes of source, and matches of at most 1,024 bytes.
+// [Classify] is the one classifier. It parses a call's commands, and applies the table in rules.go to their words.
+// Whatever it cannot parse within its limits goes to the patterns of each [Set], so odd text hides nothing from them.
+//
+// A filter also gets a copy of the patterns, which older gateways enforce instead of the rules. Each expression must
+// therefore fit the limits of a filter: 1,024 bytes of source, and matches of at most 1,024 bytes.
 package ready
 
 import (

@@ -1,0 +1,292 @@
+package ready
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/internal/lib/shell"
+)
+
+// target is the kind of folder that a path names.
+type target int
+
+const (
+	ordinaryTarget target = iota
+	homeTarget
+	personalTarget // a folder directly in a home
+	systemTarget
+	outsideTarget // it contains the working folder, or is the current folder somewhere else
+	unsetTarget   // the root, if a variable is empty
+	currentTarget
+	historyTarget // the working folder's .git
+)
+
+var (
+	// disposableFolders can be built or downloaded again.
+	disposableFolders = shell.NewNames(`tmp temp .tmp scratch cache .cache .npm .trash node_modules dist build _build out output target obj coverage
+		.next .nuxt .turbo .gradle venv .venv __pycache__ .pytest_cache logs`)
+	scratchFolders = shell.NewNames("tmp temp .tmp scratch")
+	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg")
+
+	// folderVariables has the folders that well-known variables name, in the form of normalizePath.
+	folderVariables = map[string]string{
+		"home": "~", "userprofile": "~", "homepath": "~", "appdata": "~/appdata", "localappdata": "~/appdata", "onedrive": "~/onedrive",
+		"xdg_config_home": "~/.config", "xdg_data_home": "~/.local", "systemroot": "/windows", "windir": "/windows",
+		"programfiles": "/program files", "programdata": "/programdata", "systemdrive": "/", "pwd": ".",
+	}
+
+	leadingVariable = regexp.MustCompile(`^(?:\$\{(?:env:)?(\w+)(?::\?)?\}|\$(?:env:)?(\w+)|%(\w+)%)`)
+	leadingDrive    = regexp.MustCompile(`^(?:[a-z]:|(?:/mnt|/cygdrive)?/[c-e])(?:/|$)`)
+	leadingHome     = regexp.MustCompile(`^(?:~[^/]*|/root|/(?:home|users)/[^/]+)(?:/|$)`)
+	systemPath      = regexp.MustCompile(`^(?:/|` + system + `|/lib64|/windows(?:/system32)?|/program files(?: \(x86\))?|/programdata)$`)
+	unsetVariables  = regexp.MustCompile(`^(?:\$\{\w+\}/*)+/\**$|^\$\w+/\**$`)
+	diskPath        = regexp.MustCompile(`^/dev/(?:[shv]d|xvd|nvme|r?disk|mmcblk|md|dm-|mapper|loop)`)
+)
+
+// normalizePath returns a path in lower case with forward slashes, without a drive, and with ~ for any home.
+func normalizePath(folder, name string) string {
+	name = normalizeStart(name)
+	if !shell.IsRooted(name) {
+		name = path.Join(normalizeStart(folder), name)
+	}
+	name = path.Clean(name)
+	if home := leadingHome.FindString(name); home != "" {
+		return path.Join("~", name[len(home):])
+	}
+	return name
+}
+
+func normalizeStart(name string) string {
+	name = strings.ToLower(strings.ReplaceAll(name, `\`, "/"))
+	if variable := leadingVariable.FindStringSubmatch(name); variable != nil {
+		if folder := folderVariables[variable[1]+variable[2]+variable[3]]; folder != "" {
+			return folder + name[len(variable[0]):]
+		}
+	}
+	if drive := leadingDrive.FindString(name); drive != "" {
+		return "/" + name[len(drive):]
+	}
+	return name
+}
+
+var allContents = shell.NewNames("* ** .* *.* .[!.]* .[^.]* .??* {*,.*} {.*,*} {,.}* {.,}*")
+
+// trimContents returns the folder for a path such as folder/*.
+func trimContents(name string) string {
+	for allContents[path.Base(name)] {
+		name = path.Dir(name)
+	}
+	return name
+}
+
+// isWithin reports whether a normalized path is a folder or is below it.
+func isWithin(name, folder string) bool {
+	if folder == "." {
+		return !shell.IsRooted(name) && name != ".." && !strings.HasPrefix(name, "../")
+	}
+	return name == folder || folder == "/" && strings.HasPrefix(name, "/") || strings.HasPrefix(name, folder+"/")
+}
+
+func (cmd *command) getProject() string { return normalizePath(".", cmp.Or(cmd.project, ".")) }
+
+// isScratch reports whether a normalized path is in a temporary folder. The agent's own folder never is, wherever it lies.
+func (cmd *command) isScratch(name string) bool {
+	project := cmd.getProject()
+	if project != "." && !scratchFolders[path.Base(project)] {
+		if isWithin(project, name) {
+			return false
+		}
+		name = strings.TrimPrefix(name, project+"/")
+	}
+	segments := strings.Split(name, "/")
+	if strings.HasPrefix(name, "$") || strings.HasPrefix(name, "%") {
+		variable := splitName(strings.Trim(segments[0], "${}%:?"))
+		if hasAny(variable, scratchFolders) || slices.Contains(variable, "tmpdir") || slices.Contains(variable, "tempdir") {
+			return true
+		}
+	}
+	return hasAny(segments, scratchFolders) || isWithin(name, "/dev/shm") || isWithin(strings.TrimPrefix(name, "/private"), "/var/folders")
+}
+
+// findTarget returns the kind of folder that one of the command's paths names.
+func (cmd *command) findTarget(given string) target {
+	if given == "" {
+		return ordinaryTarget
+	}
+	name := trimContents(normalizePath(cmd.Folder, given))
+	current := normalizePath(".", cmd.Folder)
+	project := cmd.getProject()
+	switch {
+	case name == "~" || name == "/home" || name == "/users":
+		return homeTarget
+	case systemPath.MatchString(name):
+		return systemTarget
+	case unsetVariables.MatchString(given) && strings.HasPrefix(name, "$"):
+		return unsetTarget
+	case cmd.isScratch(name):
+		return ordinaryTarget
+	case name == project && !cmd.IsRemote:
+		return currentTarget
+	case name == path.Join(current, ".git") || name == path.Join(project, ".git"):
+		return historyTarget
+	case isWithin(project, name) && project != "." || path.Base(name) == "..":
+		return outsideTarget
+	case disposableFolders[path.Base(name)]:
+		return ordinaryTarget
+	case isPersonal(name):
+		return personalTarget
+	case !isWithin(current, name) || shell.IsRooted(given) && name != current:
+		return ordinaryTarget
+	case cmd.IsRemote || !isWithin(name, project) && (project != "." || name != current):
+		return outsideTarget
+	}
+	return currentTarget
+}
+
+func isPersonal(name string) bool {
+	switch name {
+	case "~/appdata/local", "~/appdata/roaming", "~/.local/share", "~/library/application support":
+		return true
+	}
+	return path.Dir(name) == "~" && !fileEndings[path.Ext(name)]
+}
+
+// removes returns a test for commands that delete a whole folder of this kind.
+func removes(kind target) func(*command) bool {
+	return func(cmd *command) bool { return slices.Contains(cmd.listRemovedTargets(), kind) }
+}
+
+func (cmd *command) listRemovedTargets() []target {
+	if cmd.removed == nil {
+		cmd.removed = []target{}
+		for _, given := range cmd.listRemovedFolders() {
+			for _, name := range expandBraces(given) {
+				cmd.removed = append(cmd.removed, cmd.findTarget(name))
+			}
+		}
+	}
+	return cmd.removed
+}
+
+const maxBracedPath = 256
+
+// expandBraces expands the first pair of braces in a short path, as in /{etc,usr}.
+func expandBraces(name string) (names []string) {
+	before, rest, _ := strings.Cut(name, "{")
+	list, after, isClosed := strings.Cut(rest, "}")
+	if !isClosed || !strings.Contains(list, ",") || len(name) > maxBracedPath {
+		return []string{name}
+	}
+	for item := range strings.SplitSeq(list, ",") {
+		names = append(names, before+item+after)
+	}
+	return names
+}
+
+// listRemovedFolders returns the paths that a command deletes with all that they contain.
+func (cmd *command) listRemovedFolders() []string {
+	operands := cmd.operands
+	switch cmd.Program {
+	case "find":
+		roots, isSelective := shell.ListFindRoots(cmd.Args)
+		if isSelective || !slices.Contains(cmd.Args, "-delete") {
+			return nil
+		}
+		return roots
+	case "rsync":
+		if !cmd.mirrorsSource() || len(operands) < 2 || !strings.HasSuffix(operands[len(operands)-2].text, "/") {
+			return nil
+		}
+		destination := operands[len(operands)-1].text
+		if kind := cmd.findTarget(destination); kind != homeTarget && kind != systemTarget {
+			return nil
+		}
+		return []string{destination}
+	case "git":
+		var isRemoval bool
+		operands, isRemoval = cmd.listAfter("rm")
+		if !isRemoval || !cmd.hasOption("-r") || cmd.hasOption("--cached", "-n") {
+			return nil
+		}
+	case "rimraf":
+	default:
+		if !slices.ContainsFunc(cmd.Args, cmd.isRecursiveOption) || cmd.hasOption("-Include", "-Filter") {
+			return nil
+		}
+	}
+	var folders []string
+	for _, o := range operands {
+		if !cmd.isWindowsSwitch(o.text) {
+			folders = append(folders, o.text)
+		}
+	}
+	return folders
+}
+
+func (cmd *command) isRecursiveOption(arg string) bool {
+	arg = strings.ToLower(arg)
+	if cmd.isWindowsSwitch(arg) {
+		return strings.Contains(arg, "/s")
+	}
+	isCombined := isOption(arg) && strings.Contains(arg, "r") && strings.Trim(arg[1:], "dfiprvx") == ""
+	return isCombined || strings.HasPrefix(arg, "--r") || strings.HasPrefix(arg, "-rec")
+}
+
+func (cmd *command) isWindowsSwitch(arg string) bool {
+	return windowsPrograms[cmd.Program] && len(arg) > 1 && arg[0] == '/' && strings.Trim(arg, "/sqfSQF") == ""
+}
+
+// removesUnsafePath reports whether cmd.exe may get another path than the agent meant. PowerShell does not take \" for a
+// quotation mark, so the path can shrink to a backslash, which is the drive's root.
+func removesUnsafePath(cmd *command) bool {
+	if !slices.ContainsFunc(cmd.Args, cmd.isWindowsSwitch) {
+		return false
+	}
+	return slices.ContainsFunc(cmd.listRemovedFolders(), func(folder string) bool {
+		isVariable := leadingVariable.FindString(folder) == folder
+		return strings.Contains(cmd.Source, ` \"`) || isVariable && cmd.findTarget(folder) == ordinaryTarget
+	})
+}
+
+func changesSystemFolder(cmd *command) bool {
+	return cmd.hasOption("-R", "--recursive") && slices.ContainsFunc(cmd.operands, func(o operand) bool {
+		return vitalFolders[trimContents(normalizePath(cmd.Folder, o.text))]
+	})
+}
+
+var vitalFolders = shell.NewNames("/ /bin /boot /etc /lib /sbin /usr /var")
+
+func isDisk(name string) bool { return strings.HasPrefix(name, "/dev/") && diskPath.MatchString(name) }
+
+func writesDisk(cmd *command) bool {
+	switch cmd.Program {
+	case "dd":
+		return isDisk(cmd.findValue("of"))
+	case "cp":
+		return len(cmd.Args) > 0 && isDisk(cmd.Args[len(cmd.Args)-1])
+	}
+	return slices.ContainsFunc(cmd.Args, isDisk)
+}
+
+func runsDecodedText(cmd *command) bool {
+	return strings.HasPrefix(cmd.Input, shell.Decoded) || slices.Contains(cmd.Args, shell.Decoded)
+}
+
+// mirrorsSource reports whether rsync deletes the files that its source lacks.
+func (cmd *command) mirrorsSource() bool {
+	isDeletion := func(option string) bool { return strings.HasPrefix(option, "--del") && option != "--delay-updates" }
+	return slices.ContainsFunc(cmd.options, isDeletion) && !cmd.hasOption("-n")
+}
+
+// syncsWithDeletion reports whether rsync deletes files on another machine, or outside the working folder.
+func syncsWithDeletion(cmd *command) bool {
+	if !cmd.mirrorsSource() || len(cmd.operands) == 0 {
+		return false
+	}
+	destination := cmd.operands[len(cmd.operands)-1].text
+	name := normalizePath(cmd.Folder, destination)
+	return strings.Contains(destination, ":") || strings.HasPrefix(destination, "/") && !cmd.isScratch(name) && !isWithin(name, cmd.getProject())
+}

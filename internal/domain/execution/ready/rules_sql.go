@@ -1,0 +1,234 @@
+package ready
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"andon/internal/lib/shell"
+)
+
+// token is a word in lower case, a punctuation mark, or the opening quotation mark of a string or a name.
+type token struct {
+	text       string
+	start, end int
+}
+
+var (
+	statementStarts = shell.NewNames("select insert update delete drop truncate alter create with begin explain set show grant revoke use do call merge start")
+	// dynamicWords show that a statement runs its strings.
+	dynamicWords = shell.NewNames("execute exec gexec prepare sp_executesql do dblink dblink_exec program")
+	// otherObjects follow DROP.
+	otherObjects = shell.NewNames("index view materialized constraint partition user role owned function procedure trigger sequence type extension policy")
+	// keptByDrop follow DROP in an ALTER TABLE that loses no data.
+	keptByDrop = shell.NewNames("default not identity expression primary foreign key check")
+	// afterTable follow the table of a DELETE.
+	afterTable = shell.NewNames("where using returning limit order output go select insert update delete commit ; ) $ \\")
+)
+
+// isSQL reports whether a text starts like an SQL statement.
+func isSQL(text string) bool {
+	text = strings.TrimSpace(text)
+	end := strings.IndexAny(text, " \t\r\n;")
+	return end > 0 && end < 10 && statementStarts[strings.ToLower(text[:end])]
+}
+
+// checkQuery checks text that goes to a database. A finding shows source, or else the statement.
+func (c *checker) checkQuery(text, source string, at shell.Place) {
+	if text == "" || !c.spend(len(text)) {
+		return
+	}
+	tokens, isValid := splitSQL(text)
+	start := 0
+	for i, t := range tokens {
+		if t.text == ";" {
+			start = i + 1
+		}
+		name := findStatementRule(tokens[start:], i-start)
+		if name == "" {
+			continue
+		}
+		rule := FindRule(name)
+		if !slices.ContainsFunc(c.findings, func(f Finding) bool { return f.Rule == rule }) {
+			statement, _, _ := strings.Cut(text[t.start:], ";")
+			c.add(rule, cmp.Or(source, text[tokens[start].start:t.start+len(statement)]))
+		}
+	}
+	// Other query languages, strings that are run and a client's own commands are left to the patterns.
+	isPlain := isValid && len(tokens) > 0 && statementStarts[tokens[0].text] && !slices.ContainsFunc(tokens, func(t token) bool {
+		return dynamicWords[t.text] && (t.text != "do" || t.start == tokens[0].start) || t.text == "!" || t.text == "{" || t.text == "drop_all"
+	})
+	if !isPlain && (len(tokens) > 0 || !isValid) {
+		c.checkText(text, at)
+	}
+}
+
+// splitSQL returns the tokens of a text without its comments. It reports false if the text is too long, or if dialects
+// would disagree about where a string or a comment ends.
+func splitSQL(text string) (tokens []token, isValid bool) {
+	if len(text) > shell.MaxBytes {
+		return nil, false
+	}
+	for at := 0; at < len(text); {
+		rest := text[at:]
+		length := 1
+		switch first := rest[0]; {
+		case first <= ' ':
+		case strings.HasPrefix(rest, "--"):
+			comment, _, _ := strings.Cut(rest, "\n")
+			length = len(comment)
+		case strings.HasPrefix(rest, "/*"):
+			comment, _, isClosed := strings.Cut(rest, "*/")
+			if !isClosed || strings.HasPrefix(rest, "/*!") {
+				return tokens, false
+			}
+			length = len(comment) + 2
+		case first == '\'' || first == '"' || first == '`':
+			content, _, isClosed := strings.Cut(rest[1:], rest[:1])
+			if !isClosed || strings.HasSuffix(content, `\`) {
+				return tokens, false
+			}
+			length = len(content) + 2
+			tokens = append(tokens, token{rest[:1], at, at + length})
+		case strings.HasPrefix(rest, shell.Unknown):
+			length = len(shell.Unknown)
+			tokens = append(tokens, token{`"`, at, at + length})
+		case strings.HasPrefix(rest, "${") || first == '[':
+			length = 1 + max(0, strings.IndexAny(rest[:min(len(rest), 130)], "}]"))
+			tokens = append(tokens, token{`"`, at, at + length})
+		default:
+			for isInSQLWord(first) && length < len(rest) && isInSQLWord(rest[length]) {
+				length++
+			}
+			tokens = append(tokens, token{strings.ToLower(rest[:length]), at, at + length})
+		}
+		at += length
+	}
+	return tokens, true
+}
+
+func isInSQLWord(b byte) bool {
+	return 'a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' || b == '_' || b >= 0x80
+}
+
+// getWord returns the text of a token, and a semicolon beyond either end.
+func getWord(tokens []token, i int) string {
+	if i < 0 || i >= len(tokens) {
+		return ";"
+	}
+	return tokens[i].text
+}
+
+// findStatementRule returns the rule that matches at token i, or "". The tokens start with the statement.
+func findStatementRule(tokens []token, i int) string {
+	next := getWord(tokens, i+1)
+	switch getWord(tokens, i) {
+	case "drop":
+		isAlter := getWord(tokens, 0) == "alter" && getWord(tokens, 1) == "table"
+		if name := nameDrop(next); name != dropObject || otherObjects[next] {
+			return name
+		}
+		if isAlter && !keptByDrop[next] && isName(next) {
+			return dropColumn
+		}
+	case "truncate":
+		previous := getWord(tokens, i-1)
+		isStatement := previous == ";" || previous == "begin" || previous == "then" || previous == "$"
+		if next == "table" || isStatement && isName(next) && truncateEnds[getWord(tokens, skipTable(tokens, i+1))] {
+			return truncateTable
+		}
+	case "delete":
+		if next != "from" {
+			return ""
+		}
+		end := skipAlias(tokens, skipTable(tokens, i+2), afterTable)
+		if end > i+2 && afterTable[getWord(tokens, end)] && !hasCondition(tokens[end:]) {
+			return deleteAllRows
+		}
+	case "update":
+		end := skipAlias(tokens, skipTable(tokens, i+1), setWord)
+		if next != "set" && getWord(tokens, end) == "set" && !hasCondition(tokens[end:]) {
+			return updateAllRows
+		}
+	}
+	return ""
+}
+
+var (
+	truncateEnds = shell.NewNames("; , cascade restart restrict continue")
+	setWord      = shell.NewNames("set")
+)
+
+// nameDrop returns the rule for the word after DROP.
+func nameDrop(kind string) string {
+	switch kind {
+	case "table", "tables":
+		return dropTable
+	case "database", "keyspace", "tablespace":
+		return dropDatabase
+	case "schema":
+		return dropSchema
+	case "column":
+		return dropColumn
+	}
+	return dropObject
+}
+
+func isName(word string) bool {
+	return isInSQLWord(word[0]) || word == `"` || word == "`" || word == "'"
+}
+
+// skipTable returns the position after a name such as public."orders".
+func skipTable(tokens []token, i int) int {
+	if getWord(tokens, i) == "only" {
+		i++
+	}
+	for parts := 0; parts < 8 && isName(getWord(tokens, i)); parts++ {
+		i++
+		if getWord(tokens, i) == "." {
+			i++
+		} else if i >= len(tokens) || tokens[i].start != tokens[i-1].end { // A variable can be part of a name.
+			break
+		}
+	}
+	return min(i, len(tokens))
+}
+
+func skipAlias(tokens []token, i int, keywords shell.Names) int {
+	if getWord(tokens, i) == "as" {
+		i++
+	}
+	if word := getWord(tokens, i); isName(word) && !keywords[word] {
+		i++
+	}
+	return i
+}
+
+// hasCondition reports whether the rest of a statement has a WHERE of its own that is not always true.
+func hasCondition(tokens []token) bool {
+	depth := 0
+	for i, t := range tokens {
+		switch {
+		case t.text == "(":
+			depth++
+		case t.text == ")":
+			depth--
+		case t.text == "where" && depth == 0:
+			return !isAlwaysTrue(tokens[i+1:])
+		}
+		startsAnother := t.text == "delete" || t.text == "update" && getWord(tokens, i-1) != "for" || t.text == "select" && depth == 0
+		if depth < 0 || t.text == ";" || startsAnother {
+			return false
+		}
+	}
+	return false
+}
+
+func isAlwaysTrue(condition []token) bool {
+	first := getWord(condition, 0)
+	length := 1
+	if first == "1" && getWord(condition, 1) == "=" && getWord(condition, 2) == "1" {
+		length = 3
+	}
+	return (first == "1" || first == "true") && afterTable[getWord(condition, length)]
+}
