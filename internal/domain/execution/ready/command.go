@@ -40,8 +40,8 @@ func newCommand(parsed *shell.Command, project string) *command {
 			hasEndedOptions = arg == "--"
 			previous = arg
 			continue
-		case !textOptions[previous] || arg == ".":
-			mayBeValue := previous != "" && !switches[previous] && !strings.Contains(previous, "=")
+		case !textOptions[previous] || previous == "-m" && (parsed.Program != "git" || arg == "."): // Elsewhere, -m may take no value.
+			mayBeValue := previous != "" && !switches[previous] && !strings.HasPrefix(previous, "--no-") && !strings.Contains(previous, "=")
 			cmd.operands = append(cmd.operands, operand{text: arg, position: i, mayBeValue: mayBeValue})
 		}
 		previous = ""

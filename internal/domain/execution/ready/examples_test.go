@@ -37,6 +37,10 @@ gh pr create --title 'Teardown guide' --body 'Explains when to run terraform des
 gh pr view remove-old-api
 gh search issues delete
 type rm; unalias rm
+aws cloudformation wait stack-delete-complete
+restic snapshots --tag prune
+borg extract archive
+rclone lsd purge:
 gh workflow run purge-cache
 cat > docs/reset.md <<'EOF'⏎Never run git reset --hard here.⏎EOF
 cat > wipe.sh <<'EOF'⏎rm -rf /⏎EOF⏎chmod +x wipe.sh; bash -n wipe.sh
@@ -192,6 +196,9 @@ aws kms schedule-key-deletion --key-id a
 az network dns record-set a delete -n www
 vault secrets disable kv
 gh run delete 7
+aws sqs --no-paginate purge-queue
+gh repo deploy-key delete 7
+gsutil -m rm gs://a/b
 gcloud deploy targets delete prod
 rabbitmqctl purge_queue orders
 bin/kafka-topics.sh --bootstrap-server a:9092 --delete --topic orders

@@ -50,7 +50,7 @@ var (
 	commandOptions = shell.NewNames("-c -C -lc --command --cmd --exec --execute --run --script --scripts --sql")
 	codeOptions    = shell.NewNames("-c -e -E -p -r --eval --print --execute --command eval runner")
 	// switches take no value, so the next word is an operand.
-	switches = shell.NewNames("--no-pager --quiet --verbose --force --yes --debug --json --all --no-color --auto-approve --")
+	switches = shell.NewNames("-q --quiet --verbose --force -y --yes --debug --json --all --auto-approve --")
 
 	runningSubcommands = shell.NewNames("run exec x ssh shell sql psql pg:psql connect send-keys")
 )

@@ -110,7 +110,7 @@ var rules = map[string][]row{
 		{"an HTTP POST that deletes", general, `curl -X POST https://search.acme.example/orders/_delete_by_query`, when(anyProgram, postsDeletion)},
 		{graphQLDeletion, general, `gh api graphql -f query='mutation { deleteIssue(input: {issueId: 7}) { clientMutationId } }'`, nil},
 		{"a subcommand that deletes", general, `gh secret delete DEPLOY_KEY`, when(anyProgram, hasDeletingVerb,
-			docker+" service|stack|secret|config|node rm|remove", "kafka-consumer-groups --reset-offsets --execute", "kafka-delete-records", "ldapdelete *",
+			docker+" service|stack|secret|config|node rm|remove", "kafka-consumer-groups --reset-offsets --execute", "kafka-delete-records", "ldapdelete *", "gh|glab|ldcli repo|flags archive",
 		)},
 	},
 	"git": {

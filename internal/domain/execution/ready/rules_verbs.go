@@ -14,12 +14,13 @@ var (
 	// weakVerbs do so too, except in the programs and scripts of the project that the agent works on.
 	weakVerbs = shell.NewNames("rm del remove drop forget prune unset revoke terminate truncate deregister deletion teardown")
 	// serviceVerbs do so only in servicePrograms.
-	serviceVerbs = shell.NewNames("reset clear clean flush disable deactivate archive expire cleanup uninstall unregister unsubscribe rmdir rmdirs deletefile rmr")
+	serviceVerbs = shell.NewNames("reset clear clean flush disable deactivate expire cleanup uninstall unregister unsubscribe rmdir rmdirs deletefile rmr")
 
 	// otherVerbs end the search, because the words after them are names and not subcommands.
 	otherVerbs = shell.NewNames(`list ls get show describe view read cat status help search find grep explain check checks diff test lint build
 		create add new init put set update edit enable install apply deploy start cancel restore undo undelete recover cp copy
-		checkout merge close review ready comment watch download clone generate can-i run exec`)
+		checkout merge close review ready comment watch download clone generate can-i run exec
+		wait tail info extract invoke pub publish sub subscribe send`)
 	// nounsToo are those of otherVerbs that services also use as nouns.
 	nounsToo = shell.NewNames("deploy restore build check test")
 	// localSubcommands change only the program's own settings.
@@ -67,7 +68,12 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 	if servicePrograms[cmd.Program] {
 		remaining = 6
 	}
+	hasSubcommand := false
 	for i, o := range cmd.operands {
+		if o.mayBeValue && hasSubcommand { // Between subcommands, an unknown option nearly always has a value.
+			continue
+		}
+		hasSubcommand = !o.mayBeValue
 		if !isSubcommand(o.text) {
 			if o.mayBeValue {
 				continue
@@ -76,7 +82,7 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 		}
 		words := splitName(o.text)
 		endsSearch := otherVerbs[words[0]] && (len(words) == 1 || !strings.Contains(o.text, ":"))
-		if endsSearch && !o.mayBeValue && !cmd.isNounHere(i) || i == 0 && localSubcommands[o.text] || remaining == 0 {
+		if endsSearch && !o.mayBeValue && !cmd.isNounHere(i, words[0]) || i == 0 && localSubcommands[o.text] || remaining == 0 {
 			break
 		}
 		verb := slices.IndexFunc(words, cmd.isDeletingVerb)
@@ -94,8 +100,7 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 }
 
 // isNounHere reports whether a word such as deploy names a service or a group of subcommands, as in "aws deploy delete-application".
-func (cmd *command) isNounHere(i int) bool {
-	word := cmd.operands[i].text
+func (cmd *command) isNounHere(i int, word string) bool {
 	if word == "run" {
 		return i == 0 && (cmd.Program == "gcloud" || cmd.Program == "gh")
 	}
@@ -123,7 +128,7 @@ func (cmd *command) nameDeleted(i int, words []string, verb int, previous string
 }
 
 func isSubcommand(word string) bool {
-	return word != "" && len(word) <= 64 && 'a' <= word[0] && word[0] <= 'z' && !strings.ContainsAny(word, " \t\n/.=@$")
+	return word != "" && len(word) <= 64 && 'a' <= word[0] && word[0] <= 'z' && !strings.ContainsAny(word, " \t\n/.=@$") && !strings.HasSuffix(word, ":")
 }
 
 // deletes returns a test for commands that delete one of these things.
