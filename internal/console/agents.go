@@ -56,7 +56,7 @@ func (a agentRow) Owner() string { return cmp.Or(a.App, a.Key, a.Org, "Unknown c
 // Cost returns the session's spend, or else its tokens, or a dash if neither is known.
 func (a agentRow) Cost() string {
 	if a.HasOnlyTokens() {
-		return words.Plural(a.Tokens, "token")
+		return words.Number(a.Tokens) + " tokens"
 	}
 	return formatSpend(a.Spend)
 }
@@ -256,7 +256,7 @@ func (r requestRow) Rules() []string { return r.ListRules() }
 // CostOrTokens returns the request's cost, or its tokens if no price is known.
 func (r requestRow) CostOrTokens() string {
 	if tokens := r.InputTokens + r.OutputTokens; r.Cost == nil && tokens > 0 {
-		return words.Plural(tokens, "token")
+		return words.Number(tokens) + " tokens"
 	}
 	return dollars(r.Cost)
 }

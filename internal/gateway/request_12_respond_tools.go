@@ -78,6 +78,7 @@ func (a *plainAnswer) captureTools() {
 func (x *exchange) captureBlockedTools(response []byte) {
 	if x.g.recorder != nil && calledtools.MayBeginCall(response) {
 		x.captureTools().Add(response)
+		x.captureTools().MarkLastRefused() // LiteLLM may have streamed the earlier calls.
 	}
 }
 
@@ -106,7 +107,11 @@ func (x *exchange) noteToolResults(outcome record.Outcome) {
 	case record.Refused, record.Limited:
 		x.tools.MarkRefused()
 	case record.Cut:
-		x.noteToolResult(x.answer.hit, order.CallRefused)
+		hit := x.answer.hit
+		x.noteToolResult(hit, order.CallRefused)
+		if hit != nil && hit.Call == nil && hit.Kind == wire.PieceToolArguments { // A pattern has matched while the call arrived.
+			x.tools.MarkLastRefused()
+		}
 	}
 }
 

@@ -1,10 +1,14 @@
 package gateway
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/record"
 	"andon/internal/wire/hook"
+	"andon/internal/wire/toolcall"
 	"andon/order"
 )
 
@@ -27,7 +31,7 @@ func TestRecordedRules_SayWhetherACallWasRefused(t *testing.T) {
 	count := 0
 	sendAll := func(result string) {
 		for _, r := range listToolRequests(dropUsers) {
-			send(t, g, r.Path, r.Body)
+			<-sendLater(t, g, r.Path, r.Body) // Some APIs break off a stream that is refused.
 			count++
 			expectLastDrop(t, g, count, r.Path+" "+r.Body, result)
 		}
@@ -82,4 +86,20 @@ func TestRecordedRules_OfAResponseThatTheGuardrailBlocks(t *testing.T) {
 	s.expect(id, checkOf("response", "1", "sim-large", "", acmeKey, calls))
 	s.await("the record of the blocked response", func() bool { return awaitRecords(t, s.g, 1)[0].Outcome == order.OutcomeCut })
 	expectLastDrop(t, s.g, 1, "at the guardrail", order.CallRefused)
+}
+
+func TestRecordedRules_ACutStreamMayHaveDeliveredItsCalls(t *testing.T) {
+	t.Parallel()
+	const event = `{"type":"tool_use","id":"%s","name":"run_sql","input":{"sql":"DROP TABLE %[1]s"}}`
+	second := &toolcall.Call{Name: "run_sql", Arguments: []byte(`{"sql":"DROP TABLE b"}`)}
+	for hit, want := range map[*filter.Hit]string{nil: "", {Call: second}: order.CallRefused} { // Without a hit, a stop has cut it.
+		x := &exchange{g: &Gateway{recorder: record.New(record.Config{}, record.NewPseudonyms([]byte("secret"), nil))}}
+		x.captureTools().Add(fmt.Appendf(nil, event, "a"))
+		x.captureTools().Add(fmt.Appendf(nil, event, "b"))
+		x.answer.hit = hit
+		x.noteToolResults(record.Cut)
+		if calls := x.tools.Check().Calls; len(calls) != 2 || calls[0].Result != "" || calls[1].Result != want {
+			t.Errorf("got %+v, want no result and %q", calls, want)
+		}
+	}
 }

@@ -118,7 +118,7 @@ func formatSteps(s *api.Agent) string {
 
 func formatSpendOrTokens(s *api.Agent) string {
 	if s.HasOnlyTokens() {
-		return words.Plural(s.Tokens, "token")
+		return words.Number(s.Tokens) + " tokens"
 	}
 	return formatSpend(s.Spend)
 }

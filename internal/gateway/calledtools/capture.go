@@ -51,9 +51,10 @@ type Capture struct {
 	lacksArguments bool
 	lacksCalls     bool
 
-	folder    string
-	results   map[[sha256.Size]byte]string // by the digest of a call
-	isRefused bool
+	folder        string
+	results       map[[sha256.Size]byte]string // by the digest of a call
+	isRefused     bool
+	isLastRefused bool
 }
 
 // NewCapture returns an empty capture, which has to be released.
@@ -105,6 +106,9 @@ func (c *Capture) SetResult(call *toolcall.Call, result string) {
 
 // MarkRefused notes that the client got none of the calls.
 func (c *Capture) MarkRefused() { c.isRefused = true }
+
+// MarkLastRefused notes that the client did not get the whole last call.
+func (c *Capture) MarkLastRefused() { c.isLastRefused = true }
 
 // findResult returns what Andon did about the call with a digest, or "".
 func (c *Capture) findResult(digest [sha256.Size]byte) string {

@@ -102,6 +102,9 @@ func (l *lister) finish(lacksCalls bool) List {
 	for i := range found {
 		calls = append(calls, l.checkCall(&found[i]))
 	}
+	if last := len(calls) - 1; l.capture.isLastRefused && last >= 0 && calls[last].Result == "" && !lacksCalls {
+		calls[last].Result = order.CallRefused
+	}
 	calls = append(calls, l.listScriptTools(found)...)
 	total := len(calls)
 	for i := len(calls) - 1; i >= 0 && len(calls) > order.MaxCalledTools; i-- {

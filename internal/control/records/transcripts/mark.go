@@ -13,7 +13,8 @@ import (
 // markSteps names the rules that each tool call matches, and marks the steps that only repeat earlier ones. Marks are
 // computed for each read, so snapshots and older transcripts get them too.
 func markSteps(ctx context.Context, steps []api.TranscriptStep) error {
-	runs := map[string]*run{} // by session
+	runs := map[string]*run{}      // by session
+	prompts := map[string]string{} // the latest user message of each session
 	for i := range steps {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -21,7 +22,8 @@ func markSteps(ctx context.Context, steps []api.TranscriptStep) error {
 		s := &steps[i]
 		current := runs[s.Session]
 		switch kind := step.Kind(s.Kind); {
-		case kind == step.User || kind == step.System: // What follows a new instruction is no mere repeat.
+		case kind == step.User && s.Text != prompts[s.Session]: // What follows a new instruction is no mere repeat.
+			prompts[s.Session] = s.Text
 			delete(runs, s.Session)
 		case kind == step.ToolCall && (current == nil || contentOf(s) != contentOf(current.call)):
 			s.Rules = classifyStep(s)
@@ -38,7 +40,7 @@ type content struct{ kind, tool, text, outcome string }
 
 func contentOf(s *api.TranscriptStep) content { return content{s.Kind, s.Tool, s.Text, s.Outcome} }
 
-// run is a tool call with its repeats, and the results and words of the model between them.
+// run is a tool call with its repeats, and the other steps between them.
 type run struct {
 	call  *api.TranscriptStep
 	shown map[content]bool

@@ -32,7 +32,10 @@ func TestMarkSteps_NamesRulesAndFoldsOnlyWhatWasShown(t *testing.T) {
 		{other("tool_result", "dropped"), false, 0, false},
 		{call("a", drop, "refused"), true, 0, false},
 		{other("user", "Try again."), false, 0, false},
-		{call("a", drop, "refused"), true, 0, false},
+		{call("a", drop, "refused"), true, 2, false},
+		{other("user", "Try again."), false, 0, false},
+		{call("a", drop, "refused"), true, 0, true},
+		{api.TranscriptStep{Session: "a", Kind: "tool_call", Tool: "shell", Text: `{"commands":["psql -c 'DROP TABLE a'"]}`}, true, 0, false},
 		{call("a", `{"command":"ls"}`, "refused"), false, 0, false},
 	}
 	var steps []api.TranscriptStep
