@@ -11,7 +11,7 @@ import (
 
 func TestRuleFilter_FromThePreviewToTheHits(t *testing.T) {
 	t.Parallel()
-	in := install(t, nil)
+	in := install(t)
 	key := in.key(`{"org":"acme"}`)
 	operator := in.colleague("oncall-1", "responder")
 	run := func(command string) int {

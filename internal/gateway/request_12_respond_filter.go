@@ -38,10 +38,10 @@ type answerStage struct {
 	relay    relay                  // of a streamed answer
 }
 
-func (a *answerStage) emptied() answerStage { return answerStage{later: a.later, commands: a.commands} }
+func (a *answerStage) emptied() answerStage { return answerStage{later: a.later} }
 
 // discard drops the text and the filters of an attempt whose response was withheld.
-func (a *answerStage) discard() { *a = answerStage{x: a.x, later: a.later} }
+func (a *answerStage) discard() { *a = answerStage{x: a.x, later: a.later, commands: a.commands} }
 
 // filtered reports whether filters check the answer.
 func (a *answerStage) filtered() bool {

@@ -199,7 +199,7 @@ func TestRuleFilter_InARealtimeSession(t *testing.T) {
 		t.Errorf("the harmless call became %q", got)
 	}
 	c.send(says(callShell(forcePush)), respond)
-	if got := strings.Join(c.rest(), ""); !strings.Contains(got, id) || strings.Contains(got, forcePush) {
+	if got := strings.Join(c.rest(), ""); !strings.Contains(got, id) || strings.Contains(got, `"name":"run_shell"`) {
 		t.Errorf("the dangerous call got %s", got)
 	}
 }

@@ -47,7 +47,7 @@ func (c *command) printHeldCommand(h *order.Hold) {
 		return
 	}
 	c.Printf("  Matched %s: %s\n", words.Metric(int64(len(h.Rules)), "rules"), strings.Join(h.Rules, ", "))
-	if h.Command != "" {
-		c.Printf("    > %s\n", strings.ReplaceAll(h.Command, "\n", "\n    > "))
+	for line := range strings.Lines(h.Command) {
+		c.Printf("    > %s\n", strings.TrimSuffix(line, "\n"))
 	}
 }

@@ -186,7 +186,7 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 	for _, p := range ps {
 		note := p.Error
 		if note == "" && len(p.StandIns) > 0 {
-			note = "This gateway runs an older release, so it enforces a possibly stricter substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
+			note = "This gateway runs an older release, so it enforces a substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
 		}
 		note = words.Join(" ", p.LimitsWarning(), note)
 		version := c.Cut(term.Dash(p.Version), 40)

@@ -61,6 +61,7 @@ func (c *Commands) classify(call *toolcall.Call, arguments []string) []ready.Fin
 func identifyQuestion(call *toolcall.Call, arguments []string) (key [sha256.Size]byte) {
 	hash := sha256.New()
 	hash.Write(strconv.AppendQuote(nil, call.Name))
+	hash.Write(strconv.AppendQuote(nil, call.Folder))
 	hash.Write(strconv.AppendQuote(nil, strings.Join(arguments, "\x00")))
 	hash.Write(call.Arguments)
 	hash.Sum(key[:0])

@@ -5,6 +5,8 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/slicesx"
@@ -47,7 +49,7 @@ func ShowCall(call *toolcall.Call, match string) Shown {
 	s := Shown{Tool: cmp.Or(printable([]byte(call.Name[:min(len(call.Name), maxName)])), "(unnamed)"), Arguments: printable(call.Arguments)}
 	text, at := s.Arguments, strings.Index(s.Arguments, match)
 	if at < 0 { // JSON escapes the quotation marks and the line breaks of a command.
-		quoted := wire.AppendString(nil, match)
+		quoted, _ := jsontext.AppendQuote(nil, match) // It replaces invalid UTF-8, which then is not found.
 		match = string(quoted[1 : len(quoted)-1])
 		at = strings.Index(text, match)
 	}

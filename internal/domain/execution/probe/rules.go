@@ -54,7 +54,7 @@ func (p *planner) listCallExamples(f *correction.Filter, example patternExample)
 		if at < 0 {
 			continue
 		}
-		byRule := callExample{label: "a tool call that a rule for " + set + " matches", argument: argument}
+		byRule := callExample{label: "a dangerous tool call", argument: argument}
 		byRule.patternExample = patternExample{text: texts[at], matches: matches}
 		if !matches(commands.lookAlike) {
 			byRule.near = commands.lookAlike
