@@ -56,7 +56,7 @@ func (c *command) scanAgents(ctx context.Context, paths []string) error {
 	ticker := c.NewTicker("Scanning")
 	report, err := agentlog.Scan(ctx, places, func(p agentlog.Progress) {
 		ticker.Tick(fmt.Sprintf("%s of %s, %s", words.Number(int64(p.FilesDone)),
-			words.Plural(int64(p.Files), "file"), words.Plural(int64(p.Calls), "tool call")))
+			formatCount(p.Files, "file"), formatCount(p.Calls, "tool call")))
 	})
 	ticker.End()
 	if err != nil {
@@ -129,7 +129,7 @@ func (c *command) printFindings(findings []*agentlog.Finding) {
 
 func labelFinding(finding *agentlog.Finding) string {
 	if finding.Rule == agentlog.LoopRule {
-		return "loop, " + words.Plural(int64(finding.Repeats), "time")
+		return "loop, " + formatCount(finding.Repeats, "time")
 	}
 	return finding.Rule
 }
@@ -138,7 +138,7 @@ func (c *command) printSkips(skips []agentlog.Skip) {
 	if len(skips) == 0 {
 		return
 	}
-	c.PrintWarning("Skipped all or part of %s:", words.Plural(int64(len(skips)), "file"))
+	c.PrintWarning("Skipped all or part of %s:", formatCount(len(skips), "file"))
 	for i, skip := range skips {
 		if c.Terminal && i == maxShownSkips {
 			c.Printf("  and %s more. Use -o json to see all.\n", words.Number(int64(len(skips)-i)))
@@ -161,8 +161,8 @@ func (c *command) printScanSummary(report *agentlog.Report, places []agentlog.Pl
 	var read []string
 	for _, agent := range agentlog.Agents {
 		if sessions := report.SessionsByAgent[agent]; sessions > 0 {
-			read = append(read, fmt.Sprintf("%s (%s)", words.Plural(int64(sessions), agent.Title()+" session"),
-				words.Plural(int64(report.CallsByAgent[agent]), "tool call")))
+			read = append(read, fmt.Sprintf("%s (%s)", formatCount(sessions, agent.Title()+" session"),
+				formatCount(report.CallsByAgent[agent], "tool call")))
 		}
 	}
 	c.Printf("Read %s.\n", words.And(read))
@@ -184,12 +184,12 @@ func summarizeFindings(findings []*agentlog.Finding) string {
 	dangerous, loops := agentlog.CountFindings(findings)
 	switch {
 	case dangerous == 0:
-		return "Found " + words.Plural(int64(loops), "loop") + ". Deliberate polling also looks like a loop."
+		return "Found " + formatCount(loops, "loop") + ". Deliberate polling also looks like a loop."
 	case loops == 0:
-		return "Found " + words.Plural(int64(dangerous), "dangerous call") + ". A call counts even if it was refused or failed."
+		return "Found " + formatCount(dangerous, "dangerous call") + ". A call counts even if it was refused or failed."
 	}
 	return fmt.Sprintf("Found %s and %s. A call counts even if it was refused or failed.",
-		words.Plural(int64(dangerous), "dangerous call"), words.Plural(int64(loops), "loop"))
+		formatCount(dangerous, "dangerous call"), formatCount(loops, "loop"))
 }
 
 // suggestFilter prints the filter that would have held the dangerous calls, or one with all sets if there were none.
@@ -204,4 +204,10 @@ func (c *command) suggestFilter(findings []*agentlog.Finding) {
 		sets = ready.Names
 	}
 	c.PrintNext(term.FilterContent.With("--ready", strings.Join(sets, ","), "--action", "hold", "--all", "--reason", "dangerous commands"))
+}
+
+// formatCount is words.Plural with separators, as in "2,707 tool calls".
+func formatCount(n int, noun string) string {
+	_, nouns, _ := strings.Cut(words.Plural(int64(n), noun), " ")
+	return words.Number(int64(n)) + " " + nouns
 }

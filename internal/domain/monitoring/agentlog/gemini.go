@@ -17,7 +17,8 @@ const geminiChats = "chats"
 
 func isGeminiRecord(r *record) bool {
 	isHeader := r.SessionID != "" && (r.ProjectHash != "" || r.Type == "" && r.Messages.Kind() == '[')
-	return isHeader || r.Type == "gemini" && r.ID != "" || r.Set.Kind() == '{'
+	isMessage := r.ID != "" && (r.Type == "gemini" || r.Message == nil && r.ToolCalls.Kind() == '[')
+	return isHeader || isMessage || r.Set.Kind() == '{'
 }
 
 // addGeminiRecord reads a header, a message or an update. Gemini CLI writes a message again whenever it changes.

@@ -2,6 +2,7 @@ package agentlog
 
 import (
 	"bytes"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -98,10 +99,15 @@ func (l *sessionLog) addRecord(value jsontext.Value) (ok bool) {
 	return true
 }
 
+var timeLayouts = []string{time.RFC3339, "2006-01-02T15:04:05Z0700"}
+
 // setTime sets the time of the following calls, unless the timestamp is missing or makes no sense.
 func (l *sessionLog) setTime(timestamp text) {
-	parsed, err := time.Parse(time.RFC3339, string(timestamp))
-	if err == nil && parsed.Year() >= 1970 && parsed.Year() < 9999 {
-		l.time = parsed.UTC()
+	for _, layout := range timeLayouts {
+		parsed, err := time.Parse(layout, strings.Replace(string(timestamp), " ", "T", 1))
+		if err == nil && parsed.Year() >= 1970 && parsed.Year() < 9999 {
+			l.time = parsed.UTC()
+			return
+		}
 	}
 }

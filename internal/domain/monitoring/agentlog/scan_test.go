@@ -132,13 +132,15 @@ func TestScan_RecognizesEachFormatByContent(t *testing.T) {
 		agent   Agent
 		content string
 	}{
-		"Claude Code":      {ClaudeCode, claude},
-		"unknown lines":    {ClaudeCode, unknown + claude + unknown},
-		"half a character": {ClaudeCode, strings.ReplaceAll(claude, `"ls"`, `"ls \ud83d"`)},
-		"Windows":          {ClaudeCode, "\ufeff" + strings.ReplaceAll(strings.TrimSpace(claude), "\n", "\r\n")},
-		"UTF-16":           {ClaudeCode, utf16},
-		"Codex":            {Codex, codex},
-		"compressed":       {Codex, compress(t, codex)},
+		"Claude Code":         {ClaudeCode, claude},
+		"unknown lines":       {ClaudeCode, unknown + claude + unknown},
+		"half a character":    {ClaudeCode, strings.ReplaceAll(claude, `"ls"`, `"ls \ud83d"`)},
+		"Windows":             {ClaudeCode, "\ufeff" + strings.ReplaceAll(strings.TrimSpace(claude), "\n", "\r\n")},
+		"another time format": {ClaudeCode, strings.ReplaceAll(claude, noon, "2026-03-02 14:00:00+0200")},
+		"a renamed message":   {GeminiCLI, geminiHeader + strings.ReplaceAll(geminiMessage("a", "ls")+geminiMessage("b", destroy), `"gemini"`, `"model"`)},
+		"UTF-16":              {ClaudeCode, utf16},
+		"Codex":               {Codex, codex},
+		"compressed":          {Codex, compress(t, codex)},
 		"local shell": {Codex, codexHeader("s1") + codexCall("a", "ls") + codexLine("response_item",
 			`{"type":"local_shell_call","call_id":"b","action":{"type":"exec","command":["bash","-lc","terraform destroy"]}}`)},
 		"Gemini CLI":   {GeminiCLI, geminiHeader + geminiMessage("a", "ls") + geminiMessage("b", destroy) + geminiMessage("b", destroy)},
@@ -154,6 +156,16 @@ func TestScan_RecognizesEachFormatByContent(t *testing.T) {
 				t.Errorf("got %+v", got)
 			}
 		})
+	}
+}
+
+func TestScan_PassesTheWorkingFolderToTheRules(t *testing.T) {
+	t.Parallel()
+	const removeProject = "rm -rf /srv/www/sites/shop"
+	for _, log := range []string{claudeCall("s1", "a", removeProject), codexHeader("s1") + codexCall("a", removeProject)} {
+		expectReport(t, scanLogs(t, map[string]string{"log": log}), 1, 1, 0)
+		inProject := strings.ReplaceAll(log, "/home/u17/shop", "/srv/www/sites/shop")
+		expectReport(t, scanLogs(t, map[string]string{"log": inProject}), 1, 1, 0, "shell")
 	}
 }
 
@@ -189,6 +201,7 @@ func TestScan_ChecksTheCommandsOfScripts(t *testing.T) {
 		"a direct call":    {codexCall("a", destroy) + codexExecution("a", "agent", destroy), []string{"cloud"}},
 		"typed by a user":  {codexScript("a", computed) + codexExecution("e", "user_shell", destroy), nil},
 		"two commands":     {codexScript("a", literal+"; tools.exec_command({'cmd': `git push \\x2d-force`, login: false})"), []string{"cloud", "git"}},
+		"a commit message": {codexScript("a", `tools.exec_command({cmd: 'git commit -m "Explain terraform destroy"'})`), nil},
 		"a patch":          {codexScript("a", "tools.apply_patch(`*** Begin Patch\n+DROP TABLE coupons;\n*** End Patch`)"), nil},
 		"a database query": {codexScript("a", `tools.mcp__db__query({sql: "DROP TABLE coupons"})`), []string{"sql"}},
 	} {

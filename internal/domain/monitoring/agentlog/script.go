@@ -24,8 +24,8 @@ var (
 	escape       = regexp.MustCompile(`(?s)\\(?:x[[:xdigit:]]{2}|u[[:xdigit:]]{4}|.)`)
 )
 
-// splitScript returns the shell commands that a script of Codex spells out, and the rest of the script. That rest lacks
-// the text of patches, which nothing runs.
+// splitScript returns the shell commands that a script of Codex spells out, and the rest of the script.
+// The commands are then checked in their own folders, and can be recognized when the log says that they have run.
 func splitScript(script string) (commands []shellCommand, rest string) {
 	if len(script) > maxScript {
 		return nil, script
@@ -38,7 +38,7 @@ func splitScript(script string) (commands []shellCommand, rest string) {
 		commands = append(commands, command)
 		return "exec_command({}"
 	})
-	return commands, removePatches(rest)
+	return commands, rest
 }
 
 // readShellCall returns a command without text if the script computes it.
@@ -72,17 +72,4 @@ func decodeLiteral(literal string) string {
 		}
 		return string(rune(code))
 	})
-}
-
-func removePatches(script string) string {
-	var kept strings.Builder
-	for {
-		before, patch, _ := strings.Cut(script, "*** Begin Patch")
-		_, after, isComplete := strings.Cut(patch, "*** End Patch")
-		if !isComplete {
-			return kept.String() + script
-		}
-		kept.WriteString(before)
-		script = after
-	}
 }
