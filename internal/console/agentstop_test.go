@@ -42,7 +42,7 @@ func TestCorrectionPage_OffersOnlyWhatConcernsTheAgent(t *testing.T) {
 		Reached: []correction.Session{{Org: "acme", ID: derivedSession}},
 	}
 	stop.OtherTraffic = "Other traffic continues."
-	page := answers{"/overview": o, "/corrections/c-38": stop, "/approvals": api.ApprovalList{}}.page(t, "/corrections/c-38")
+	page := answers{"/overview": o, "/corrections/c-38": stop, "/approvals": api.ApprovalList{}, "/requests": `{}`}.page(t, "/corrections/c-38")
 	says(t, page, "Other traffic continues.", "View agent", "hold the tools that it called")
 	saysNone(t, page, "Restore in stages", "Restrict further", "Add exception", "Change level")
 	if link := further(&stop.Correction); !strings.Contains(link, "session="+derivedSession) {

@@ -142,6 +142,12 @@ func (c *command) printChangeImpact(p *api.ChangePreview, do string, now time.Ti
 	if p.Status.Scheduled() {
 		c.Printf("The correction has not started, so it affects no callers yet.\n")
 	}
+	if p.Next == nil && r.OtherTraffic != "" { // Previews cannot count the past requests of an agent.
+		if text := term.Sessions(r.Sessions, r.MoreSessions); text != "" {
+			c.Printf("Agent sessions: %s\n", term.Tidy(text))
+		}
+		return
+	}
 	row := func(label string, n *int64, remark term.Faint) {
 		value := "unknown"
 		if n != nil {

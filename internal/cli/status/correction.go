@@ -124,7 +124,7 @@ func (p correctionPage) terms() {
 		p.row("Main stop", v.With+" (lifting the main stop also lifts this stop for a dependent system)")
 	}
 	p.row("sessions", term.Sessions(v.Reached, v.ReachedMore))
-	p.row("Impact", v.OtherTraffic)
+	p.row("Other traffic", v.OtherTraffic)
 	p.row("Created by", p.Person(v.CreatedBy))
 	for f, text := range v.Texts() {
 		p.row(f.Label, *text)

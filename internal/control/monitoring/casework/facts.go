@@ -120,6 +120,7 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
 	h.DeclaredOnly = r.NeedsDeclaredUse()
 	h.OtherModels = len(r.Scope.Models) > 0 && len(in.Subject.Models) > 0 && !slicesx.Overlap(r.Scope.Models, in.Subject.Models)
+	h.OfAgents = r.IsOfAgents()
 	h.BlocksUsers = r.BlocksUsers()
 	h.Filters = r.Params.Filter != nil
 	h.OnPrompts = h.Filters && r.Params.Filter.Direction != "output"

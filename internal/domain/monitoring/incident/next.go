@@ -84,6 +84,7 @@ type Held struct {
 	DeclaredOnly bool // it restricts only callers who declare a use case
 	OtherModels  bool // it names none of the incident's models
 
+	OfAgents    bool // it applies only to certain agent sessions
 	BlocksUsers bool // it blocks named users, or the callers on a list
 	Filters     bool // it is a filter, which may be meant to stay after the incident
 	OnPrompts   bool // that filter checks prompts
@@ -405,7 +406,7 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 		})
 	}
 	idle := func(c Held) bool { return c.Since.IsZero() && slices.Contains(n.Lifts, c.ID) } // it restricts nobody, so it has no stages
-	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) {
+	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) && f.suitStages(n.Lifts) {
 		inStages, atOnce := "restore access in stages", ", or all at once"
 		preview := words.Restore.With(append(slices.Clone(n.Lifts), "--preview")...)
 		n.Says, n.TerminalSays = inStages+atOnce, inStages+" ("+preview.Command()+")"+atOnce

@@ -98,6 +98,15 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 			n.Says = "eval " + eval.ID + " failed, so run it again after you have changed the fix"
 		}
 	}
+	if n.Action.Is(words.Restore) && f.restored(in) == "" && !f.suitStages(active) {
+		return lift
+	}
 	n.Restorable = active
 	return n
+}
+
+// suitStages reports whether stages are worth suggesting for any of these corrections. Stages select a share of the
+// callers, so an agent needs them only if the plan requires them.
+func (f *Facts) suitStages(ids []string) bool {
+	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return slices.Contains(ids, c.ID) && (!c.OfAgents || c.Staged) })
 }
