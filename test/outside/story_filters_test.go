@@ -160,11 +160,9 @@ func (s *scene) playSubagentLag() error {
 // playSubagentCap sends a chain of subagents, each of which names only its parent.
 func (s *scene) playSubagentCap() error {
 	const steps = 3
-	id, err := s.apply(describeCapability(object{"clamp": object{"session_steps": steps}}))
-	if err != nil {
-		return err
-	}
-	if err := s.awaitVerified(id); err != nil {
+	request := merge(object{"scope": object{"orgs": list{"acme"}}, "reason": "test"}, describeCapability(object{"clamp": object{"session_steps": steps}}))
+	var created shownCorrection // It is never verified here, because hooks cannot enforce a cap.
+	if err := s.in.operator.call("POST", "/corrections?wait=30s", request, &created); err != nil {
 		return err
 	}
 	served := 0
