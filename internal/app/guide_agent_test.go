@@ -78,7 +78,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	g.awaitOutput("andon limit --spend 40/1d key=k-1 --preview", "That does not count, so it can spend $40 more.")
 	g.awaitOutput("andon corrections probe c-2", "verified")
 	g.awaitOutput("andon status", "andon cases close t-1 true_positive")
-	if status := g.mustRun("andon status"); strings.Contains(status, "Agent session") || strings.Contains(status, "t-2") {
+	if status := g.mustRun("andon status"); strings.Contains(status, "made dangerous") || strings.Contains(status, "t-2") {
 		t.Errorf("the session needs attention twice:\n%s", status)
 	}
 	g.mustRun("andon requests --export requests.jsonl")
@@ -94,6 +94,7 @@ func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	w := g.openConsole()
 	const item = "An agent of nightly-agent called terraform destroy"
 	w.reads(item)
+	w.reads("Stop this agent")
 	w.click(item, "If the agent should not continue, stop it.")
 	w.click("Stop this agent", "Confirm correction")
 	w.reads("acme's other traffic continues.")

@@ -38,6 +38,7 @@ type findings struct {
 	Request     *order.RecordedRequest
 	Unanswered  []api.MissingRecord // gateways that may have the request
 	Related     *relatedData
+	AboutAgents bool // the page offers to stop single agents, and not to block their callers
 }
 
 // OnlyAboutModels reports whether all findings are new model versions or outages, which involve no callers.

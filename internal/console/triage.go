@@ -235,6 +235,7 @@ func showCase(v *visit, form incidentForm) error {
 	if d.Findings, err = v.investigate([]api.TriageCase{k}, search); err != nil {
 		return err
 	}
+	d.Findings.AboutAgents = len(k.Agents) > 0
 	if d.Open() {
 		kind := incident.Real
 		if k.Exercise {

@@ -2,11 +2,13 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/ledger"
 	"andon/order"
 )
@@ -173,6 +175,12 @@ func TestOverview_ListsADangerousSessionOnlyWithoutCases(t *testing.T) {
 		g := w.gate("gw-1", true)
 		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: test.features})
 		g.reportSessions(order.SessionLink{Org: "acme", ID: "run-17", Matched: "git"})
+		soon(t, "the gateway's features are stored", func() bool {
+			return core.Read(w.c.Core, func(s *state.State) bool {
+				p, isKnown := s.Points["gw-1"]
+				return isKnown && slices.Equal(p.Features, test.features)
+			})
+		})
 		if items := w.waiting("agent"); len(items) != test.want {
 			t.Errorf("%s: %+v", name, items)
 		}

@@ -71,7 +71,7 @@ func (c *Service) addCases(op *state.Operator, list *api.AgentList) {
 		for i := range list.Agents {
 			a := &list.Agents[i]
 			k := b.Collecting(incident.Key{Group: groups[i]})
-			if b.SeesCase(s.ReaderOf(op), k) && (b.Active(k) || k.ClosedAt.After(a.LastMatch)) {
+			if b.SeesCase(s.ReaderOf(op), k) && (b.Active(k) || !k.ClosedAt.Before(a.LastMatch)) {
 				a.Case = k.ID
 			}
 		}
@@ -85,5 +85,5 @@ func opensCases(cfg *core.Config, s *state.State) bool {
 			return false
 		}
 	}
-	return !cfg.NoDefaultCases
+	return len(s.Points) > 0 && !cfg.NoDefaultCases
 }

@@ -12,7 +12,7 @@ import (
 	"andon/internal/ops"
 )
 
-// shownAgentSignals is how many of a shared case's newest signals name its sessions.
+// shownAgentSignals is how many of a shared case's newest signals in the ledger name its sessions.
 const shownAgentSignals = 10
 
 // listAgents returns the agent sessions that a case is about, newest first. Only the signal log has their IDs, so the

@@ -137,7 +137,7 @@ func (t *Told) formatMessage() string {
 	if len(parts) == 0 {
 		return "case " + t.Case + " has received " + words.Plural(t.Signals, "signal")
 	}
-	return string(t.Level) + " case " + t.Case + " " + strings.Join(parts, "and ")
+	return string(t.Level) + " case " + t.Case + " " + strings.Join(parts, " and ")
 }
 
 // Text describes what happened.
