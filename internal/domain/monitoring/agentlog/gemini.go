@@ -17,8 +17,8 @@ const geminiChats = "chats"
 
 func isGeminiRecord(r *record) bool {
 	isHeader := r.SessionID != "" && (r.ProjectHash != "" || r.Type == "" && r.Messages.Kind() == '[')
-	isMessage := r.ID != "" && (r.Type == "gemini" || r.Message == nil && r.ToolCalls.Kind() == '[')
-	return isHeader || isMessage || r.Set.Kind() == '{'
+	hasCalls := r.Message == nil && r.ToolCalls != nil && r.ID != ""
+	return isHeader || hasCalls || r.Set.Kind() == '{'
 }
 
 // addGeminiRecord reads a header, a message or an update. Gemini CLI writes a message again whenever it changes.
