@@ -24,6 +24,7 @@ func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold",
 			Like: "r-1", ByName: true, In: []string{"tool-calls"}, Arguments: []string{"sql"}, HoldFor: correction.Duration(time.Minute), Lag: 1},
 		Instruct: &correction.Instruction{Add: "Be brief."},
+		Ready:    []string{"sql"},
 	}
 	spend := correction.Correction{Params: correction.Params{Metric: correction.MetricSpend, Amount: "2.5"}}
 	if shown := fmt.Sprint(values.ListCorrection(spend)); !strings.Contains(shown, "$2.5") {
