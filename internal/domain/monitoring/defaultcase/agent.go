@@ -17,8 +17,8 @@ const MaxAgentCases = 3
 
 // Stored cases have these beginnings of groups, so they must not change.
 const (
-	sessionGroup = "agent session "
-	sharedGroup  = "agent sessions of "
+	sessionGroup = "agent-session:"
+	sharedGroup  = "agent-sessions:"
 )
 
 // IsAboutAgent reports whether the signals of a type go to the case of their agent session.
