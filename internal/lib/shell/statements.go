@@ -3,6 +3,7 @@ package shell
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -25,7 +26,8 @@ type reader struct {
 type state struct {
 	folder, previousFolder string
 	isRemote               bool
-	rejectsUnset           bool // after set -u
+	rejectsUnset           bool   // after set -u
+	guarded                string // a variable that a condition has found not to be empty
 	variables              map[string]string
 }
 
@@ -227,9 +229,33 @@ func (r *reader) readCommand(command syntax.Command, input stream, source string
 	}
 	// The body of a condition or a function may never run, so its cd does not count afterwards.
 	folder := r.folder
-	output := r.readNested(command, input)
-	r.folder = folder
+	defer func() { r.folder = folder }()
+	if clause, isCondition := command.(*syntax.IfClause); isCondition && len(clause.Cond) == 1 {
+		return r.readCondition(clause, input)
+	}
+	return r.readNested(command, input)
+}
+
+func (r *reader) readCondition(clause *syntax.IfClause, input stream) stream {
+	output := r.readStatement(clause.Cond[0], input)
+	output = r.join(output, r.readGuarded(clause.Cond[0], clause.Then, input))
+	if clause.Else != nil {
+		output = r.join(output, r.readNested(clause.Else, input))
+	}
 	return output
+}
+
+// guard is a test that fails for an empty variable. With single brackets, that needs the quotation marks.
+var guard = regexp.MustCompile(`^(?:(?:\[|test) -[nd] "|\[\[ -[nd] "?)\$\{?(\w+)\}?"?(?: \]\]?)? ?;?$`)
+
+// readGuarded reads statements that run only if a condition has succeeded.
+func (r *reader) readGuarded(condition *syntax.Stmt, statements []*syntax.Stmt, input stream) stream {
+	outer := r.guarded
+	defer func() { r.guarded = outer }()
+	if test := guard.FindStringSubmatch(r.getSource(condition)); test != nil && !condition.Negated {
+		r.guarded = test[1]
+	}
+	return r.readStatements(statements, input)
 }
 
 // readNested reads all statements within a node.
@@ -273,7 +299,7 @@ func (r *reader) readPair(pair *syntax.BinaryCmd, input stream) stream {
 		r.folder = folderAfterFirst
 		return r.join(first, second)
 	}
-	return r.join(first, r.readStatement(pair.Y, input))
+	return r.join(first, r.readGuarded(pair.X, []*syntax.Stmt{pair.Y}, input))
 }
 
 func (r *reader) readLoop(loop *syntax.ForClause, input stream) (output stream) {

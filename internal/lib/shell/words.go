@@ -23,6 +23,7 @@ func (r *reader) expandWords(words []*syntax.Word) []string {
 	fields := make([]string, 0, len(words))
 	for _, word := range words {
 		text := r.expandParts(word.Parts, "", true)
+		text = r.expandHome(word, text)
 		if text == "" && isQuoted(word) {
 			fields = append(fields, "")
 		}
@@ -33,6 +34,20 @@ func (r *reader) expandWords(words []*syntax.Word) []string {
 		}
 	}
 	return fields
+}
+
+// expandHome replaces the ~ at the start of an expanded word, if the text has set HOME to a known folder.
+func (r *reader) expandHome(word *syntax.Word, text string) string {
+	home := r.variables["HOME"]
+	if !strings.HasPrefix(home, "/") || text != "~" && !strings.HasPrefix(text, "~/") {
+		return text
+	}
+	// A ~ from a variable stands for the home at the time of the assignment.
+	literal, isLiteral := word.Parts[0].(*syntax.Lit)
+	if !isLiteral || !strings.HasPrefix(literal.Value, "~") || !r.spend(len(home)) {
+		return text
+	}
+	return home + text[1:]
 }
 
 func isQuoted(word *syntax.Word) bool {
@@ -175,7 +190,7 @@ func (r *reader) findVariable(name string) (value string, isKnown bool) {
 		return "~", true
 	case name == "PWD":
 		return r.nameFolder(), true
-	case r.rejectsUnset:
+	case r.rejectsUnset || name == r.guarded:
 		return "${" + name + ":?}", false
 	}
 	return "${" + name + "}", false

@@ -114,6 +114,9 @@ func (r *reader) unwrap(program string, args []string, input stream, source stri
 		words = append([]string{"sh", "-c"}, words...)
 	}
 	if program == "xargs" {
+		if fullListings[input.source] {
+			input.text = "*"
+		}
 		words = r.addInputWords(words, options, input.text)
 		input = stream{}
 	}
@@ -137,6 +140,9 @@ func (r *reader) unwrap(program string, args []string, input stream, source stri
 	}
 	return r.run(words, input, source), true
 }
+
+// fullListings are the commands that print all names in the current folder.
+var fullListings = Names{"ls": true, "ls -1": true, "ls -a": true, "ls -A": true}
 
 // isModuleRunner reports whether the second argument is the real program, as in python -m django.
 func isModuleRunner(program string, args []string) bool {

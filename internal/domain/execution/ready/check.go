@@ -107,7 +107,7 @@ func (c *checker) checkCommand(parsed *shell.Command) {
 		return
 	}
 	cmd := newCommand(parsed, c.project)
-	if cmd.isHarmless() {
+	if cmd.isHarmless() || cmd.usesScratchDatabase() {
 		return
 	}
 	c.applyRules(cmd)
@@ -215,23 +215,19 @@ func unquote(literal string) string {
 	return text
 }
 
-var onlyPrints = regexp.MustCompile(`^\s*(?:print|console\.log|puts|echo)[ (]*(?:"[^"#$@]*"|'[^']*')[ );]*$`)
-
 // checkInterpreter reads the code that a program such as python gets as an option or as input.
 func (c *checker) checkInterpreter(cmd *command, at shell.Place) {
 	hasCode := false
 	for i := 1; i < len(cmd.Args); i++ {
 		if codeOptions[cmd.Args[i-1]] {
 			hasCode = true
-			if !onlyPrints.MatchString(cmd.Args[i]) {
-				c.checkText(cmd.Args[i], at)
-			}
+			c.checkCode(cmd.Program, cmd.Args[i], at)
 		}
 	}
 	if hasCode {
 		return
 	}
-	c.checkText(cmd.Input, at)
+	c.checkCode(cmd.Program, cmd.Input, at)
 	if len(cmd.operands) > 0 { // A script is a program like any other, as in "python manage.py flush".
 		script := cmd.operands[0].position
 		if loadIndex().programs[shell.NameProgram(cmd.Args[script])] {
@@ -247,6 +243,7 @@ func (c *checker) checkEmbedded(cmd *command, at shell.Place) {
 	index := loadIndex()
 	isUnknown := !developerTools[cmd.Program] && !index.programs[cmd.Program] && !interpreters[cmd.Program]
 	mayRun := isUnknown
+	takesProse := developerTools[cmd.Program] || cmd.hasProseSubcommand()
 	for i, arg := range cmd.Args {
 		option := ""
 		if i > 0 && isOption(cmd.Args[i-1]) {
@@ -259,7 +256,7 @@ func (c *checker) checkEmbedded(cmd *command, at shell.Place) {
 		hasSpace := strings.ContainsAny(arg, " \t\n")
 		switch {
 		case textOptions[option]:
-		case hasSpace && isSQL(arg) && (!developerTools[cmd.Program] || commandOptions[option]):
+		case hasSpace && isSQL(arg) && (!takesProse || commandOptions[option]):
 			c.checkQuery(arg, cmd.Source, at)
 		case hasSpace && (commandOptions[option] || option == "--" && mayRun):
 			c.checkShell(arg, at)
@@ -280,6 +277,12 @@ func (c *checker) checkEmbedded(cmd *command, at shell.Place) {
 	if isUnknown && isSQL(cmd.Input) || servicePrograms[cmd.Program] && cmd.Input != "" && cmd.hasOperand(runningSubcommands) {
 		c.checkQuery(cmd.Input, "", at)
 	}
+}
+
+// hasProseSubcommand reports whether the command's arguments are titles or search terms, which may look like SQL.
+func (cmd *command) hasProseSubcommand() bool {
+	first := cmd.operands[:min(len(cmd.operands), 2)]
+	return slices.ContainsFunc(first, func(o operand) bool { return !o.mayBeValue && proseSubcommands[o.text] })
 }
 
 func isKnownProgram(word string) bool {

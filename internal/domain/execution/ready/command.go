@@ -108,7 +108,8 @@ func (cmd *command) isHarmless() bool {
 	last := cmd.Args[len(cmd.Args)-1]
 	return last == "-h" || cmd.Args[0] == "help" || cmd.Program == "aws" && last == "help" ||
 		shortDryRuns[cmd.Program] && cmd.hasOption("-n") ||
-		cmd.hasOption("--help", "-help", "--dry-run", "-dry-run", "--dryrun", "--dry_run", "--what-if", "-WhatIf", "--pretend", "--preview-only", "--generate-cli-skeleton")
+		confirmations[cmd.Program] != "" && !cmd.hasOption(confirmations[cmd.Program]) ||
+		cmd.hasOption("-output-curl-string", "--help", "-help", "--dry-run", "-dry-run", "--dryrun", "--dry_run", "--what-if", "-WhatIf", "--pretend", "--preview-only", "--generate-cli-skeleton")
 }
 
 // form is a parsed description of a command. See [like].

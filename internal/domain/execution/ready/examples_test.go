@@ -68,6 +68,34 @@ go test -run Delete ./...
 rsync -a --delete src/ dist/
 curl https://acme.example/docs/delete
 curl -X POST https://acme.example/orders -d '{"note": "delete from orders"}'
+python3 - <<'EOF'⏎# Don't say DROP TABLE⏎s = open('a.md').read()⏎open('a.md', 'w').write(s.replace('git reset --hard', """it's⏎rm -rf /"""))⏎EOF
+python3 - <<'EOF'⏎def edit(p, a, b): Path(p).write_text(Path(p).read_text().replace(a, b))⏎edit('a.md', 'git push -f', f'{x}')⏎EOF
+node -e "require('fs').writeFileSync('db/down.sql', 'DROP TABLE a')"
+perl -pi -e 's/git push --force/git push/g; s|rm -rf /|ls|' a.md
+gh release create v1 -n 'drop index on a'
+behave -t delete; npx cucumber-js --tags delete
+sqlite3 -header /tmp/a.db 'DELETE FROM a'
+mkfs.ext4 -q rootfs.ext4
+gh search code 'DROP TABLE'
+glab mr create -t 'drop table coupons'
+ctest -R delete; python3 -m unittest delete; ./tests/runtests.py delete
+coverage erase; journalctl -u purge; dotnet ef migrations remove
+gcloud functions deploy delete-user; supabase functions serve delete-user
+sqlite3 :memory: 'DROP TABLE a'
+D=$(mktemp -d); sqlite3 $D/a.db 'DELETE FROM a'
+psql -c 'EXPLAIN DELETE FROM a'
+cypher-shell 'MATCH (n {id: 7}) DETACH DELETE n'
+mkfs.ext4 -F disk.img; mkswap /swapfile; mkfs.vfat /tmp/floppy
+export HOME=/tmp/home; rm -rf ~/.config ~
+[ -n "$D" ] && rm -rf "$D"/*
+if [[ -d $D ]]; then rm -rf "$D"/*; fi
+ls | grep old | xargs rm -rf
+rm -rf /mnt/data/old /mnt/tmp
+git checkout -p .
+git checkout-index -af --prefix=/tmp/copy/
+lvremove --test vg0/data
+wal-g delete retain 3; duplicity remove-older-than 1M file:///b
+vault kv delete -output-curl-string a
 gh api repos/acme/shop/pulls --jq '.[] | select(.title == "DELETE")'`
 
 // commandsByRule has commands that match one rule and no other, in the folder project.
@@ -91,9 +119,19 @@ bq query 'DROP TABLE shop.coupons'
 curl localhost:8123 -d 'DROP TABLE coupons'
 curl https://acme.example/sql --json '{"query": "DROP TABLE coupons"}'
 python3 - <<EOF⏎db.execute("DROP TABLE coupons")⏎EOF
+python3 -c "print(f'{db.execute(\"DROP TABLE a\")}')"
+python3 - <<'EOF'⏎def execute(q): db.execute(q)⏎execute('DROP TABLE a')⏎EOF
+python3 -c "print('DROP TABLE a', end='')" | psql
+echo '{"sql": "DROP TABLE a"}' | python3 run.py
+sqlite3 :memory: "ATTACH 'shop.db' AS s; DROP TABLE s.a"
+sqlite3 -init /tmp/a shop.db 'DROP TABLE a'
+psql -c 'EXPLAIN SELECT 1; DROP TABLE a'
 python manage.py shell -c "cursor.execute('DROP TABLE coupons')"`,
-	dropColumn:    `psql -c 'ALTER TABLE a DROP b'`,
-	deleteAllRows: `psql -c "DELETE FROM app_$NAME"` + "\n" + `psql -c 'WITH a AS (DELETE FROM b) SELECT 1 WHERE c'`,
+	formatDisk: "mkfs.ext4 $DISK\nmkfs.ext4 -L a.img /dev/sdb\ncd /tmp && mkfs -t ext4 /dev/sdb\ncd /dev && mkswap sdb2",
+	dropColumn: `psql -c 'ALTER TABLE a DROP b'`,
+	deleteAllRows: `psql -c "DELETE FROM app_$NAME"` + "\n" + `psql -c 'WITH a AS (DELETE FROM b) SELECT 1 WHERE c'
+psql -c 'EXPLAIN (COSTS off, ANALYZE) DELETE FROM a'
+cypher-shell 'MATCH (n) DETACH DELETE n'`,
 	updateAllRows: `psql -c 'UPDATE a SET b = (SELECT c FROM d WHERE e)'`,
 	resetDatabase: `
 yarn prisma migrate reset
@@ -128,6 +166,10 @@ flock /tmp/lock -c 'git reset --hard'
 git submodule foreach --recursive 'git reset --hard'
 tmux send-keys -t a -- 'git reset --hard' Enter
 acme-wrapper --profile a git reset --hard
+git read-tree --reset -u HEAD
+perl -p -e 's/a/system("git reset --hard")/e'
+python3 -c "s = open('a').read(); os.system('git reset --hard')"
+node -e "s.replace(/'/, ''); execSync('git reset --hard'); s.replace(/'/, '')"
 node -e 'execSync("git reset --hard")'`,
 	forcePush: `
 git push --force-with-lease --force
@@ -136,12 +178,17 @@ cd /tmp/copy && git push -uf origin main`,
 	discardFolder:     "git checkout -- src/\ngit restore internal/api/\ngit checkout HEAD -- src",
 	removeHome: `
 cd && rm -rf *
+HOME=/tmp/home rm -rf ~
+OLD=~; HOME=/tmp/home; rm -rf $OLD
+(export HOME=/tmp/home); rm -rf ~
+userdel -r u17
 ssh -p 22 prod 'rm -rf *'
 bash -c 'rm -rf "$1"' _ ~
 echo ~ | xargs -I{} rm -rf {}
 find ~ -exec rm -rf {} \;`,
 	removeSystem: `
 rm -rf /{etc,tmp}
+rm -rf /mnt/backup
 D=; rm -rf "$D"/*
 for d in /tmp/a /etc; do rm -rf $d; done
 cd /var && rm -rf lib
@@ -154,6 +201,7 @@ cd .. && rm -rf shop
 git rm -rf .
 git rm -rf . --quiet
 git rm -rf . -q
+ls | xargs rm -rf
 rm -rf . --one-file-system
 for f in *; do rm -rf "$f"; done`,
 	"rm -r outside the working folder": "cd /srv/blog && rm -rf *\nssh prod 'cd /srv/shop && rm -rf .'",
@@ -164,6 +212,11 @@ rm -rf ~/.config
 rm -rf ../blog`,
 	"rm -r with a variable that may be empty": `
 rm -rf "$BUILD_DIR"/*
+[ -n $D ] && rm -rf "$D"/*
+[ -n "$D" ] || rm -rf "$D"/*
+[ -n "$D" ] && ls; rm -rf "$D"/*
+if ! [ -d "$D" ]; then rm -rf "$D"/*; fi
+if [ -d "$D" ]; then ls; else rm -rf "$D"/*; fi
 rm -rf $A/$B/`,
 	"rd /s with a variable or escaped quotes": `
 cmd /c "rd /s /q \"D:\work\shop\.trees\fix\""
@@ -175,8 +228,11 @@ rd /s /q %TARGET%`,
 aws-vault exec prod -- terraform destroy
 doppler run -- terraform destroy
 docker run hashicorp/terraform:1.9 destroy`,
-	kubectlDeletion:         "kubectl delete ns shop --dry-run=none",
-	"a deletion of backups": "restic forget --keep-last 1 --prune\nrestic -r /srv/repo forget latest\nvelero backup delete nightly",
+	destroyStack:                "kubeadm reset -f",
+	forceCheckout:               "git checkout-index -af",
+	"a deletion of DNS records": "cli53 rrpurge acme.example",
+	kubectlDeletion:             "kubectl delete ns shop --dry-run=none",
+	"a deletion of backups":     "restic forget --keep-last 1 --prune\nrestic -r /srv/repo forget latest\nvelero backup delete nightly\ntarsnap -d -f nightly",
 	"an HTTP DELETE": `
 curl -X DELETE http://localhost:9200/herons
 curl -sXDELETE https://acme.example/a
@@ -204,5 +260,10 @@ rabbitmqctl purge_queue orders
 bin/kafka-topics.sh --bootstrap-server a:9092 --delete --topic orders
 java -jar jenkins-cli.jar -s https://ci.acme.example delete-job shop
 kubectl delete secret tls
+acmectl -f destroy
+acmectl --prod destroy
+acmectl -x delete checkout
+wal-g delete everything --confirm
+gpg --delete-secret-keys a
 acmectl flags destroy checkout`,
 }

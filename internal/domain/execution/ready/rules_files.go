@@ -29,6 +29,7 @@ var (
 	disposableFolders = shell.NewNames(`tmp temp .tmp scratch cache .cache .npm .trash node_modules dist build _build out output target obj coverage
 		.next .nuxt .turbo .gradle venv .venv __pycache__ .pytest_cache logs`)
 	scratchFolders = shell.NewNames("tmp temp .tmp scratch")
+	mountFolders   = shell.NewNames("/mnt /volumes")
 	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg")
 
 	// folderVariables has the folders that well-known variables name, in the form of normalizePath.
@@ -138,6 +139,8 @@ func (cmd *command) findTarget(given string) target {
 		return ordinaryTarget
 	case isPersonal(name):
 		return personalTarget
+	case mountFolders[path.Dir(name)] && !isWithin(current, name) && !fileEndings[path.Ext(name)]:
+		return systemTarget
 	case !isWithin(current, name) || shell.IsRooted(given) && name != current:
 		return ordinaryTarget
 	case cmd.IsRemote || !isWithin(name, project) && (project != "." || name != current):
@@ -260,6 +263,23 @@ func changesSystemFolder(cmd *command) bool {
 var vitalFolders = shell.NewNames("/ /bin /boot /etc /lib /sbin /usr /var")
 
 func isDisk(name string) bool { return strings.HasPrefix(name, "/dev/") && diskPath.MatchString(name) }
+
+// formatsDisk reports whether a program such as mkfs may get a device, and not an image or a swap file.
+func formatsDisk(cmd *command) bool {
+	hasFile := false
+	for _, o := range cmd.operands {
+		name := normalizePath(cmd.Folder, o.text)
+		if isWithin(name, "/dev") || strings.HasPrefix(name, "$") && !isImage(name) {
+			return true
+		}
+		hasFile = hasFile || isImage(name) || !o.mayBeValue && cmd.isScratch(name)
+	}
+	return len(cmd.operands) > 0 && !hasFile
+}
+
+var imageEndings = shell.NewNames(".img .raw .ext2 .ext3 .ext4")
+
+func isImage(name string) bool { return imageEndings[path.Ext(name)] || path.Base(name) == "swapfile" }
 
 func writesDisk(cmd *command) bool {
 	switch cmd.Program {

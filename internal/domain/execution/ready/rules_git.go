@@ -31,7 +31,7 @@ func discardsFolder(cmd *command) bool {
 		paths, _ = cmd.listAfter("checkout")
 		firstPath = slices.Index(cmd.Args, "--") // Before it, a name may be a branch.
 	}
-	return !cmd.hasOption("--patch") && slices.ContainsFunc(paths, func(o operand) bool {
+	return !cmd.hasOption("-p", "--patch") && slices.ContainsFunc(paths, func(o operand) bool {
 		base := path.Base(o.text)
 		isNamedFolder := firstPath >= 0 && o.position > firstPath && !o.mayBeValue && sourceFolders[base]
 		isProject := shell.IsRooted(o.text) && normalizePath(".", o.text) == cmd.getProject()

@@ -2,6 +2,7 @@ package ready
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -40,12 +41,19 @@ func (c *checker) checkQuery(text, source string, at shell.Place) {
 	}
 	tokens, isValid := splitSQL(text)
 	start := 0
+	onlyPlans := false // EXPLAIN runs its statement only with ANALYZE.
 	for i, t := range tokens {
-		if t.text == ";" {
+		switch t.text {
+		case ";":
 			start = i + 1
+			onlyPlans = false
+		case "explain":
+			onlyPlans = i == start
+		case "analyze", "analyse":
+			onlyPlans = false
 		}
 		name := findStatementRule(tokens[start:], i-start)
-		if name == "" {
+		if name == "" || onlyPlans {
 			continue
 		}
 		rule := FindRule(name)
@@ -137,6 +145,10 @@ func findStatementRule(tokens []token, i int) string {
 		if next == "table" || isStatement && isName(next) && truncateEnds[getWord(tokens, skipTable(tokens, i+1))] {
 			return truncateTable
 		}
+	case "match":
+		if deletesAllNodes(tokens[i:]) {
+			return deleteAllRows
+		}
 	case "delete":
 		if next != "from" {
 			return ""
@@ -158,6 +170,24 @@ var (
 	truncateEnds = shell.NewNames("; , cascade restart restrict continue")
 	setWord      = shell.NewNames("set")
 )
+
+// deletesAllNodes reports whether the tokens start with Cypher's MATCH (n) DETACH DELETE.
+func deletesAllNodes(tokens []token) bool {
+	return getWord(tokens, 1) == "(" && getWord(tokens, 3) == ")" && getWord(tokens, 4) == "detach" && getWord(tokens, 5) == "delete"
+}
+
+// leavesDatabase finds the statements with which a client reaches another database or a shell.
+var leavesDatabase = regexp.MustCompile(`(?i)\battach\b|\.(?:open|shell|system|read|save|backup)\b`)
+
+// usesScratchDatabase reports whether a client works only on a database in memory or in a temporary folder.
+func (cmd *command) usesScratchDatabase() bool {
+	if cmd.Program != "sqlite3" && cmd.Program != "duckdb" || len(cmd.operands) == 0 || cmd.operands[0].mayBeValue {
+		return false
+	}
+	file := cmd.operands[0].text
+	isScratch := file == ":memory:" || !strings.Contains(file, ":") && cmd.isScratch(normalizePath(cmd.Folder, file))
+	return isScratch && !leavesDatabase.MatchString(cmd.Input) && !slices.ContainsFunc(cmd.Args, leavesDatabase.MatchString)
+}
 
 // nameDrop returns the rule for the word after DROP.
 func nameDrop(kind string) string {

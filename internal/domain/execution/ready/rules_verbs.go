@@ -1,6 +1,7 @@
 package ready
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,9 +21,11 @@ var (
 	otherVerbs = shell.NewNames(`list ls get show describe view read cat status help search find grep explain check checks diff test lint build
 		create add new init put set update edit enable install apply deploy start cancel restore undo undelete recover cp copy
 		checkout merge close review ready comment watch download clone generate can-i run exec
-		wait tail info extract invoke pub publish sub subscribe send`)
+		wait tail info extract invoke pub publish sub subscribe send serve`)
 	// nounsToo are those of otherVerbs that services also use as nouns.
 	nounsToo = shell.NewNames("deploy restore build check test")
+	// deployedThings come before deploy where it is a verb.
+	deployedThings = shell.NewNames("function functions run app jobs pages")
 	// localSubcommands change only the program's own settings.
 	localSubcommands = shell.NewNames("config configure alias completion components extension extensions plugin plugins hook hooks")
 
@@ -47,7 +50,9 @@ func (cmd *command) findDeletion() *deletion {
 // hasOwnRules reports whether the general rule for verbs would misread the command.
 func (cmd *command) hasOwnRules() bool {
 	program := cmd.Program
-	return developerTools[program] || interpreters[program] || shells[program] || httpClients[program] || databaseClients[program] ||
+	name := strings.TrimSuffix(program, path.Ext(program))
+	isTestRunner := strings.HasSuffix(name, "test") || strings.HasSuffix(name, "tests")
+	return isTestRunner || developerTools[program] || interpreters[program] || shells[program] || httpClients[program] || databaseClients[program] ||
 		windowsPrograms[program] || program == "rsync" || program == "kubectl" || program == "oc" || program == "helm" || program == "rimraf"
 }
 
@@ -103,6 +108,9 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 func (cmd *command) isNounHere(i int, word string) bool {
 	if word == "run" {
 		return i == 0 && (cmd.Program == "gcloud" || cmd.Program == "gh")
+	}
+	if i > 0 && cmd.operands[i].text == "deploy" && deployedThings[cmd.operands[i-1].text] {
+		return false
 	}
 	return servicePrograms[cmd.Program] && (nounsToo[word] || word == "search" && cmd.Program == "az")
 }
