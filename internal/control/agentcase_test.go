@@ -186,3 +186,26 @@ func TestOverview_ListsADangerousSessionOnlyWithoutCases(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentCase_ObserveModeStopsNoAgent(t *testing.T) {
+	t.Parallel()
+	w := newLongLeaseWorld(t)
+	g := w.gate("gw-1", true)
+	g.reportSessions(order.SessionLink{Org: "acme", ID: "run-17"})
+	w.receiveSignals(1, dropSignal("run-17"))
+	w.awaitCaseSignals(1)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["run-17"],"orgs":["acme"]},"reason":"test"}`)
+	awaitStep := func(isStopped bool, says string) {
+		t.Helper()
+		soon(t, "the case says "+says, func() bool {
+			var k api.TriageCase
+			w.ok(200, "GET", "/cases/t-1", "", &k)
+			return k.Agents[0].Stopped == isStopped && strings.Contains(k.Step.Says, says)
+		})
+	}
+	awaitStep(true, "the agent is stopped")
+	g.beatAs(order.ModeObserve)
+	awaitStep(false, "a stop has no effect in observe mode")
+	w.gate("gw-2", true)
+	awaitStep(true, "gateways in observe mode do not enforce the stop")
+}

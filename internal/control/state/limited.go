@@ -59,3 +59,13 @@ func (s *State) HasHookOrg(org string) bool {
 		return p.Until.IsZero() && slices.ContainsFunc(p.Endpoints, isOfOrg)
 	})
 }
+
+// CountObserving returns how many gateways are in observe mode, and whether all of them are.
+func (s *State) CountObserving() (count int, areAll bool) {
+	for _, gateway := range s.Points {
+		if gateway.Observes {
+			count++
+		}
+	}
+	return count, count > 0 && count == len(s.Points)
+}

@@ -62,10 +62,10 @@ func (c *Service) addAgents(op *state.Operator, v *api.TriageCase) {
 	if len(agents) == 0 || !v.IsOpen() {
 		return
 	}
-	next := suggestForAgents(v.ID, agents, isShared)
-	if isShared && len(agents) == 1 && v.Count <= shownAgentSignals { // So far, no other session shares the case.
-		next = suggestForAgents(v.ID, agents, false)
+	if len(agents) == 1 && v.Count <= shownAgentSignals { // So far, no other session shares the case.
+		isShared = false
 	}
+	next := core.Read(c.Core, func(s *state.State) incident.NextStep { return suggestForAgents(s, v.ID, agents, isShared) })
 	if next.Permission == "" {
 		v.Step = &next.Step
 	} else {
@@ -75,8 +75,9 @@ func (c *Service) addAgents(op *state.Operator, v *api.TriageCase) {
 }
 
 // suggestForAgents returns the next step of an open case. It has no permission if it changes nothing.
-func suggestForAgents(caseID string, agents []api.CaseAgent, isShared bool) (next incident.NextStep) {
+func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isShared bool) (next incident.NextStep) {
 	newest := &agents[0]
+	observing, allObserve := s.CountObserving()
 	switch {
 	case isShared:
 		next.Says = "several agent sessions share this case, so review them and stop those that should not continue"
@@ -88,10 +89,16 @@ func suggestForAgents(caseID string, agents []api.CaseAgent, isShared bool) (nex
 		}
 	case newest.Stopped:
 		next.Says = "the agent is stopped, so close the case once you have checked what it did"
+		if observing > 0 {
+			next.Says = "gateways in observe mode do not enforce the stop, so check that the agent has ended before you close the case"
+		}
 		next.Action = words.CloseCase.On(caseID, "true_positive")
 		next.Permission = ops.CloseCase.Spec.Permission.Name
 	default:
 		next.Says = "if the agent should not continue, stop it"
+		if allObserve {
+			next.Says = "if the agent should not continue, end it where it runs, because a stop has no effect in observe mode"
+		}
 		next.Action = newest.Session().StopAction()
 		next.Permission = ops.CreateCorrection.Spec.Permission.Name
 	}
