@@ -8,6 +8,8 @@ type CaseAgent struct {
 	Org     string `json:"org,omitempty"`
 	Key     string `json:"key,omitempty"` // of the request with the finding
 	Stopped bool   `json:"stopped"`       // an active stop or block names the session or its API key
+
+	Finding string `json:"finding,omitempty"` // what the session did, such as "called DROP TABLE"; only in a case that several sessions share
 }
 
 // Session returns the session without its activity, for its actions.

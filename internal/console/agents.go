@@ -38,7 +38,8 @@ type agentRow struct {
 	*api.Agent // a pointer, so that templates can call its methods
 	Calls      int64
 	Matched    int64
-	Paused     bool // set only in the list of sessions
+	Paused     bool   // set only in the list of sessions
+	Finding    string // set only in a case that several sessions share
 }
 
 func newAgentRow(a api.Agent) agentRow {

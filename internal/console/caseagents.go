@@ -9,7 +9,11 @@ import (
 	"andon/internal/ops/kinds"
 )
 
-func newCaseAgentRow(a api.CaseAgent) agentRow { return newAgentRow(*a.Session()) }
+func newCaseAgentRow(a api.CaseAgent) agentRow {
+	row := newAgentRow(*a.Session())
+	row.Finding = a.Finding
+	return row
+}
 
 // AgentRows returns the agent sessions that the case is about.
 func (d *caseData) AgentRows() []agentRow { return slicesx.Map(d.Agents, newCaseAgentRow) }

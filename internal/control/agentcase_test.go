@@ -209,3 +209,21 @@ func TestAgentCase_ObserveModeStopsNoAgent(t *testing.T) {
 	w.gate("gw-2", true)
 	awaitStep(true, "gateways in observe mode do not enforce the stop")
 }
+
+func TestAgentCase_ASharedCaseSaysWhichSessionDidWhat(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	w.receiveSignals(1, loopSignal("a"), loopSignal("b"), loopSignal("c"), loopSignal("d"), dropSignal("e"))
+	w.awaitCaseSignals(5)
+	w.receiveSignals(2, dropSignal("d"))
+	w.awaitCaseSignals(6)
+	var k api.TriageCase
+	w.ok(200, "GET", "/cases/t-4", "", &k)
+	want := []api.CaseAgent{
+		{ID: "d", Org: "acme", Key: "k-1", Finding: "called DROP TABLE, and made the same tool call 10 times in a row"},
+		{ID: "e", Org: "acme", Key: "k-1", Finding: "called DROP TABLE"},
+	}
+	if !slices.Equal(k.Agents, want) {
+		t.Errorf("the shared case has %+v", k.Agents)
+	}
+}

@@ -172,6 +172,9 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	}
 	for _, agent := range v.Agents {
 		session := words.QuoteInput(agent.ID)
+		if agent.Finding != "" {
+			session += " " + agent.Finding
+		}
 		if agent.Stopped {
 			session += " (stopped)"
 		}

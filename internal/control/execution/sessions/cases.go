@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -51,15 +52,21 @@ func (c *Service) NameCaseGroup(org, id string) string {
 // must not hold the lock of Core.
 func (c *Service) DescribeForCase(op *state.Operator, sessions []api.CaseAgent) []api.CaseAgent {
 	var tops []api.Agent
+	findings := map[correction.Session][]string{}
 	for _, s := range sessions {
 		top := api.Agent{ID: c.findTop(s.Org, s.ID), Org: s.Org, Key: s.Key}
 		if !slices.ContainsFunc(tops, func(a api.Agent) bool { return a.ID == top.ID && a.Org == top.Org }) {
 			tops = append(tops, top)
 		}
+		name := correction.Session{Org: top.Org, ID: top.ID}
+		if !slices.Contains(findings[name], s.Finding) {
+			findings[name] = append(findings[name], s.Finding)
+		}
 	}
 	c.addState(op, tops)
 	return slicesx.Map(tops, func(a api.Agent) api.CaseAgent {
-		return api.CaseAgent{ID: a.ID, Org: a.Org, Key: a.Key, Stopped: a.Stopped}
+		finding := words.Join(", and ", findings[correction.Session{Org: a.Org, ID: a.ID}]...)
+		return api.CaseAgent{ID: a.ID, Org: a.Org, Key: a.Key, Stopped: a.Stopped, Finding: finding}
 	})
 }
 

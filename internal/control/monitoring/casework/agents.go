@@ -19,6 +19,7 @@ const shownAgentSignals = 10
 // list lacks those that were erased or have expired. The caller holds no lock.
 func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.CaseAgent, isShared bool) {
 	var originals []string
+	showsFinding := map[string]bool{} // by the ID of the original signal
 	c.View(func(s *state.State) {
 		b := s.Book()
 		k := b.Case(caseID)
@@ -30,6 +31,7 @@ func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.Ca
 			x := b.Signal(id)
 			if len(originals) < shownAgentSignals && defaultcase.IsCopy(x.By, x.Dedup) && x.Group == k.Key.Group {
 				originals = append(originals, x.Dedup)
+				showsFinding[x.Dedup] = isShared && b.SeesSignal(s.ReaderOf(op), x)
 			}
 		}
 	})
@@ -41,7 +43,11 @@ func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.Ca
 		if len(about.Sessions) == 0 {
 			continue
 		}
-		agents = append(agents, api.CaseAgent{ID: about.Sessions[0], Org: pickOnly(about.Orgs), Key: pickOnly(about.Keys)})
+		agent := api.CaseAgent{ID: about.Sessions[0], Org: pickOnly(about.Orgs), Key: pickOnly(about.Keys)}
+		if showsFinding[id] {
+			agent.Finding = defaultcase.DescribeFinding(about.Type, about.Data)
+		}
+		agents = append(agents, agent)
 		if !isShared {
 			break
 		}

@@ -95,6 +95,12 @@ func (g *AgentGroups) Choose(b *incident.Book, own string, about *incident.Subje
 	return own
 }
 
+// DescribeFinding says what the agent of a case's signal did, such as "called DROP TABLE".
+func DescribeFinding(kind string, signalData []byte) string {
+	_, data := copySignal("", incident.SignalSpec{Data: signalData})
+	return signaltype.DescribeConduct(kind, data)
+}
+
 // ExplainAgent is Explain for a signal about an agent session, whose group has been chosen.
 func ExplainAgent(id, app, group string, x incident.SignalSpec) incident.SignalSpec {
 	hasSession := len(x.Subject.Sessions) > 0
