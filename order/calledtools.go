@@ -33,8 +33,11 @@ const (
 )
 
 func describeResult(result string) string {
-	if result == CallAllowed {
+	switch result {
+	case CallAllowed:
 		return "allowed by an operator"
+	case CallHeld:
+		return "held and not allowed"
 	}
 	return result
 }

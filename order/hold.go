@@ -105,3 +105,14 @@ func OpenRelease(data []byte, trust Trust) (Release, error) {
 	}
 	return r, err
 }
+
+// UnknownModel stands for the model in the record, the decision and the hold of a check that names none.
+const UnknownModel = "(unknown)"
+
+// DescribeModel names the model of a held request for use in a sentence.
+func (h Hold) DescribeModel() string {
+	if h.Model == UnknownModel {
+		return "an unknown model"
+	}
+	return h.Model
+}

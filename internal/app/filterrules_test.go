@@ -34,7 +34,7 @@ func TestRuleFilter_FromThePreviewToTheHits(t *testing.T) {
 		t.Errorf("got %+v with %+v", preview, preview.Rules)
 	}
 	const result = "would have held 1 of 2 checked tool calls"
-	in.says(in.printed("filter", "--ready", "git", "--action", "hold", "org=acme", "--preview"), result, "1 git push --force")
+	in.says(in.printed("filter", "--ready", "git", "--action", "hold", "org=acme", "--preview"), result, "git push --force: 1 call")
 	operator.opens("/corrections/new?do=hold&org=acme&hold_ready=git").reads(result, "git push --force", "--ready git")
 
 	var stored api.Correction

@@ -73,7 +73,7 @@ func TestGuide_StopARunawayAgent(t *testing.T) {
 	if strings.Contains(rejected.body, destroyedStack) {
 		t.Errorf("the rejected call has reached its client: %s", rejected.body)
 	}
-	g.awaitOutput("andon explain "+rejected.requestID, "bash (called terraform destroy, held)")
+	g.awaitOutput("andon explain "+rejected.requestID, "bash (called terraform destroy, held and not allowed)")
 	g.awaitOutput("andon requests --callers", "nightly-agent")
 	g.awaitOutput("andon limit --spend 40/1d key=k-1 --preview", "That does not count, so it can spend $40 more.")
 	g.awaitOutput("andon corrections probe c-2", "verified")

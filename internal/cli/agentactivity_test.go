@@ -27,7 +27,7 @@ func TestAgents_ShowSaysWhatTheSessionCalled(t *testing.T) {
 	f.run(t, "agents", "list").want(t, 0, "DROP TABLE", "4,200,000 tokens")
 	f.run(t, "requests").want(t, 0, "RULES", "DROP TABLE")
 	shown := f.run(t, "agents", "show", "run-17")
-	shown.want(t, 0, "The agent called DROP TABLE (held).", "bash: the same call, 310 times", "4,200,000 (no price is known)",
+	shown.want(t, 0, "The agent called DROP TABLE (held and not allowed).", "bash: the same call, 310 times", "4,200,000 (no price is known)",
 		"andon clamp session_steps=361 --session run-17 --org acme")
 	if strings.Contains(shown.out, "cut 200") || strings.Contains(shown.out, "Showing the latest") {
 		t.Errorf("the output is: %s", shown.out)

@@ -83,3 +83,9 @@ func TestHolds_AnEndedFilterSaysThatItsSessionsMayBeRunning(t *testing.T) {
 	r := f.run(t, "corrections", "show", "c-3")
 	r.want(t, 0, "1 agent session that it had paused may be running again", "To stop session run-1", "failed (final)")
 }
+
+func TestHolds_ACheckWithoutAModel(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","model":"(unknown)","tool":"Bash"}]}`)
+	f.run(t, "approvals", "held").want(t, 0, "a request to an unknown model")
+}

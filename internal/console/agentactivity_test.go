@@ -25,7 +25,7 @@ func TestAgents_PageSaysWhatTheSessionCalled(t *testing.T) {
 		"/agents/run-17": api.AgentTree{Sessions: []api.Agent{agent}, Timeline: timeline, TimelineTotal: 311},
 	}
 	says(t, a.page(t, "/agents"), "DROP TABLE", "4,200,000 tokens")
-	says(t, a.page(t, "/agents/run-17"), "Called DROP TABLE", "cannot know whether", "The same call, 310 times", "latest 311 of 311",
+	says(t, a.page(t, "/agents/run-17"), "Called DROP TABLE", "cannot know whether", "The same call, 310 times", "Showing 311 requests",
 		"4,200,000", "1,500 tokens", "Cap steps or spend")
 	says(t, a.markup(t, "/agents/run-17"), "session=run-17", "session_steps=361")
 }

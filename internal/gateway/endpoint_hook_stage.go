@@ -203,7 +203,7 @@ func (s *hookStage) explainFilter(why *reason) *reason {
 }
 
 // unknownModelName stands for the model in the record, the decision and the hold of a check that names none.
-const unknownModelName = "(unknown)"
+const unknownModelName = order.UnknownModel
 
 // finish reports a check that has ended to the record and to telemetry. It leaves out metrics and signals about
 // traffic, because no model was called.

@@ -77,7 +77,7 @@ func (c *command) printHold(h *order.Hold) {
 		ending = "The hold expires"
 	}
 	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). %s %s.\n",
-		h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
+		h.ID, h.Correction, h.Direction, h.DescribeModel(), term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
 	if h.Hidden {
 		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
 		return

@@ -34,7 +34,7 @@ func (c *command) printRuleMatches(p *api.RulePreview) {
 		if r.Request != "" {
 			latest += " in request " + r.Request
 		}
-		c.Printf("  %s %s, most recently %s\n", pad(words.Number(r.Calls), len(words.Number(p.Matched))), r.Rule, latest)
+		c.Printf("  %s: %s, most recently %s\n", r.Rule, words.Plural(r.Calls, "call"), latest)
 	}
 	for _, gap := range p.ListGaps() {
 		c.Printf("%s\n", gap)

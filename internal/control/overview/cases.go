@@ -29,7 +29,7 @@ func describeHeld(h *order.Hold) string {
 	case h.Direction == "output":
 		what = "A response from "
 	}
-	what += h.Model
+	what += h.DescribeModel()
 	if h.Session != "" && !h.Hidden {
 		what += " in agent session " + quote(h.Session)
 	}
