@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // Limits of what is recorded about tools.
@@ -48,7 +50,7 @@ func (t CalledTool) Describe() string {
 	var notes []string
 	switch {
 	case len(t.Rules) > 0:
-		notes = append(notes, "called "+strings.Join(t.Rules, " and "))
+		notes = append(notes, words.Called(words.And(t.Rules)))
 	case len(t.Matched) > 0:
 		notes = append(notes, "matched "+strings.Join(t.Matched, ", "))
 	case t.Unchecked:

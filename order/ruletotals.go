@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/words"
 )
 
 // MaxSessionRules is the largest number of different rules in the totals of one session, or of one of its tools.
@@ -24,7 +26,7 @@ func (r RuleTotal) CountPassed() int64 { return r.Calls - r.Refused - r.Held }
 // Describe says what the session did, such as "called DROP TABLE 3 times (1 refused)". It never says that a call ran,
 // because Andon cannot know that.
 func (r RuleTotal) Describe() string {
-	text := "called " + r.Name
+	text := words.Called(r.Name)
 	if r.Calls > 1 {
 		text += " " + strconv.FormatInt(r.Calls, 10) + " times"
 	}

@@ -107,7 +107,7 @@ func DescribeConduct(name string, data map[string]string) string {
 	repeats := strconv.Itoa(loops.Repeats) + " times in a row"
 	switch {
 	case name == SessionDangerous:
-		return "called " + cmp.Or(data["rule"], "a destructive command")
+		return words.Called(cmp.Or(data["rule"], "a destructive command"))
 	case name == SessionLoop && data["cycle"] == "1":
 		return "made the same tool call " + repeats
 	case name == SessionLoop:

@@ -21,7 +21,7 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 			continue
 		}
 		owner := cmp.Or(a.App, a.Key, a.Org, "an unknown caller")
-		did := "called " + words.AndFew(a.MatchedRules, 3)
+		did := words.Called(words.AndFew(a.MatchedRules, 3))
 		if len(a.MatchedRules) == 0 { // Older gateways report only the sets.
 			did = "made dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
 		}
