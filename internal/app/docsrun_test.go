@@ -30,6 +30,7 @@ var pageFiles = map[string]string{
 
 // elsewhere are commands that need what this installation does not have.
 var elsewhere = map[string]string{
+	"agents scan":  "the logs of coding agents",
 	"auth login":   "an issuer",
 	"auth logout":  "a login",
 	"auth step-up": "a login",
