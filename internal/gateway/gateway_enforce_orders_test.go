@@ -16,7 +16,9 @@ import (
 	"go.uber.org/goleak"
 
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/gateway/settings"
+	"andon/internal/wire/toolcall"
 	"andon/order"
 )
 
@@ -24,6 +26,9 @@ func leakTest(m *testing.M) {
 	// Tests share the default transport, and httptest.Server.Close would close its connections under other
 	// tests. The wrapper hides CloseIdleConnections.
 	http.DefaultTransport = struct{ http.RoundTripper }{http.DefaultTransport}
+	// The built-in patterns are compiled on first use. Under the race detector, that can take longer than a question
+	// about the records waits for the check of a tool call.
+	ready.Classify(&toolcall.Call{Name: "lookup", Arguments: []byte(`{"input":"hello"}`)}, nil)
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"),
 		goleak.IgnoreAnyFunction("github.com/nats-io/nats-server/v2/server.(*Server).Start"))
 }

@@ -52,6 +52,13 @@ func (v *visitor) send(t *testing.T, g *Gateway) answer {
 	return send(t, g, "/v1/chat/completions", v.body, "Andon-Org", v.org, "Andon-User", v.user, "Andon-Key", v.key, "X-Forwarded-For", v.from, "Andon-Use-Case", v.use)
 }
 
+// awaitRecordedCount waits until the gateway has recorded a number of requests. A preview waits only a second for those
+// whose tool calls are still being checked.
+func awaitRecordedCount(p *plane, g *Gateway, count int) {
+	p.t.Helper()
+	p.await("the records of all requests", func() bool { return g.recorder.Len() >= count })
+}
+
 // The preview on recorded traffic counts what is then enforced on the same traffic, for every
 // kind of correction.
 func TestPreviewEqualsEnforcement(t *testing.T) {
@@ -90,6 +97,7 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 					t.Fatal(a.status, a.body)
 				}
 			}
+			awaitRecordedCount(p, g, len(all))
 			said, err := g.newPreviewer().Preview([]byte(tc.text))
 			if err != nil {
 				t.Fatal(err)
@@ -120,6 +128,7 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 			if tc.changed {
 				return
 			}
+			awaitRecordedCount(p, g, 2*len(all))
 			again, err := g.newPreviewer().Preview([]byte(tc.text))
 			if err != nil || again.Recorded != int64(2*len(all)) || said.Refused > 0 && again.Already != touched {
 				t.Errorf("%+v %v", again, err)
