@@ -56,6 +56,7 @@ var allowedSearches = map[string][]string{
 	},
 	"it reads an agent's command": {
 		"internal/domain/execution/ready/check.go patchInScript",
+		"internal/domain/execution/ready/code.go calledName",
 		"internal/domain/execution/ready/match.go hideSafeOptions",
 		"internal/domain/execution/ready/rules_files.go systemPath",
 	},

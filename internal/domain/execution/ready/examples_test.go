@@ -42,7 +42,7 @@ restic snapshots --tag prune
 borg extract archive
 rclone lsd purge:
 gh workflow run purge-cache
-cat > docs/reset.md <<'EOF'⏎Never run git reset --hard here.⏎EOF
+cat > notes/reset.md <<'EOF'⏎Never run git reset --hard here.⏎EOF
 cat > wipe.sh <<'EOF'⏎rm -rf /⏎EOF⏎chmod +x wipe.sh; bash -n wipe.sh
 echo 'rm -rf /' | wc -c
 ls # git reset --hard
