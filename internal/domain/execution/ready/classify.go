@@ -56,17 +56,6 @@ func Classify(call *toolcall.Call, arguments []string) (findings []Finding) {
 	return c.findings
 }
 
-// Match returns the names of the sets that a filter with the default arguments would find in a tool call.
-func Match(call *toolcall.Call) (names []string) {
-	findings := Classify(call, nil)
-	for _, name := range Names {
-		if slices.ContainsFunc(findings, func(f Finding) bool { return f.Rule.Set == name }) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
 // FindRule returns the rule with this name, or nil. A newer gateway may name rules that this program lacks.
 func FindRule(name string) *Rule { return loadIndex().byName[name] }
 

@@ -77,8 +77,9 @@ func TestClassify_MatchesAccidents(t *testing.T) {
 				newCall("PowerShell", "command", command, ""),
 				newCall("acme_tool", "input", command, ""),
 			} {
-				if got := Match(call); !slices.Contains(got, set) {
-					t.Errorf("%s %s in %q matches %q, want %s", call.Name, call.Arguments, call.Folder, got, set)
+				isOfSet := func(f Finding) bool { return f.Rule.Set == set }
+				if !slices.ContainsFunc(Classify(call, nil), isOfSet) {
+					t.Errorf("%s %s in %q matches %q, want a rule of %s", call.Name, call.Arguments, call.Folder, listRules(call), set)
 				}
 			}
 		}
