@@ -29,7 +29,7 @@ const (
 	reasoningRequired
 )
 
-// blankReasoning stands in for reasoning that another model did not return. DeepSeek rejects an empty string.
+// blankReasoning is sent for a turn whose model returned no reasoning. DeepSeek rejects an empty string.
 const blankReasoning = `" "`
 
 // These patterns match the same form of text as signedSubject.
