@@ -7,6 +7,40 @@ import (
 	"andon/correction"
 )
 
+// AlertKind is the kind of service to which a destination sends alerts.
+type AlertKind string
+
+// The kinds of destinations.
+const (
+	AlertWebhook   AlertKind = "webhook"
+	AlertSlack     AlertKind = "slack"
+	AlertPagerDuty AlertKind = "pagerduty"
+	AlertTeams     AlertKind = "teams"
+)
+
+// AlertKinds lists the kinds of destinations.
+var AlertKinds = []AlertKind{AlertWebhook, AlertSlack, AlertPagerDuty, AlertTeams}
+
+// MaxAlertSecret is the largest size of a destination's URL or secret, in bytes.
+const MaxAlertSecret = 4096
+
+// NewAlertEndpoint adds a destination for alerts.
+type NewAlertEndpoint struct {
+	Name    string    `json:"name"`
+	Kind    AlertKind `json:"kind" enum:"webhook,slack,pagerduty,teams"`
+	URL     string    `json:"url,omitempty"`    // for pagerduty, the default is PagerDuty's Events API
+	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or a chat's URL instead of url
+	Events  []string  `json:"events,omitempty"` // the default depends on the kind
+	Details bool      `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
+}
+
+// AlertEndpointChange is a destination that was added or deleted.
+type AlertEndpointChange struct {
+	Endpoint AlertEndpoint `json:"endpoint"`
+	Message  AlertTest     `json:"message"`            // the result of its test, or of the message that tells it of its deletion
+	Warnings []string      `json:"warnings,omitempty"` // for example, that links in alerts work only on this machine
+}
+
 // AlertEndpoint is an endpoint that alerts are sent to. Only the host of its address is shown,
 // since the rest may be a secret.
 type AlertEndpoint struct {
@@ -25,6 +59,10 @@ type AlertEndpoint struct {
 	GivenUp int             `json:"given_up,omitempty"` // alerts that were given up since the control plane started, because the endpoint refused them and accepted the next
 
 	Untested bool `json:"untested,omitzero"` // it has never accepted an alert or a test, so the state ready says only that nothing has failed
+
+	Kind       AlertKind `json:"kind,omitempty" enum:"webhook,slack,pagerduty,teams"`
+	Details    bool      `json:"details,omitzero"`    // alerts about cases may name organizations, users and titles
+	Configured bool      `json:"configured,omitzero"` // it comes from the configuration file, so the API cannot delete it
 }
 
 // AlertDelivered is an alert that an endpoint has accepted.
@@ -46,6 +84,7 @@ type AlertTest struct {
 	Error     string  `json:"error,omitempty"`
 	TookMS    float64 `json:"took_ms"`
 	Enabled   bool    `json:"enabled,omitempty"` // the endpoint was switched off, and the test has switched it on again
+	Caveat    string  `json:"caveat,omitempty"`  // why acceptance by this kind of destination proves no delivery, and what to check
 }
 
 // OnCall says who is on call, and which duties have no one.

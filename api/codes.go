@@ -126,7 +126,10 @@ var Codes = map[string]code{
 	"no_report":          {409, "The gateway cannot provide a report"},
 	"drill_refused":      {409, "The drill cannot start now"},
 
-	"alert_busy": {409, "A test alert is already being sent"},
+	"alert_busy":        {409, "A test alert is already being sent"},
+	"alert_exists":      {409, "An alert destination with this name already exists"},
+	"alert_configured":  {409, "The alert destination comes from the configuration file"},
+	"alert_test_failed": {422, "The alert destination did not accept its test"},
 
 	"evidence_erased": {410, "The evidence document was erased"},
 	"too_many_holds":  {409, "Too many legal holds"},

@@ -1,6 +1,8 @@
 package ops
 
 import (
+	"net/http"
+
 	"andon/api"
 	"andon/authority"
 )
@@ -11,11 +13,30 @@ var ListAlerts = declare[None, api.AlertList](Spec{
 	Route:   "GET /alerts",
 	ID:      "listAlerts",
 	Summary: "List the alert endpoints and the state of their deliveries",
-	Details: "Configure endpoints in control.alerts. Messages follow Standard Webhooks 1.0 (webhook-id, " +
+	Details: "Messages to a webhook follow Standard Webhooks 1.0 (webhook-id, " +
 		"webhook-timestamp, webhook-signature). Only 2xx counts as success, 410 disables the endpoint, and " +
 		"Retry-After is honored. Each alert is sent at least once and in order, always with the same webhook-id.",
 	Permission: allow("alert.read", Readers),
 	Returns:    "The endpoints",
+})
+
+var mayManageAlerts = allow("alert.manage", Administrators)
+
+var CreateAlert = declare[api.NewAlertEndpoint, api.AlertEndpointChange](Spec{
+	Route:      "POST /alerts",
+	ID:         "createAlert",
+	Summary:    "Add a destination for alerts",
+	Details:    "Andon sends a test first, and refuses a destination that does not accept it. The URL and the secret are never shown again.",
+	Permission: mayManageAlerts,
+	Status:     http.StatusCreated,
+})
+
+var DeleteAlert = declare[None, api.AlertEndpointChange](Spec{
+	Route:      "DELETE /alerts/{name}",
+	ID:         "deleteAlert",
+	Summary:    "Delete a destination for alerts",
+	Details:    "Andon tells the destination, and deletes it even if that message fails. Destinations in control.alerts cannot be deleted this way.",
+	Permission: mayManageAlerts,
 })
 
 var TestAlert = declare[None, api.AlertTest](Spec{

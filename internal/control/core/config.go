@@ -108,7 +108,11 @@ type Config struct {
 	UsageSources []usagesource.Settings // checked, and with their defaults
 
 	Alerts []controlconfig.AlertEndpoint // receive alarms and hard stops; optional
-	URL    string                        // base of links in alerts; "": the address it listens on
+
+	// LocalStore gets a copy of the alert destinations, so that alerts work while Store is down. It is nil if Store
+	// is on this machine.
+	LocalStore store.Store
+	URL        string // base of links in alerts; "": the address it listens on
 
 	Notices controlconfig.Notices
 

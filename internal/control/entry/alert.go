@@ -2,6 +2,8 @@ package entry
 
 import (
 	"time"
+
+	"andon/api"
 )
 
 // TypeAlarmRaised is an alarm that no other entry reports. The entry causes its alerts.
@@ -20,7 +22,24 @@ const (
 	TypeShiftTaken     = "roster.taken"
 	TypeAlertOff       = "alert.disabled" // the endpoint answered that it is gone
 	TypeAlertOn        = "alert.enabled"
+	TypeAlertAdded     = "alert.added"
+	TypeAlertDeleted   = "alert.deleted"
 )
+
+// AlertDestinationBody describes a destination that an administrator has added or deleted. It has no secret.
+type AlertDestinationBody struct {
+	Name    string        `json:"name"`
+	ID      string        `json:"id"` // random; it names the stored settings, which have the secret
+	Kind    api.AlertKind `json:"kind"`
+	Host    string        `json:"host"`
+	Events  []string      `json:"events,omitempty"`
+	Details bool          `json:"details,omitzero"`
+}
+
+// Describe returns the subject of a sentence about the destination.
+func (b AlertDestinationBody) Describe() string {
+	return "alert destination " + b.Name + " (" + string(b.Kind) + ")"
+}
 
 // AlertOffBody disables an alert endpoint.
 type AlertOffBody struct {

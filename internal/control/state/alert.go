@@ -42,6 +42,8 @@ type alertState struct {
 	Taken    []entry.ShiftTakenBody           // shifts that others have taken over, in the order of the ledger
 
 	ReviewDoubts map[ReviewDoubtKey]entry.ReviewDoubtBody // the doubts about session filters that are not settled
+
+	Added map[string]entry.AlertDestinationBody // the destinations that administrators have added, by name
 }
 
 var alertEvents = []declared{
@@ -80,6 +82,13 @@ var alertEvents = []declared{
 			return []Alert{{Event: alertevent.Endpoint, Text: makeSentence(b.Text()), Alarm: true}}
 		}},
 	&Event[entry.AlertOnBody]{Type: entry.TypeAlertOn, Fold: foldAlertOn, Text: func(b entry.AlertOnBody) string { return "alert endpoint " + b.Name + " was enabled again" }},
+	&Event[entry.AlertDestinationBody]{Type: entry.TypeAlertAdded, Fold: foldAlertAdded,
+		Text: func(b entry.AlertDestinationBody) string { return b.Describe() + " was added" }},
+	&Event[entry.AlertDestinationBody]{Type: entry.TypeAlertDeleted, Fold: foldAlertDeleted,
+		Text: func(b entry.AlertDestinationBody) string { return b.Describe() + " was deleted" },
+		Alert: func(s *State, e ledger.Entry, b entry.AlertDestinationBody) []Alert {
+			return []Alert{{Event: alertevent.Endpoint, Text: makeSentence(b.Describe() + " was deleted by " + s.DoneBy(e))}}
+		}},
 }
 
 // troubleWords describes the values of entry.GatewayBody.About.
@@ -104,6 +113,20 @@ func foldAlertOff(s *State, e ledger.Entry, b entry.AlertOffBody, _ *order.Order
 
 func foldAlertOn(s *State, e ledger.Entry, b entry.AlertOnBody, _ *order.Order) (func(), error) {
 	return func() { delete(s.Alert.Off, b.Name) }, nil
+}
+
+func foldAlertAdded(s *State, _ ledger.Entry, b entry.AlertDestinationBody, _ *order.Order) (func(), error) {
+	if b.Name == "" || b.ID == "" {
+		return nil, fmt.Errorf("an alert destination has no name or no ID: %w", api.ErrInconsistent)
+	}
+	return func() {
+		s.Alert.Added = copyWith(s.Alert.Added, b.Name, b)
+		delete(s.Alert.Off, b.Name)
+	}, nil
+}
+
+func foldAlertDeleted(s *State, _ ledger.Entry, b entry.AlertDestinationBody, _ *order.Order) (func(), error) {
+	return func() { delete(s.Alert.Added, b.Name) }, nil
 }
 
 func foldGatewayAlarmed(s *State, e ledger.Entry, b entry.GatewayBody, _ *order.Order) (func(), error) {

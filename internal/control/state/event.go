@@ -63,6 +63,8 @@ type Alert struct {
 
 	Failover entry.FailoverBody // with alertevent.Failover
 
+	OnlyGrowth bool // a known problem has grown, which a chat need not be told again
+
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
 }

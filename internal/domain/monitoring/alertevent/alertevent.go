@@ -12,7 +12,7 @@ const (
 	RosterGap   = "roster_gap"  // no one is on call, or soon will not be
 	Probe       = "probe"       // a correction is ineffective or too wide, a surface is bypassed, or a session filter has missed tool calls
 	Revoked     = "revoked"     // a key, token, credential or signing key was revoked
-	Endpoint    = "endpoint"    // another endpoint was disabled
+	Endpoint    = "endpoint"    // another endpoint was disabled or deleted
 	Incident    = "incident"    // an incident of severity SEV-1 or SEV-2
 	Case        = "case"        // a triage case that is new, worse, larger or late
 	Approval    = "approval"    // a request for approval
@@ -40,3 +40,13 @@ var Default = []string{
 	Pull, Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Failover, Actuator, Restoration, Revoked, Endpoint,
 	Incident, Case, Approval, Decision, Drill, Ending, Filing, Hold, Alarm, Page, Detector,
 }
+
+// ForChats has the default events of a chat: those that a person should act on. It lacks what an operator has just
+// done, chores, and pages and failovers, which repeat a case.
+var ForChats = []string{
+	Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Actuator, Restoration, Endpoint,
+	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm,
+}
+
+// ForPagers has the default events of PagerDuty, which gets Page instead of Case where a roster exists.
+var ForPagers = []string{Probe, Incident, Case, Alarm, Page}

@@ -36,6 +36,8 @@ type Message struct {
 	Text  string
 	Over  bool // Over means that the message ends the alert with this Key.
 	Page  *Page
+
+	OnlyGrowth bool // OnlyGrowth means that a known problem has grown, and asks for nothing new.
 }
 
 // These are the values of Message.Event.

@@ -46,6 +46,11 @@ func (t *Told) needsOwnAlert() bool {
 	return slices.ContainsFunc(t.Why, func(why string) bool { return why != WhyOpened && why != WhyWorse })
 }
 
+// isOnlyGrowth reports whether the event adds nothing to the alert of a signal except that the case has grown.
+func (t *Told) isOnlyGrowth() bool {
+	return !t.hasReason(WhyAgain) && !t.hasReason(WhyReminder) && !t.hasReason(WhyOverdue)
+}
+
 // isOnlyRecurrence reports whether the only reason for the event is that the case has recurred.
 func (t *Told) isOnlyRecurrence() bool { return len(t.Why) == 1 && t.Why[0] == WhyAgain }
 
@@ -158,7 +163,7 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 		return nil
 	}
 	if t.needsOwnAlert() {
-		m := Message{Event: EventCase, Key: t.Case, Text: t.formatMessage()}
+		m := Message{Event: EventCase, Key: t.Case, Text: t.formatMessage(), OnlyGrowth: t.isOnlyGrowth()}
 		if in := b.Root(b.Case(t.Case).Incident); in != nil {
 			m.Text = "Incident " + in.ID + ": " + m.Text
 			if !t.isMinorRecurrence(b) {
