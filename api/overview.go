@@ -57,7 +57,7 @@ type WaitingItem struct {
 	For     string    `json:"for,omitempty"`  // whom it waits for, if you cannot do it: people, or a role
 	Call    []Channel `json:"call,omitempty"` // how to reach them, if the plan says it; at most one for each person
 
-	Title    string    `json:"title,omitempty"`    // of a case or an incident: says without the ID and the severity
+	Title    string    `json:"title,omitempty"`    // the headline of a case, or for an incident, says without the ID and the severity
 	Severity string    `json:"severity,omitempty"` // of a case or an incident
 	Since    time.Time `json:"since,omitzero"`     // when the case or the incident was opened, or the backup was restored
 
@@ -65,11 +65,14 @@ type WaitingItem struct {
 
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data
-	Step     *Step   `json:"step,omitempty"`      // the next step of an incident, an outage or a case about agents
+	Step     *Step   `json:"step,omitempty"`      // the next step of a case, an incident or an outage
 	Summary  string  `json:"summary,omitempty"`   // a short form of says, to show beside the kind; missing: the same as says
 	Details  string  `json:"details,omitempty"`   // the part of effect that does not repeat says
 	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for
 	Exercise bool    `json:"exercise,omitzero"`   // it belongs to an exercise
+	Chore    bool    `json:"chore,omitzero"`      // nothing is being harmed while it waits. Chores come last
+
+	Case string `json:"case,omitempty"` // ID of the case that it stands for. Then title, severity and step are the case's
 }
 
 // OpenIncident is an open incident with its next step.

@@ -263,6 +263,10 @@ func (c *command) caseNext(v *api.TriageCase) {
 		}
 		c.Printf("hint: If this is a false alarm, close the case: %s\n", words.CloseCase.On(v.ID, "false_positive"))
 	}
+	if isOpen && v.Step != nil && v.Step.Action.Is(words.ShowCase) { // The reader has just looked at it.
+		c.PrintStep(&api.Step{Action: incident.OpenFromCase(v.ID, v.Exercise)}, "")
+		return
+	}
 	c.PrintStep(v.Step, v.NextStep)
 }
 

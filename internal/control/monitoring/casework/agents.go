@@ -58,30 +58,18 @@ func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.Ca
 	return c.Sessions.DescribeForCase(op, agents), isShared
 }
 
-// addAgents adds the sessions of a case about agents, and its next step while it is open. The caller holds no lock.
-func (c *Service) addAgents(op *state.Operator, v *api.TriageCase) {
+// addAgents adds the sessions of a case about agents, and reports whether several share it. The caller holds no lock.
+func (c *Service) addAgents(op *state.Operator, v *api.TriageCase) (isShared bool) {
 	if v.Key == nil || !defaultcase.IsAgentGroup(v.Key.Group) {
-		return
+		return false
 	}
-	agents, isShared := c.listAgents(op, v.ID)
-	v.Agents = agents
-	if len(agents) == 0 || !v.IsOpen() {
-		return
-	}
-	if len(agents) == 1 && v.Count <= shownAgentSignals { // So far, no other session shares the case.
-		isShared = false
-	}
-	next := core.Read(c.Core, func(s *state.State) incident.NextStep { return suggestForAgents(s, v.ID, agents, isShared) })
-	if next.Permission == "" {
-		v.Step = &next.Step
-	} else {
-		v.Step = core.Read(c.Core, func(s *state.State) *api.Step { return stepFor(s, op, next) })
-	}
-	v.NextStep = v.Step.Line()
+	v.Agents, isShared = c.listAgents(op, v.ID)
+	isAloneSoFar := len(v.Agents) == 1 && v.Count <= shownAgentSignals
+	return isShared && !isAloneSoFar
 }
 
-// suggestForAgents returns the next step of an open case. It has no permission if it changes nothing.
-func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isShared bool) (next incident.NextStep) {
+// suggestForAgents returns the next step of an open case.
+func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isShared bool) (next api.Step) {
 	newest := &agents[0]
 	observing, allObserve := s.CountObserving()
 	switch {
@@ -99,14 +87,12 @@ func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isS
 			next.Says = "gateways in observe mode do not enforce the stop, so check that the agent has ended before you close the case"
 		}
 		next.Action = words.CloseCase.On(caseID, "true_positive")
-		next.Permission = ops.CloseCase.Spec.Permission.Name
 	default:
 		next.Says = "if the agent should not continue, stop it"
 		if allObserve {
 			next.Says = "if the agent should not continue, end it where it runs, because a stop has no effect in observe mode"
 		}
 		next.Action = newest.Session().StopAction()
-		next.Permission = ops.CreateCorrection.Spec.Permission.Name
 	}
 	return next
 }

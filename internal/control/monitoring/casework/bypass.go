@@ -2,7 +2,6 @@ package casework
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -20,14 +19,14 @@ func isBypass(x api.Signal) bool { return defaultcase.IsBypass(x.By, x.Type) }
 
 // suggestForBypass returns the next step of a case about a bypass. usual is the step that the case would have
 // otherwise, and is returned if the route needs no attention.
-func (c *Service) suggestForBypass(s *state.State, op *state.Operator, k *incident.Case, signals []api.Signal, usual *api.Step) *api.Step {
-	i := slices.IndexFunc(signals, isBypass)
+func (c *Service) suggestForBypass(s *state.State, op *state.Operator, k *incident.Case, usual *api.Step) *api.Step {
+	bypass := findNewestSignal(s, op, k, func(x *incident.Signal) bool { return defaultcase.IsBypass(x.By, x.Type) })
 	isOpen := k.Status == incident.CaseNew || k.Status == incident.CaseTriaged
 	uncontained := findUncontainedIncident(s, k)
-	if i < 0 || !isOpen && (uncontained == nil || !s.Book().Sees(s.ReaderOf(op), uncontained)) {
+	if bypass == nil || !isOpen && (uncontained == nil || !s.Book().Sees(s.ReaderOf(op), uncontained)) {
 		return usual
 	}
-	name := c.fleet.FindActuator(signals[i].Subject.Models)
+	name := c.fleet.FindActuator(bypass.Subject.Models)
 	var next incident.NextStep
 	switch {
 	case name != "" && s.Actuators.Records[name].Desired != api.ActuatorDisabled:

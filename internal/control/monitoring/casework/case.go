@@ -1,7 +1,6 @@
 package casework
 
 import (
-	"cmp"
 	"strconv"
 	"time"
 
@@ -10,9 +9,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -32,49 +29,20 @@ func (c *Service) caseRoutes() []core.Route {
 
 // readCase returns a case with its signals and its latest entries.
 func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
-	var v api.TriageCase
+	v, err := c.describeCase(cl.R.Context(), cl.Op, id, true)
+	if err != nil {
+		return api.TriageCase{}, err
+	}
 	var latest []seek
-	err := core.Read(c.Core, func(s *state.State) error {
-		k, err := seenCase(s, cl.Op, id)
-		if err != nil {
-			return err
-		}
-		v = c.queueFor(s, cl.Op).view(k, true)
-		v.Step = c.preferOutageStep(s, cl.Op, k.Incident, nextOf(s, cl.Op, k, c.EarliestNow()))
-		v.Outage = c.fleet.ViewOutageOfCase(s, cl.Op, k.ID)
-		if o := v.Outage; o != nil && o.Step != nil && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
-			v.Step = suggestForOutage(s, cl.Op, o)
-		}
-		v.Step = c.suggestForBypass(s, cl.Op, k, v.Signals, v.Step)
+	c.View(func(s *state.State) {
+		k := s.Book().Case(id)
 		v.Threat = threatOf(s, k)
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			latest = append(latest, seek{seq: seq})
 		}
-		return nil
 	})
-	if err != nil {
-		return api.TriageCase{}, err
-	}
-	v.Step = c.skipEmptySearch(cl, v.Incident, v.Step)
-	if v.Status == incident.CaseNew && len(v.Signals) > 0 {
-		first := &v.Signals[0]
-		if defaultcase.IsCopy(first.By, first.Dedup) {
-			v.Step = cmp.Or(defaultcase.SuggestStep(first.Type, first.Request, &first.Subject), v.Step)
-		}
-	}
-	c.addAgents(cl.Op, &v)
-	v.Step, _ = c.preferAgentStop(cl.Op, v.Incident, v.Step)
-	v.NextStep = v.Step.Line()
 	v.Entries, err = c.readTimeline(cl.R.Context(), latest, "")
 	return v, err
-}
-
-// suggestForOutage returns the next step of an outage, with who can take it if the operator cannot.
-func suggestForOutage(s *state.State, op *state.Operator, o *api.Outage) *api.Step {
-	if !o.Step.Action.Is(words.CloseCase) { // The other steps change nothing.
-		return o.Step
-	}
-	return stepFor(s, op, incident.NextStep{Step: *o.Step, Permission: ops.CloseCase.Spec.Permission.Name})
 }
 
 func (c *Service) getTriageCase(cl *core.Call) (api.TriageCase, error) {

@@ -44,7 +44,7 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 	if err != nil {
 		return api.Incident{}, err
 	}
-	setStep(&v.IncidentRow, c.skipEmptySearch(cl, id, v.Step))
+	setStep(&v.IncidentRow, c.skipEmptySearch(cl.R.Context(), cl.Op, id, v.Step))
 	c.setAgentStop(cl.Op, &v.IncidentRow)
 	for _, add := range c.AddSteps {
 		add(cl, &v)

@@ -82,7 +82,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 	})
 	for i := range list.Cases {
 		if k := &list.Cases[i]; k.IsOpen() {
-			c.addAgents(cl.Op, k)
+			c.recommendAction(cl.R.Context(), cl.Op, k)
 		}
 	}
 	return list, err

@@ -91,14 +91,14 @@ func listReportTexts(s *state.State, op *state.Operator, id string) (commitments
 }
 
 // skipEmptySearch replaces the step that lists related callers if no report names a request to start from.
-func (c *Service) skipEmptySearch(cl *core.Call, id string, step *api.Step) *api.Step {
+func (c *Service) skipEmptySearch(ctx context.Context, op *state.Operator, id string, step *api.Step) *api.Step {
 	if step == nil || !step.Action.Is(words.FindRelated) {
 		return step
 	}
-	if requests, err := ReadReportedRequests(cl.R.Context(), c.Core, cl.Op, id); err != nil || len(requests) > 0 {
+	if requests, err := ReadReportedRequests(ctx, c.Core, op, id); err != nil || len(requests) > 0 {
 		return step
 	}
-	return ChooseStepAfterSearch(c.Core, cl.Op, id, false, incident.Subject{})
+	return ChooseStepAfterSearch(c.Core, op, id, false, incident.Subject{})
 }
 
 // ChooseStepAfterSearch returns the next step after a search for the related callers of a case or an incident, or nil

@@ -106,7 +106,8 @@ func ExplainAgent(id, app, group string, x incident.SignalSpec) incident.SignalS
 	hasSession := len(x.Subject.Sessions) > 0
 	x, data := copySignal(id, x)
 	x.Group = group
-	owner := words.Clip(cmp.Or(cleanLine(app), nameOwner(&x.Subject)), 80) // The title must have room for the rule.
+	owner := cmp.Or(cleanLine(app), strings.Join(x.Subject.Orgs, ", "), nameOwner(&x.Subject))
+	owner = words.Clip(owner, 80) // The title must have room for the rule.
 	did := signaltype.DescribeConduct(x.Type, data)
 	x.Title = cleanLine("An agent of " + owner + " " + did)
 	if IsSharedGroup(group) {

@@ -84,7 +84,7 @@ func (b *Book) ListFamilyIDs(id string) []string {
 }
 
 func (c *current) trackCase(k *Case) {
-	if k.open() {
+	if k.IsOpen() {
 		c.openCases = addPosition(c.openCases, k.position)
 	} else {
 		c.openCases = slices.DeleteFunc(c.openCases, func(position int) bool { return position == k.position })

@@ -224,7 +224,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 		if k == nil {
 			return nil, notFound("case", id)
 		}
-		if !k.open() {
+		if !k.IsOpen() && !k.HasClosedItself() {
 			return nil, &Error{Code: CodeState, Field: fmt.Sprintf("cases[%d]", i), Detail: "Case " + id + " is already " + k.Status + ". You can create an incident only from an open case."}
 		}
 		if k.Exercise != (in.Kind == Exercise) {

@@ -239,14 +239,18 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 		in := b.root(paged.Get(&b.incidents, k.Incident))
 		f := facts(in)
 		return f.Next(b, in)
-	case !k.open():
+	case !k.IsOpen():
 		return NextStep{}
 	}
-	args := []string{"--case", k.ID}
-	if k.Exercise {
-		args = append(args, "--exercise")
+	return newStep("incident.open", "", OpenFromCase(k.ID, k.Exercise))
+}
+
+// OpenFromCase returns the action that makes an incident of a case.
+func OpenFromCase(id string, isExercise bool) *words.Action {
+	if isExercise {
+		return words.OpenIncident.With("--case", id, "--exercise")
 	}
-	return newStep("incident.open", "", words.OpenIncident.With(args...))
+	return words.OpenIncident.With("--case", id)
 }
 
 func (in *Incident) move(to Status) NextStep {

@@ -24,6 +24,7 @@ type Case struct {
 	Signals  []string
 	Incident string // incident that it became part of
 	Closing  string // reason for closing
+	ClosedBy string // the actor who closed it
 	Of       string // the case that it duplicates
 	Key      Key    // zero if an operator opened it
 	Follows  string // the earlier case with the same key
@@ -41,8 +42,17 @@ type Case struct {
 
 // Headline returns the title of a case: the newest one of its worst signal, if signals opened it.
 func (b *Book) Headline(k *Case) string {
+	if signal := b.FindMainSignal(k); signal != nil {
+		return signal.Title
+	}
+	return k.Title
+}
+
+// FindMainSignal returns the first of a case's worst signals. It returns nil if an operator has named the case, or has
+// moved all its signals away.
+func (b *Book) FindMainSignal(k *Case) *Signal {
 	if !k.named || len(k.Signals) == 0 {
-		return k.Title
+		return nil
 	}
 	worst := paged.Get(&b.signals, k.Signals[0])
 	for _, id := range k.Signals {
@@ -50,7 +60,7 @@ func (b *Book) Headline(k *Case) string {
 			worst = s
 		}
 	}
-	return worst.Title
+	return worst
 }
 
 // noteWorse notes a signal that is worse than what is known of the case, since an operator has to look at
@@ -81,7 +91,13 @@ var CaseClosings = []string{"true_positive", "false_positive", "duplicate", "ben
 // MaxCaseSignals is how many signals of the ledger a case can have.
 const MaxCaseSignals = 1000
 
-func (k *Case) open() bool { return k.Status == CaseNew || k.Status == CaseTriaged }
+// IsOpen reports whether there is a case, and it is neither closed nor part of an incident.
+func (k *Case) IsOpen() bool { return k != nil && (k.Status == CaseNew || k.Status == CaseTriaged) }
+
+// HasClosedItself reports whether there is a case, and Andon has closed it because its outage was over.
+func (k *Case) HasClosedItself() bool {
+	return k != nil && k.Closing == CloseNoAction && k.ClosedBy == "control"
+}
 
 func (k *Case) entry(m Meta) {
 	k.Entries = append(k.Entries, m.Seq)
@@ -106,7 +122,7 @@ func (b *Book) Active(k *Case) bool {
 	if k.Status == CasePromoted {
 		return b.root(paged.Get(&b.incidents, k.Incident)).Status != StatusClosed
 	}
-	return k.open()
+	return k.IsOpen()
 }
 
 func (b *Book) addCase(k *Case) {
@@ -127,6 +143,7 @@ func (k *Case) take(s *Signal) {
 // become makes the case a part of an incident.
 func (k *Case) become(b *Book, in *Incident) {
 	k.Status, k.Incident = CasePromoted, in.ID
+	k.clearClosing()
 	b.current.trackCase(k)
 	in.Cases = append(in.Cases, k.ID)
 	for _, id := range k.Signals {
@@ -205,7 +222,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		if s.Case == k.ID {
 			return nil, wrong(at, "Signal "+id+" is already in case "+k.ID+".")
 		}
-		if old := paged.Get(&b.cases, s.Case); !old.open() {
+		if old := paged.Get(&b.cases, s.Case); !old.IsOpen() {
 			return nil, &Error{Code: CodeState, Field: at, Detail: "Signal " + id + " belongs to case " + old.ID + ", which is " + old.Status + ". You can move signals only out of open cases."}
 		}
 		if !k.Marking.narrower(s.Marking) {
@@ -231,7 +248,7 @@ func (b *Book) openCase(id string) (*Case, error) {
 	if k == nil {
 		return nil, notFound("case", id)
 	}
-	if !k.open() {
+	if !k.IsOpen() {
 		err := &Error{Code: CodeState, Detail: "Case " + id + " cannot be changed, because it is already " + k.Status + "."}
 		if k.Status == CaseDone {
 			err.Hint = "Reopen the case first: andon cases reopen " + id
@@ -241,6 +258,23 @@ func (b *Book) openCase(id string) (*Case, error) {
 		return nil, err
 	}
 	return k, nil
+}
+
+// findUnjudgedCase is openCase, but also returns a case that has closed itself. An operator can still give such a case
+// a verdict, or make it part of an incident.
+func (b *Book) findUnjudgedCase(id string) (*Case, error) {
+	if k := b.Case(id); k.HasClosedItself() {
+		return k, nil
+	}
+	return b.openCase(id)
+}
+
+// clearClosing forgets how a case was closed.
+func (k *Case) clearClosing() {
+	k.Closing = ""
+	k.Of = ""
+	k.ClosedBy = ""
+	k.ClosedAt = time.Time{}
 }
 
 // CaseGrouped moves signals from other open cases into a case.
@@ -317,7 +351,7 @@ type CaseClosed struct {
 func (*CaseClosed) Type() string { return "triage.closed" }
 
 func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
-	k, err := b.openCase(x.Case)
+	k, err := b.findUnjudgedCase(x.Case)
 	if err != nil {
 		return nil, err
 	}
@@ -351,6 +385,7 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		k.Status, k.Closing, k.Of, k.ClosedAt = CaseDone, x.Reason, x.Of, m.At
+		k.ClosedBy = m.Actor
 		b.current.trackCase(k)
 		k.looked(m)
 		k.entry(m)
@@ -378,7 +413,11 @@ func (x *CaseReopened) take(b *Book, m Meta) (func(), error) {
 		return nil, err
 	}
 	return func() {
-		k.Status, k.Closing, k.Of, k.ClosedAt = CaseTriaged, "", "", time.Time{}
+		k.Status = CaseTriaged
+		if k.HasClosedItself() && !m.ByOperator() { // Nobody has seen the relapse yet.
+			k.Status = CaseNew
+		}
+		k.clearClosing()
 		b.current.trackCase(k)
 		k.entry(m)
 	}, nil
@@ -395,7 +434,7 @@ type CaseJoined struct {
 func (*CaseJoined) Type() string { return "triage.joined" }
 
 func (x *CaseJoined) take(b *Book, m Meta) (func(), error) {
-	k, err := b.openCase(x.Case)
+	k, err := b.findUnjudgedCase(x.Case)
 	if err != nil {
 		return nil, err
 	}

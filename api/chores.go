@@ -1,0 +1,46 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+
+	"andon/internal/lib/words"
+)
+
+// choreTopics names the kinds of waiting items that can be chores.
+var choreTopics = map[string]string{
+	"after-action": "postmortems",
+	"alerts":       "alerts",
+	"authority":    "certificates",
+	"backup":       "backups",
+	"detector":     "signal sources",
+	"drill":        "drills",
+	"incident":     "resolved incidents",
+	"mute":         "mutes",
+	"notice":       "notices",
+	"on-call":      "the on-call schedule",
+	"plan":         "the plan",
+	"review":       "reviews",
+	"task":         "tasks",
+}
+
+// DescribeChores returns one line for the chores among the items, such as "3 chores: notices and drills". It returns ""
+// if there are none.
+func DescribeChores(items []WaitingItem) string {
+	var count int64
+	var topics []string
+	for _, item := range items {
+		if !item.Chore {
+			continue
+		}
+		count++
+		topic := cmp.Or(choreTopics[item.Kind], item.Kind)
+		if !slices.Contains(topics, topic) {
+			topics = append(topics, topic)
+		}
+	}
+	if count == 0 {
+		return ""
+	}
+	return words.Plural(count, "chore") + ": " + words.And(topics)
+}

@@ -1,0 +1,127 @@
+package casework
+
+import (
+	"cmp"
+	"context"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// SummarizeCase returns the headline, the severity and the recommended action of a case, as an administrator sees
+// them. It returns false if there is no such case. The caller holds no lock.
+func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
+	administrator := &state.Operator{Roles: authority.SetOf(authority.Administrator)}
+	v, err := c.describeCase(context.Background(), administrator, id, false)
+	if err != nil {
+		return triage.Summary{}, false
+	}
+	summary := triage.Summary{Headline: v.Title, Severity: v.Severity, Step: v.Step, Label: triage.ViewLabel, Open: v.IsOpen()}
+	var agentSignal string
+	c.View(func(s *state.State) {
+		b := s.Book()
+		k := b.Case(id)
+		summary.Marked = triage.IsMarked(b, k)
+		summary.AnonymousHeadline = triage.DescribeAnonymously(b, k)
+		signal := b.FindMainSignal(k)
+		if signal != nil && defaultcase.IsCopy(signal.By, signal.Dedup) && defaultcase.IsAboutAgent(signal.Type) {
+			agentSignal = signal.Dedup
+		}
+	})
+	if summary.Marked {
+		return summary, true
+	}
+	if v.Step != nil {
+		summary.Label = triage.LabelAction(v.Step.Action)
+	}
+	// Only the signal log says what an agent did without naming its owner. The general sentence is true without it.
+	original, err := c.Inbox.store.FindSubject(agentSignal)
+	if err == nil && defaultcase.IsAboutAgent(original.Type) {
+		summary.AnonymousHeadline = "An agent " + defaultcase.DescribeFinding(original.Type, original.Data)
+	}
+	return summary, true
+}
+
+// describeCase returns a case with its headline, its severity and its one recommended action. Every output shows this
+// result. The caller holds no lock.
+func (c *Service) describeCase(ctx context.Context, op *state.Operator, id string, withSignals bool) (api.TriageCase, error) {
+	var v api.TriageCase
+	err := core.Read(c.Core, func(s *state.State) error {
+		k, err := seenCase(s, op, id)
+		if err != nil {
+			return err
+		}
+		v = c.queueFor(s, op).view(k, withSignals)
+		v.Outage = c.fleet.ViewOutageOfCase(s, op, id)
+		return nil
+	})
+	if err != nil {
+		return api.TriageCase{}, err
+	}
+	c.recommendAction(ctx, op, &v)
+	return v, nil
+}
+
+// recommendAction sets the step of a case, which is the narrowest action that helps, and the agents that the case is
+// about. A case in an incident has the incident's step, and a closed case has none. The caller holds no lock.
+func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *api.TriageCase) {
+	isShared := c.addAgents(op, v)
+	v.Step = core.Read(c.Core, func(s *state.State) *api.Step {
+		k := s.Book().Case(v.ID)
+		switch {
+		case !v.IsOpen():
+			ofIncident := c.preferOutageStep(s, op, k.Incident, nextOf(s, op, k, c.EarliestNow()))
+			return c.suggestForBypass(s, op, k, ofIncident)
+		case v.Outage != nil && v.Outage.Step != nil:
+			return addressStep(s, op, *v.Outage.Step)
+		case len(v.Agents) > 0:
+			return addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
+		}
+		return c.suggestForBypass(s, op, k, suggestInvestigation(s, op, k))
+	})
+	if v.Incident != "" {
+		v.Step = c.skipEmptySearch(ctx, op, v.Incident, v.Step)
+		v.Step, _ = c.preferAgentStop(op, v.Incident, v.Step)
+	}
+	v.NextStep = v.Step.Line()
+}
+
+// suggestInvestigation returns the step of an open case for which Andon knows no correction.
+func suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
+	look := &api.Step{Says: "look at the case", Action: words.ShowCase.On(k.ID)}
+	newest := findNewestSignal(s, op, k, func(*incident.Signal) bool { return true })
+	if newest == nil || !defaultcase.IsCopy(newest.By, newest.Dedup) {
+		return look
+	}
+	return cmp.Or(defaultcase.SuggestStep(newest.Type, newest.Request, &newest.Subject), look)
+}
+
+// findNewestSignal returns the newest matching signal of a case that an operator may see, or nil.
+func findNewestSignal(s *state.State, op *state.Operator, k *incident.Case, matches func(*incident.Signal) bool) *incident.Signal {
+	reader := s.ReaderOf(op)
+	for i := len(k.Signals) - 1; i >= 0; i-- {
+		signal := s.Book().Signal(k.Signals[i])
+		if matches(signal) && s.Book().SeesSignal(reader, signal) {
+			return signal
+		}
+	}
+	return nil
+}
+
+// addressStep returns the step of an outage or an agent, with who can take it if the operator cannot.
+func addressStep(s *state.State, op *state.Operator, step api.Step) *api.Step {
+	switch {
+	case step.Action.Is(words.Stop):
+		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CreateCorrection.Spec.Permission.Name})
+	case step.Action.Is(words.CloseCase):
+		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CloseCase.Spec.Permission.Name})
+	}
+	return &step // The other steps change nothing.
+}

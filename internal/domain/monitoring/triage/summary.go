@@ -1,0 +1,120 @@
+package triage
+
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/signaltype"
+)
+
+// Summary is what every output says about a case.
+type Summary struct {
+	Headline string
+
+	// AnonymousHeadline is Andon's own sentence, such as "An agent called DROP TABLE". It has no organization, user,
+	// API key, session, typed title or reason.
+	AnonymousHeadline string
+
+	Severity incident.Severity // Severity is empty if nobody has rated the case. See Level.
+	Step     *words.Step       // Step is the recommended action. Every open case has one.
+	Label    string            // Label is the action as the words of a button. It says nothing about callers.
+	Marked   bool              // The case or its incident has a marking.
+	Open     bool              // The case is neither closed nor part of an incident.
+}
+
+// ViewLabel is the label of the action that Andon recommends if it knows of no better one.
+const ViewLabel = "View the case"
+
+var actionLabels = map[words.Verb]string{
+	words.CloseCase:       "Close the case",
+	words.DisableActuator: "Close the route",
+	words.FindRelated:     "Find related callers",
+	words.ListAgents:      "Review the agents",
+	words.ListChanges:     "View the change",
+	words.ListRequests:    "View the requests",
+	words.Restore:         "Restore in stages",
+	words.ShowRestoration: "View the restoration",
+	words.ShowTraffic:     "Check the traffic",
+}
+
+// LabelAction returns a case's action as the words of a button, such as "Stop this agent". The action may be nil.
+func LabelAction(action *words.Action) string {
+	if action.Is(words.Stop) {
+		return labelStop(action.Args)
+	}
+	if action == nil || actionLabels[action.Verb] == "" {
+		return ViewLabel
+	}
+	return actionLabels[action.Verb]
+}
+
+func labelStop(args []string) string {
+	isSession := func(arg string) bool { return arg == "--session" || strings.HasPrefix(arg, "--session=") }
+	if slices.ContainsFunc(args, isSession) { // This comes first, because a caller can name a session "--fallback".
+		return "Stop this agent"
+	}
+	flag := slices.Index(args, "--fallback")
+	if flag >= 0 && flag+1 < len(args) && args[flag+1] != correction.NoFallback {
+		return "Fail over to " + args[flag+1]
+	}
+	return ViewLabel
+}
+
+// IsMarked reports whether a case or its incident has a marking.
+func IsMarked(b *incident.Book, k *incident.Case) bool {
+	if k.Marking != nil {
+		return true
+	}
+	return k.Incident != "" && (b.Incident(k.Incident).Marking != nil || b.Root(k.Incident).Marking != nil)
+}
+
+// builtInHeadlines has the anonymous headlines for the signals of Andon's own checks.
+var builtInHeadlines = map[string]string{
+	signaltype.ModelChanged:     "A model's version changed",
+	signaltype.MonitorFlagged:   "A prompt or a response contained a secret",
+	signaltype.SessionDangerous: "An agent made a destructive tool call",
+	signaltype.SessionLoop:      "An agent keeps repeating its tool calls",
+	signaltype.SessionRunaway:   "An agent made unusually many tool calls",
+	signaltype.TrafficBypassed:  "Traffic bypasses the gateways",
+	signaltype.TrafficCampaign:  "Many new callers sent the same prompt",
+	signaltype.TrafficUnusual:   "A caller's usage is unusually high",
+}
+
+// reportedHeadlines has the anonymous headlines for the signals that people and other systems send.
+var reportedHeadlines = map[string]string{
+	signaltype.AlertFiring:      "A monitoring system reported a problem",
+	signaltype.EvaluationFailed: "An eval failed",
+	signaltype.PeerAdvisory:     "A peer sent a warning",
+	signaltype.ProviderEnforced: "A provider reported a policy violation",
+	signaltype.ReportCustomer:   "A customer reported a problem",
+	signaltype.ReportPublic:     "A member of the public reported a problem",
+	signaltype.ReportResearcher: "A researcher reported a problem",
+}
+
+// DescribeAnonymously returns what the ledger knows of a case's Summary.AnonymousHeadline.
+func DescribeAnonymously(b *incident.Book, k *incident.Case) string {
+	if IsMarked(b, k) {
+		return "A confidential case needs attention"
+	}
+	signal := b.FindMainSignal(k)
+	if signal == nil {
+		return "An operator opened a case"
+	}
+	isBuiltIn := defaultcase.IsCopy(signal.By, signal.Dedup) || defaultcase.IsBypass(signal.By, signal.Type)
+	cause := Cause(b, k.ID)
+	switch {
+	case isBuiltIn && signal.Type == signaltype.UpstreamFailing:
+		return signal.Title // It names only a configured model.
+	case isBuiltIn && builtInHeadlines[signal.Type] != "":
+		return builtInHeadlines[signal.Type]
+	case cause != "":
+		return words.Capital(cause)
+	case reportedHeadlines[signal.Type] != "":
+		return reportedHeadlines[signal.Type]
+	}
+	return "A problem was reported"
+}
