@@ -10,18 +10,13 @@ import (
 // choreTopics names the kinds of waiting items that can be chores.
 var choreTopics = map[string]string{
 	"after-action": "postmortems",
-	"alerts":       "alerts",
-	"authority":    "certificates",
-	"backup":       "backups",
 	"detector":     "signal sources",
 	"drill":        "drills",
 	"incident":     "resolved incidents",
-	"mute":         "mutes",
 	"notice":       "notices",
 	"on-call":      "the on-call schedule",
 	"plan":         "the plan",
 	"review":       "reviews",
-	"task":         "tasks",
 }
 
 // DescribeChores returns one line for the chores among the items, such as "3 chores: notices and drills". It returns ""

@@ -38,7 +38,7 @@ func TestGuide_SurviveAProviderOutage(t *testing.T) {
 	g, request := beginOutage(t)
 	g.followGuide(guideWalk{
 		page:        "docs/guides/survive-a-provider-outage.md",
-		maxCommands: 5,
+		maxCommands: 4,
 		ownFlags:    []string{"--stages", "--soak"},
 		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests`),
 		before: map[string]func(){"andon restore": func() {
@@ -48,7 +48,8 @@ func TestGuide_SurviveAProviderOutage(t *testing.T) {
 		}},
 	})
 	g.expectServedBy("chat-large", request)
-	g.awaitOutput("andon status", "next: andon cases close t-1 true_positive")
+	g.awaitOutput("andon cases show t-1", "closed case t-1 as no action")
+	g.mustRun("andon cases close t-1 true_positive")
 	g.awaitOutput("andon changes", "Provider primary began failing for model chat-large")
 }
 

@@ -60,16 +60,16 @@ func TestAgentCase_OneForASessionAndItsSubagents(t *testing.T) {
 	)
 	w.receiveSignals(1, loopSignal("run-17"))
 	w.awaitCaseSignals(1)
-	w.expectCase("t-1", "SEV-4", "An agent of API key k-1 made the same tool call 10 times in a row", stop)
+	w.expectCase("t-1", "SEV-4", "An agent of acme made the same tool call 10 times in a row", stop)
 
 	w.restart()
 	w.receiveSignals(2, dropSignal("worker"), agentSignal("session.runaway", "helper", map[string]string{"tool_calls": "500"}))
 	if cases := w.awaitCaseSignals(3); len(cases) != 1 {
 		t.Fatalf("the session has %d cases", len(cases))
 	}
-	w.expectCase("t-1", "SEV-3", "An agent of API key k-1 called DROP TABLE", stop)
+	w.expectCase("t-1", "SEV-3", "An agent of acme called DROP TABLE", stop)
 	items := w.waiting("triage")
-	if len(items) != 1 || items[0].Do != stop || !strings.Contains(items[0].Says, `session "run-17"`) || len(w.waiting("agent")) > 0 {
+	if len(items) != 1 || items[0].Do != stop || !strings.Contains(items[0].Details, `session "run-17"`) || len(w.waiting("agent")) > 0 {
 		t.Errorf("the overview has %+v and %+v", items, w.waiting("agent"))
 	}
 	var corrections api.CorrectionList
@@ -79,7 +79,7 @@ func TestAgentCase_OneForASessionAndItsSubagents(t *testing.T) {
 	}
 
 	made := w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["run-17"],"orgs":["acme"]},"reason":"test"}`)
-	w.expectCase("t-1", "SEV-3", "An agent of API key k-1 called DROP TABLE", "andon cases close t-1 true_positive")
+	w.expectCase("t-1", "SEV-3", "An agent of acme called DROP TABLE", "andon cases close t-1 true_positive")
 	w.ok(200, "POST", "/corrections/"+made.ID+"/lift", `{"reason":"test"}`, nil)
 	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
 	if items := w.waiting("agent"); len(items) > 0 {
@@ -95,9 +95,9 @@ func TestAgentCase_Severities(t *testing.T) {
 		agentSignal("session.runaway", "auto-0123456789ab", map[string]string{"tool_calls": "600"}),
 		dropSignal(""), dropSignal(""))
 	w.awaitCaseSignals(4)
-	w.expectCase("t-1", "SEV-4", "An agent of API key k-1 called HTTP DELETE", "andon stop --session a --org acme")
-	w.expectCase("t-2", "SEV-4", "An agent of API key k-1 made 600 tool calls", "andon stop --session auto-0123456789ab --key k-1")
-	w.expectCase("t-3", "SEV-3", "An agent of API key k-1 called DROP TABLE", "andon requests r-1")
+	w.expectCase("t-1", "SEV-4", "An agent of acme called HTTP DELETE", "andon stop --session a --org acme")
+	w.expectCase("t-2", "SEV-4", "An agent of acme made 600 tool calls", "andon stop --session auto-0123456789ab --key k-1")
+	w.expectCase("t-3", "SEV-3", "An agent of acme called DROP TABLE", "andon requests r-1")
 	w.ok(404, "GET", "/cases/t-4", "", nil)
 }
 
@@ -143,9 +143,9 @@ func TestAgentCase_AFloodSharesOne(t *testing.T) {
 	if cases := w.awaitCaseSignals(sessions + 3); len(cases) != 5 {
 		t.Fatalf("there are %d cases", len(cases))
 	}
-	w.expectCase("t-2", "SEV-3", "An agent of API key k-1 called DROP TABLE", "andon stop --session private-1 ")
-	w.expectCase("t-4", "SEV-3", "More agents of API key k-1 need attention, and one called DROP TABLE", "andon agents list --key k-1")
-	w.expectCase("t-5", "SEV-4", "An agent of API key k-2 made the same tool call 10 times in a row", "andon stop --session private-other ")
+	w.expectCase("t-2", "SEV-3", "An agent of acme called DROP TABLE", "andon stop --session private-1 ")
+	w.expectCase("t-4", "SEV-3", "More agents of acme need attention, and one called DROP TABLE", "andon agents list --key k-1")
+	w.expectCase("t-5", "SEV-4", "An agent of acme made the same tool call 10 times in a row", "andon stop --session private-other ")
 
 	entries := 0
 	must(t, w.c.Cfg.Log.Read(t.Context(), 1, 1<<20, func(e ledger.Entry) error {

@@ -54,7 +54,7 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 	w.awaitOutage("sim-large", true)
 	w.restart()
 
-	const failOver = "andon stop sim-large --fallback sim-small --reason 'provider outage' --preview"
+	const failOver = "andon stop sim-large --fallback sim-small --reason 'provider outage'"
 	w.expectOutageCase("t-1", api.OutageFailing, failOver)
 	var overview api.Overview
 	w.ok(200, "GET", "/overview", "", &overview)
@@ -71,9 +71,8 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 	})
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
 	w.expectOutageCase("t-1", api.OutageRestoring, "andon requests --model sim-large")
-	w.receiveSignals(3, order.GatewaySignal{Type: "traffic.calls", Source: "traffic", Model: "sim-large", Count: 10, Data: map[string]string{"outcome": "served"}})
-	w.awaitOutage("sim-large", false)
-	w.expectOutageCase("t-1", api.OutageRecovered, "andon cases close t-1 true_positive")
+	w.reportRecovery(3)
+	w.awaitCaseStatus("t-1", "closed")
 
 	w.clock.advance(time.Minute)
 	w.reportFailures("gw-1", 4, "sim-large", 30, unavailable)
@@ -94,11 +93,16 @@ func TestOutage_AccountWithoutCredit(t *testing.T) {
 	w.ok(200, "GET", "/cases/t-1", "", &k)
 	hints := jsonText(k.Outage.Hints)
 	if k.Outage.Cause != order.CauseFailing || !strings.Contains(k.Outage.Says, "an empty balance or a spending cap for 30 of 30 requests") ||
-		!strings.Contains(hints, "add credit") || !strings.Contains(hints, "a fallback at another provider, and set on_failing on the model") {
+		!strings.Contains(hints, "add credit") || strings.Contains(hints, "on_failing") {
 		t.Error(jsonText(k.Outage))
 	}
 	if len(k.Outage.Fallbacks) != 0 || !strings.Contains(k.Step.Says, "all models of a provider") {
 		t.Errorf("the case must explain why it offers no model of the same provider: %s", jsonText(k.Outage))
+	}
+	w.reportRecovery(2)
+	hints = jsonText(w.awaitCaseStatus("t-1", "closed").Outage.Hints)
+	if !strings.Contains(hints, "a fallback at another provider, and set on_failing on the model") {
+		t.Errorf("after the outage, the hints are %s", hints)
 	}
 }
 
@@ -120,7 +124,7 @@ func TestOutage_AFailingFallbackHasNotFailedOver(t *testing.T) {
 	// The callers asked for big, so no traffic.calls names small.
 	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "small", Count: 25, Age: 15_000, Data: unavailable})
 	w.awaitOutage("small", true)
-	w.expectOutageCase("t-1", api.OutageFailing, "andon stop small --fallback tiny --reason 'provider outage' --preview")
+	w.expectOutageCase("t-1", api.OutageFailing, "andon stop small --fallback tiny --reason 'provider outage'")
 }
 
 func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
@@ -141,7 +145,7 @@ func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
 
 	g.beatAs(order.ModeEnforce)
 	awaitModeChanges(2)
-	w.expectOutageCase("t-1", api.OutageFailing, "andon stop big --fallback small --reason 'provider outage' --preview")
+	w.expectOutageCase("t-1", api.OutageFailing, "andon stop big --fallback small --reason 'provider outage'")
 }
 
 func TestOutage_AfterAutomaticFailover(t *testing.T) {
@@ -160,7 +164,7 @@ func TestOutage_IncidentSuggestsTheFailover(t *testing.T) {
 	w.awaitOutage("sim-large", true)
 	var in api.Incident
 	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
-	if got := in.Step.Action.Command(); got != "andon stop sim-large --fallback sim-small --incident i-1 --reason 'provider outage' --preview" {
+	if got := in.Step.Action.Command(); got != "andon stop sim-large --fallback sim-small --incident i-1 --reason 'provider outage'" {
 		t.Errorf("the next step is %s", got)
 	}
 }

@@ -101,7 +101,7 @@ func (c *command) showCase(cmd *cobra.Command, id string) error {
 		c.printTriage(v)
 		c.printExplanation(cmd, v)
 		namesRequest := c.printCaseReports(cmd, v)
-		if namesRequest && v.Status == incident.CaseNew {
+		if namesRequest && v.Status == incident.CaseNew && (v.Step == nil || v.Step.Action.Is(words.ShowCase, words.OpenIncident)) {
 			v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 		}
 		c.printCaseTimeline(v)
@@ -253,9 +253,9 @@ func awaitsEndOfBypass(v *api.TriageCase) bool {
 }
 
 func (c *command) caseNext(v *api.TriageCase) {
-	isOpen := v.Status == incident.CaseNew || v.Status == incident.CaseTriaged
+	isOpen := v.IsOpen()
 	switch {
-	case isOpen && v.Outage != nil:
+	case v.Outage != nil && v.Incident == "":
 		c.PrintHints(v.Outage.Hints)
 	case isOpen:
 		if awaitsEndOfBypass(v) {

@@ -51,7 +51,7 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 }
 
 func (c *command) statusCmd() *cobra.Command {
-	var watch bool
+	var watch, listChores bool
 	var from string
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show what needs attention and which corrections are active", Args: cobra.NoArgs,
@@ -59,14 +59,17 @@ func (c *command) statusCmd() *cobra.Command {
 are up to date. A "!" marks items that are overdue or failing. If you cannot handle an item yourself,
 it names who can. Gateways are listed individually only if one of them has a problem.`,
 		Example: "  andon status\n  andon status --watch",
-		RunE:    func(cmd *cobra.Command, _ []string) error { return c.showStatus(cmd.Context(), watch, from) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return c.showStatus(cmd.Context(), watch, listChores, from)
+		},
 	}
 	cmd.Flags().BoolVar(&watch, "watch", false, "follow events live until you press Ctrl-C")
+	cmd.Flags().BoolVar(&listChores, "chores", false, "list chores instead of folding them into one line")
 	cmd.Flags().StringVar(&from, "from", "", "with --watch: resume after the event with this `ID`")
 	return cmd
 }
 
-func (c *command) showStatus(ctx context.Context, watch bool, from string) error {
+func (c *command) showStatus(ctx context.Context, watch, listChores bool, from string) error {
 	if from != "" && !watch {
 		return term.Usagef(term.ShowStatus.With("--watch", "--from", from), "--from resumes a stream of events, so it needs --watch.")
 	}
@@ -84,9 +87,13 @@ func (c *command) showStatus(ctx context.Context, watch bool, from string) error
 	if c.Output == "json" {
 		return c.JSON(s)
 	}
+	var chores string
+	if !listChores {
+		s.Waiting, chores = foldChores(s.Waiting)
+	}
 	next := chooseNext(s.Waiting)
 	nextCommand := term.ActionOr(next.Action, next.Do)
-	c.printLook(s, nextCommand)
+	c.printLook(s, chores, nextCommand)
 	c.printOverview(c.Stdout, &s.overview)
 	for _, o := range s.Outages {
 		if next.Kind == "outage" && next.ID == o.Model {
@@ -98,7 +105,7 @@ func (c *command) showStatus(ctx context.Context, watch bool, from string) error
 	} else {
 		c.PrintNextText(nextCommand)
 	}
-	if len(s.Waiting) == 0 && len(s.Restorations) == 0 {
+	if len(s.Waiting) == 0 && chores == "" && len(s.Restorations) == 0 {
 		c.printProductionSteps(ctx, cl)
 	}
 	return nil

@@ -1,11 +1,12 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -94,7 +95,6 @@ func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) 
 // chooseNext returns the most urgent item that the reader can act on, with the command to suggest for it. The result
 // is empty if there is no such item.
 func chooseNext(all []api.WaitingItem) api.WaitingItem {
-	all = summed(all)
 	i := slices.IndexFunc(all, func(t api.WaitingItem) bool {
 		return (t.Yours || t.For == "") && t.Kind != "mute" && t.Action.CommandOr(t.Do) != ""
 	})
@@ -105,7 +105,7 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 	if t.OrAction.CommandOr(t.Or) != "" { // do not favor one of two opposite decisions
 		return api.WaitingItem{Action: allOf[t.Kind]}
 	}
-	if t.Step != nil && t.Step.Action.Command() != t.Action.Command() {
+	if t.Step != nil && (t.Step.Action.Command() != t.Action.Command() || t.Case != "" && t.Action.Is(words.ShowCase)) {
 		t.Step = nil
 	}
 	return t
@@ -114,7 +114,7 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 // printItem prints an item that needs attention. It leaves out the command next, which ends the output.
 func (c *command) printItem(t *api.WaitingItem, next term.Text) {
 	mark := "  "
-	if t.Late {
+	if t.Late && !t.Chore {
 		mark = "! "
 	}
 	details := whom(t)
@@ -131,15 +131,35 @@ func (c *command) printItem(t *api.WaitingItem, next term.Text) {
 		ending = term.Textf("%s: %s", details, commands)
 	}
 	c.Printf("%s%s%s\n", mark, c.describeItem(t, !ending.IsEmpty()), ending)
+	if t.Case != "" && t.Details != "" {
+		c.Printf("    %s.\n", c.Cut(describeCaseState(t), 250))
+	}
+}
+
+// describeCaseState returns the details of a case's item, without repeating its headline.
+func describeCaseState(t *api.WaitingItem) string {
+	if rest, repeats := strings.CutPrefix(t.Details, t.Title+": "); repeats {
+		return words.Capital(rest)
+	}
+	return t.Details
+}
+
+// formatTitle returns an item's title. It keeps the quotes that the control plane puts around someone else's words.
+func formatTitle(t *api.WaitingItem) string {
+	quoted := strconv.Quote(t.Title)
+	if strings.Contains(t.Says, quoted) {
+		return quoted
+	}
+	return t.Title
 }
 
 // describeItem returns the beginning of an item's line. If the line continues, the text loses its final period.
 func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
 	if t.Title != "" {
 		return term.JoinTexts("  ",
-			term.TextOf(t.ID),
+			term.TextOf(cmp.Or(t.Case, t.ID)),
 			term.TextOf(incident.Severity(t.Severity)),
-			term.TextOf(c.Cut(t.Title, 150)),
+			term.TextOf(c.Cut(formatTitle(t), 150)),
 			term.TextOf(words.Until(t.Since, c.Now())),
 		)
 	}
@@ -150,10 +170,11 @@ func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
 	return term.TextOf(term.Prose(says))
 }
 
-// printLook prints it, and nothing where there is nothing.
-func (c *command) printLook(s *status, next term.Text) {
+// printLook prints it, and nothing where there is nothing. chores is the line for the folded chores, if any.
+func (c *command) printLook(s *status, chores string, next term.Text) {
 	o := &s.outlook
-	count, printed := map[string]int{}, len(o.Waiting) > 0
+	count := map[string]int{}
+	printed := len(o.Waiting) > 0 || chores != ""
 	if printed {
 		c.Printf("%s\n", term.Caution("Needs your attention"))
 	}
@@ -161,13 +182,16 @@ func (c *command) printLook(s *status, next term.Text) {
 		count[t.Kind]++
 	}
 	shown := map[string]int{}
-	for _, t := range summed(o.Waiting) {
+	for _, t := range o.Waiting {
 		if shown[t.Kind]++; shown[t.Kind] <= shownTodos {
 			c.printItem(&t, next)
 		} else if shown[t.Kind] == shownTodos+1 {
 			more := term.Textf("… and %d more of this kind", count[t.Kind]-shownTodos)
 			c.Printf("  %s\n", term.JoinTexts(": ", more, term.TextOf(allOf[t.Kind])))
 		}
+	}
+	if chores != "" {
+		c.Printf("  %s. To list them: %s\n", chores, term.ShowStatus.With("--chores"))
 	}
 	for _, a := range o.Actuators {
 		c.Printf("%s\n", actuator.Describe(&a))
@@ -214,32 +238,13 @@ func whom(t *api.WaitingItem) (text string) {
 	return text
 }
 
-// summed puts one line in the place of several reviews: what they are about is done, and
-// none of them can change it.
-func summed(all []api.WaitingItem) (out []api.WaitingItem) {
-	var reviews []api.WaitingItem
-	for _, t := range all {
-		if t.Kind == "review" {
-			reviews = append(reviews, t)
-		} else {
-			out = append(out, t)
-		}
+// foldChores removes the chores from the items, and returns their one line. A single chore needs no folding.
+func foldChores(all []api.WaitingItem) (rest []api.WaitingItem, chores string) {
+	rest = slicesx.Filter(all, func(t api.WaitingItem) bool { return !t.Chore })
+	if len(all)-len(rest) < 2 {
+		return all, ""
 	}
-	if len(reviews) < 2 {
-		return append(out, reviews...)
-	}
-	sum, late := api.WaitingItem{Kind: "review", Action: allOf["review"]}, 0
-	for _, t := range reviews {
-		sum.Yours = sum.Yours || t.Yours
-		if t.Late {
-			late++
-		}
-	}
-	sum.Says = fmt.Sprintf("%d hard stops or uses of break-glass need a review of whether they were justified", len(reviews))
-	if late > 0 {
-		sum.Says += fmt.Sprintf(" (%d overdue)", late)
-	}
-	return append(out, sum)
+	return rest, api.DescribeChores(all)
 }
 
 // allOf is the command that lists all of a kind.

@@ -38,28 +38,3 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 	}
 	return out, err
 }
-
-// describeAgentCase makes the item of a case about agents name its session, and lead to the case's next step.
-func describeAgentCase(item *api.WaitingItem, k *api.TriageCase) {
-	if len(k.Agents) == 0 || k.Step == nil {
-		return
-	}
-	item.Step = k.Step
-	item.Action = k.Step.Action
-	if k.Step.Action.Is(words.ListAgents) {
-		item.Route = ops.ListAgentSessions.Spec.RequestLine()
-		return
-	}
-	item.Agent = &k.Agents[0]
-	item.Route = ops.CreateCorrection.Spec.RequestLine()
-	session := "session " + words.QuoteInput(words.Shorten(item.Agent.ID, 40))
-	if item.Agent.Stopped {
-		item.Route = ops.CloseCase.Spec.RequestLine(k.ID)
-		session += ", now stopped"
-	}
-	item.Says += " (" + session + ")"
-	if item.Title != "" {
-		item.Title += " (" + session + ")"
-		item.Summary += " (" + session + ")"
-	}
-}

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"andon/api"
-	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -143,57 +141,6 @@ func (m *maker) triage() (out []api.WaitingItem, err error) {
 		items, failed := part()
 		out = append(out, items...)
 		err = cmp.Or(err, failed)
-	}
-	return out, err
-}
-
-// cases are new triage cases, and those that have become worse since they were assessed.
-func (m *maker) cases() (out []api.WaitingItem, err error) {
-	got, err := read(m, ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("order", "urgent"))
-	var seen api.TriageCaseList
-	if err == nil {
-		seen, err = read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
-	}
-	for _, k := range seen.Cases {
-		if k.Worse {
-			out = append(out, api.WaitingItem{
-				Kind:   "triage",
-				ID:     k.ID,
-				Late:   true,
-				Yours:  m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(),
-				Says:   "Case " + k.ID + " has received a more severe signal since it was assessed: " + strconv.Quote(k.Title),
-				Action: words.ShowCase.On(k.ID),
-				Route:  ops.AssessCase.Spec.RequestLine(k.ID),
-			})
-			describeAgentCase(&out[len(out)-1], &k)
-		}
-	}
-	for _, k := range got.Cases {
-		if m.isListedAsOutage(&k) {
-			continue
-		}
-		t := api.WaitingItem{
-			Kind:   "triage",
-			ID:     k.ID,
-			Yours:  m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(),
-			Says:   words.Join(" ", "New", string(k.Severity), "case", k.ID) + ": " + strconv.Quote(k.Title),
-			Action: words.ShowCase.On(k.ID),
-			Route:  ops.AssessCase.Spec.RequestLine(k.ID),
-		}
-		t.Title = "New case: " + strconv.Quote(k.Title)
-		t.Summary = k.Title
-		t.Severity = string(k.Severity)
-		t.Since = k.OpenedAt
-		if reports.IsFormTitle(k.Title) { // no outsider has worded it, so it needs no quotes
-			t.Title = "New " + strings.ToLower(k.Title)
-		}
-		describeOutageCase(&t, k.Outage)
-		describeAgentCase(&t, &k)
-		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
-			t.Due, t.Late = d.Due, d.Breached
-			setEffect(&t, t.Says, ". ", "The plan requires you to assess threat "+d.Threat+" within "+d.Within.String()+" of its first signal")
-		}
-		out = append(out, t)
 	}
 	return out, err
 }

@@ -54,6 +54,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		t := api.WaitingItem{
 			Kind:   "notice",
 			ID:     x.Notice,
+			Chore:  true, // A safety-critical customer has an urgent item too.
 			Late:   true,
 			Yours:  m.acts(),
 			Says:   "Notice " + x.Notice + " has not reached " + x.Recipient() + ", and Andon has no phone number for them",
@@ -71,6 +72,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			Kind:   "notice",
 			Late:   true,
 			Yours:  m.acts(),
+			Chore:  true,
 			Says:   fmt.Sprintf("Notices have not reached %d more contacts", more),
 			Action: words.ListUnanswered.With(),
 			Route:  ops.ListUnanswered.Spec.RequestLine(),

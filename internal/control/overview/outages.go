@@ -8,7 +8,7 @@ import (
 	"andon/internal/ops"
 )
 
-// models returns an item for each model that is failing, and then one for each other failover.
+// models returns an item for each failing model whose case is not listed, and then one for each other failover.
 func (m *maker) models() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListModels))
 	for _, state := range []string{api.OutageFailing, api.OutageFailedOver} { // Callers of the first kind get errors.
@@ -19,6 +19,9 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 		}
 	}
 	for _, o := range m.out.Outages {
+		if o.Case != "" && slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Case == o.Case }) {
+			continue
+		}
 		item := api.WaitingItem{
 			Kind:    "outage",
 			ID:      o.Model,
@@ -33,24 +36,10 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 		if o.Case != "" {
 			item.Says += " (case " + o.Case + ")"
 		}
+		if o.State == api.OutageFailing {
+			m.noteHarm(&item)
+		}
 		out = append(out, item)
 	}
 	return append(out, m.failovers(got.Models)...), err
-}
-
-// isListedAsOutage reports whether an outage's item already stands for a case.
-func (m *maker) isListedAsOutage(k *api.TriageCase) bool {
-	return slices.ContainsFunc(m.out.Outages, func(o api.Outage) bool { return o.Case == k.ID })
-}
-
-// describeOutageCase makes the item of a case say what has become of its outage.
-func describeOutageCase(item *api.WaitingItem, o *api.Outage) {
-	if o == nil || o.Step == nil {
-		return
-	}
-	item.Says = "Case " + item.ID + ": " + o.Says
-	item.Summary = item.Says
-	item.Title = o.Says
-	item.Step = o.Step
-	item.Action = o.Step.Action
 }

@@ -36,6 +36,8 @@ type maker struct {
 	staff   *api.OperatorList // nil until it is read
 
 	forked []string // gateways that report a fork of the ledger
+
+	harming map[itemKey]bool // the items whose harm is still going on
 }
 
 // read sends a request to the maker's source. After an error, the response is the zero value.
@@ -104,7 +106,6 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		read func() ([]api.WaitingItem, error)
 	}{
 		{"witnesses", m.forks},
-		{"models", m.models},
 		{"probes", m.probes},
 		{"actuators", m.actuators},
 		{"usage sources", m.usageSources},
@@ -124,6 +125,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		{"filings", m.filings},
 		{"notices", m.notices},
 		{"triage cases", m.triage},
+		{"models", m.models}, // after the cases, which stand for most outages
 		{"concerns", m.concerns},
 		{"legal orders and appeals", m.outside},
 		{"monitors", m.listFailingMonitors},
@@ -141,7 +143,8 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		}
 		out.Waiting = append(out.Waiting, items...)
 	}
-	m.order()
+	m.addOwnProblems()
+	m.rankItems()
 	out.Corrections = cs.Corrections
 	if limit > 0 {
 		shorten(out, limit)
@@ -174,43 +177,6 @@ func (m *maker) readCommon() {
 	m.current, err = read(m, ops.Call(ops.GetPlan))
 	if err != nil {
 		m.failed("the plan", err)
-	}
-}
-
-// order adds the gateways, and sorts what waits by urgency.
-func (m *maker) order() {
-	out := m.out
-	gateways := m.gateways()
-	inTrouble := slices.DeleteFunc(slices.Clone(gateways), func(t api.WaitingItem) bool { return !t.Late })
-	out.Waiting = append(out.Waiting, slices.DeleteFunc(gateways, func(t api.WaitingItem) bool { return t.Late })...)
-	slices.SortStableFunc(out.Waiting, func(a, b api.WaitingItem) int { // within a kind: the caller's own first, then overdue ones, then by time
-		switch {
-		case a.Kind != b.Kind:
-			return 0
-		case a.Yours != b.Yours:
-			return first(a.Yours)
-		case a.Late != b.Late:
-			return first(a.Late)
-		case a.Due.IsZero() != b.Due.IsZero():
-			return first(b.Due.IsZero())
-		}
-		return a.Due.Compare(b.Due)
-	})
-	// Problems that keep commands from running come first. Gateways in trouble come after
-	// everything else that cannot wait.
-	at := slices.IndexFunc(out.Waiting, func(t api.WaitingItem) bool {
-		return !slices.Contains([]string{"ledger", "outage", "probe", "actuator", "source", "failover", "restoration", "hold", "backup", "restored"}, t.Kind)
-	})
-	if at < 0 {
-		at = len(out.Waiting)
-	}
-	out.Waiting = slices.Insert(out.Waiting, at, inTrouble...)
-	if out.Cluster.Warning != "" {
-		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning})
-	}
-	out.Waiting = slices.Insert(out.Waiting, 0, m.listFaults()...)
-	if out.Trouble != "" {
-		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: "control", Late: true, Says: out.Trouble})
 	}
 }
 
@@ -307,6 +273,10 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		Title:    "Incident: " + about,
 		Severity: string(i.Severity),
 		Since:    i.OpenedAt,
+		Chore:    i.Status == incident.StatusResolved && i.Again == "",
+	}
+	if i.Again != "" || !i.Status.Contained() && i.InForce == 0 {
+		m.noteHarm(&t)
 	}
 	if i.Kind == incident.Exercise {
 		t.Title = "EXERCISE: " + about

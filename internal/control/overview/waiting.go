@@ -264,6 +264,7 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 				Kind:   "on-call",
 				ID:     g.Duty,
 				Late:   g.Now,
+				Chore:  !g.Now,
 				Says:   words.Gap(g.Whom, g.From, g.To, g.Now, m.now),
 				Action: words.ShowOnCall.With(),
 				Route:  ops.GetOnCall.Spec.RequestLine(),

@@ -24,7 +24,6 @@ import (
 
 const (
 	maxReportDelay = 20 * time.Second // A gateway that is further behind does not delay the verdict.
-	relapseWithin  = 15 * time.Minute // An outage that begins this soon after the previous one shares its case.
 	idleAfter      = time.Hour
 )
 
@@ -99,7 +98,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		m, record := j.models[name], records[name]
 		m.Forget(now)
 		if !record.IsOpen() {
-			err = errors.Join(err, j.beginIfFailing(ctx, name, record, complete))
+			err = errors.Join(err, j.checkWorkingModel(ctx, name, record, complete))
 			continue
 		}
 		figures[name] = m.Measure(record.Figures.From, complete)
@@ -107,7 +106,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 			m.isUntested = true
 		}
 		untested[name] = m.isUntested
-		err = errors.Join(err, j.endIfOver(ctx, record, now))
+		err = errors.Join(err, j.endIfOver(ctx, record, now), j.closeRecoveredCase(ctx, name))
 	}
 	j.fleet.OutageFigures.Store(&figures)
 	j.fleet.Untested.Store(&untested)
@@ -164,6 +163,14 @@ func (j *outageJob) findWorkingModel(name string) *outage.History {
 	return &m.History
 }
 
+// checkWorkingModel looks at a model that has no outage. previous is its last one, if any.
+func (j *outageJob) checkWorkingModel(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
+	if err := j.beginIfFailing(ctx, name, previous, complete); err != nil {
+		return err
+	}
+	return j.closeRecoveredCase(ctx, name)
+}
+
 // beginIfFailing records an outage together with its case, so that a crash leaves neither without the other.
 func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
 	m := j.models[name]
@@ -182,8 +189,11 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 	if !j.Cfg.NoDefaultCases && !j.triggers.NewMatcher()(&m.lastFailure) {
 		began.Signal = m.lastFailure.ID()
 		began.Group = defaultcase.NameOutageGroup(name, start)
-		if previous.Group != "" && start.Sub(previous.EndedAt) < relapseWithin {
+		if j.isRelapse(previous, start) {
 			began.Group = previous.Group
+			if err := j.reopenCase(ctx, previous.Case); err != nil {
+				return err
+			}
 		}
 		signals = append(signals, casework.Incoming{SignalSpec: defaultcase.ExplainOutage(began)})
 	}

@@ -9,7 +9,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
@@ -74,6 +73,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	switch {
 	case !record.IsOpen():
 		describeEnd(v, record)
+		v.Hints = c.suggestSettings(v, figures)
 	case stop == nil && c.isUntested(record.Model):
 		describeWait(v)
 	case stop == nil:
@@ -81,7 +81,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	}
 	if stop != nil {
 		c.describeStop(s, v, stop, figures)
-	} else if !record.IsOpen() && v.Case != "" && (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
+	} else if !record.IsOpen() && v.Case != "" && k.IsOpen() {
 		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
 	}
 	return v
@@ -151,9 +151,6 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 			v.Hints = append(v.Hints, api.Step{Says: "to use " + other + " instead", Action: suggestFailover(v, other)})
 		}
 	}
-	if !failsOver {
-		v.Hints = append(v.Hints, c.suggestSettings(v, figures)...)
-	}
 }
 
 // failsForOtherModels reports whether a model is a fallback that does not fail over itself. The errors that its callers
@@ -193,7 +190,8 @@ func (c *Service) allGatewaysObserve() bool {
 	return found
 }
 
-// suggestSettings returns the hint on automatic failover, if a setting is missing and would help. The caller holds mu.
+// suggestSettings returns the hint on automatic failover, if a setting is missing and would help. It is not shown
+// while callers get errors, because the failover comes first. The caller holds mu.
 func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.Step {
 	missing := figures.ListMissingSettings(c.listFailoverSettings(v.Model))
 	if len(missing) == 0 {
@@ -240,7 +238,7 @@ func suggestFailover(v *api.Outage, fallback string) *words.Action {
 	if v.Incident != "" {
 		args = append(args, "--incident", v.Incident)
 	}
-	return words.Stop.With(append(args, "--reason", v.SuggestReason(), "--preview")...)
+	return words.Stop.With(append(args, "--reason", v.SuggestReason())...)
 }
 
 // listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
@@ -285,11 +283,20 @@ func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record
 		return
 	}
 	v.State = cmp.Or(v.State, api.OutageStopped)
-	v.Says = cmp.Or(v.Says, v.Model+" is stopped by "+stop.ID+", so Andon cannot see whether provider "+v.Provider+" has recovered")
+	v.Says = cmp.Or(v.Says, c.describeDiversion(s, v.Model, stop)+", so Andon cannot see whether provider "+v.Provider+" has recovered")
 	v.Step = &api.Step{
 		Says:   "when the provider is back, restore the model in stages. The first stage tests it",
 		Action: words.Restore.On(stop.ID, "--preview"),
 	}
+}
+
+// describeDiversion says what a stop has done with a model's requests.
+func (c *Service) describeDiversion(s *state.State, model string, stop *state.Record) string {
+	fallback := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[model].Fallback)
+	if fallback == "" || fallback == correction.NoFallback || c.allGatewaysObserve() || c.FindStop(s, nil, fallback) != nil {
+		return model + " is stopped by " + stop.ID
+	}
+	return model + " failed over to " + fallback + " (" + stop.ID + ")"
 }
 
 // describeWithdrawal describes a stopped model that is not expected to return.

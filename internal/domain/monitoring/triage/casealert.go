@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/trigger"
 )
 
@@ -56,8 +57,11 @@ func (s *State) listMessagesForCase(b *incident.Book, m incident.Meta, e inciden
 	if k == nil || k.Exercise || s.Muted(m.Seq) {
 		return nil
 	}
+	if m.Actor == "control" && (e.Type() == "triage.closed" || e.Type() == "triage.reopened") {
+		return nil // The entries of the outage itself alert about its end and about a relapse.
+	}
 	if isTriageEvent(e) {
-		if NeverAlerts(b, k) {
+		if NeverAlerts(b, k) || paged.Value(&s.lateVerdicts, m.Seq) {
 			return nil
 		}
 		return []Message{{Event: EventCase, Key: k.ID, Text: "Case " + k.ID + " was triaged by " + actor + ".", Over: true}}

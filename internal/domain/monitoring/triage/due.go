@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
@@ -102,10 +103,12 @@ func (s *State) buildDueAlert(situation *Situation, cs *caseState) *Told {
 		if cs.isRecurrenceDue(situation, k, &tally) {
 			why = append(why, WhyAgain)
 		}
-		if signals >= cs.nextTenfold {
+		// An agent that makes more calls or switches its model is still one problem, with the same remedy.
+		canGrow := !defaultcase.IsAgentGroup(k.Key.Group) || defaultcase.IsSharedGroup(k.Key.Group)
+		if canGrow && signals >= cs.nextTenfold {
 			why = append(why, WhyTenfold)
 		}
-		if breadth > cs.breadth &&
+		if canGrow && breadth > cs.breadth &&
 			(len(why) > 0 || cs.widerAlerts < immediateWiderAlerts || situation.Now.Sub(cs.widerAt) >= widerAlertInterval) {
 			why = append(why, WhyWider)
 		}

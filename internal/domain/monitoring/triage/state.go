@@ -21,6 +21,7 @@ type State struct {
 	unendedMutes []*Mute               // The ledger has not recorded the end of these mutes.
 	firstSeen    map[fieldValue]time.Time
 	mutedEntries paged.Map[uint64, bool]     // A mute suppressed the alerts of these entries.
+	lateVerdicts paged.Map[uint64, bool]     // These entries judged a case that had closed itself, whose alert was already over.
 	endedPages   paged.Map[uint64, []string] // endedPages holds the keys of the pages that each entry ended.
 	endedAlerts  paged.Map[uint64, []string] // endedAlerts holds the unattended cases whose alerts each entry ended.
 
@@ -73,12 +74,14 @@ type caseState struct {
 	messages      int
 	recurrence    recurrence
 
-	unattended bool     // See opensUnattended.
-	openPages  []string // openPages holds the keys of the pages that have not ended.
-	pageCount  int
-	lastPage   Page
-	pagedAt    time.Time
-	pagedLevel incident.Severity
+	closedItself bool
+	isKeptOpen   bool     // An operator has reopened the case.
+	unattended   bool     // See opensUnattended.
+	openPages    []string // openPages holds the keys of the pages that have not ended.
+	pageCount    int
+	lastPage     Page
+	pagedAt      time.Time
+	pagedLevel   incident.Severity
 
 	verdict    incident.Verdict
 	ratedKinds []Kind // The verdict counts for the case's kinds, and for the result of findDetector.
@@ -122,6 +125,10 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		paged.Set(&s.cases, k.ID, cs)
 	}
 	cs.unattended = cs.unattended && !isTriageEvent(e) // Triage ends the case's alert.
+	if cs.closedItself && isTriageEvent(e) {
+		paged.Set(&s.lateVerdicts, m.Seq, new(true))
+	}
+	cs.closedItself = k.HasClosedItself()
 	switch e := e.(type) {
 	case *incident.SignalReceived:
 		cs.detectRecurrence(b, k, signal, false, m)
@@ -141,6 +148,13 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	case *incident.CaseAssessed:
 		cs.level = cmp.Or(e.Severity, cs.level)
 		s.acknowledgePages(cs, m)
+	case *incident.CaseReopened:
+		s.acknowledgePages(cs, m)
+		if k.Status == incident.CaseNew { // A relapse pages like a new outage.
+			cs.pendingReason = WhyOpened
+		} else {
+			cs.isKeptOpen = true
+		}
 	default:
 		s.acknowledgePages(cs, m)
 	}
@@ -286,6 +300,12 @@ func isNeedToKnow(m *incident.Marking) bool { return m != nil && m.Need != nil }
 
 // Muted reports whether a mute suppressed the alert about the signal in a ledger entry.
 func (s *State) Muted(entry uint64) bool { return paged.Value(&s.mutedEntries, entry) }
+
+// IsKeptOpen reports whether an operator has reopened a case, which then no longer closes itself.
+func (s *State) IsKeptOpen(caseID string) bool {
+	cs := paged.Get(&s.cases, caseID)
+	return cs != nil && cs.isKeptOpen
+}
 
 // Kinds returns the types and sources of a case's signals, or nil for an exercise. The caller must not change them.
 func (s *State) Kinds(caseID string) []Kind {

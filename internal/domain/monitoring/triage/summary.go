@@ -53,7 +53,9 @@ func LabelAction(action *words.Action) string {
 }
 
 func labelStop(args []string) string {
-	isSession := func(arg string) bool { return arg == "--session" || strings.HasPrefix(arg, "--session=") }
+	isSession := func(arg string) bool {
+		return arg == "--session" || strings.HasPrefix(strings.TrimPrefix(arg, "--"), "session=")
+	}
 	if slices.ContainsFunc(args, isSession) { // This comes first, because a caller can name a session "--fallback".
 		return "Stop this agent"
 	}
