@@ -23,6 +23,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/control"
+	"andon/internal/control/monitoring/alerts"
 	"andon/internal/gateway"
 	"andon/internal/gateway/cloudauth"
 	"andon/internal/gateway/follow"
@@ -67,8 +68,9 @@ type App struct {
 	dev           bool         // it is that of `make run`
 	beforeGateway func() error // runs after the control plane has started and before the gateway starts
 
-	holdRebuild <-chan struct{} // for tests: the state counts as being rebuilt until this is closed
-	patience    time.Duration   // for tests: replaces outagePatience
+	holdRebuild <-chan struct{}     // for tests: the state counts as being rebuilt until this is closed
+	patience    time.Duration       // for tests: replaces outagePatience
+	outages     *alerts.OutageWatch // nil without a control plane
 
 	controlFailed atomic.Bool // whether missing is set, for other goroutines
 

@@ -138,7 +138,8 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 	cc.Actuators = a.cfg.Control.Actuators
 	cc.UsageSources = a.cfg.Control.ListUsageSources()
 	cc.Alerts, cc.URL = a.cfg.Control.Endpoints(), strings.TrimRight(a.cfg.Control.URL, "/")
-	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
+	cc.Notices = a.cfg.Notices()
+	if a.usesSimMail() {
 		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
 			return cc, err
 		}
@@ -157,6 +158,21 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL, ReportForm: a.reportFormURL})
 	})
 	return cc, nil
+}
+
+// usesSimMail reports whether notices go to a simulated mail server.
+func (a *App) usesSimMail() bool { return a.dev && a.cfg.Notices().Mail == nil }
+
+// reconfigureControl gives a running control plane the settings that a reload can change.
+func (a *App) reconfigureControl(c *control.Control) {
+	c.Configure(a.models(), a.upstreamNames())
+	c.ConfigureAlerts(a.cfg.Control.Endpoints())
+	if a.usesSimMail() {
+		return
+	}
+	if err := c.ConfigureMail(a.cfg.Notices().Mail); err != nil {
+		a.log.Error("cannot use the new mail server, so notices still go to the previous one", "error", err)
+	}
 }
 
 // startBus connects to the external bus, or to the embedded one, which it starts if necessary.

@@ -98,8 +98,16 @@ func (a *App) findStartFailure(context.Context) alerts.Outage {
 
 // watchOutages sends alerts about the outages that find returns, until the App stops.
 func (a *App) watchOutages(ctx context.Context, find func(context.Context) alerts.Outage) {
-	watch := &alerts.OutageWatch{Endpoints: a.cfg.Control.Endpoints(), Find: find, Patience: cmp.Or(a.patience, outagePatience),
-		Notes: store.Dir(filepath.Dir(a.cfg.Layout().StateCache())), Log: a.log}
+	watch := &alerts.OutageWatch{
+		Find:     find,
+		Patience: cmp.Or(a.patience, outagePatience),
+		Data:     store.Dir(a.cfg.Data),
+		Notes:    store.Dir(filepath.Dir(a.cfg.Layout().StateCache())),
+		Private:  a.cfg.Notices().Private,
+		Log:      a.log,
+	}
+	watch.Configure(a.cfg.Control.Endpoints())
+	a.outages = watch
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan struct{})
 	go func() {

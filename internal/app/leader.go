@@ -100,8 +100,8 @@ func (n *node) beginTerm(ctx context.Context, term *postgres.Term) (err error) {
 		return err
 	}
 	a.admits.Store(l.control)
-	if latest := (&App{cfg: n.cfg.Load()}); latest.cfg != l.cfg { // a reload came in between
-		l.control.Configure(latest.models(), latest.upstreamNames())
+	if latest := (&App{cfg: n.cfg.Load(), log: a.log, dev: a.dev}); latest.cfg != l.cfg { // a reload came in between
+		latest.reconfigureControl(l.control)
 	}
 	if a.server != nil {
 		a.server.SetStandby(false)
@@ -138,6 +138,11 @@ func (n *node) configureTerm(ctx context.Context, l *leadership, interim bool) (
 	cc.Log, cc.LedgerKey, cc.Rekeyed, cc.State = record, vkey, rekeyed, n.state
 	cc.Bus, cc.Store, cc.OpenSigner, cc.Pseudonyms = l.bus, l.store, l.openSigner, n.app.pseudonyms
 	cc.Models, cc.UpstreamNames = l.models(), l.upstreamNames()
+	cc.Alerts = l.cfg.Control.Endpoints()
+	cc.LocalStore = store.Dir(l.cfg.Data)
+	if !l.usesSimMail() {
+		cc.Notices.Mail = l.cfg.Notices().Mail
+	}
 	cc.Term, cc.Leading, cc.Nodes = l.term.Number, l.term.Valid, func() []core.Node { return l.addActuators(n.listNodes()) }
 	cc.WaitReplicated, cc.VerifyLedger = l.term.WaitReplicated, n.db.VerifyLedger
 	cc.Beside = func(gateway string) bool { _, ok := l.beside.Load(gateway); return ok }

@@ -124,8 +124,8 @@ func hangups(ctx context.Context, ended func()) <-chan os.Signal {
 }
 
 // reload reads the configuration again and puts in effect what can change while the process runs:
-// providers, models, prices, detectors, the links in refusals, and certificates. After an error nothing
-// has changed. It runs on the goroutine that starts parts.
+// providers, models, prices, detectors, the links in refusals, alert destinations, the mail server and certificates.
+// After an error nothing has changed. It runs on the goroutine that starts parts.
 func (a *App) reload(ctx context.Context, variables map[string]string) (out running.Reloaded, err error) {
 	next, err := a.loaded.Again(variables)
 	if err != nil {
@@ -180,11 +180,16 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	g, n := &a.cfg.Gateway, &next.Gateway
 	g.Upstreams, g.Models, g.Detectors = n.Upstreams, n.Models, n.Detectors
 	a.cfg.AdoptPrices(next)
+	a.cfg.Control.Alerts = next.Control.Alerts
+	a.cfg.Control.Notices.SMTP = next.Control.Notices.SMTP
+	if a.outages != nil {
+		a.outages.Configure(a.cfg.Control.Endpoints())
+	}
 	if a.node != nil {
 		a.node.reconfigure()
 	}
 	if c := a.admits.Load(); c != nil {
-		c.Configure(a.models(), a.upstreamNames())
+		a.reconfigureControl(c)
 	}
 	out = running.Reloaded{Changed: []string{}, Restart: []string{}, Warnings: []string{}}
 	for _, path := range a.loaded.Changed(next) {
@@ -224,7 +229,7 @@ func (a *App) concerns(path string) bool {
 
 // live reports whether a reload puts a change of a setting in effect.
 func live(path string, certificates map[string]*credential.Files) bool {
-	for _, list := range []string{"gateway.upstreams.", "gateway.models.", "gateway.detectors."} {
+	for _, list := range []string{"gateway.upstreams.", "gateway.models.", "gateway.detectors.", "control.alerts.", "control.notices.smtp."} {
 		if strings.HasPrefix(path, list) {
 			return true
 		}

@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/app/transfer"
 	"andon/internal/control/core"
+	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/platform/trust"
 	"andon/internal/lib/postgres"
 	"andon/internal/lib/store"
@@ -230,12 +231,12 @@ func (n *node) unregister(ctx context.Context) {
 
 // copyFiles keeps on this machine what local commands need, and what a start without the database needs.
 func (n *node) copyFiles(files store.Store) error {
-	public := []string{operatorTokenFile, "ledger.pub", "ledger.key.pub"}
-	found, err := files.ReadMany(slices.Concat(public, authorityFiles))
+	copied := []string{operatorTokenFile, "ledger.pub", "ledger.key.pub", alerts.DestinationsFile}
+	found, err := files.ReadMany(slices.Concat(copied, authorityFiles))
 	if err != nil {
 		return err
 	}
-	for _, name := range public {
+	for _, name := range copied {
 		if len(found[name]) > 0 {
 			err = errors.Join(err, store.WriteIfChanged(store.Dir(n.cfg.Load().Data), name, found[name]))
 		}

@@ -117,6 +117,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.fleet, c.preview)
+	c.alerts.SummarizeCase = c.casework.SummarizeCase
 	c.alerts.ListUnreachable = c.notices.ListUnreachable
 	c.readiness.ObservePaging = c.alerts.ObservePaging
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL

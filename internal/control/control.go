@@ -181,10 +181,6 @@ func (c *Control) Start(ctx context.Context) error {
 	for _, w := range c.audit.Outside {
 		c.Service("outside witness", func(ctx context.Context) { c.audit.Submit(ctx, w) })
 	}
-	for _, e := range c.alerts.Alerts.Ends {
-		c.Service("alerts", func(ctx context.Context) { c.alerts.Deliver(ctx, e) })
-		c.Service("alerts about the disk", func(ctx context.Context) { c.alerts.WatchStorage(ctx, e) })
-	}
 	var revision uint64
 	var entries uint64
 	c.View(func(s *state.State) {

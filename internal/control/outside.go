@@ -15,6 +15,8 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/recovery/appeals"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
+	"andon/internal/domain/execution/delivery/channel"
 	"andon/order"
 )
 
@@ -43,6 +45,14 @@ func (c *Control) Configure(models []api.Model, upstreamNames map[string][]strin
 		c.Cfg.UpstreamNames = upstreamNames
 	})
 }
+
+// ConfigureAlerts replaces the alert destinations of the configuration file. They must be valid.
+func (c *Control) ConfigureAlerts(destinations []controlconfig.AlertEndpoint) {
+	c.alerts.Configure(destinations)
+}
+
+// ConfigureMail replaces the mail server for notices. With nil, no mail is sent.
+func (c *Control) ConfigureMail(server *channel.SMTP) error { return c.notices.ConfigureMail(server) }
 
 // TokenValid reports whether a token is an operator's valid token.
 func (c *Control) TokenValid(token string) bool { return c.operators.TokenValid(token) }

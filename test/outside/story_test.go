@@ -30,6 +30,7 @@ var stories = []story{
 	{"subagents share their session's cap", (*scene).playSubagentCap},
 	{"a gateway is frozen during a stop", (*scene).playFrozenGateway},
 	{"a backup from before a stop is restored", (*scene).playRestoredBackup},
+	{"a hundred cases open at once", (*scene).playAlertFlood},
 }
 
 // A scene is the installation of a story: two gateways with a proxy and agent hooks, one model and one API key.

@@ -2,8 +2,10 @@ package config
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 
+	"andon/api"
 	"andon/internal/domain/controlconfig"
 )
 
@@ -11,7 +13,14 @@ import (
 func (c *Control) Endpoints() []controlconfig.AlertEndpoint {
 	var out []controlconfig.AlertEndpoint
 	for _, a := range c.Alerts {
-		out = append(out, controlconfig.AlertEndpoint{Name: a.Name, URL: a.URL, Secret: a.Secret, Events: a.Events})
+		out = append(out, controlconfig.AlertEndpoint{
+			Name:    a.Name,
+			Kind:    api.AlertKind(a.Kind),
+			URL:     a.URL,
+			Secret:  a.Secret,
+			Events:  a.Events,
+			Details: a.Details,
+		})
 	}
 	return out
 }
@@ -26,4 +35,22 @@ func (k *checker) alerts() {
 // alertSecret reports whether the value at a path is the secret of an alert endpoint.
 func alertSecret(path string) bool {
 	return strings.HasPrefix(path, "control.alerts[") && strings.HasSuffix(path, ".secret")
+}
+
+// isAlertURL reports whether the value at a path is the URL of an alert destination.
+func isAlertURL(path string) bool {
+	return strings.HasPrefix(path, "control.alerts[") && strings.HasSuffix(path, ".url")
+}
+
+// redactAlertURL keeps only the scheme and the host, because the rest of a chat's URL is its secret.
+func redactAlertURL(value string) string {
+	u, err := url.Parse(value)
+	if err != nil || u.Host == "" {
+		return hidden
+	}
+	origin := u.Scheme + "://" + u.Host
+	if strings.TrimSuffix(value, "/") == origin {
+		return value
+	}
+	return origin + "/" + hidden
 }

@@ -141,7 +141,7 @@ type Control struct {
 	// External witness servers that cosign the audit log, so that others can detect a rewritten history. By
 	// default, only your gateways cosign it.
 	Witnesses []Witness `yaml:"witnesses"`
-	// Up to 16 webhooks that receive alerts. Add one to page your team, for example when a model is stopped.
+	// Up to 16 destinations for alerts, such as Slack or PagerDuty. `andon alerts create` adds one without this file.
 	Alerts []Alert `yaml:"alerts"`
 	// Up to 100 switches for things that gateways cannot stop, such as a model server or a product feature.
 	Actuators []driver.Settings `yaml:"actuators"`
@@ -150,8 +150,8 @@ type Control struct {
 	UsageSources []UsageSource `yaml:"usage_sources"`
 	// How Andon delivers incident notices to the contacts in your plan.
 	Notices Notices `yaml:"notices"`
-	// The private networks that Andon may connect to for addresses in the plan. Set it if a contact's webhook is on
-	// your internal network. Loopback is always allowed.
+	// The private networks that Andon may connect to for addresses in the plan and in `andon alerts create`. Set it if
+	// such a webhook is on your internal network. Loopback is always allowed.
 	PrivateNetworks []string `yaml:"private_networks"`
 	// The secrets that verify safety webhooks from providers. Set them to receive those webhooks as signals.
 	Webhooks Webhooks `yaml:"webhooks"`
@@ -194,18 +194,23 @@ type Triggers struct {
 	Memory settings.Size `yaml:"memory"`
 }
 
-// Alert is a webhook that gets alerts.
+// Alert is a destination for alerts.
 type Alert struct {
-	// The webhook's name in `andon config alerts`. The default is the host of `url`.
+	// The destination's name in `andon alerts`. The default is the host of `url`.
 	Name string `yaml:"name"`
-	// The webhook's `https://` URL. You can use `http://` only for a loopback address.
+	// The service that gets the alerts: `webhook`, `slack`, `pagerduty` or `teams`. The default is `webhook`.
+	Kind string `yaml:"kind"`
+	// The `https://` URL to post to. You can use `http://` only for a loopback address. For `pagerduty`, the default
+	// is PagerDuty's Events API.
 	URL string `yaml:"url"`
-	// The secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. Give the receiver the
-	// same secret, so that it can verify them.
+	// For a webhook, the secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. For
+	// `pagerduty`, the routing key. For `slack` and `teams`, you can put the URL here instead of in `url`.
 	Secret string `yaml:"secret"`
-	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events
-	// except `correction`, which includes the scope of each correction.
+	// The events to send, such as `case` and `pull` (a hard stop). By default, a webhook gets all except `correction`,
+	// a chat gets those that a person should act on, and PagerDuty gets those that are worth a page.
 	Events []string `yaml:"events"`
+	// Whether alerts about cases may name organizations, users and titles. A marked case never has these details.
+	Details bool `yaml:"details"`
 }
 
 // Witness is an outside witness of the ledger, which speaks C2SP tlog-witness.

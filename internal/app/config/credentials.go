@@ -18,6 +18,7 @@ func (c *Config) trim() {
 	}
 	for i := range c.Control.Alerts {
 		c.Control.Alerts[i].Secret = strings.TrimSpace(c.Control.Alerts[i].Secret)
+		c.Control.Alerts[i].URL = strings.TrimSpace(c.Control.Alerts[i].URL)
 	}
 	for _, secrets := range c.Control.Webhooks.byProvider() {
 		for i := range secrets {

@@ -42,6 +42,9 @@ func Redact(path, value string) string {
 	if path == "control.bus_client.password" || path == "gateway.guardrail.key" || path == "gateway.record.transcripts.key" || path == formerTranscriptKeys {
 		return hidden
 	}
+	if isAlertURL(path) {
+		return redactAlertURL(value)
+	}
 	if isActuatorSetting(path) {
 		return redactActuator(path, value)
 	}

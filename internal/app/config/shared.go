@@ -11,6 +11,7 @@ import (
 type Placement uint8
 
 // The placements. A public key or certificate has both, because commands on the same machine read a local copy.
+// So have the alert destinations, which are needed while the database is down.
 const (
 	Shared Placement = 1 << iota // in the store, because the next leader needs it
 	Local                        // in the data folder of each node
@@ -24,10 +25,10 @@ func PlacementOf(name string) Placement {
 		return Local
 	}
 	switch top {
-	case "ca.crt", "ledger.pub", "ledger.key.pub":
+	case "ca.crt", "ledger.pub", "ledger.key.pub", "alert-destinations.json":
 		return Shared | Local
 	case "ca", "ca.next", "ca.seed", "ledger.key", "order.key", "keys", "fingerprints.key", "status-page.key", "peer.key", "peers", "model-versions.json", "seen-scopes.json",
-		"people.json", "alerts.json", "alert-health.json", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
+		"people.json", "alerts.json", "alert-health.json", "open-alerts", "agent-sessions.jsonl", "limit-counts.jsonl", "lists", "attachments", "evidence", "signals", "notices", "blocked-prompts":
 		return Shared
 	case "cache", "gateway", "status-page", "running.json", "order.anchor", "operator.token", "readmit", "place", "restored",
 		"node.json", "checkpoint", "migrated", "handover", "dev.json", "emergency.key", "last-backup":

@@ -1,6 +1,7 @@
 package controlconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -10,18 +11,58 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/webhook"
 )
 
-// AlertEndpoint is a URL that alerts are sent to, as Standard Webhooks 1.0.
+// AlertEndpoint is a destination for alerts. Those that administrators add are stored in this form.
 type AlertEndpoint struct {
-	Name   string   // unique; "": the host of URL
-	URL    string   // https://…, or http:// on a loopback address
-	Secret string   // whsec_ and 24 to 64 bytes in base64; signs each alert
-	Events []string // of package alertevent; none: alertevent.Default
+	Name    string        `json:"name"`             // unique; "": the host of URL
+	Kind    api.AlertKind `json:"kind"`             // "": a webhook
+	URL     string        `json:"url,omitempty"`    // https://…, or http:// on a loopback address
+	Secret  string        `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or a chat's URL
+	Events  []string      `json:"events,omitempty"` // of package alertevent; none: the default of the kind
+	Details bool          `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
+
+	// ID is that of the entry in the audit log. It is "" for a destination in the configuration file.
+	ID string `json:"id"`
+}
+
+// WithDefaults returns the destination with its name, kind, URL and events filled in.
+func (e AlertEndpoint) WithDefaults() AlertEndpoint {
+	e.Name = e.Label()
+	e.Kind = cmp.Or(e.Kind, api.AlertWebhook)
+	e.URL = e.findURL()
+	switch {
+	case len(e.Events) > 0:
+	case e.IsChat():
+		e.Events = alertevent.ForChats
+	case e.Kind == api.AlertPagerDuty:
+		e.Events = alertevent.ForPagers
+	default:
+		e.Events = alertevent.Default
+	}
+	return e
+}
+
+// IsChat reports whether people read the destination's messages in a chat.
+func (e *AlertEndpoint) IsChat() bool { return e.Kind == api.AlertSlack || e.Kind == api.AlertTeams }
+
+// IsConfigured reports whether the destination comes from the configuration file.
+func (e *AlertEndpoint) IsConfigured() bool { return e.ID == "" }
+
+func (e *AlertEndpoint) findURL() string {
+	switch {
+	case e.IsChat():
+		return cmp.Or(e.URL, e.Secret)
+	case e.Kind == api.AlertPagerDuty:
+		return cmp.Or(e.URL, channel.PagerDutyURL)
+	}
+	return e.URL
 }
 
 // Label returns the endpoint's name, or the host of its URL.
@@ -29,7 +70,7 @@ func (e *AlertEndpoint) Label() string {
 	if e.Name != "" {
 		return e.Name
 	}
-	u, err := url.Parse(e.URL)
+	u, err := url.Parse(e.findURL())
 	if err != nil {
 		return ""
 	}
@@ -39,7 +80,7 @@ func (e *AlertEndpoint) Label() string {
 // Address returns the endpoint's URL, checked. Plain HTTP is allowed on loopback addresses
 // only.
 func (e *AlertEndpoint) Address() (*url.URL, error) {
-	u, err := url.Parse(e.URL)
+	u, err := url.Parse(e.findURL())
 	switch {
 	case err != nil || u.Host == "" || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
 		return nil, errors.New("must be an https:// URL, or an http:// URL on a loopback address")
@@ -56,8 +97,23 @@ func (e *AlertEndpoint) Address() (*url.URL, error) {
 	return u, nil
 }
 
-// Key returns the secret's bytes.
-func (e *AlertEndpoint) Key() ([]byte, error) { return webhook.ParseSecret(e.Secret) }
+// checkSecret returns what is wrong with the secret, without repeating it.
+func (e *AlertEndpoint) checkSecret() error {
+	switch {
+	case e.IsChat():
+		if e.Secret != "" && e.Secret != e.findURL() {
+			return errors.New("must be left out if url is set, because a chat's only secret is its URL")
+		}
+		return nil
+	case e.Kind == api.AlertPagerDuty:
+		if e.Secret == "" || strings.ContainsFunc(e.Secret, isInvisible) {
+			return errors.New("must be the routing key of an Events API v2 integration in PagerDuty, and nothing else")
+		}
+		return nil
+	}
+	_, err := webhook.ParseSecret(e.Secret)
+	return err
+}
 
 // MaxAlerts is the largest number of endpoints.
 const MaxAlerts = 16
@@ -65,7 +121,7 @@ const MaxAlerts = 16
 // AlertFault is an error in the configuration of an endpoint.
 type AlertFault struct {
 	Index   int
-	Field   string // url, secret, events, name
+	Field   string // kind, url, secret, events, name
 	Detail  string // never contains the secret
 	Allowed []string
 }
@@ -82,15 +138,21 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		fail := func(field, detail string, allowed ...string) {
 			faults = append(faults, AlertFault{Index: i, Field: field, Detail: detail, Allowed: allowed})
 		}
+		if endpoint.Kind != "" && !slices.Contains(api.AlertKinds, endpoint.Kind) {
+			fail("kind", "must be a kind of destination that Andon can send alerts to", slicesx.Strings(api.AlertKinds)...)
+			continue
+		}
 		if _, err := endpoint.Address(); err != nil {
 			fail("url", err.Error())
 		}
-		if _, err := endpoint.Key(); err != nil {
+		if err := endpoint.checkSecret(); err != nil {
 			fail("secret", err.Error())
 		}
 		for _, event := range endpoint.Events {
 			if !slices.Contains(knownEvents, event) {
 				fail("events", strconv.Quote(api.Short(event))+" is not an event that Andon sends alerts for", knownEvents...)
+			} else if endpoint.Kind == api.AlertPagerDuty && !slices.Contains(alertevent.Resolvable, event) {
+				fail("events", strconv.Quote(event)+" does not always have an end, so its alerts would stay open in PagerDuty", alertevent.Resolvable...)
 			}
 		}
 		name := endpoint.Label()
@@ -110,6 +172,7 @@ func isEndpointName(name string) bool {
 	if name == "" || name == "." || name == ".." || len(name) > 64 {
 		return false
 	}
-	isInvisible := func(r rune) bool { return r <= ' ' || r > '~' }
 	return !strings.ContainsFunc(name, isInvisible) && !strings.ContainsAny(name, "/%?#")
 }
+
+func isInvisible(r rune) bool { return r <= ' ' || r > '~' }

@@ -11,6 +11,7 @@ import (
 // Paths at which the sink stands in for other services. Their messages are not signed.
 const (
 	SlackPath     = "/slack"      // and all below it
+	TeamsPath     = "/teams"      // and all below it
 	PagerDutyPath = "/v2/enqueue" // Events API v2
 )
 
@@ -27,6 +28,9 @@ func (s *Sink) check(r *http.Request, payload []byte, q *Request) (success int, 
 			Source   string `json:"source"`
 			Severity string `json:"severity"`
 		} `json:"payload"`
+		Attachments []struct {
+			ContentType string `json:"contentType"`
+		} `json:"attachments"`
 	}
 	unread := json.Unmarshal(payload, &m)
 	switch path := r.URL.Path; {
@@ -35,6 +39,12 @@ func (s *Sink) check(r *http.Request, payload []byte, q *Request) (success int, 
 			err = errors.New("the payload has no text")
 		}
 		return http.StatusOK, err
+	case path == TeamsPath || strings.HasPrefix(path, TeamsPath+"/"):
+		q.Type = "teams"
+		if m.Type != "message" || len(m.Attachments) == 0 || m.Attachments[0].ContentType != "application/vnd.microsoft.card.adaptive" {
+			err = errors.New("the payload is not a message with an Adaptive Card")
+		}
+		return http.StatusAccepted, err
 	case path == PagerDutyPath:
 		switch q.Type = "pagerduty." + m.Action; {
 		case m.RoutingKey == "":

@@ -1,5 +1,5 @@
 // Package sink is a simulated receiver of webhooks (Standard Webhooks 1.0), of Slack's incoming
-// webhooks and of PagerDuty's events, for development, demos and tests.
+// webhooks, of Teams' cards and of PagerDuty's events, for development, demos and tests.
 //
 // It verifies messages by the specification, without any code of the sender. It keeps the last
 // messages in memory, including those that it refuses, and lists them at GET /_sink/requests.
@@ -55,6 +55,7 @@ type Answer struct {
 	Status     int    `json:"status"`                // default 204
 	RetryAfter string `json:"retry_after,omitempty"` // value of the header Retry-After
 	Location   string `json:"location,omitempty"`    // value of the header Location
+	Body       string `json:"body,omitempty"`        // the explanation of a refusal
 	Delay      int    `json:"delay_ms,omitempty"`    // delay of the response, at most a minute
 	Times      int    `json:"times,omitempty"`       // number of messages that get this answer, then the default again; 0: all
 }
@@ -214,6 +215,11 @@ func (s *Sink) take(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	w.WriteHeader(q.Status)
+	if q.Status >= http.StatusBadRequest {
+		io.WriteString(w, cmp.Or(a.Body, q.Fault))
+	} else if q.Type == "slack" {
+		io.WriteString(w, cmp.Or(a.Body, "ok"))
+	}
 }
 
 func (s *Sink) keep(q Request) {

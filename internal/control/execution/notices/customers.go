@@ -97,7 +97,7 @@ func (c *Service) describeCustomerContact(s *state.State, k *notice.CustomerCont
 		CreatedAt:       k.CreatedAt,
 		CreatedBy:       s.NameOf(k.CreatedBy),
 		DeletedAt:       k.DeletedAt,
-		NeedsMailServer: c.sender.Mail == nil,
+		NeedsMailServer: c.sender.Load().Mail == nil,
 	}
 	if _, erased := s.Witness.Erased[k.Commitment]; !erased {
 		v.Personal = k.Commitment

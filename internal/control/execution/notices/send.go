@@ -80,7 +80,7 @@ func (c *Service) runResults(ctx context.Context) {
 		c.complain("cannot write the delivery totals of notices to the audit log and will retry", c.settle(ctx))
 	})
 	c.complain("cannot save delivery results, so some notices will be sent again after a restart", c.outbox.Close())
-	c.sender.HTTP.CloseIdleConnections()
+	c.sender.Load().HTTP.CloseIdleConnections()
 }
 
 func (c *Service) settle(ctx context.Context) error {
@@ -114,7 +114,7 @@ func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *c
 	case ch.Secret == "" && ch.Kind == channel.Webhook:
 		to.Secret = c.outbox.Secret(contact)
 	}
-	return to, c.sender.Cannot(to)
+	return to, c.sender.Load().Cannot(to)
 }
 
 // Failing returns how many addresses have a notice waiting after a failed attempt.
@@ -147,7 +147,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 			return
 		}
 		subject, text := c.filled(written, &a.To.Party)
-		err = c.sender.Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent, OnSlow: a.OnSlow,
+		err = c.sender.Load().Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent, OnSlow: a.OnSlow,
 			Notice: n.ID, Kind: n.Kind, Thread: c.outbox.Thread(n, &a.To.Party), Incident: n.Incident, Contact: a.To.Contact, Subject: subject, Text: text,
 			Models: c.redactModels(n, a.To), Corrections: n.Corrections, NextUpdate: n.NextUpdate, Exercise: n.Exercise,
 			AckURL: cmp.Or(c.Cfg.Notices.URL, c.alerts.Base()) + ops.ShowNoticeToRecipient.Spec.URL(c.outbox.Token(delivery.AckLink, n, a.Place))})
@@ -162,14 +162,14 @@ func (c *Service) awaitsMailServer(kind string, to *thread.Recipient) bool {
 		return false
 	}
 	ch := &to.Channels[0]
-	return ch.Kind == channel.Email && c.sender.Mail == nil && ch.Address != "" && !c.isRemovedChannel(ch)
+	return ch.Kind == channel.Email && c.sender.Load().Mail == nil && ch.Address != "" && !c.isRemovedChannel(ch)
 }
 
 // resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
 // open does no harm.
 func (c *Service) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
 	if target, unusable := c.target(to.Contact, on); unusable == nil {
-		c.complain("cannot resolve the PagerDuty alert that a test notice opened", c.sender.Send(c.Lifetime, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
+		c.complain("cannot resolve the PagerDuty alert that a test notice opened", c.sender.Load().Send(c.Lifetime, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -38,8 +39,8 @@ type Service struct {
 	alerts  *alerts.Service
 	fleet   *fleet.Service
 	preview *preview.Service
-	outbox  *delivery.Outbox // nil: notices are not configured
-	sender  channel.Sender
+	outbox  *delivery.Outbox               // nil: notices are not configured
+	sender  atomic.Pointer[channel.Sender] // replaced when the mail server changes
 	plans   directories
 	records records
 
@@ -56,7 +57,29 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, alerts *alerts.Service, fleet *fleet.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, alerts: alerts, fleet: fleet, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
+	service := &Service{Core: c, alerts: alerts, fleet: fleet, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
+	client := egress.Policy{Private: c.Cfg.Notices.Private}.Client(channel.Timeout)
+	service.sender.Store(&channel.Sender{HTTP: client, Now: c.Cfg.Now})
+	return service
+}
+
+// ConfigureMail replaces the mail server, also for the notices that are waiting. With nil, no mail is sent.
+func (c *Service) ConfigureMail(server *channel.SMTP) error {
+	sender := *c.sender.Load()
+	previous := sender.Mail
+	sender.Mail = nil
+	if server != nil {
+		mailer, err := channel.NewMailer(*server)
+		if err != nil {
+			return fmt.Errorf("control.notices.smtp.%w", err)
+		}
+		if previous != nil && previous.SMTP == mailer.SMTP {
+			return nil // Only the previous mailer has the newest OAuth refresh token.
+		}
+		sender.Mail = mailer
+	}
+	c.sender.Store(&sender)
+	return nil
 }
 
 // Open opens the outbox, after the ledger was read.
@@ -65,11 +88,8 @@ func (c *Service) Open() (err error) {
 	if !cfg.Enabled {
 		return nil
 	}
-	c.sender = channel.Sender{HTTP: egress.Policy{Private: cfg.Private}.Client(channel.Timeout), Now: c.Cfg.Now}
-	if cfg.Mail != nil {
-		if c.sender.Mail, err = channel.NewMailer(*cfg.Mail); err != nil {
-			return fmt.Errorf("control.notices.smtp.%w", err)
-		}
+	if err := c.ConfigureMail(cfg.Mail); err != nil {
+		return err
 	}
 	c.outbox, err = delivery.Open(delivery.Config{Files: store.Sub(c.Cfg.Store, folder), Now: c.Cfg.Now, Addresses: c.addresses, Personal: c.readAddress, Send: c.send,
 		Unsaved: func(err error) {

@@ -322,7 +322,7 @@ func (c *Service) listUnanswered(cl *core.Call) (api.UnansweredList, error) {
 			late = append(late, snapshot(n))
 		}
 		taken = have < maxLookedAt && n.Released() && (n.Totals == nil || now.Sub(n.ReleasedAt) < listedFor) && !(onlyCalls && n.Kind == notice.Test)
-		mayBeStuck := n.Totals == nil && (now.Sub(n.ReleasedAt) >= callAfter || c.sender.Mail == nil && n.Audience == notice.Customers)
+		mayBeStuck := n.Totals == nil && (now.Sub(n.ReleasedAt) >= callAfter || c.sender.Load().Mail == nil && n.Audience == notice.Customers)
 		trouble = trouble || taken && (mayBeStuck || n.Totals != nil && n.Totals.Failed > 0)
 		return taken, now.Sub(n.WrittenAt) > 31*listedFor // no promise is older
 	})

@@ -1,10 +1,7 @@
 package alerts
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -25,19 +22,21 @@ func (c *Service) endpointRoutes() []core.Route {
 	return []core.Route{
 		core.Handle(ops.ListAlerts, c.listAlerts),
 		core.Handle(ops.TestAlert, c.testAlert),
+		core.HandleBody(ops.CreateAlert, c.createAlert),
+		core.Handle(ops.DeleteAlert, c.deleteAlert),
 	}
 }
 
-// listAlerts lists the endpoints in the order of the configuration.
+// listAlerts lists the destinations of the configuration file, and then those that were added.
 func (c *Service) listAlerts(*core.Call) (api.AlertList, error) {
 	list := api.AlertList{Alerts: []api.AlertEndpoint{}}
-	for _, e := range c.Alerts.Ends {
+	for _, e := range c.listDestinations() {
 		list.Alerts = append(list.Alerts, c.viewEndpoint(e))
 	}
 	return list, nil
 }
 
-func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
+func (c *Service) viewEndpoint(e *destination) api.AlertEndpoint {
 	isOff := c.alertOff(e)
 	progress := e.readProgress()
 	v := api.AlertEndpoint{
@@ -55,6 +54,9 @@ func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 		More:    progress.more,
 		GivenUp: progress.givenUp,
 	}
+	v.Kind = e.Kind
+	v.Details = e.Details
+	v.Configured = e.IsConfigured()
 	v.Untested = !progress.accepted
 	switch {
 	case isOff:
@@ -68,41 +70,21 @@ func (c *Service) viewEndpoint(e *alertEnd) api.AlertEndpoint {
 
 // testAlert sends an endpoint one message of type alert.test, and returns the result.
 func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
-	name := cl.R.PathValue("name")
-	var e *alertEnd
-	var names []string
-	for _, x := range c.Alerts.Ends {
-		names = append(names, x.Name)
-		if x.Name == name {
-			e = x
-		}
-	}
-	if e == nil {
-		p := api.NewProblem("not_found", "Alert endpoint "+strconv.Quote(api.Short(name))+" was not found.")
-		p.Allowed = names
-		p.Hint = "Alert endpoints are configured in the control.alerts setting."
-		return api.AlertTest{}, p
+	e, err := c.findDestination(cl.R.PathValue("name"))
+	if err != nil {
+		return api.AlertTest{}, err
 	}
 	if !e.testing.TryLock() {
 		return api.AlertTest{}, api.NewProblem("alert_busy", "A test of alert endpoint "+e.Name+" is already running. Wait for the test to finish.")
 	}
 	defer e.testing.Unlock()
-	began := time.Now()
 	now := c.Cfg.Now().UTC().Round(0)
-	var id [16]byte
-	rand.Read(id[:])
-	m := Message{"alert.test", now, alertData{Says: "This is a test alert requested by " + cl.Op.Name + ". No action is needed.", By: cl.Op.ID}}
-	v := api.AlertTest{Name: e.Name}
-	var err error
-	v.Status, err = e.hook.Send(cl.R.Context(), "msg_"+hex.EncodeToString(id[:]), now, &m)
-	v.TookMS = float64(time.Since(began).Microseconds()) / 1000
-	if err != nil {
-		v.Error = strings.ToValidUTF8(err.Error(), "")
+	v := c.sendTest(cl, e.receiver)
+	if !v.Delivered {
 		e.note(func(p *alertProgress) { p.recordFailedTest(now, v.Error) })
 		c.saveHealth()
 		return v, nil
 	}
-	v.Delivered = true
 	e.note(func(p *alertProgress) { p.recordAcceptedTest(now) })
 	c.saveHealth()
 	e.again.Store(true)
@@ -119,4 +101,20 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 		v.Enabled = true
 	}
 	return v, nil
+}
+
+func (c *Service) sendTest(cl *core.Call, r *receiver) api.AlertTest {
+	data := alertData{Says: "This is a test alert requested by " + cl.Op.Name + ". No action is needed.", By: cl.Op.ID, Link: c.Page("")}
+	return r.sendOnce(cl.R.Context(), newMessage(typeTest, c.Cfg.Now(), data))
+}
+
+func (c *Service) findDestination(name string) (*destination, error) {
+	problem := api.NewProblem("not_found", "Alert destination "+strconv.Quote(api.Short(name))+" was not found.")
+	for _, e := range c.listDestinations() {
+		if e.Name == name {
+			return e, nil
+		}
+		problem.Allowed = append(problem.Allowed, e.Name)
+	}
+	return nil, problem
 }

@@ -14,7 +14,9 @@ import (
 	"andon/ledger"
 )
 
-func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, alertevent.Correction) }
+func (e *destination) followsCorrections() bool {
+	return slices.Contains(e.Events, alertevent.Correction)
+}
 
 // correctionAlerts returns a message for each correction that an entry has begun, changed or ended. It describes
 // the correction as it was then, however late it is delivered.
@@ -26,8 +28,9 @@ func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued
 			data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
 				Says:   "Correction " + cor.ID + " (" + cor.Title + ") " + cor.Change + ".",
 				Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
+			data.Severity = rateEvent(a.Event)
 			id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
-			out = append(out, queued{id, seq, Message{"alert." + a.Event, x.At.UTC(), data}})
+			out = append(out, queued{id: id, seq: seq, event: a.Event, what: Message{"alert." + a.Event, x.At.UTC(), data}})
 		}
 		return out
 	})
@@ -35,7 +38,7 @@ func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued
 
 // draftStarts drafts an entry for each scheduled correction that has started, if an endpoint needs it.
 func (c *Service) draftStarts(s *state.State, early time.Time) (out []core.Draft) {
-	if !slices.ContainsFunc(c.Alerts.Ends, (*alertEnd).followsCorrections) {
+	if !slices.ContainsFunc(c.listDestinations(), (*destination).followsCorrections) {
 		return nil
 	}
 	scheduled := s.CorrectionChanges.Scheduled

@@ -49,8 +49,10 @@ func openHealthFile(files store.Store) (*healthFile, error) {
 }
 
 // restoreHealth gives an endpoint its stored health. A renamed endpoint keeps it, and one with a new URL does not.
-func (c *Service) restoreHealth(e *alertEnd) {
-	sameAddress := slicesx.Filter(c.Alerts.health.Endpoints, func(h endpointHealth) bool { return h.Address == e.digest })
+func (c *Service) restoreHealth(e *destination) {
+	c.health.mu.Lock()
+	defer c.health.mu.Unlock()
+	sameAddress := slicesx.Filter(c.health.Endpoints, func(h endpointHealth) bool { return h.Address == e.digest })
 	if len(sameAddress) == 0 {
 		return
 	}
@@ -63,10 +65,10 @@ func (c *Service) restoreHealth(e *alertEnd) {
 
 // saveHealth stores the health of all endpoints, if it has changed.
 func (c *Service) saveHealth() {
-	file := c.Alerts.health
+	file := c.health
 	file.mu.Lock()
 	defer file.mu.Unlock()
-	current := slicesx.Map(c.Alerts.Ends, (*alertEnd).readHealth)
+	current := slicesx.Map(c.listDestinations(), (*destination).readHealth)
 	if slices.Equal(current, file.Endpoints) {
 		return
 	}
@@ -78,7 +80,7 @@ func (c *Service) saveHealth() {
 	}
 }
 
-func (e *alertEnd) readHealth() endpointHealth {
+func (e *destination) readHealth() endpointHealth {
 	progress := e.readProgress()
 	return endpointHealth{
 		Name:         e.Name,
@@ -89,7 +91,7 @@ func (e *alertEnd) readHealth() endpointHealth {
 	}
 }
 
-func (e *alertEnd) readProgress() alertProgress {
+func (e *destination) readProgress() alertProgress {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.alertProgress

@@ -2,10 +2,13 @@ package alerts
 
 import (
 	"slices"
+	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
@@ -14,7 +17,7 @@ import (
 // both depend on it. The caller must not hold a lock.
 func (c *Service) ObservePaging() plan.Paging {
 	var paging plan.Paging
-	for _, e := range c.Alerts.Ends {
+	for _, e := range c.listDestinations() {
 		if !slices.Contains(e.Events, alertevent.Page) {
 			continue
 		}
@@ -54,4 +57,29 @@ func (c *Service) findUnpageable(p *plan.Plan, rosters []api.OnCallRoster) []str
 		return nil
 	}
 	return p.FindUnpageable(people, c.ObservePaging())
+}
+
+// ListDuties returns who is on call by each roster, with the shifts that were taken over. In a gap of a
+// roster, these are the members of its team.
+func ListDuties(s *state.State, now time.Time) (out []triage.Duty) {
+	p := core.Planned(s)
+	if p == nil {
+		return nil
+	}
+	for i := range p.Rosters {
+		r := &p.Rosters[i]
+		zone, err := plan.Zone(r.TimeZone)
+		if err != nil { // this machine lacks a time zone that the plan was checked with
+			zone = time.UTC
+		}
+		on, _ := r.OnCall(now) // a roster that cannot be read has a gap
+		d := triage.Duty{Roster: r.Name, Team: r.Team, Role: r.Role, Zone: zone, People: WithTaken(s.Alert.Taken, r.Name, on, now)}
+		if team := slices.IndexFunc(p.Teams, func(t plan.Team) bool { return t.Name == r.Team }); len(d.People) == 0 && team >= 0 {
+			d.People, d.Gap = p.Teams[team].Members, true
+		}
+		if len(d.People) > 0 {
+			out = append(out, d)
+		}
+	}
+	return out
 }

@@ -2,12 +2,9 @@ package alerts
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,11 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
-	"andon/internal/domain/monitoring/alertevent"
-	"andon/internal/lib/blob"
-	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -37,20 +30,9 @@ const (
 	GiveUp     = 3                      // refusals of a message before the next one is tried
 )
 
-// alerts is the state of the deliveries.
-type alerts struct {
-	Ends    []*alertEnd
-	cursors *cursors
-	health  *healthFile
-	retry   time.Duration // alertRetry, except in tests
-}
-
-// alertEnd is an endpoint with its deliveries. Only its own goroutine writes to it.
-type alertEnd struct {
-	controlconfig.AlertEndpoint
-	host    string // the only part of its address that is shown
-	digest  string // of its address
-	hook    *hook
+// destination is a receiver with its deliveries. Only its own goroutine writes to it.
+type destination struct {
+	*receiver
 	testing sync.Mutex
 
 	read  uint64 // number of entries read
@@ -58,17 +40,16 @@ type alertEnd struct {
 	saved uint64    // cursor on disk
 	until time.Time // nothing is sent before; monotonic, so that a clock that jumps delays no alert
 
+	open  *openAlerts
+	flood floodLimit
+
+	stop    context.CancelFunc // ends its goroutines; nil until they start
+	running sync.WaitGroup
+
 	again atomic.Bool // a test succeeded: stop waiting
 
 	mu sync.Mutex // guards the fields below
 	alertProgress
-}
-
-// queued is an alert that was not delivered yet.
-type queued struct {
-	id   string
-	seq  uint64
-	what Message
 }
 
 // alertProgress is the state of an endpoint's deliveries.
@@ -86,67 +67,10 @@ type alertProgress struct {
 	givenUp  int
 }
 
-// OpenAlerts reads the configured endpoints. A new one gets alerts from now on.
-func (c *Service) OpenAlerts() error {
-	if faults := controlconfig.CheckAlerts(c.Cfg.Alerts); len(faults) > 0 {
-		f := faults[0]
-		return fmt.Errorf("alert endpoint %d: %s: %s", f.Index, f.Field, f.Detail)
-	}
-	var err error
-	if c.Alerts.cursors, err = openCursors(c.Cfg.Store); store.IsUnavailable(err) {
-		return err
-	} else if err != nil {
-		c.Log.Error("cannot read which alerts were already sent, so endpoints will get only new alerts", "error", err)
-	}
-	c.Alerts.health, err = openHealthFile(c.Cfg.Store)
-	if store.IsUnavailable(err) {
-		return err
-	}
-	if err != nil {
-		c.Log.Error("cannot read which alert endpoints were failing, so test each endpoint again", "error", err)
-	}
-	if c.Alerts.retry = c.Cfg.AlertRetry; c.Alerts.retry == 0 {
-		c.Alerts.retry = alertRetry
-	}
-	size := core.Read(c.Core, func(s *state.State) uint64 { return s.Size })
-	for _, cfg := range c.Cfg.Alerts {
-		e := &alertEnd{AlertEndpoint: cfg, digest: blob.Digest([]byte(cfg.URL))}
-		e.Name = cfg.Label()
-		u, err := cfg.Address()
-		if err != nil {
-			return err
-		}
-		if e.host = u.Scheme + "://" + u.Host; len(e.Events) == 0 {
-			e.Events = alertevent.Default
-		}
-		if e.hook, err = NewHook(&cfg); err != nil {
-			return err
-		}
-		next, had := c.Alerts.cursors.of(e.Name)
-		if next > size {
-			c.Log.Error("an alert endpoint's saved position is past the end of the audit log, so the endpoint will get only new alerts", "endpoint", e.Name, "sent", next, "entries", size)
-			had = false
-		}
-		if !had {
-			next = size
-			if err := c.Alerts.cursors.set(e.Name, next); err != nil {
-				c.Log.Error("cannot save which alerts were sent, so this endpoint may miss alerts after a crash", "endpoint", e.Name, "error", err)
-			}
-		}
-		e.read, e.saved = next, next
-		c.restoreHealth(e)
-		c.Alerts.Ends = append(c.Alerts.Ends, e)
-	}
-	c.Alerts.cursors.keep(func(name string) bool {
-		return slices.ContainsFunc(c.Alerts.Ends, func(e *alertEnd) bool { return e.Name == strings.TrimSuffix(name, storageCursor) })
-	})
-	return nil
-}
-
-// Deliver sends an endpoint its alerts in order until the control plane stops. No command
+// deliver sends an endpoint its alerts in order until the control plane stops. No command
 // waits for it.
-func (c *Service) Deliver(ctx context.Context, e *alertEnd) {
-	defer e.hook.HTTP.CloseIdleConnections()
+func (c *Service) deliver(ctx context.Context, e *destination) {
+	defer e.close()
 	for wait := time.Duration(0); timex.Sleep(ctx, wait) == nil; {
 		wait = c.deliverSome(ctx, e)
 	}
@@ -154,12 +78,12 @@ func (c *Service) Deliver(ctx context.Context, e *alertEnd) {
 }
 
 // deliverSome sends at most one alert, and returns how long to wait before the next call.
-func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
+func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration {
 	if err := c.collectAlerts(ctx, e); err != nil {
 		if ctx.Err() == nil && c.Complaints.First("alerts "+err.Error()) {
 			c.Log.Error("cannot read alerts from the audit log and will retry", "endpoint", e.Name, "error", err)
 		}
-		return c.Alerts.retry
+		return c.retry
 	}
 	if c.alertOff(e) {
 		e.queue = nil
@@ -177,7 +101,15 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	if d := time.Until(e.until); d > 0 {
 		return min(d, alertPace)
 	}
-	err := c.sendOne(ctx, e, &e.queue[0])
+	if e.flood.isQuiet(time.Now()) {
+		c.summarizeQueue(e)
+		return alertPace
+	}
+	q := c.prepare(e, 0)
+	if q == nil {
+		return 0
+	}
+	err := c.sendQueued(ctx, e, q)
 	var r *channel.Failure
 	switch {
 	case err == nil:
@@ -192,7 +124,7 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	e.note(func(p *alertProgress) { p.tries++; tries = p.tries })
 	// A message that the endpoint never accepts must not block all later ones: once the
 	// next one is accepted, this one is dropped.
-	if r != nil && r.Permanent && r.Status/100 == 4 && tries >= GiveUp && len(e.queue) > 1 && c.sendOne(ctx, e, &e.queue[1]) == nil {
+	if r != nil && r.Permanent && r.Status/100 == 4 && tries >= GiveUp && c.sendSecond(ctx, e) {
 		c.Log.Error("dropped an alert that the endpoint kept rejecting, because the endpoint accepted the next alert", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
 		e.note(func(p *alertProgress) { p.givenUp++ })
 		c.took(e, 2)
@@ -201,14 +133,42 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	return c.failed(e, err, tries)
 }
 
-// sendOne makes one attempt, with the current time as its timestamp.
-func (c *Service) sendOne(ctx context.Context, e *alertEnd, q *queued) error {
-	_, err := e.hook.Send(ctx, q.id, c.Cfg.Now(), &q.what)
-	return err
+// sendQueued makes one attempt with an alert of the queue, and remembers what the destination has accepted.
+func (c *Service) sendQueued(ctx context.Context, e *destination, q *queued) error {
+	if _, err := e.send(ctx, q); err != nil {
+		return err
+	}
+	if e.IsChat() {
+		e.flood.count(time.Now())
+	}
+	c.rememberAccepted(e, q)
+	return nil
+}
+
+// prepare returns the alert at a place in the queue as it is sent now, or nil if the queue ends before that. It
+// removes the alerts at that place that the destination does not want.
+func (c *Service) prepare(e *destination, place int) *queued {
+	for place < len(e.queue) {
+		if e.queue[place].summary != nil {
+			return c.describeSummary(e, e.queue[place])
+		}
+		q := c.describeCase(e, e.queue[place])
+		if c.wants(e, q) {
+			return q
+		}
+		e.queue = slices.Delete(e.queue, place, place+1)
+	}
+	return nil
+}
+
+// sendSecond reports whether the queue has a second alert, and the destination has accepted it.
+func (c *Service) sendSecond(ctx context.Context, e *destination) bool {
+	q := c.prepare(e, 1)
+	return q != nil && c.sendQueued(ctx, e, q) == nil
 }
 
 // took removes the first n alerts of the queue.
-func (c *Service) took(e *alertEnd, n int) {
+func (c *Service) took(e *destination, n int) {
 	done := e.queue[n-1]
 	e.queue = e.queue[n:]
 	now := c.Cfg.Now().UTC().Round(0)
@@ -231,8 +191,8 @@ func (c *Service) took(e *alertEnd, n int) {
 }
 
 // failed records a failure and when to retry.
-func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
-	delay := min(c.Alerts.retry<<min(tries-1, 20), alertRest)
+func (c *Service) failed(e *destination, err error, tries int) time.Duration {
+	delay := min(c.retry<<min(tries-1, 20), alertRest)
 	wait := delay/2 + rand.N(delay)
 	if r, ok := errors.AsType[*channel.Failure](err); ok {
 		wait = max(wait, r.After)
@@ -260,7 +220,7 @@ func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
 }
 
 // turnOff writes to the ledger that an endpoint is gone.
-func (c *Service) turnOff(ctx context.Context, e *alertEnd, why error) time.Duration {
+func (c *Service) turnOff(ctx context.Context, e *destination, why error) time.Duration {
 	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Alert.Off[e.Name] == e.digest {
 			return nil, nil
@@ -277,7 +237,7 @@ func (c *Service) turnOff(ctx context.Context, e *alertEnd, why error) time.Dura
 
 // Failing returns how many endpoints are failing or disabled.
 func (c *Service) Failing() (n int) {
-	for _, e := range c.Alerts.Ends {
+	for _, e := range c.listDestinations() {
 		off := c.alertOff(e)
 		e.note(func(p *alertProgress) {
 			if off || !p.failing.IsZero() {
@@ -289,14 +249,14 @@ func (c *Service) Failing() (n int) {
 }
 
 // alertOff reports whether an endpoint is disabled because it answered 410.
-func (c *Service) alertOff(e *alertEnd) bool {
+func (c *Service) alertOff(e *destination) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
 		return s.Alert.Off[e.Name] == e.digest
 	})
 }
 
 // collectAlerts fills an endpoint's queue from the ledger.
-func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
+func (c *Service) collectAlerts(ctx context.Context, e *destination) error {
 	for len(e.queue) < Queue {
 		size := core.Read(c.Core, func(s *state.State) uint64 {
 			return s.Size
@@ -317,7 +277,7 @@ func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 		}
 		for i := range chunk {
 			var all []queued
-			c.Guard.Do("an alert of an entry", func() { all, err = c.alertsFrom(ctx, &chunk[i], e) }) // an entry that fails is skipped
+			c.Guard.Do("an alert of an entry", func() { all, err = c.listEntryAlerts(ctx, &chunk[i], e) }) // an entry that fails is skipped
 			if err != nil {
 				return err
 			}
@@ -332,54 +292,9 @@ func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 	return nil
 }
 
-// alertsFrom returns an entry's alerts for an endpoint, each with an id of its own, and the ends
-// of earlier ones.
-func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) (out []queued, err error) {
-	data, _, err := x.Leaf()
-	if err != nil {
-		return nil, err
-	}
-	leaf := ledger.LeafHash(data)
-	all := core.Read(c.Core, func(s *state.State) []state.Alert {
-		return s.Alerts(*x)
-	})
-	for i, a := range all {
-		if !slices.Contains(e.Events, a.Event) {
-			continue
-		}
-		seq, key := x.Seq, keyOf(&a, x.Seq)
-		id, name, says := messageID(leaf), "alert."+a.Event, a.Text
-		if a.Over {
-			id, name, says = messageID(sha256.Sum256(append(leaf[:], key...))), name+".over", "Resolved: "+says
-		} else if i > 0 {
-			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
-		}
-		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
-		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
-		if a.Event == alertevent.Pull && !a.Over {
-			c.View(func(s *state.State) { data.Says += c.describeDoubts(s, s.Correction(a.Correction)) })
-		}
-		if a.Page != nil {
-			data.Page = c.pageData(ctx, a.Page)
-			data.Says += c.containment(a.About) + data.Page.call()
-		}
-		if a.Event == alertevent.Hold {
-			data.Hold, data.Count = a.Key, a.Count
-		}
-		if a.Event == alertevent.Actuator {
-			data.Actuator = a.Key
-		}
-		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
-	}
-	if e.followsCorrections() {
-		out = append(out, c.correctionAlerts(x, leaf)...)
-	}
-	return out, nil
-}
-
 // saveCursor stores what an endpoint has received. What cannot be stored is sent again
 // after a crash.
-func (c *Service) saveCursor(e *alertEnd) {
+func (c *Service) saveCursor(e *destination) {
 	next := e.read
 	if len(e.queue) > 0 {
 		next = e.queue[0].seq
@@ -387,7 +302,7 @@ func (c *Service) saveCursor(e *alertEnd) {
 	if next == e.saved {
 		return
 	}
-	if err := c.Alerts.cursors.set(e.Name, next); err != nil {
+	if err := c.cursors.set(e.Name, next); err != nil {
 		if c.Complaints.First("alerts " + err.Error()) {
 			c.Log.Error("cannot save which alerts were sent, so some will be sent again after a crash", "endpoint", e.Name, "error", err)
 		}
@@ -396,7 +311,7 @@ func (c *Service) saveCursor(e *alertEnd) {
 	e.saved = next
 }
 
-func (e *alertEnd) note(change func(p *alertProgress)) {
+func (e *destination) note(change func(p *alertProgress)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	change(&e.alertProgress)

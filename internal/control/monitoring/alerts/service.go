@@ -1,14 +1,22 @@
-// Package alerts sends alerts about ledger entries to webhooks, at least once and in order,
-// and warns of gaps in the on-call rosters.
+// Package alerts sends alerts about ledger entries to webhooks, chats and pagers, and warns of gaps in the on-call
+// rosters.
+//
+// Each destination reads the ledger at its own pace, so it gets its alerts at least once and in order, and one that
+// is down delays no other and no command. A destination's URL and secret enter no ledger entry, log or response.
 package alerts
 
 import (
+	"context"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/domain/controlconfig"
+	"andon/internal/domain/monitoring/triage"
 )
 
 // Service is this package's part of a control plane.
@@ -16,8 +24,21 @@ type Service struct {
 	*core.Core
 	fleet     *fleet.Service
 	operators *operators.Service
-	Alerts    alerts
 	rosters   rosterWatch
+
+	cursors      *cursors
+	health       *healthFile
+	retry        time.Duration                  // alertRetry, except in tests
+	destinations atomic.Pointer[[]*destination] // replaced, never changed
+
+	changing   sync.Mutex // held while destinations are added or removed; guards the fields below
+	configured []controlconfig.AlertEndpoint
+	stored     []controlconfig.AlertEndpoint
+	delivering context.Context // nil until the control plane starts
+
+	// SummarizeCase returns what all outputs say about a case. It is set before the control plane starts, and called
+	// without locks.
+	SummarizeCase func(id string) (triage.Summary, bool)
 
 	// ListUnreachable returns the plan's contacts without a working channel. It is set before the control plane
 	// starts, and called without locks.
@@ -32,10 +53,11 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Serv
 	return &Service{Core: c, fleet: fleet, operators: operators}
 }
 
-// Module returns the package's routes and clock.
+// Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: slices.Concat(c.endpointRoutes(), c.rosterRoutes(), c.shiftRoutes()),
 		Clock:  c.alertClock,
+		Jobs:   []core.Job{{Name: "alerts", Run: c.deliverAll}},
 	}
 }

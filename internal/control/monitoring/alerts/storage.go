@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"context"
-	"crypto/rand"
 	"slices"
 	"time"
 
@@ -38,15 +37,15 @@ type storageAlert struct {
 	pending *queued
 }
 
-// WatchStorage alerts an endpoint while the disk is nearly full or the ledger cannot be written, until the
+// watchStorage alerts an endpoint while the disk is nearly full or the ledger cannot be written, until the
 // control plane stops. After a restart, a problem that continues is reported again, and one that is over is ended.
-func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
+func (c *Service) watchStorage(ctx context.Context, e *destination) {
 	if !slices.Contains(e.Events, alertevent.Alarm) {
 		return
 	}
 	unwritable := storageAlert{key: keyUnwritable, ended: "The control plane can write to its disk again."}
 	lowSpace := storageAlert{key: keyLowSpace, ended: "The disk of the control plane has enough free space again."}
-	openBefore, _ := c.Alerts.cursors.of(e.Name + storageCursor)
+	openBefore, _ := c.cursors.of(e.Name + storageCursor)
 	unwritable.unsure, lowSpace.unsure = openBefore > 0, openBefore > 0
 	for wait := alertPace; timex.Sleep(ctx, wait) == nil; {
 		if c.alertOff(e) {
@@ -74,9 +73,9 @@ func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
 }
 
 // rememberOpenAlerts stores whether the endpoint has an alert that must be ended after a restart.
-func (c *Service) rememberOpenAlerts(e *alertEnd, open uint64) {
-	if was, _ := c.Alerts.cursors.of(e.Name + storageCursor); was != open {
-		_ = c.Alerts.cursors.set(e.Name+storageCursor, open) // This fails if the disk is full, which the alert says.
+func (c *Service) rememberOpenAlerts(e *destination, open uint64) {
+	if was, _ := c.cursors.of(e.Name + storageCursor); was != open {
+		_ = c.cursors.set(e.Name+storageCursor, open) // This fails if the disk is full, which the alert says.
 	}
 }
 
@@ -85,19 +84,19 @@ func (a *storageAlert) update(present bool, problem string, now time.Time) {
 	if a.pending != nil || present == a.open && !a.unsure {
 		return
 	}
-	m := Message{Type: "alert." + alertevent.Alarm, Timestamp: now, Data: alertData{Key: a.key, Says: problem, By: core.System}}
-	if !present {
-		m.Type, m.Data.Over, m.Data.Says = m.Type+".over", true, a.ended
+	if present {
+		a.pending = newAlarm(now, alertData{Key: a.key, Says: problem})
+	} else {
+		a.pending = newAlarm(now, alertData{Key: a.key, Says: a.ended, Over: true})
 	}
-	a.pending = &queued{id: "msg_" + rand.Text(), what: m}
 }
 
 // sendPending sends the pending message, if there is one. It returns false if that has to be tried again.
-func (c *Service) sendPending(ctx context.Context, e *alertEnd, a *storageAlert) bool {
+func (c *Service) sendPending(ctx context.Context, e *destination, a *storageAlert) bool {
 	if a.pending == nil {
 		return true
 	}
-	if err := c.sendOne(ctx, e, a.pending); err != nil {
+	if _, err := e.send(ctx, a.pending); err != nil {
 		if ctx.Err() == nil {
 			c.Log.Warn("cannot deliver an alert about the disk and will retry", "endpoint", e.Name, "error", err)
 		}

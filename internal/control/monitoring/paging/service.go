@@ -17,7 +17,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
-	"andon/plan"
 )
 
 // Service is this package's part of a control plane.
@@ -89,33 +88,8 @@ func draft(s *state.State, actor string, now time.Time, events ...triage.Event) 
 }
 
 func (c *Service) situation(s *state.State, now time.Time) *triage.Situation {
-	return &triage.Situation{Book: s.Book(), Counts: c.counts, Plan: core.Planned(s), Now: now, Duties: func() []triage.Duty { return duties(s, now) },
+	return &triage.Situation{Book: s.Book(), Counts: c.counts, Plan: core.Planned(s), Now: now, Duties: func() []triage.Duty { return alerts.ListDuties(s, now) },
 		Restricted: func(in *incident.Incident, who *incident.Subject, at time.Time) bool {
 			return core.Restricted(s, in, who, at)
 		}}
-}
-
-// duties returns who is on call by each roster, with the shifts that were taken over. In a gap of a
-// roster, these are the members of its team.
-func duties(s *state.State, now time.Time) (out []triage.Duty) {
-	p := core.Planned(s)
-	if p == nil {
-		return nil
-	}
-	for i := range p.Rosters {
-		r := &p.Rosters[i]
-		zone, err := plan.Zone(r.TimeZone)
-		if err != nil { // this machine lacks a time zone that the plan was checked with
-			zone = time.UTC
-		}
-		on, _ := r.OnCall(now) // a roster that cannot be read has a gap
-		d := triage.Duty{Roster: r.Name, Team: r.Team, Role: r.Role, Zone: zone, People: alerts.WithTaken(s.Alert.Taken, r.Name, on, now)}
-		if team := slices.IndexFunc(p.Teams, func(t plan.Team) bool { return t.Name == r.Team }); len(d.People) == 0 && team >= 0 {
-			d.People, d.Gap = p.Teams[team].Members, true
-		}
-		if len(d.People) > 0 {
-			out = append(out, d)
-		}
-	}
-	return out
 }

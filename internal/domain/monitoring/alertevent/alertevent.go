@@ -50,3 +50,6 @@ var ForChats = []string{
 
 // ForPagers has the default events of PagerDuty, which gets Page instead of Case where a roster exists.
 var ForPagers = []string{Probe, Incident, Case, Alarm, Page}
+
+// Resolvable has the events that PagerDuty can get, because a later alert ends them.
+var Resolvable = []string{Probe, Incident, Case, Alarm, Page, Pull, Failover, Actuator, Approval, Decision, Filing}

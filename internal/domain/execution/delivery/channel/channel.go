@@ -1,5 +1,6 @@
 // Package channel makes one attempt to hand a message to a receiver: a webhook (Standard Webhooks
-// 1.0), a mail server, a Slack-compatible webhook, or PagerDuty's Events API v2.
+// 1.0), a mail server, Slack or a compatible chat, Teams, or PagerDuty's Events API v2. Alerts and notices both
+// become a Card, so each format is written once.
 //
 // An attempt over HTTP ends within Timeout, and each step of a mail has the timeout of RFC 5321. An attempt's error
 // says whether another one can help, and quotes the receiver's reason. It contains neither a secret nor the path of a
@@ -12,6 +13,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"andon/internal/domain/execution/notice"
 )
 
 // The kinds of channels, as a plan names them.
@@ -21,6 +24,12 @@ const (
 	Webhook   = "webhook"
 	Chat      = "chat"
 	PagerDuty = "pagerduty"
+)
+
+// The kinds that only alerts use. Slack is Chat with blocks, which compatible services do not all accept.
+const (
+	Slack = "slack"
+	Teams = "teams"
 )
 
 // Timeout bounds one attempt over HTTP. A mail that takes longer is slow.
@@ -47,9 +56,37 @@ type Message struct {
 	AckURL      string    `json:"ack_url"` // GET shows the message, POST acknowledges it
 }
 
+const acknowledgeRequest = "Please confirm that you have read this"
+
 // withLink returns the text with the request to acknowledge it.
 func (m *Message) withLink() string {
-	return m.Text + "\n\nPlease confirm that you have read this: " + m.AckURL
+	return m.Text + "\n\n" + acknowledgeRequest + ": " + m.AckURL
+}
+
+// makeCard returns the notice for a channel over HTTP. PagerDuty gets one alert for a thread, which the last message
+// resolves.
+func (m *Message) makeCard(kind string) *Card {
+	card := &Card{
+		ID:        m.ID,
+		At:        m.At,
+		Type:      "notice." + m.Kind,
+		Data:      m,
+		Key:       m.Thread,
+		Resolves:  m.Kind == notice.Last,
+		Urgency:   Critical,
+		Title:     m.Subject,
+		Text:      m.Text,
+		Link:      m.AckURL,
+		LinkLabel: "Read and acknowledge",
+		Notice:    m.Notice,
+	}
+	if kind == Chat {
+		card.LinkLabel = acknowledgeRequest
+	}
+	if m.Kind == notice.Test || m.Exercise {
+		card.Urgency = Info
+	}
+	return card
 }
 
 // Target is where a message goes.
@@ -108,7 +145,7 @@ func (s *Sender) Cannot(to Target) *Failure {
 	case to.Kind == Phone:
 		return Unusable("Andon cannot make phone calls, so call the contact yourself")
 	case to.Kind == Email && s.Mail == nil:
-		return Unusable("no mail server is configured; set server and from under control.notices.smtp in andon.yaml, and restart Andon")
+		return Unusable("no mail server is configured; set server and from under control.notices.smtp in andon.yaml, and reload the configuration")
 	case to.Kind == Email:
 		return nil
 	}
@@ -120,13 +157,9 @@ func (s *Sender) Send(ctx context.Context, to Target, m *Message) error {
 	if f := s.Cannot(to); f != nil {
 		return f
 	}
-	switch to.Kind {
-	case Email:
+	if to.Kind == Email {
 		return s.Mail.send(ctx, to.Address, m)
-	case Chat:
-		return s.chat(ctx, to, m)
-	case PagerDuty:
-		return s.pagerDuty(ctx, to, m)
 	}
-	return s.webhook(ctx, to, m)
+	_, err := s.SendCard(ctx, to, m.makeCard(to.Kind))
+	return err
 }

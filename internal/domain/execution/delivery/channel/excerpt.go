@@ -44,9 +44,13 @@ func excerpt(text string, hidden []string) string {
 	return words.Clip(strings.ToValidUTF8(out.String(), ""), maxExcerpt)
 }
 
+func isWebPage(body []byte) bool {
+	return strings.HasPrefix(http.DetectContentType(body), "text/html")
+}
+
 // readableText returns the body of a response, or only the text if the body is an HTML page.
 func readableText(body []byte) string {
-	if !strings.HasPrefix(http.DetectContentType(body), "text/html") {
+	if !isWebPage(body) {
 		return string(body)
 	}
 	var parts []string

@@ -2,7 +2,6 @@ package channel
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -19,8 +18,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/execution/delivery/egress"
-	"andon/internal/domain/execution/notice"
-	"andon/internal/lib/webhook"
 )
 
 const (
@@ -32,7 +29,7 @@ const (
 
 // URL returns the address that is posted to. That of a chat may be its secret.
 func (t Target) URL() string {
-	if t.Kind == Chat && t.Secret != "" {
+	if (t.Kind == Chat || t.Kind == Slack || t.Kind == Teams) && t.Secret != "" {
 		return t.Secret
 	}
 	return t.Address
@@ -147,54 +144,4 @@ func RetryAfter(h http.Header, now time.Time) time.Duration {
 		return min(max(t.Sub(now), 0), MaxRetryAfter)
 	}
 	return 0
-}
-
-func (s *Sender) webhook(ctx context.Context, to Target, m *Message) error {
-	key, err := webhook.ParseSecret(to.Secret)
-	if err != nil {
-		return Unusable("the webhook's secret in control.notices.secrets is not valid: %v", err)
-	}
-	payload := struct {
-		Type      string    `json:"type"`
-		Timestamp time.Time `json:"timestamp"`
-		Data      *Message  `json:"data"`
-	}{"notice." + m.Kind, m.At, m}
-	_, err = post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()}, m.hiddenTexts(to.Secret), nil)
-	return err
-}
-
-// slackText escapes what Slack would read as a mention or a link, such as <!channel>.
-var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
-
-func (s *Sender) chat(ctx context.Context, to Target, m *Message) error {
-	payload := map[string]any{"text": slackText.Replace("*" + m.Subject + "*\n" + m.withLink()), "unfurl_links": false}
-	_, err := post(ctx, s.HTTP, to.URL(), payload, nil, m.hiddenTexts(), findChatRefusal)
-	return err
-}
-
-// findChatRefusal recognizes a response such as {"ok":false,"error":"channel_not_found"}.
-func findChatRefusal(body []byte) (text string, refused bool) {
-	var reply struct {
-		OK    *bool  `json:"ok"`
-		Error string `json:"error"`
-	}
-	_ = json.Unmarshal(body, &reply) // Most chats answer with plain text, and "error" may be of another type.
-	return cmp.Or(reply.Error, string(body)), reply.OK != nil && !*reply.OK
-}
-
-// pagerDuty triggers one alert for a thread, and resolves it with the last message.
-func (s *Sender) pagerDuty(ctx context.Context, to Target, m *Message) error {
-	event := map[string]any{"routing_key": to.Secret, "dedup_key": m.Thread, "event_action": "resolve"}
-	if m.Kind != notice.Last {
-		severity := "critical"
-		if m.Kind == notice.Test || m.Exercise {
-			severity = "info"
-		}
-		event["event_action"], event["client"] = "trigger", "Andon"
-		event["links"] = []map[string]string{{"href": m.AckURL, "text": "Read and acknowledge"}}
-		event["payload"] = map[string]any{"summary": m.Subject, "source": "andon", "severity": severity, "timestamp": m.At,
-			"custom_details": map[string]string{"text": m.Text, "notice": m.Notice}}
-	}
-	_, err := post(ctx, s.HTTP, to.Address, event, nil, m.hiddenTexts(to.Secret), nil)
-	return err
 }

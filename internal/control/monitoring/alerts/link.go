@@ -71,7 +71,7 @@ func (c *Service) Page(id string) string {
 // pageOf returns the console's page for the first id in a text such as "task i-1 k-1"; the
 // overview if there is none.
 func pageOf(about string) string {
-	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "f": "/filings/", "dr": "/drills/", "rs": "/restorations/", "c": "/corrections/"}
+	pages := map[string]string{"t": "/triage/", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "f": "/filings/", "dr": "/drills/", "rs": "/restorations/", "c": "/corrections/"}
 	ofReview := false
 	for id := range strings.FieldsSeq(about) {
 		ofReview = ofReview || id == afteraction.ItemReview || id == afteraction.ItemAction || id == afteraction.ItemDisclosure

@@ -1,0 +1,97 @@
+package app
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/control/monitoring/alerts"
+	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/sim/sink"
+)
+
+// chatInbox is an imitation of a Slack webhook.
+type chatInbox struct {
+	*sink.Sink
+	url string
+}
+
+func newChatInbox(t *testing.T) *chatInbox {
+	receiver, err := sink.New(sink.NewSecret(), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(receiver)
+	t.Cleanup(server.Close)
+	return &chatInbox{Sink: receiver, url: server.URL + sink.SlackPath + "/a-secret-path"}
+}
+
+func (c *chatInbox) got(text string) func() bool {
+	return func() bool {
+		return slices.ContainsFunc(c.Taken(), func(r sink.Request) bool { return strings.Contains(string(r.Payload), text) })
+	}
+}
+
+const customerReport = `{"type":"report.customer","source":"desk","title":"Wrong refunds","severity":"SEV-3"}`
+
+func TestCluster_AddedDestinationOutlivesTheLeaderAndTheDatabase(t *testing.T) {
+	t.Parallel()
+	link := pgtest.NewProxy(t, pgtest.URL(t))
+	leader := newPlane(t, link.URL).start()
+	standby := newPlane(t, link.URL).start()
+	standby.awaitHealth(200)
+	chat := newChatInbox(t)
+	standby.expectExit(0, "alerts", "create", "team", "--kind", "slack", "--url", chat.url, "--details")
+	for _, p := range []*plane{leader, standby} {
+		p.eventually("each control plane has a copy", func() bool {
+			_, err := os.Stat(filepath.Join(p.cfg.Data, alerts.DestinationsFile))
+			return err == nil
+		})
+	}
+
+	leader.stop()
+	standby.eventually("the new leader takes a signal", func() bool {
+		return standby.request("POST", "/api/v1/signals", customerReport, nil)/100 == 2
+	})
+	standby.eventually("the case reaches the chat", chat.got("Wrong refunds"))
+
+	link.Cut()
+	standby.eventually("the outage reaches the chat", chat.got("cannot use its database"))
+	link.Restore()
+	standby.eventually("its end reaches the chat", chat.got("accepts commands again"))
+}
+
+func TestReload_AppliesAlertsAndTheMailServer(t *testing.T) {
+	t.Parallel()
+	s := serveFile(t, reloadable)
+	call := func(method, path, body string) string {
+		_, _, response := s.do(method, s.a.ControlURL()+"/api/v1"+path, s.a.OperatorToken, body)
+		return response
+	}
+	chat := newChatInbox(t)
+	added := fmt.Sprintf(`control: {alerts: [{name: team, kind: slack, url: %q, details: true}],
+  notices: {smtp: {server: %q, from: andon@acme.example}}, `, chat.url, free(t))
+	result, err := s.reload(t, strings.Replace(s.text, "control: {", added, 1))
+	if err != nil || len(result.Restart) > 0 || !slices.Contains(result.Changed, "control.notices.smtp.server") {
+		t.Fatalf("the reload returned %+v, %v", result, err)
+	}
+	call(http.MethodPost, "/signals", customerReport)
+	s.eventually("the case reaches the chat", chat.got("Wrong refunds"))
+	const lacksServer = `"needs_mail_server":true`
+	if got := call(http.MethodPost, "/customer-contacts", `{"org":"acme","email":"desk@acme.test"}`); strings.Contains(got, lacksServer) {
+		t.Errorf("the mail server is not in use: %s", got)
+	}
+
+	if _, err := s.reload(t, s.text); err != nil {
+		t.Fatal(err)
+	}
+	if got := call(http.MethodGet, "/alerts", "") + call(http.MethodGet, "/customer-contacts", ""); strings.Contains(got, "team") || !strings.Contains(got, lacksServer) {
+		t.Errorf("the removed settings are still in use: %s", got)
+	}
+}

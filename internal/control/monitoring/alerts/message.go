@@ -1,0 +1,239 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/ledger"
+)
+
+// Message is an alert as a webhook gets it. It is short, since the recipient can look up the rest.
+type Message struct {
+	Type      string    `json:"type"` // alert.pull; alert.pull.over when it is over
+	Timestamp time.Time `json:"timestamp"`
+	Data      alertData `json:"data"`
+}
+
+type alertData struct {
+	Entry      *uint64 `json:"entry,omitempty"` // of the ledger; missing: a test
+	Key        string  `json:"key,omitempty"`   // identifies the problem until it is over; missing: a test
+	Over       bool    `json:"over,omitempty"`  // the problem is over
+	Says       string  `json:"says"`
+	By         string  `json:"by"`
+	Correction string  `json:"correction,omitempty"`
+	Filing     string  `json:"filing,omitempty"`
+	Hold       string  `json:"hold,omitempty"`
+	Count      int     `json:"count,omitzero"`
+	Link       string  `json:"link,omitempty"` // to the details, for a browser
+
+	Severity incident.Severity `json:"severity,omitempty"`
+	Action   *words.Action     `json:"action,omitempty"` // what a case recommends; without details, only its verb
+
+	Actuator string `json:"actuator,omitempty"` // of alert.actuator
+
+	Page *pageData `json:"page,omitempty"` // of alert.page
+
+	// Of alert.failover.
+	Model    string `json:"model,omitempty"`
+	Fallback string `json:"fallback,omitempty"`
+	Cause    string `json:"cause,omitempty"`
+
+	// Of alert.correction.
+	Change    string            `json:"change,omitempty"`
+	Kind      correction.Kind   `json:"kind,omitempty"`
+	Scope     *correction.Scope `json:"scope,omitzero"`
+	Except    *correction.Scope `json:"except,omitzero"`
+	ExpiresAt time.Time         `json:"expires_at,omitzero"`
+}
+
+// messageID derives an alert's id from the hash of its entry, so that it is the same after
+// a restart.
+func messageID(hash [32]byte) string { return "msg_" + hex.EncodeToString(hash[:16]) }
+
+// The types of the messages that belong to no event.
+const (
+	typeTest    = "alert.test"
+	typeDeleted = "alert.deleted"
+	typeSummary = "alert.summary"
+)
+
+// queued is an alert that was not delivered yet.
+type queued struct {
+	id   string
+	seq  uint64
+	what Message
+
+	event      string
+	caseID     string // the case that the alert is about, if any
+	canEnd     bool   // a later alert with the same key will end this one
+	onlyGrowth bool
+	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
+
+	// How people read the alert, if that differs from what.Data.Says and a general link.
+	headline  string
+	remark    string
+	linkLabel string
+}
+
+// newMessage returns a message that comes from no ledger entry.
+func newMessage(messageType string, at time.Time, data alertData) *queued {
+	return &queued{id: "msg_" + rand.Text(), what: Message{Type: messageType, Timestamp: at.UTC().Round(0), Data: data}}
+}
+
+// newAlarm returns the beginning or the end of an alarm that cannot be written to the ledger.
+func newAlarm(at time.Time, data alertData) *queued {
+	data.By = core.System
+	data.Severity = rateEvent(alertevent.Alarm)
+	return newMessage(nameType(alertevent.Alarm, data.Over), at, data)
+}
+
+func nameType(event string, isOver bool) string {
+	if isOver {
+		return "alert." + event + ".over"
+	}
+	return "alert." + event
+}
+
+// rateEvent returns the severity of an alert whose subject has none of its own.
+func rateEvent(event string) incident.Severity {
+	switch event {
+	case alertevent.Probe, alertevent.Alarm, alertevent.SplitView:
+		return incident.Sev2
+	case alertevent.Correction, alertevent.Detector, alertevent.Drill, alertevent.Revoked:
+		return incident.Sev4
+	}
+	return incident.Sev3
+}
+
+// listEntryAlerts returns an entry's alerts for a destination, each with an ID of its own, and the ends of earlier ones.
+func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *destination) (out []queued, err error) {
+	data, _, err := x.Leaf()
+	if err != nil {
+		return nil, err
+	}
+	leaf := ledger.LeafHash(data)
+	all := core.Read(c.Core, func(s *state.State) []state.Alert {
+		return s.Alerts(*x)
+	})
+	for i, a := range all {
+		if !slices.Contains(e.Events, a.Event) {
+			continue
+		}
+		q := c.composeAlert(ctx, x, &a)
+		switch key := q.what.Data.Key; {
+		case a.Over:
+			q.id = messageID(sha256.Sum256(append(leaf[:], key...)))
+		case i > 0:
+			q.id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
+		default:
+			q.id = messageID(leaf)
+		}
+		out = append(out, q)
+	}
+	if e.followsCorrections() {
+		out = append(out, c.correctionAlerts(x, leaf)...)
+	}
+	return out, nil
+}
+
+// composeAlert returns an alert without its ID, and without what describeCase adds.
+func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
+	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth}
+	data := alertData{
+		Entry:      new(x.Seq),
+		Key:        keyOf(a, x.Seq),
+		Over:       a.Over,
+		Says:       a.Text,
+		By:         x.Actor,
+		Correction: a.Correction,
+		Filing:     a.Filing,
+		Link:       c.LinkTo(a, x.Seq),
+		Severity:   rateEvent(a.Event),
+		Model:      a.Failover.Model,
+		Fallback:   a.Failover.Fallback,
+		Cause:      a.Failover.Cause,
+	}
+	if a.Over {
+		data.Says = "Resolved: " + a.Text
+	}
+	switch a.Event {
+	case alertevent.Case:
+		q.caseID = a.Key
+	case alertevent.Page:
+		q.caseID = a.About
+		q.canEnd = a.About != "" // A morning summary has no end.
+		if a.Page != nil {
+			data.Page = c.pageData(ctx, a.Page)
+			data.Says += c.containment(a.About) + data.Page.call()
+		}
+	case alertevent.Incident:
+		c.View(func(s *state.State) {
+			if in := s.Book().Root(cmp.Or(a.Key, a.About)); in != nil {
+				data.Severity = in.Severity
+			}
+		})
+	case alertevent.Pull:
+		q.canEnd = true
+		if !a.Over {
+			c.View(func(s *state.State) { data.Says += c.describeDoubts(s, s.Correction(a.Correction)) })
+		}
+	case alertevent.Hold:
+		data.Hold = a.Key
+		data.Count = a.Count
+	case alertevent.Actuator:
+		data.Actuator = a.Key
+	}
+	q.what = Message{Type: nameType(a.Event, a.Over), Timestamp: x.At.UTC(), Data: data}
+	return q
+}
+
+// describeCase adds a case's headline, severity and action to an alert about it. It runs before each attempt, so
+// that an alert that had to wait gives no outdated advice, and no details of a case that has been marked meanwhile.
+func (c *Service) describeCase(e *destination, q queued) *queued {
+	if q.caseID == "" {
+		return &q
+	}
+	summary, found := c.SummarizeCase(q.caseID)
+	if !found {
+		return &q
+	}
+	data := &q.what.Data
+	data.Severity = cmp.Or(summary.Severity, data.Severity)
+	if data.Over {
+		return &q
+	}
+	hasDetails := e.Details && !summary.Marked
+	q.headline = summary.AnonymousHeadline
+	if hasDetails {
+		q.headline = summary.Headline
+	}
+	q.remark = "Case " + q.caseID
+	if q.event == alertevent.Page || e.open.has(data.Key) {
+		q.remark = data.Says // It says who is paged, or why the case comes up again.
+	}
+	if !strings.Contains(data.Says, q.headline) {
+		data.Says += " " + words.EndSentence(q.headline)
+	}
+	if summary.Step == nil || summary.Step.Action == nil {
+		return &q
+	}
+	q.linkLabel = summary.Label
+	data.Action = summary.Step.Action
+	if !hasDetails {
+		data.Action = data.Action.Verb.With()
+	}
+	return &q
+}

@@ -1,0 +1,68 @@
+package alerts
+
+import (
+	"errors"
+	"slices"
+
+	"andon/api"
+	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
+)
+
+// maxOpenAlerts is how many open alerts are remembered for one destination. Some alerts never end.
+const maxOpenAlerts = 2000
+
+// openAlerts are the alerts that a chat or a pager has accepted, and whose end it has not. They are stored before the
+// destination's cursor moves, so that the next leader can end them. Only the destination's goroutine uses them.
+type openAlerts struct {
+	Keys       []string `json:"keys"`                // oldest first
+	Incomplete bool     `json:"incomplete,omitzero"` // some were forgotten, so any alert may be open
+
+	files store.Store
+	file  string
+}
+
+func loadOpenAlerts(files store.Store, destination string) *openAlerts {
+	open := &openAlerts{files: files, file: "open-alerts/" + blob.Digest([]byte(destination))[:16] + ".json"}
+	err := store.ReadJSON(files, open.file, open)
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		open.Incomplete = true
+	}
+	return open
+}
+
+func (o *openAlerts) has(key string) bool { return slices.Contains(o.Keys, key) }
+
+func (o *openAlerts) mayHave(key string) bool { return o.Incomplete || o.has(key) }
+
+// record notes that an alert has begun or ended.
+func (o *openAlerts) record(q *queued) {
+	data := &q.what.Data
+	o.Keys = slices.DeleteFunc(o.Keys, func(key string) bool { return key == data.Key })
+	if !data.Over && (q.canEnd || data.Correction != "") {
+		o.Keys = append(o.Keys, data.Key)
+	}
+	if len(o.Keys) > maxOpenAlerts {
+		o.Keys = o.Keys[1:]
+		o.Incomplete = true
+	}
+}
+
+// discard removes the file of a destination that no longer exists.
+func (o *openAlerts) discard() {
+	if o.files != nil {
+		_ = o.files.Remove(o.file) // A file that stays only causes some needless ends under the same name.
+	}
+}
+
+// rememberAccepted stores which alerts are open after the destination has accepted q.
+func (c *Service) rememberAccepted(e *destination, q *queued) {
+	if e.Kind == api.AlertWebhook {
+		return
+	}
+	e.open.record(q)
+	err := store.WriteJSON(e.open.files, e.open.file, e.open)
+	if err != nil && c.Complaints.First("open alerts "+e.Name) {
+		c.Log.Error("cannot save which alerts are open, so some may not be resolved after a restart", "endpoint", e.Name, "error", err)
+	}
+}

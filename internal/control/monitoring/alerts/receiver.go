@@ -1,0 +1,123 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"reflect"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/controlconfig"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/blob"
+)
+
+// receiver sends single messages to one destination. It needs no control plane, and is safe for concurrent use.
+type receiver struct {
+	controlconfig.AlertEndpoint // with its defaults
+
+	host   string // the only part of the URL that is shown
+	digest string // changes if alerts go to another place
+	sender channel.Sender
+}
+
+func newReceiver(settings controlconfig.AlertEndpoint, private []netip.Prefix, now func() time.Time) *receiver {
+	policy := egress.Policy{Private: private, Configured: settings.IsConfigured()}
+	r := &receiver{
+		AlertEndpoint: settings,
+		digest:        blob.Digest([]byte(settings.URL)),
+		sender:        channel.Sender{HTTP: policy.Client(channel.Timeout), Now: now},
+	}
+	if settings.Kind == api.AlertPagerDuty {
+		r.digest = blob.Digest([]byte(settings.URL + " " + settings.Secret))
+	}
+	if address, err := settings.Address(); err == nil {
+		r.host = address.Scheme + "://" + address.Host
+	}
+	return r
+}
+
+func (r *receiver) hasSettings(settings controlconfig.AlertEndpoint) bool {
+	return reflect.DeepEqual(r.AlertEndpoint, settings)
+}
+
+func (r *receiver) close() { r.sender.HTTP.CloseIdleConnections() }
+
+// errSecretLost is the failure of a destination that is in the audit log, but not in DestinationsFile.
+var errSecretLost = channel.Unusable("the destination's secret is missing from %s, so delete the destination and add it again", DestinationsFile)
+
+func (r *receiver) hasLostSecret() bool { return r.host == "" || !r.IsChat() && r.Secret == "" }
+
+// send makes one attempt. A response other than 2xx is a *channel.Failure.
+func (r *receiver) send(ctx context.Context, q *queued) (status int, err error) {
+	if r.hasLostSecret() {
+		return 0, errSecretLost
+	}
+	target := channel.Target{Kind: string(r.Kind), Address: r.URL, Secret: r.Secret}
+	return r.sender.SendCard(ctx, target, r.makeCard(q))
+}
+
+var urgencies = map[incident.Severity]channel.Urgency{
+	incident.Sev1: channel.Critical,
+	incident.Sev2: channel.Error,
+	incident.Sev3: channel.Warning,
+}
+
+// formatTitle returns the first line that people read. PagerDuty shows the severity by itself.
+func (r *receiver) formatTitle(q *queued) string {
+	data := &q.what.Data
+	title := cmp.Or(q.headline, data.Says)
+	if r.IsChat() && !data.Over && !strings.HasPrefix(title, string(data.Severity)) {
+		return string(data.Severity) + ": " + title
+	}
+	return title
+}
+
+func (r *receiver) makeCard(q *queued) *channel.Card {
+	data := &q.what.Data
+	return &channel.Card{
+		ID:        q.id,
+		At:        q.what.Timestamp,
+		Type:      q.what.Type,
+		Data:      data,
+		Key:       cmp.Or(data.Key, q.id),
+		Resolves:  data.Over,
+		Urgency:   cmp.Or(urgencies[data.Severity], channel.Info),
+		Title:     channel.Defuse(r.formatTitle(q)),
+		Text:      channel.Defuse(q.remark),
+		Link:      data.Link,
+		LinkLabel: channel.Defuse(cmp.Or(q.linkLabel, "Open in Andon")),
+	}
+}
+
+// caveats explain why acceptance by some services proves no delivery.
+var caveats = map[api.AlertKind]string{
+	api.AlertPagerDuty: "PagerDuty accepts an event before it routes it, so this proves no delivery. Check that the test appears among the service's resolved incidents.",
+	api.AlertTeams:     "Teams accepts a message before its workflow runs, so this proves no delivery. Check that the test appears in the channel.",
+}
+
+// sendOnce sends a message that needs no action, and does not retry. In PagerDuty, it also resolves that message.
+func (r *receiver) sendOnce(ctx context.Context, q *queued) api.AlertTest {
+	began := time.Now()
+	status, err := r.send(ctx, q)
+	if err == nil && r.Kind == api.AlertPagerDuty {
+		q.what.Data.Over = true
+		status, err = r.send(context.WithoutCancel(ctx), q)
+	}
+	result := api.AlertTest{
+		Name:      r.Name,
+		Delivered: err == nil,
+		Status:    status,
+		TookMS:    float64(time.Since(began).Microseconds()) / 1000,
+	}
+	if err != nil {
+		result.Error = strings.ToValidUTF8(err.Error(), "")
+	} else if q.what.Type == typeTest {
+		result.Caveat = caveats[r.Kind]
+	}
+	return result
+}
