@@ -60,7 +60,8 @@ func BenchmarkConsoleOnASlowLine(b *testing.B) {
 		}
 		began := time.Now()
 		w.open(in.a.control.LocalLink(firstOperator, false))
-		w.open("/stop?case=t-1")
+		w.open("/triage/t-1")
+		w.clicks("Add correction")
 		w.operates("#suggested button", "Block")
 		w.operates("#apply", "Block organization acme")
 		w.reads("Active on 1 of 1 gateways")

@@ -16,7 +16,7 @@ import (
 // findApplyLabel returns the text of the form's final button, or "" if nothing can be applied.
 func (v *visitor) findApplyLabel() string {
 	for _, button := range elements(v.main(), "button") {
-		if attr(button, "name") == "apply" {
+		if attr(button, "id") == "apply" {
 			return textOf(button)
 		}
 	}
@@ -178,7 +178,7 @@ func TestNewCorrection_FillsInTheContext(t *testing.T) {
 	in := install(t)
 	secret := in.misusedKey()
 	v := in.colleague("desk-1", "responder")
-	for _, page := range []string{"/corrections/new", "/stop?model=sim-large", "/stop?case=t-1", "/corrections/new?incident=i-1"} {
+	for _, page := range []string{"/corrections/new", "/stop?model=sim-large", "/corrections/new?case=t-1", "/corrections/new?incident=i-1"} {
 		if label := v.opens(page).findApplyLabel(); label != "" {
 			t.Errorf("%s preselects %q", page, label)
 		}
@@ -196,9 +196,9 @@ func TestNewCorrection_FillsInTheContext(t *testing.T) {
 	v.opens("/stop?key="+secret).keeps("key", "k-2")
 	in.colleague("board-1", "viewer").opens("/corrections/new").reads("Only a responder or a commander", "desk-1")
 
-	v.opens("/stop?case=t-1").presses("Stop the model for all callers").presses("Stop sim-large")
+	v.opens("/corrections/new?case=t-1").presses("Stop the model for all callers").presses("Stop sim-large")
 	if c := in.expectStoredCorrections(1)[0]; c.Scope.NamesCallers() || v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
-		t.Errorf("two steps from an alert lead to %q and %s", c.Title(), v.at)
+		t.Errorf("two steps from the form lead to %q and %s", c.Title(), v.at)
 	}
 }
 

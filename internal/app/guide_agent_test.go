@@ -96,7 +96,6 @@ func TestGuide_StopARunawayAgentInTheConsole(t *testing.T) {
 	w.reads(item)
 	w.reads("Stop this agent")
 	w.click(item, "If the agent should not continue, stop it.")
-	w.click("Stop this agent", "Confirm correction")
 	w.reads("acme's other traffic continues.")
 	w.click("Stop this agent", "View agent")
 	g.expectStatus(http.StatusServiceUnavailable, runaway)

@@ -57,13 +57,14 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	t.Parallel()
 	g, request := beginOutage(t)
 	w := g.openConsole()
-	w.reads("chat-large is failing: provider primary returned status 503")
+	w.reads("chat-large is failing")
+	w.reads("primary returned status 503")
 	for _, page := range []string{"/models/chat-large", "/triage/t-1", "/"} { // Each of them offers the failover.
 		w.open(page)
 		w.reads("Fail over to chat-small")
 		w.look("outage" + strings.ReplaceAll(page, "/", "-"))
 	}
-	w.click("Fail over to chat-small", "chat-small")
+	w.click("Fail over to chat-small", "Recommended action")
 	w.click("Fail over", "Restore in stages")
 	g.expectServedBy("chat-small", request)
 
@@ -74,8 +75,9 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	w.reads("over at least 2.0 s")
 	w.click("Start restoration", "Restoration")
 	g.expectServedBy("chat-large", request)
-	w.click("Overview", "chat-large has recovered")
-	w.click("chat-large has recovered", "Close the case if nothing is left to do")
+	w.open("/triage/t-1")
+	w.reads("chat-large has recovered")
+	w.reads("Closed: no action")
 	w.finish(8)
 }
 

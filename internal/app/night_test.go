@@ -38,11 +38,14 @@ func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
 	in.misusedKey()
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m","per":"key"},"scope":{"keys":["k-2"]},"incident":"i-1","reason":"for now"}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	for _, page := range []string{"/stop?case=t-1", "/corrections/new?incident=i-1"} {
+	for _, page := range []string{"/corrections/new?case=t-1", "/corrections/new?incident=i-1"} {
 		v.opens(page).reads("c-1").presses("Fill in suggestion 1").reads("can still use other models")
 		if got := v.opens(page).presses("Fill in suggestion 2").reads("--incident i-1").findApplyLabel(); got != block {
 			t.Errorf("from %s, %q is suggested", page, got)
 		}
+	}
+	if got := v.opens("/stop?case=t-1").findApplyLabel(); got != "Block API key k-2" || v.at.Path != "/triage/t-1" {
+		t.Errorf("the alert leads to %s, which offers %q", v.at, got)
 	}
 	for _, page := range []string{"/stop?model=sim-large&key=k-2&do=block", "/stop?model=sim-large&key=k-2&incident=i-1&rung=1"} {
 		if got := v.opens(page).findApplyLabel(); !strings.Contains(got, "sim-large") {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -15,53 +16,53 @@ import (
 
 // attentionKind says how the overview names one kind of waiting item.
 type attentionKind struct {
-	name, heading string
-	Icon          string
-	Noun          string
-	List          string                 // the page that lists all of them, if there is one
-	link          func(id string) string // returns the address of an item's page; nil if items have none
+	name string
+	Icon string
+	Noun string
+	List string                 // the page that lists all of them, if there is one
+	link func(id string) string // returns the address of an item's page; nil if items have none
 }
 
-// attentionKinds has the order of the rows. The first entry takes all kinds without an entry.
+// attentionKinds describes the kinds. The first entry takes all kinds without an entry.
 var attentionKinds = []attentionKind{
-	{"", "System", "alert", "system warning", "", nil},
-	{"outage", "System", "alert", "provider outage", "/models", linkToModel},
-	{"gateway", "System", "server", "gateway problem", "/gateways", linkToGateway},
-	{"ledger", "System", "file", "audit log problem", "/ledger", nil},
-	{"probe", "System", "shield", "failed probe", "/plan", nil},
-	{"actuator", "System", "server", "actuator problem", "/actuators", nil},
-	{"source", "System", "server", "failing usage source", "/sources", nil},
-	{"failover", "System", "change", "model failover", "/models", linkToModel},
-	{"restored", "System", "undo", "recovered change", "", nil},
-	{"hold", "Approvals", "pause", "held request", "/holds", nil},
-	{"approval", "Approvals", "approve", "approval request", "/approvals", kinds.Approval.Link},
-	{"ratification", "Approvals", "shield", "pending confirmation", "/corrections", kinds.Correction.Link},
-	{"notice", "Approvals", "mail", "notice", "/notices", nil},
-	{"review", "Approvals", "approve", "pending review", "/reviews", nil},
-	{"answer", "Approvals", "info", "approval result", "", kinds.Approval.Link},
-	{"agent", "Agents", "agent", "agent session", "/agents", func(id string) string { return linkToAgent(id, "") }},
-	{"decision", "Incidents", "clock", "open decision", "", kinds.Decision.Link},
-	{"incident", "Incidents", "alert", "open incident", "/incidents", kinds.Incident.Link},
-	{"filing", "Incidents", "bank", "filing", "/filings", kinds.Filing.Link},
-	{"run", "Incidents", "book", "playbook step", "", kinds.Run.Link},
-	{"task", "Incidents", "check", "task", "", nil},
-	{"lapsed", "Incidents", "clock", "expired correction", "", kinds.Correction.Link},
-	{"restoration", "Incidents", "undo", "stalled restoration", "/restorations", kinds.Restoration.Link},
-	{"after-action", "Incidents", "note", "postmortem", "/after-actions", linkToPostmortem},
-	{"legal-order", "Incidents", "bank", "legal order", "", nil},
-	{"custody", "Incidents", "lock", "custody record", "", nil},
-	{"triage", "Triage", "inbox", "triage case", "/triage", kinds.TriageCase.Link},
-	{"appeal", "Triage", "users", "appeal", "/appeals", kinds.Appeal.Link},
-	{"concern", "Triage", "note", "staff concern", "", nil},
-	{"mute", "Triage", "pause", "active mute", "/mutes", nil},
-	{"detector", "Triage", "bolt", "noisy source", "/triage", nil},
-	{"drill", "Readiness", "target", "drill", "/drills", kinds.Drill.Link},
-	{"plan", "Readiness", "book", "plan warning", "/plan", nil},
-	{"on-call", "Readiness", "users", "on-call gap", "/plan/on-call", nil},
-	{"alerts", "Readiness", "mail", "alerting problem", "/settings/channels", nil},
-	{"cluster", "Readiness", "server", "standby warning", "/gateways", nil},
-	{"backup", "Readiness", "box", "backup warning", "", nil},
-	{"authority", "Readiness", "lock", "certificate warning", "", nil},
+	{"", "alert", "system warning", "", nil},
+	{"outage", "alert", "provider outage", "/models", linkToModel},
+	{"gateway", "server", "gateway problem", "/gateways", linkToGateway},
+	{"ledger", "file", "audit log problem", "/ledger", nil},
+	{"probe", "shield", "failed probe", "/plan", nil},
+	{"actuator", "server", "actuator problem", "/actuators", nil},
+	{"source", "server", "failing usage source", "/sources", nil},
+	{"failover", "change", "model failover", "/models", linkToModel},
+	{"restored", "undo", "recovered change", "", nil},
+	{"hold", "pause", "held request", "/holds", nil},
+	{"approval", "approve", "approval request", "/approvals", kinds.Approval.Link},
+	{"ratification", "shield", "pending confirmation", "/corrections", kinds.Correction.Link},
+	{"notice", "mail", "notice", "/notices", nil},
+	{"review", "approve", "pending review", "/reviews", nil},
+	{"answer", "info", "approval result", "", kinds.Approval.Link},
+	{"agent", "agent", "agent session", "/agents", func(id string) string { return linkToAgent(id, "") }},
+	{"decision", "clock", "open decision", "", kinds.Decision.Link},
+	{"incident", "alert", "open incident", "/incidents", kinds.Incident.Link},
+	{"filing", "bank", "filing", "/filings", kinds.Filing.Link},
+	{"run", "book", "playbook step", "", kinds.Run.Link},
+	{"task", "check", "task", "", nil},
+	{"lapsed", "clock", "expired correction", "", kinds.Correction.Link},
+	{"restoration", "undo", "stalled restoration", "/restorations", kinds.Restoration.Link},
+	{"after-action", "note", "postmortem", "/after-actions", linkToPostmortem},
+	{"legal-order", "bank", "legal order", "", nil},
+	{"custody", "lock", "custody record", "", nil},
+	{"triage", "inbox", "triage case", "/triage", kinds.TriageCase.Link},
+	{"appeal", "users", "appeal", "/appeals", kinds.Appeal.Link},
+	{"concern", "note", "staff concern", "", nil},
+	{"mute", "pause", "active mute", "/mutes", nil},
+	{"detector", "bolt", "noisy source", "/triage", nil},
+	{"drill", "target", "drill", "/drills", kinds.Drill.Link},
+	{"plan", "book", "plan warning", "/plan", nil},
+	{"on-call", "users", "on-call gap", "/plan/on-call", nil},
+	{"alerts", "mail", "alerting problem", "/settings/channels", nil},
+	{"cluster", "server", "standby warning", "/gateways", nil},
+	{"backup", "box", "backup warning", "", nil},
+	{"authority", "lock", "certificate warning", "", nil},
 }
 
 func findAttentionKind(name string) int {
@@ -73,6 +74,8 @@ func place(t api.WaitingItem) string {
 	kind := attentionKinds[findAttentionKind(t.Kind)]
 	probed, aboutCorrection := strings.CutPrefix(t.Route, ops.GetCorrection.Spec.RequestLine(""))
 	switch {
+	case t.Case != "":
+		return kinds.TriageCase.Link(t.Case)
 	case t.Kind == "task": // its ID counts within the incident, which the action names
 		return kinds.Incident.Link(t.Action.ID) + "#tasks"
 	case t.Kind == "probe" && aboutCorrection:
@@ -94,7 +97,24 @@ type item struct {
 }
 
 // Line returns the item's first line, without what its title and its button already say.
-func (t item) Line() string { return cmp.Or(t.Summary, t.Says) }
+func (t item) Line() string {
+	if t.Case != "" {
+		return t.Title
+	}
+	return cmp.Or(t.Summary, t.Says)
+}
+
+// Recommendation returns the button of a case or an outage, or nil. A case's action is confirmed on the case's page.
+func (t item) Recommendation() *nextStep {
+	if t.Step == nil || t.Case == "" && t.Kind != "outage" {
+		return nil
+	}
+	next := &nextStep{Button: triage.LabelAction(t.Step.Action), Path: t.Place}
+	if t.Step.Action != nil && listPages[t.Step.Action.Verb] != "" {
+		next.Path = cmp.Or(linkToAction(t.Step.Action), t.Place)
+	}
+	return next
+}
 
 // Subject returns Line as the title of a row. Cases and outages can begin with a name, which keeps its spelling.
 func (t item) Subject() string {
@@ -116,13 +136,15 @@ func (t item) Reach() (out []string) {
 	return out
 }
 
-// attentionRow is the items of one kind. Its button leads to the first, which is the most urgent.
+// attentionRow is one case, or the items of one kind. Its button leads to the first, which is the most urgent.
 type attentionRow struct {
 	attentionKind
 	Title string
 	First item
 	Rest  []item
 	Late  bool // any of the items
+
+	IsMain bool // the row has the page's main button
 }
 
 // DismissibleRestore returns the time of the restore whose warning the reader can dismiss in this row, or "".
@@ -148,55 +170,60 @@ func (v *visit) dismissRestore() error {
 	return v.goTo("/")
 }
 
-// attentionGroup is the rows below one heading.
-type attentionGroup struct {
-	Heading string
-	Rows    []attentionRow
-}
+// casesWithOwnRow is how many cases the overview shows apart. Further ones share a row, unless their harm goes on.
+const casesWithOwnRow = 3
 
-// groupAttention returns one row for each kind of item. The API has left out items of the truncated kinds.
-func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (groups []attentionGroup) {
-	byKind := make([][]item, len(attentionKinds))
-	for _, yours := range []bool{true, false} {
-		for _, t := range waiting {
-			if k := findAttentionKind(t.Kind); t.Yours == yours {
-				byKind[k] = append(byKind[k], item{t, place(t)})
-			}
+// groupAttention returns the rows in the API's order. A row stands where its first item does.
+// The API has left out items of the truncated kinds.
+func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (rows []attentionRow) {
+	var groups [][]item
+	groupOfKind := map[int]int{}
+	cases := 0
+	for _, t := range waiting {
+		entry := item{t, place(t)}
+		kind := findAttentionKind(t.Kind)
+		at, hasGroup := groupOfKind[kind]
+		switch {
+		case entry.Recommendation() != nil && (t.Late || cases < casesWithOwnRow):
+			cases++
+			groups = append(groups, []item{entry})
+		case hasGroup:
+			groups[at] = append(groups[at], entry)
+		default:
+			groupOfKind[kind] = len(groups)
+			groups = append(groups, []item{entry})
 		}
 	}
-	for k, items := range byKind {
-		if len(items) == 0 {
-			continue
-		}
-		// A row shows only its first item, and a missed reporting deadline matters more than the reader's own drafts.
-		if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == "filing" && t.Late }); i > 0 {
-			items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
-		}
-		kind := attentionKinds[k]
-		row := attentionRow{
-			attentionKind: kind,
-			Title:         words.Plural(int64(len(items)), kind.Noun),
-			First:         items[0],
-			Rest:          items[1:],
-			Late:          slices.ContainsFunc(items, func(t item) bool { return t.Late }),
-		}
-		if truncated[row.First.Kind] {
-			row.Title = "At least " + row.Title
-		} else if len(items) == 1 {
-			row.Title = capital(kind.Noun)
-		}
-		if len(groups) == 0 || groups[len(groups)-1].Heading != kind.heading {
-			groups = append(groups, attentionGroup{Heading: kind.heading})
-		}
-		last := &groups[len(groups)-1]
-		last.Rows = append(last.Rows, row)
+	for _, items := range groups {
+		rows = append(rows, newAttentionRow(items, truncated[items[0].Kind]))
 	}
-	return groups
+	return rows
 }
 
-// mine returns the items that the reader can resolve.
+func newAttentionRow(items []item, isTruncated bool) attentionRow {
+	// A row shows only its first item, and a missed reporting deadline matters more than the reader's own drafts.
+	if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == "filing" && t.Late }); i > 0 {
+		items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
+	}
+	kind := attentionKinds[findAttentionKind(items[0].Kind)]
+	row := attentionRow{
+		attentionKind: kind,
+		Title:         words.Plural(int64(len(items)), kind.Noun),
+		First:         items[0],
+		Rest:          items[1:],
+		Late:          slices.ContainsFunc(items, func(t item) bool { return t.Late }),
+	}
+	if len(items) == 1 {
+		row.Title = words.Join(" ", capital(kind.Noun), row.First.Case)
+	} else if isTruncated {
+		row.Title = "At least " + row.Title
+	}
+	return row
+}
+
+// mine returns the items that the reader can resolve, without chores.
 func mine(all []api.WaitingItem) []api.WaitingItem {
-	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return !t.Yours })
+	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return !t.Yours || t.Chore })
 }
 
 // Yours returns how many items the reader can resolve.

@@ -342,3 +342,10 @@ func (f *correctionForm) digestRequest(n api.NewCorrection) (string, error) {
 	sum := sha256.Sum256(append(data, strings.Join(f.Unapplied(), ",")...))
 	return hex.EncodeToString(sum[:]), err
 }
+
+// hasDigest reports whether the form describes the correction that a preview showed.
+func (f *correctionForm) hasDigest(previewed string) bool {
+	n, ok := f.buildRequest()
+	digest, err := f.digestRequest(n)
+	return ok && err == nil && digest == previewed
+}

@@ -24,7 +24,7 @@ func newCorrectionRoutes() []route {
 		{"POST /related/block", showNewCorrection},
 		{"GET /corrections/new", showNewCorrection},
 		{"POST /corrections/new", postNewCorrection},
-		{"GET /stop", showNewCorrection},
+		{"GET /stop", showStopLink},
 		{"POST /stop", postNewCorrection},
 	}
 }
@@ -103,10 +103,15 @@ func postNewCorrection(v *visit) error {
 	if d.Case != nil {
 		d.noteOnCase(v, &made)
 	}
+	return v.goTo(d.linkToResult(&made))
+}
+
+// linkToResult returns the page that says where a new correction is enforced.
+func (d *newCorrectionPage) linkToResult(made *api.Correction) string {
 	if d.Incident != nil {
-		return v.goTo(kinds.Incident.Link(d.Incident.ID) + "?applied=" + made.ID)
+		return kinds.Incident.Link(d.Incident.ID) + "?applied=" + made.ID
 	}
-	return v.goTo(kinds.Correction.Link(made.ID) + "?applied=" + made.ID)
+	return kinds.Correction.Link(made.ID) + "?applied=" + made.ID
 }
 
 // apply creates the correction if it is the one that was previewed.
@@ -115,9 +120,9 @@ func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
 	if !ok {
 		return made, problem("invalid_field", cmp.Or(d.Wrong, d.Missing))
 	}
-	digest, err := d.digestRequest(n)
+	digest := d.Get("digest")
 	switch {
-	case err != nil || digest != d.Get("digest") || d.Get("once") == "":
+	case !d.hasDigest(digest) || d.Get("once") == "":
 		return made, problem("invalid_field", "The form has changed since its preview. Check the new preview, then confirm.")
 	case n.Reason == "":
 		d.wrongField = "reason"

@@ -247,6 +247,11 @@ func (d *newCorrectionPage) readSuggestions(v *visit) (err error) {
 	}
 	if d.Case != nil {
 		c.Threat = cmp.Or(c.Threat, d.Case.Threat)
+		// Suggestions for a guessed threat would contradict the case's own recommendation.
+		isAboutCallers := c.Scope.NamesCallers() && d.Case.Outage == nil && len(d.Case.Agents) == 0
+		if c.Threat == "" && !isAboutCallers && !d.Has("suggest") {
+			return nil
+		}
 	}
 	if c.Scope.All = c.Scope.HasOnly(0); c.Scope.All && c.Threat == "" && !d.Has("suggest") {
 		return nil

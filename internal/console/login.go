@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"andon/api"
@@ -40,8 +41,16 @@ func (v *visit) login() error {
 		d.Wrong, _ = url.QueryUnescape(failure.Value)
 		http.SetCookie(v.w, &http.Cookie{Name: failure.Name, Path: "/login", MaxAge: -1})
 	}
+	// A browser withholds the session's cookie from a link on another site, such as an alert in a chat. It sends
+	// the cookie when this page repeats the request, so an operator who is logged in need not log in again.
+	if v.r.Header.Get("Sec-Fetch-Site") == "cross-site" && d.Wrong == "" && casePage.MatchString(d.Next) {
+		v.w.Header().Set("Refresh", "0; url="+d.Next)
+	}
 	return askLogin(v, d)
 }
+
+// casePage matches the address of a case, to which alerts link.
+var casePage = regexp.MustCompile(`^/triage/t-\d+$`)
 
 func askLogin(v *visit, d loginData) error {
 	if i, err := fetchPointer(v, ops.Call(ops.GetIssuer)); err == nil && i.Enabled {

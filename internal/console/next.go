@@ -193,8 +193,12 @@ func translateDoubt(doubt api.Doubt) *nextStep {
 		return &nextStep{Button: "View API keys", Path: "/settings/keys"}
 	case action.Is(words.Probe) && action.ID != "":
 		return &nextStep{Button: "View probes", Path: kinds.Correction.Link(action.ID) + "#probes"}
+	case action.Is(words.ShowTraffic):
+		return &nextStep{Button: "View usage sources", Path: "/sources"}
+	case action.Is(words.DisableActuator):
+		return &nextStep{Button: "Disable " + action.ID, Path: linkToAction(action)}
 	}
-	return translateBypassStep(&api.Step{Action: action})
+	return nil
 }
 
 // selectCorrections returns the rest of a query that selects the corrections which an action names. It is empty if the
@@ -213,4 +217,12 @@ func selectCorrections(a *api.Action) (query string) {
 // Line returns the step for a list.
 func (n nextStep) Line() string {
 	return words.Join(": ", n.Who, cmp.Or(n.Says, n.Title), n.Command)
+}
+
+// Explanation returns Says as a sentence, or "" if it only repeats the button.
+func (n nextStep) Explanation() string {
+	if n.Says == "" || capital(n.Says) == n.Button {
+		return ""
+	}
+	return sentence(capital(n.Says))
 }

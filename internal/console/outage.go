@@ -1,59 +1,54 @@
 package console
 
 import (
-	"net/url"
-
 	"andon/api"
+	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
 
-// outageBanner is an outage with the buttons that the reader may use.
-type outageBanner struct {
+// outageView is an outage with the links that the reader may use.
+type outageView struct {
 	*api.Outage
-	Buttons   []outageButton // the first one is the next step
-	CloseCase bool
-	ShowCase  bool // link to the case, unless this is its page
+	Next    *nextStep // nil if there is none
+	Options []nextStep
 }
 
-type outageButton struct{ Label, Path string }
-
-// OutageBanner returns what the template "outage" takes. caseID is the case whose page this is, if any.
-func (p *page) OutageBanner(o api.Outage, caseID string) outageBanner {
-	b := outageBanner{Outage: &o, ShowCase: o.Case != "" && o.Case != caseID}
-	if o.Step == nil {
-		return b
-	}
-	switch action := o.Step.Action; {
-	case action.Is(words.Stop) && mayUse(p.Me, ops.CreateCorrection.Spec):
-		for _, fallback := range o.Fallbacks {
-			b.Buttons = append(b.Buttons, outageButton{"Fail over to " + fallback, linkToFailover(&o, fallback)})
+// ViewOutage returns what the templates "outage" and "outage-options" take.
+func (p *page) ViewOutage(o *api.Outage) outageView {
+	view := outageView{Outage: o}
+	if o.Step != nil {
+		view.Next = new(p.linkOutageStep(*o.Step))
+		if o.Case != "" && o.Step.Action.Is(words.CloseCase) {
+			view.Next.Path = kinds.TriageCase.Link(o.Case)
 		}
-	case action.Is(words.Restore) && mayUse(p.Me, ops.StartRestoration.Spec):
-		b.Buttons = []outageButton{{"Restore in stages", kinds.Correction.Link(action.ID) + "/restore"}}
-	case action.Is(words.ShowRestoration):
-		b.Buttons = []outageButton{{"View restoration", kinds.Restoration.Link(action.ID)}}
-	case action.Is(words.ListRequests):
-		b.Buttons = []outageButton{{"View requests", "/requests?model=" + url.QueryEscape(o.Model)}}
-	case action.Is(words.CloseCase):
-		b.CloseCase = mayUse(p.Me, ops.CloseCase.Spec)
 	}
-	return b
+	for _, hint := range o.Hints {
+		option := p.linkOutageStep(hint)
+		if hint.Action == nil || option.Path != "" {
+			view.Options = append(view.Options, option)
+		}
+	}
+	return view
 }
 
-// linkToFailover returns the address of a short confirmation that stops a model with a fallback.
-func linkToFailover(o *api.Outage, fallback string) string {
-	query := url.Values{"do": {"stop"}, "model": {o.Model}, "stop_fallback": {fallback}, "reason": {o.SuggestReason()}, "short": {"1"}}
-	if o.Incident != "" {
-		query.Set("incident", o.Incident)
+func (p *page) linkOutageStep(step api.Step) nextStep {
+	next := nextStep{Says: step.Says}
+	switch {
+	case step.Action == nil:
+	case correctionVerbs[step.Action.Verb] != "" && !mayUse(p.Me, ops.CreateCorrection.Spec):
+	case step.Action.Is(words.Restore) && !mayUse(p.Me, ops.StartRestoration.Spec):
+	default:
+		next.Button = triage.LabelAction(step.Action)
+		next.Path = linkToAction(step.Action)
 	}
-	return emptyCorrectionForm + "?" + query.Encode()
+	return next
 }
 
 // Tone returns the banner's class.
-func (b outageBanner) Tone() string {
-	switch b.State {
+func (o outageView) Tone() string {
+	switch o.State {
 	case api.OutageFailing:
 		return "bad"
 	case api.OutageFailedOver:
@@ -62,17 +57,4 @@ func (b outageBanner) Tone() string {
 		return "ok"
 	}
 	return ""
-}
-
-// Advice returns the sentences below the headline. Options with an action are buttons instead.
-func (b outageBanner) Advice() (sentences []string) {
-	if b.Step != nil && b.Step.Says != "" && (len(b.Buttons) != 1 || !b.Step.Action.Is(words.Stop)) {
-		sentences = append(sentences, words.Capital(b.Step.Says)+".")
-	}
-	for _, hint := range b.Hints {
-		if hint.Action == nil {
-			sentences = append(sentences, words.Capital(hint.Says)+".")
-		}
-	}
-	return sentences
 }

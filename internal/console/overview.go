@@ -28,13 +28,16 @@ const (
 )
 
 type overviewData struct {
-	Incidents     []api.OpenIncident // the most severe
+	Incidents     []api.OpenIncident // the most severe of those that are not resolved
 	MoreIncidents int
 	Card          *trafficCard
 	Gateways      []api.Point // those with problems first
 
-	Attention, Others []attentionGroup
-	OthersCount       int
+	Attention   []attentionRow
+	Others      []attentionRow
+	OthersCount int
+	Chores      []attentionRow
+	ChoresLine  string
 
 	Hidden          []string // the parts that the reader's role cannot view
 	SetupIncomplete bool
@@ -58,7 +61,7 @@ func (v *visit) overview() error {
 		}
 	}
 	d := &overviewData{Card: card, Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
-	d.MoreIncidents = len(o.Incidents) + o.MoreIncidents - len(d.Incidents)
+	d.MoreIncidents = len(listUnresolved(o.Incidents)) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)
 	d.Hidden = slicesx.Map(o.Hidden, words.NameOverviewPart)
 	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
@@ -75,10 +78,10 @@ func (v *visit) overview() error {
 	return v.around(http.StatusOK, "overview", "overview", "Overview", o, d)
 }
 
-// splitWaiting separates what the reader should see from what someone else is taking care of.
+// splitWaiting separates what the reader should see from what someone else is taking care of, and from chores.
 // Everyone sees what is late or broken.
 func (d *overviewData) splitWaiting(o *api.Overview) {
-	var attention, others []api.WaitingItem
+	var attention, others, chores []api.WaitingItem
 	counts, truncated := map[string]int{}, map[string]bool{}
 	for _, t := range o.Waiting {
 		counts[t.Kind]++
@@ -86,18 +89,36 @@ func (d *overviewData) splitWaiting(o *api.Overview) {
 		hasBanner := t.Kind == "incident" && slices.ContainsFunc(d.Incidents, func(i api.OpenIncident) bool { return i.ID == t.ID })
 		switch {
 		case hasBanner && !t.Late:
+		case t.Chore:
+			chores = append(chores, t)
 		case t.Yours || t.Late || t.For == "":
 			attention = append(attention, t)
 		default:
 			others = append(others, t)
 		}
 	}
-	d.Attention, d.Others, d.OthersCount = groupAttention(attention, truncated), groupAttention(others, truncated), len(others)+o.MoreOthers
+	d.Attention = groupAttention(attention, truncated)
+	d.Others = groupAttention(others, truncated)
+	d.OthersCount = len(others) + o.MoreOthers
+	d.Chores = groupAttention(chores, truncated)
+	d.ChoresLine = api.DescribeChores(chores)
+	if len(attention) > 0 {
+		first := attention[0]
+		outranksIncidents := first.Kind == "hold" || first.Kind == "approval" || first.Case != "" && first.Late
+		d.Attention[0].IsMain = first.Yours && (outranksIncidents || len(d.Incidents) == 0)
+	}
 }
 
-// worst returns the first of the open incidents, the worst first and exercises last.
+// HasMainRow reports whether the page's main button is in the list of items, and not on an incident's banner.
+func (d *overviewData) HasMainRow() bool { return len(d.Attention) > 0 && d.Attention[0].IsMain }
+
+func listUnresolved(all []api.OpenIncident) []api.OpenIncident {
+	return slices.DeleteFunc(slices.Clone(all), func(i api.OpenIncident) bool { return i.Status == incident.StatusResolved })
+}
+
+// worst returns the first of the unresolved incidents, the worst first and exercises last.
 func worst(all []api.OpenIncident) []api.OpenIncident {
-	out := slices.Clone(all)
+	out := listUnresolved(all)
 	slices.SortStableFunc(out, func(a, b api.OpenIncident) int {
 		drill := func(i api.OpenIncident) int { return strings.Compare(string(i.Kind), string(incident.Real)) } // "exercise" comes before "incident"
 		return cmp.Or(cmp.Compare(drill(b), drill(a)), strings.Compare(string(a.Severity), string(b.Severity)))

@@ -13,6 +13,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -71,7 +73,7 @@ func TestOverview_OneRowForEachKind(t *testing.T) {
 }
 
 func TestOverview_OverdueFilingComesFirst(t *testing.T) {
-	row := groupAttention([]api.WaitingItem{{Kind: "filing", ID: "f-1", Yours: true}, {Kind: "filing", ID: "f-2", Late: true}}, nil)[0].Rows[0]
+	row := groupAttention([]api.WaitingItem{{Kind: "filing", ID: "f-1", Yours: true}, {Kind: "filing", ID: "f-2", Late: true}}, nil)[0]
 	if row.First.ID != "f-2" || row.Title != "2 filings" {
 		t.Errorf("%+v", row)
 	}
@@ -119,5 +121,29 @@ func TestModels_MarkStops(t *testing.T) {
 		a := traffic()
 		a["/models/corrections"] = api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{{Correction: stop}}}}}
 		says(t, a.page(t, "/models"), tc.want)
+	}
+}
+
+func TestOverview_KeepsTheRankAndFoldsChores(t *testing.T) {
+	o := silentFleet()
+	o.Incidents = []api.OpenIncident{{IncidentRow: api.IncidentRow{ID: "i-1", Status: incident.StatusResolved}}}
+	o.Waiting = []api.WaitingItem{
+		{Kind: "hold", Says: "A call is held", Yours: true},
+		{Kind: "triage", Case: "t-2", Title: "An agent called DROP TABLE", Late: true, Step: &api.Step{Action: words.Stop.With("--session", "s")}},
+		{Kind: "outage", Case: "t-1", Title: "m is failing", Late: true, Step: &api.Step{Action: words.Stop.With("m", "--fallback", "n")}},
+		{Kind: "notice", Says: "An email was not delivered", Yours: true, Late: true, Chore: true},
+		{Kind: "incident", ID: "i-1", Says: "Write the postmortem", Yours: true, Chore: true},
+	}
+	page := answers{"/overview": o}.markup(t, "/")
+	saysNone(t, page, "incident-banner", "more open incident")
+	for _, text := range []string{
+		`primary" href="/holds"`, "An agent called DROP TABLE", `"/triage/t-2">Stop this agent`, "m is failing", `"/triage/t-1">Fail over to n`,
+		"<summary>2 chores", "An email was not delivered", "Write the postmortem",
+	} {
+		_, rest, found := strings.Cut(page, text)
+		if !found {
+			t.Fatalf("%q is missing or comes too early. The rest of the page is: %s", text, page)
+		}
+		page = rest
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -159,6 +158,11 @@ type caseData struct {
 	Incidents []api.IncidentRow        // open ones, which it can join
 	Preview   *api.MutePreview
 	NoMute    string // why it cannot be muted
+
+	Next         *nextStep          // the recommended action
+	Confirmation *newCorrectionPage // set if Next is a correction that one click applies
+	Ask          *whomToAsk         // set if Next is a correction that the reader may not apply
+	Outdated     bool               // the reader has confirmed an action that is no longer recommended
 }
 
 func (d *caseData) exercise() bool { return d.Exercise }
@@ -178,31 +182,6 @@ func (*caseData) Harms() (all []choice) {
 	return all
 }
 
-// Suggestion returns the first step in triaging a default case, or nil for any other case.
-func (d *caseData) Suggestion() *nextStep {
-	if step := translateBypassStep(d.Step); step != nil {
-		return step
-	}
-	if len(d.Agents) > 0 && d.Open() {
-		return d.suggestForAgents()
-	}
-	if d.Status != incident.CaseNew || d.Step == nil || d.Outage != nil || !d.Step.Action.Is(words.ListRequests, words.ListChanges, words.FindRelated) {
-		return nil
-	}
-	a, query := d.Step.Action, url.Values{"who": {d.Step.Action.ID}}
-	if len(a.Args) == 2 { // These pages name their parameters like the flags.
-		query = url.Values{strings.TrimPrefix(a.Args[0], "--"): {a.Args[1]}}
-	}
-	button, page := "View requests", "/requests?"
-	switch a.Verb {
-	case words.ListChanges:
-		button, page = "View changes", "/changes?"
-	case words.FindRelated:
-		button, page = "Find related callers", "/related?"
-	}
-	return &nextStep{Says: d.Step.Says, Button: button, Path: page + query.Encode()}
-}
-
 // History returns the last entries that are not about single signals.
 func (d *caseData) History() []api.TimelineEntry {
 	all := slices.DeleteFunc(slices.Clone(d.Entries), func(e api.TimelineEntry) bool { return strings.HasPrefix(e.Type, "signal.") })
@@ -219,6 +198,10 @@ func showCase(v *visit, form incidentForm) error {
 	d := &caseData{triageRow: triageRow{k}, Form: form, Do: form.Act}
 	if d.Do == "" {
 		d.Do = v.r.URL.Query().Get("do")
+	}
+	d.Outdated = v.r.URL.Query().Has("outdated")
+	if err := d.prepareStep(v); err != nil {
+		return err
 	}
 	search := newRelatedSearch(url.Values{"like": {k.ID}})
 	search.page = kinds.TriageCase.Link(k.ID)
@@ -280,6 +263,8 @@ func (v *visit) actOnCase(id, act string) (next string, err error) {
 	next = kinds.TriageCase.Link(id)
 	var request ops.Request[api.TriageCase]
 	switch act {
+	case "confirm":
+		return v.confirmCaseStep(id)
 	case "assess":
 		assessment := api.TriageAssessment{
 			Severity: incident.Severity(field("severity")),

@@ -62,7 +62,7 @@ var Pages = []Page{
 	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}&edit=1"},
 	{"correction-new-stop", "/corrections/new?do=stop&model={model}"},
 	{"stop-model", "/stop?model={model}&org={org}"},
-	{"stop-case", "/stop?case={case}"},
+	{"stop-case", "/corrections/new?case={case}"},
 
 	// Corrections and approvals
 	{"corrections", "/corrections"},

@@ -1,0 +1,131 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/lib/words"
+	"andon/internal/ops/kinds"
+)
+
+// correctionVerbs maps the verbs that create a correction to the action of the form that does the same.
+// A case's page confirms these in place.
+var correctionVerbs = map[words.Verb]string{
+	words.Stop:  "stop",
+	words.Block: "block",
+}
+
+// listPages maps verbs to pages that name their parameters like the command's flags.
+var listPages = map[words.Verb]string{
+	words.ListRequests: "/requests",
+	words.ListChanges:  "/changes",
+	words.ListAgents:   "/agents",
+	words.FindRelated:  "/related",
+}
+
+// parseArguments returns the flags and conditions of an action by name, and its other arguments.
+// If ok is false, some argument could not be read.
+func parseArguments(a *api.Action) (named url.Values, operands []string, ok bool) {
+	named = url.Values{}
+	if a.ID != "" {
+		operands = append(operands, a.ID)
+	}
+	for i := 0; i < len(a.Args); i++ {
+		name, value, isCondition := strings.Cut(a.Args[i], "=")
+		switch {
+		case a.Args[i] == "--":
+			return named, append(operands, a.Args[i+1:]...), true
+		case a.Args[i] == "--preview": // The console always shows a preview.
+			continue
+		case isCondition:
+		case !strings.HasPrefix(name, "--"):
+			operands = append(operands, name)
+			continue
+		case i+1 == len(a.Args):
+			return nil, nil, false
+		default:
+			i++
+			name = strings.TrimPrefix(name, "--")
+			value = a.Args[i]
+		}
+		if !correctionFieldsByName[name].Several {
+			named.Add(name, value)
+			continue
+		}
+		reader := correctionForm{Values: url.Values{name: {value}}}
+		values := reader.readList(name)
+		if len(values) == 0 {
+			return nil, nil, false
+		}
+		named[name] = append(named[name], values...)
+	}
+	return named, operands, true
+}
+
+// fillCorrectionForm returns the values of the form that does exactly what an action does, or nil if there is none.
+// It never skips an argument, because the rest could be a wider correction.
+func fillCorrectionForm(a *api.Action) url.Values {
+	do := correctionVerbs[a.Verb]
+	named, operands, ok := parseArguments(a)
+	if do == "" || !ok || len(operands) > 0 && do != "stop" {
+		return nil
+	}
+	form := url.Values{"do": {do}}
+	for name, values := range named {
+		switch {
+		case name == "fallback":
+			form[do+"_fallback"] = values
+		case correctionFieldsByName[name].Dimension != 0, slices.Contains([]string{"reason", "incident", "for"}, name):
+			form[name] = values
+		default:
+			return nil
+		}
+	}
+	for _, model := range operands {
+		form.Add("model", model)
+	}
+	if form.Get("reason") == "TEXT" { // a placeholder for the terminal
+		form.Del("reason")
+	}
+	return form
+}
+
+// linkToAction returns the page on which an action is taken. It returns "" if there is none, or if the page
+// depends on a case or an incident.
+func linkToAction(a *api.Action) string {
+	if a == nil {
+		return ""
+	}
+	if form := fillCorrectionForm(a); form != nil {
+		return emptyCorrectionForm + "?" + form.Encode()
+	}
+	named, operands, ok := parseArguments(a)
+	switch {
+	case a.Is(words.ShowTraffic) && slices.Contains(a.Args, "--sources"):
+		return "/sources"
+	case !ok:
+		return ""
+	case listPages[a.Verb] != "":
+		named["who"] = operands
+		return addQuery(listPages[a.Verb], named)
+	case a.Is(words.DisableActuator):
+		return addQuery("/actuators/"+url.PathEscape(a.ID)+"/disable", named)
+	case len(operands) != 1:
+		return ""
+	case a.Is(words.ShowAgent):
+		return linkToAgent(operands[0], named.Get("org"))
+	case a.Is(words.Restore) && slices.Contains(kinds.Find(a.ID), kinds.Correction):
+		return kinds.Correction.Link(a.ID) + "/restore"
+	case a.Is(words.Lift):
+		return kinds.Correction.Link(a.ID) + "/lift"
+	case a.Is(words.ShowRestoration):
+		return kinds.Restoration.Link(a.ID)
+	}
+	return ""
+}
+
+func addQuery(path string, query url.Values) string {
+	return words.Join("?", path, query.Encode())
+}
