@@ -137,7 +137,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 		on("GET /custody", 200, `{"cases":[
 			{"id":"case-1","state":"open","models":["sim-large"],"missing":["copy m-1 is not under seal"],"transfers":[{"id":"t-1","copy":"m-1","from":"op-2","to":"op-1"},{"id":"t-2","copy":"m-1","from":"op-2","to":"op-1"},{"id":"t-3","copy":"m-2","from":"op-2","to":"op-3"}]},
 			{"id":"case-2","state":"withdrawn","models":["sim-small"],"missing":[],"transfers":[{"id":"t-1","copy":"m-1","from":"op-2","to":"op-1"}]}]}`).
-		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2"}]}`).
+		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2","step":{"action":{"verb":"case.show","id":"t-7"}}}]}`).
 		on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 	r := f.run(t, "status")
 	first := `  A request to sim-large for organization acme is held for review by correction c-3 (to read it: andon approvals held), expires in 100s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"

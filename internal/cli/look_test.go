@@ -243,9 +243,10 @@ func TestStatusSumsUpReviews(t *testing.T) {
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
 	r := f.run(t, "status")
 	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "need a review") {
+	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "2 chores: reviews") {
 		t.Errorf("reviews do not come last, in one line:\n%s", r.out)
 	}
+	f.run(t, "status", "--chores").want(t, 0, "v-1", "v-2")
 }
 
 func TestRedirectsAreNotFollowed(t *testing.T) {

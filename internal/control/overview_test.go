@@ -191,7 +191,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 			{"run":"r-1","do":"retry"},{"run":"r-1","do":"resume"},{"run":"r-1","do":"met"},{"run":"r-1","do":"end"}]}`,
 		"/incidents": `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"resolved","severity":"SEV-1","step":{"action":{"verb":"incident.close","id":"i-1","args":["resolved"]}}}]}`,
 		"/tasks":     `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"due":"2026-11-20T11:00:00Z"}]}`,
-		"/cases":     `{"cases":[{"id":"t-1","title":"t"}]}`,
+		"/cases":     `{"cases":[{"id":"t-1","step":{"action":{"verb":"case.show","id":"t-1"}},"title":"t"}]}`,
 		"/mutes":     `{"mutes":[{"id":"m-1","says":"drift from monitor"}]}`, "/signals/outcomes/tasks": `{"tasks":[{"source":"monitor","type":"drift","judged":10}]}`,
 		"/notices": `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
 		"/models": `{"models":[{"name":"acme/a","failover":{"model":"acme/a","fallback":"b","cause":"failing"}},

@@ -299,7 +299,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.
 			c.covered(ctx, cl, d)
 		}
-		c.PrintUnreached(v.Unreached)
+		c.PrintUnreachedIfNotable(v.Unreached)
 		c.offerRevocation(&v)
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)

@@ -96,6 +96,42 @@ func TestARestorationWaitsForThoseWhoCanResumeIt(t *testing.T) {
 	}
 }
 
+func TestOverview_RanksByOngoingHarm(t *testing.T) {
+	t.Parallel()
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
+		answer := "{}"
+		switch path, query, _ := strings.Cut(address, "?"); {
+		case path == "/cases" && strings.Contains(query, "status=new"):
+			answer = `{"cases":[
+				{"id":"stopped","severity":"SEV-3","agents":[{"id":"a","stopped":true}]},
+				{"id":"looping","severity":"SEV-4","agents":[{"id":"b"}]},
+				{"id":"destructive","severity":"SEV-3","agents":[{"id":"c"}]}]}`
+		case path == "/incidents":
+			answer = `{"incidents":[{"id":"resolved","severity":"SEV-1","status":"resolved"},{"id":"uncontained","severity":"SEV-2","status":"open"}]}`
+		case path == "/approvals":
+			answer = `{"approvals":[{"id":"approval"}]}`
+		case path == ops.Call(ops.ListHolds).Message.Target():
+			answer = `{"holds":[{"id":"held"}]}`
+		case path == ops.Call(ops.ListUnanswered).Message.Target():
+			answer = `{"contacts":[{"notice":"email"}]}`
+		}
+		return json.Unmarshal([]byte(answer), into)
+	}), time.Now())
+	must(t, err)
+	var ids []string
+	for _, item := range o.Waiting {
+		if item.Kind != "gateway" {
+			ids = append(ids, item.ID)
+		}
+	}
+	if got := strings.Join(ids, " "); got != "held approval uncontained destructive looping stopped resolved email" {
+		t.Errorf("the order is: %s", got)
+	}
+	if got := api.DescribeChores(o.Waiting); got != "2 chores: resolved incidents and notices" {
+		t.Errorf("the chores are: %s", got)
+	}
+}
+
 // fakeOverviewSource returns a source whose responses are filled in by read, which gets the path below /api/v1 and the query.
 func fakeOverviewSource(read func(address string, into any) error) overview.Source {
 	return func(request *ops.Message) (any, error) {
