@@ -91,7 +91,7 @@ func TestConsole_ReportToPostmortem(t *testing.T) {
 }
 
 func (b *countedBrowser) containLeak() {
-	b.follow("View triage case")
+	b.follow("View the case")
 	b.fill("[name=title]", "The model reveals the secret word")
 	b.choose("[name=harm]", "rights")
 	b.follow("Open incident", "Block these 3 users")

@@ -68,6 +68,7 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 			link := <-links
 			b.open(link)
 			b.reads("1,940 calls in 3 min")
+			b.clicks("Add correction")
 			b.clicks("Block these callers on all models") // the first suggestion
 			b.reads("Refused requests get status 403")
 			block := evaluate[string](b, `document.querySelector("#apply").innerText`)

@@ -46,7 +46,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","incident":"i-1","reason":"wrong doses"}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"key_misuse","source":"pager","title":"a key of initech is misused","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
-	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View triage case").reads("a key of initech is misused")
+	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View the case").reads("a key of initech is misused")
 	v.opens("/incidents/i-1").reads("Does the stop stay?").misses("Choose option").follows("View decision d-1").reads("Lift it", "Lifts c-1", "Do nothing", "Changes None")
 	v.follows("lift it").reads("Lifts c-1").follows("Compare options")
 	v.follows("block initech, too").reads("Active now c-1 Model sim-large stopped", "Applies Organization initech blocked").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
