@@ -3,7 +3,7 @@
 #
 #   andon config check     finds errors without starting anything
 #   andon config print     shows every setting and where its value came from
-#   andon config reload    applies changes to providers, models, detectors and certificates
+#   andon config reload    applies changes to providers, models, detectors, alerts and certificates
 #
 # docs/reference/configuration.md explains every setting.
 
@@ -18,9 +18,10 @@ control:
   # bus_listen: 0.0.0.0:4222                              # where gateways connect
   # bus_tls: {mode: auto, hosts: [control.example.com]}
 
-  # Webhooks that alert your team. To test one, run: andon config alerts test pager
+  # Where Andon alerts your team. You can also add a destination while Andon runs: andon alerts create --help
   # alerts:
-  #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${PAGER_SECRET}"}
+  #   - {name: chat, kind: slack, url: "${SLACK_WEBHOOK_URL}"}
+  #   - {name: pager, kind: pagerduty, secret: "${PAGERDUTY_ROUTING_KEY}"}
 
 # No provider API key was found, so this file uses a simulated provider. Remove it after you add your own.
 sim:
@@ -39,6 +40,7 @@ gateway:
   # unknown_models: refuse         # or the model whose corrections and provider apply to unlisted models
   # geoip: /var/lib/GeoIP/country.mmdb                    # an MMDB database that maps IP addresses to countries
   # notice_url: https://status.example.com                # the page that refused callers are pointed to
+  # record: {transcripts: {key: "${TRANSCRIPT_KEY}"}}     # stores what agents do, encrypted; create the key with: openssl rand -base64 32
   # prices_file: /etc/andon/prices.json                   # LiteLLM's price table, for models without a price
 
   # The providers and model servers to which the gateway forwards requests.

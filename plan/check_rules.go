@@ -241,7 +241,7 @@ var rules = []Rule{
 	{ruleNoDeputy, Note, "Each one-person shift has a deputy", "Add a deputy to the shift as a backup.", nil},
 	{ruleRosterBroken, Blocking, "Each on-call roster is valid", "Correct the roster's time zone, days or times.", nil},
 	{ruleNoPaging, Blocking, "Andon can page whoever is on call", "Add a working endpoint for \"page\" events to control.alerts and restart Andon, or give each person a contact with their name in the plan.", needsSetup},
-	{ruleUntestedPaging, Warning, "Each alert endpoint that takes pages has accepted an alert", "Send the endpoint a test alert. For instructions, run: andon config alerts test --help", needsSetup},
+	{ruleUntestedPaging, Warning, "Each alert endpoint that takes pages has accepted an alert", "Send the endpoint a test alert. For instructions, run: andon alerts test --help", needsSetup},
 	{ruleCannotStop, Warning, "Whoever is on call can stop a model", "Add the role to the approval rule. With approvals, another operator still has to confirm the stop afterward.", nil},
 
 	{ruleHole, Blocking, "Approval rules cover applying corrections, lifting them and irreversible actions", "Add a rule for these cases to the plan's authority section. A rule without conditions covers every case.", nil},

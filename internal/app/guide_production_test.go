@@ -36,20 +36,24 @@ func TestGuide_GoToProduction(t *testing.T) {
 
 	editConfiguration := func() {
 		publicKey := readEmergencyKey(t, g.dir)
-		text := strings.NewReplacer(
-			"control:\n", fmt.Sprintf("control:\n  alerts: [{name: pager, url: %q, secret: %q}]\n", webhook.URL, "${PAGER_SECRET}"),
-			"gateway:\n", fmt.Sprintf("gateway:\n  emergency_trust: [%q]\n", publicKey),
-		).Replace(g.mustRun("cat andon.yaml"))
-		g.writeFile("andon.yaml", text)
-		g.mustRun("export PAGER_SECRET=" + secret)
+		trust := fmt.Sprintf("gateway:\n  emergency_trust: [%q]\n", publicKey)
+		g.writeFile("andon.yaml", strings.Replace(g.mustRun("cat andon.yaml"), "gateway:\n", trust, 1))
+	}
+	g.writeFile("routing-key.txt", strings.Repeat("a1", 16)+"\n")
+	useLocalPager := func(command string) string {
+		if strings.HasPrefix(command, "andon alerts create") {
+			return command + " --url " + webhook.URL + "/v2/enqueue"
+		}
+		return command
 	}
 	const statusAfterRestart = "andon status  # after the restart"
 	g.followGuide(guideWalk{
 		page:        "docs/guides/go-to-production.md",
 		maxCommands: 14, // The restart is the 15th.
-		before:      map[string]func(){"andon config check": editConfiguration, statusAfterRestart: func() { g.restart(secret) }},
-		unhinted:    []string{statusAfterRestart, "andon backups create"}, // The hint has today's date.
-		varying:     regexp.MustCompile(`andon-\d{4}-\d\d-\d\d|HTTP 20\d`),
+		before:      map[string]func(){"andon config check": editConfiguration, statusAfterRestart: g.restart},
+		unhinted:    []string{statusAfterRestart, "andon alerts create", "andon backups create"}, // The backup's hint has today's date.
+		prepare:     useLocalPager,
+		varying:     regexp.MustCompile(`andon-\d{4}-\d\d-\d\d`),
 	})
 
 	var report plan.Report
@@ -88,7 +92,7 @@ func readEmergencyKey(t *testing.T, dir string) string {
 }
 
 // restart stops andon serve, and starts it again with the configuration file as it is now.
-func (g *guideSite) restart(pagerSecret string) {
+func (g *guideSite) restart() {
 	g.t.Helper()
 	process, err := running.Read(filepath.Join(g.dir, "andon-data", "running.json"))
 	if err != nil {
@@ -96,7 +100,7 @@ func (g *guideSite) restart(pagerSecret string) {
 	}
 	g.mustRun(fmt.Sprint("kill ", process.PID))
 	g.awaitOutput(fmt.Sprintf("kill -0 %d 2>/dev/null || echo stopped", process.PID), "stopped")
-	openShell(g.t, findProgram(g.t), g.dir).run("unset ANDON_SIM_LISTEN; PAGER_SECRET=" + pagerSecret + " andon serve >restart.log 2>&1 &")
+	openShell(g.t, findProgram(g.t), g.dir).run("unset ANDON_SIM_LISTEN; andon serve >restart.log 2>&1 &")
 	g.awaitOutput("cat restart.log", "Andon is running")
 	g.awaitOutput("andon status", "1 of 1 gateways is up to date")
 }

@@ -106,10 +106,10 @@ func TestSettings_SendTestToChannels(t *testing.T) {
 	in := install(t, func(c *config.Config) {
 		c.Control.Alerts = []config.Alert{{Name: "pager", URL: endpoint.URL, Secret: "whsec_" + strings.Repeat("k", 32)}}
 	})
-	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/settings/channels").misses("Healthy")
-	v.presses("Send test to pager").reads("was delivered to pager")
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/settings/channels").reads("Untested").misses("Delete")
+	v.presses("Send test to pager").reads("pager accepted the test")
 	broken.Store(true)
-	v.presses("Send test to pager").reads("was not delivered to pager", "503")
+	v.presses("Send test to pager").reads("pager did not accept", "503")
 	v.uploadsPlan(smallestPlan + "contacts: [{name: desk, audience: staff, channels: [{kind: webhook, address: '" + endpoint.URL + "'}]}]").presses("Apply plan").reads("The plan was applied")
 	if v.opens("/settings/channels").presses("Send test to desk"); v.at.Path != "/notices/n-1" {
 		t.Errorf("the test of a contact led to %s: %s", v.at, textOf(v.main()))
@@ -128,14 +128,14 @@ models: [{name: sim-large, surfaces: [api], owner: operations}]
 func TestSetup_CompletesInTheBrowser(t *testing.T) {
 	const password = "violet tractor under moonlight"
 	in := install(t)
-	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).reads("2 of 8 complete")
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).reads("2 of 9 complete")
 	for _, path := range []string{"/settings/organizations", "/settings/models", "/settings/lists", "/settings/channels", "/plan/playbooks", "/plan/on-call", "/triggers", "/drills"} {
 		if v.opens(path).misses("Healthy"); v.status != http.StatusOK {
 			t.Errorf("%s has status %d on a new installation", path, v.status)
 		}
 	}
 	in.expect("the first request", 200, v.opens("/").presses("Create API key", "org", "acme").shownSecret(), "sim-large")
-	v.follows("Set password").presses("Save password", "password", password, "repeated", password).reads("Your password was saved", "5 of 8")
+	v.follows("Set password").presses("Save password", "password", password, "repeated", password).reads("Your password was saved", "5 of 9")
 	v.follows("Add operator").presses("Add operator", "name", "bea", "roles", "commander")
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","mode":"shadow","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"trial"}`, nil)
 	v.opens("/").reads("Finish setup")
@@ -147,4 +147,29 @@ func TestSetup_CompletesInTheBrowser(t *testing.T) {
 	v.uploadsPlan(strings.Replace(smallestPlan, "acme", "globex", 1)).misses("The plan was applied").reads("Version 1")
 	in.visitor("/login").presses("Log in", "name", firstOperator, "password", password).misses("Finish setup").opens("/setup").reads("8 of 8 complete")
 	v.runs(in)
+}
+
+func TestSettings_AddAndDeleteADestination(t *testing.T) {
+	t.Parallel()
+	chat := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/private-path" {
+			http.Error(w, "channel_not_found", http.StatusNotFound)
+			return
+		}
+		_, _ = w.Write([]byte("ok"))
+	}))
+	defer chat.Close()
+	in := install(t)
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).reads("No destination gets alerts").follows("Set up alerts")
+	v.presses("Test and add", "name", "chat", "slack_url", chat.URL+"/private-typo")
+	v.reads("channel_not_found", "No alert destinations").misses("private-typo").keeps("name", "chat").keeps("slack_url", "")
+	v.presses("Test and add", "slack_url", chat.URL+"/private-path").reads("Added chat", "Accepts alerts").misses("private-path")
+	v.opens("/setup").reads("Alerts go to chat", "3 of 9 complete")
+	if status := in.printed("status"); strings.Contains(status, "Setup checklist") {
+		t.Errorf("the status still has the checklist:\n%s", status)
+	}
+	v.follows("Set up alerts").presses("Delete destination").reads("Deleted chat", "No alert destinations")
+	if status := in.printed("status"); !strings.Contains(status, "No destination gets alerts") || !strings.Contains(status, "transcripts") {
+		t.Errorf("the status lacks the checklist:\n%s", status)
+	}
 }

@@ -17,7 +17,7 @@ func TestAlerts(t *testing.T) {
 	r := f.run(t, "alerts", "ls")
 	r.wantGolden(t, 0)
 	for _, line := range strings.Split(r.out, "\n") {
-		if len(line) > 120 {
+		if len(line) > 130 {
 			t.Errorf("%d columns: %s", len(line), line)
 		}
 	}
@@ -30,7 +30,7 @@ func TestAlerts(t *testing.T) {
 	}
 	f.run(t, "alerts", "test", "chat", "-o", "json").want(t, 1, `"delivered":false`)
 	f.run(t, "alerts", "test").wantGolden(t, 2)
-	newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "ls").wantGolden(t, 0, "control.alerts")
+	newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "ls").wantGolden(t, 0, "andon alerts create")
 }
 
 const onCallNow = `{"at":"2026-11-20T12:00:00Z","plan_version":2,

@@ -68,6 +68,9 @@ func (c *command) configInitCmd() *cobra.Command {
 The file names the variables, and contains no keys. If no key is set, the file uses the simulated
 provider. An existing file is never overwritten.
 
+If a variable such as OPENAI_BASE_URL is set, the provider gets that address, unless it names this
+gateway.
+
 --provider adds a provider whose key is not set yet:
   ` + term.WrapWords(setup.Names()) + `
 
@@ -95,10 +98,15 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 				c.readServerModels(cmd.Context(), &server)
 				f.AddServer(server)
 			}
+			addressNotes := f.ApplyBaseURLs(found, c.Getenv)
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
 			prices, err := c.writeConfigWithPrices(cmd.Context(), file, f, pricesSource)
-			if err != nil || file == "-" {
+			if err != nil {
 				return err
+			}
+			c.printAddressNotes(addressNotes, file)
+			if file == "-" {
+				return nil
 			}
 			if c.Output == "json" {
 				result := map[string]any{"file": file, "providers": f.ProviderNames()}
@@ -119,11 +127,13 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 			}
 			c.printMovedPort(f)
 			c.printPricesSetup(f, prices)
+			c.Printf("Transcripts are off. To read later what an agent did, set gateway.record.transcripts.key in the file.\n")
 			if gateway != "" {
 				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\n")
 				c.PrintNext(term.CreateJoinToken.With("--gateway", gateway))
 				return nil
 			}
+			c.Printf("Once Andon runs, send its alerts to Slack, PagerDuty or Teams: %s\n", words.ListAlerts.With("create", "--help"))
 			c.printHowToStart(file)
 			return nil
 		},
@@ -177,6 +187,17 @@ func (c *command) readServerModels(ctx context.Context, server *setup.Server) {
 	default:
 		c.Eprintf("%s Could not ask %s which models are derived from others: %v. Add base: MODEL to each derived model.\n",
 			term.Warning, server.Kind, err)
+	}
+}
+
+// printAddressNotes says what became of variables such as OPENAI_BASE_URL, without mixing that into YAML or JSON.
+func (c *command) printAddressNotes(notes []string, file string) {
+	out := c.Stdout
+	if file == "-" || c.Output == "json" {
+		out = c.Stderr
+	}
+	for _, note := range notes {
+		c.Fprintf(out, "%s\n", note)
 	}
 }
 

@@ -80,7 +80,6 @@ var oldCommands = []oldCommand{
 	{released: "ca", current: "gateways ca"},
 	{released: "signing-keys", current: "gateways signing-keys", aliases: []string{"signing-key"}},
 	{released: "join-token", current: "gateways join-tokens", aliases: []string{"join-tokens"}},
-	{released: "alerts", current: "config alerts", aliases: []string{"alert"}},
 	{released: "manual", current: "config manual"},
 	{released: "log", current: "ledger log"},
 	{released: "retention", current: "ledger retention"},
@@ -147,6 +146,8 @@ var oldVerbs = map[string]string{
 var oldAliases = map[string][]string{
 	"actuators":                      {"actuator"},
 	"agents":                         {"agent"},
+	"alerts":                         {"alert"},
+	"alerts list":                    {"ls"},
 	"approvals":                      {"approval"},
 	"auth sessions revoke":           {"rm"},
 	"auth tokens revoke":             {"rm"},
@@ -158,7 +159,6 @@ var oldAliases = map[string][]string{
 	"changes":                        {"change"},
 	"changes create":                 {"add"},
 	"changes list":                   {"ls"},
-	"config alerts list":             {"ls"},
 	"corrections":                    {"correction"},
 	"corrections custody leaks list": {"ls"},
 	"evals":                          {"eval"},
@@ -214,21 +214,21 @@ func addOldSpellings(andon *cobra.Command, replaced ...*cobra.Command) {
 		andon.AddCommand(cmd)
 	}
 	joinHaltDrill(andon)
-	addCallersSessions(andon)
+	addNestedSpelling(commandAt(andon, "callers"), "sessions", commandAt(andon, "agents"), "list", "show")
+	addNestedSpelling(commandAt(andon, "config"), "alerts", commandAt(andon, "alerts"), "list", "create", "test", "delete")
 }
 
-// addCallersSessions makes andon callers sessions work, which is andon agents today.
-func addCallersSessions(andon *cobra.Command) {
-	agents := commandAt(andon, "agents")
-	sessions := term.CopyCommand(agents, "sessions")
-	sessions.Hidden = true
-	for _, verb := range []string{"list", "show"} {
-		current := commandAt(agents, verb)
+// addNestedSpelling makes some verbs of a top-level noun work below parent, where a release had the noun under name.
+func addNestedSpelling(parent *cobra.Command, name string, noun *cobra.Command, verbs ...string) {
+	nested := term.CopyCommand(noun, name)
+	nested.Hidden = true
+	for _, verb := range verbs {
+		current := commandAt(noun, verb)
 		cmd := term.CopyCommand(current, verb)
 		cmd.Aliases = slices.Clone(current.Aliases)
-		sessions.AddCommand(cmd)
+		nested.AddCommand(cmd)
 	}
-	commandAt(andon, "callers").AddCommand(sessions)
+	parent.AddCommand(nested)
 }
 
 // copyAsReleased returns a copy of a command under its released name. The copy has the subcommands under their

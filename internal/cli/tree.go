@@ -71,6 +71,7 @@ func (c *command) buildTree() *cobra.Command {
 	)
 	addHelpGroup(andon, "Prepare:",
 		nest(prepare.Plan, prepare.Triggers, notify.Contacts, prepare.Dependents, drills.Drills),
+		prepare.Alerts,
 		access.Keys,
 		status.Models,
 		term.Group("callers", "Manage callers' applications, contacts, lists, appeals and background jobs",
@@ -84,7 +85,7 @@ func (c *command) buildTree() *cobra.Command {
 		nest(c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), outside.StatusPage),
 		access.Auth,
 		nest(status.Gateways, access.CA, access.SigningKeys, access.JoinTokens, drills.Check, status.Report),
-		nest(c.configCmd(), prepare.Alerts, c.manualCmd()),
+		nest(c.configCmd(), c.manualCmd()),
 		nest(record.Ledger, status.Log, record.Retention, record.OpenC2),
 		term.Group("backups", "Create and restore backups of Andon's data", backup.Create, backup.Restore, record.Adopt, record.Drop, record.Dismiss),
 	)

@@ -44,6 +44,9 @@ func newSpellings() map[string]string {
 	for _, verb := range []string{"", " list", " show"} {
 		spellings["callers sessions"+verb] = "agents" + verb
 	}
+	for _, verb := range []string{"", " list", " test"} {
+		spellings["config alerts"+verb] = "alerts" + verb
+	}
 	return spellings
 }
 
@@ -87,8 +90,8 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
 		}
 	}
-	if topLevel > 45 {
-		t.Errorf("there are %d visible top-level commands, want at most 45", topLevel)
+	if topLevel > 46 {
+		t.Errorf("there are %d visible top-level commands, want at most 46", topLevel)
 	}
 	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {

@@ -256,10 +256,7 @@ func (r requestRow) Rules() []string { return r.ListRules() }
 
 // CostOrTokens returns the request's cost, or its tokens if no price is known.
 func (r requestRow) CostOrTokens() string {
-	if tokens := r.InputTokens + r.OutputTokens; r.Cost == nil && tokens > 0 {
-		return words.Number(tokens) + " tokens"
-	}
-	return dollars(r.Cost)
+	return formatCostOrTokens(r.Cost, r.InputTokens, r.OutputTokens)
 }
 
 // HasMatch reports whether a tool call of the request matched built-in patterns.

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/preparation/checklist"
 	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
@@ -32,35 +33,27 @@ type firstData struct {
 	settingsResult
 	Models  []string
 	Gateway string // where callers connect, such as http://127.0.0.1:8080
-	Steps   []setupStep
+	Steps   []checklist.Item
 	Served  bool // a gateway has received a request
 	Keys    int  // how many API keys exist; counted only until a request is served
 	Ask     *whomToAsk
 }
 
-// setupStep is one step of the checklist.
-type setupStep struct {
-	Name, Title string
-	Done        bool
+// Required returns the number of steps that are not optional.
+func (d *firstData) Required() int {
+	return len(slicesx.Filter(d.Steps, func(step checklist.Item) bool { return !step.Optional }))
 }
 
-// Completed returns the number of steps that are done.
-func (d *firstData) Completed() (n int) {
-	for _, step := range d.Steps {
-		if step.Done {
-			n++
-		}
-	}
-	return n
+// Completed returns the number of required steps that are done.
+func (d *firstData) Completed() int {
+	return d.Required() - len(slicesx.Filter(d.Steps, checklist.Item.IsNeeded))
 }
 
 // Progress returns the completed share, from 0 to 100.
-func (d *firstData) Progress() int { return 100 * d.Completed() / len(d.Steps) }
+func (d *firstData) Progress() int { return 100 * d.Completed() / d.Required() }
 
-// Current returns the index of the first step that is not done, or -1.
-func (d *firstData) Current() int {
-	return slices.IndexFunc(d.Steps, func(step setupStep) bool { return !step.Done })
-}
+// Current returns the index of the first required step that is not done, or -1.
+func (d *firstData) Current() int { return slices.IndexFunc(d.Steps, checklist.Item.IsNeeded) }
 
 // first returns what is left to do before requests run through Andon; nil once one has, or if
 // something has happened that a person has to see.
@@ -102,21 +95,25 @@ func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 	}
 	corrections, correctionsErr := fetch(v, ops.Call(ops.ListCorrections).With("limit", "1").With("brief", "true"))
 	duty, dutyErr := fetch(v, ops.Call(ops.GetOnCall))
-	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr); err != nil {
+	alerts, alertsErr := fetch(v, ops.Call(ops.ListAlerts))
+	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr, alertsErr); err != nil {
 		return nil, err
 	}
 	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool {
 		return k.CreatedBy != "control" && k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) // only the terminal showed the sample key
 	})
-	d := &firstData{Served: served, Keys: len(keys.Keys), Steps: []setupStep{
-		{"provider", "Connect a provider", len(models.Models) > 0},
-		{"gateway", "Start a gateway", len(o.Points) > silent(o.Points)},
-		{"key", "Create an API key", hasKey || served}, // callers can also be identified by a proxy
-		{"request", "Send your first request", served},
-		{"password", "Set your password", len(me.Factors) > 0},
-		{"correction", "Try a correction", len(corrections.Corrections) > 0},
-		{"team", "Add your team", len(currentOperators(v)) > 1},
-		{"plan", "Apply a response plan", duty.Plan > 0},
+	d := &firstData{Served: served, Keys: len(keys.Keys), Steps: []checklist.Item{
+		{Name: "provider", Title: "Connect a provider", Done: len(models.Models) > 0},
+		{Name: "gateway", Title: "Start a gateway", Done: len(o.Points) > silent(o.Points)},
+		{Name: "key", Title: "Create an API key", Done: hasKey || served}, // callers can also be identified by a proxy
+		{Name: "request", Title: "Send your first request", Done: served},
+		{Name: "password", Title: "Set your password", Done: len(me.Factors) > 0},
+		checklist.CheckAlerts(alerts.Alerts, duty.Plan > 0),
+		checklist.CheckPrices(models.Models),
+		checklist.CheckTranscripts(o.Points),
+		{Name: "correction", Title: "Try a correction", Done: len(corrections.Corrections) > 0},
+		{Name: "team", Title: "Add your team", Done: len(currentOperators(v)) > 1},
+		{Name: "plan", Title: "Apply a response plan", Done: duty.Plan > 0},
 	}}
 	if !served {
 		d.Ask = v.askUnlessAllowed(ops.CreateKey.Spec)

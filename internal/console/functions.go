@@ -32,6 +32,7 @@ func (s *site) more() template.FuncMap {
 		"both":     words.And,
 		"anyOf":    words.Either,
 		"dollars":  dollars,
+		"spend":    formatCostOrTokens,
 		"few":      listNames,
 		"short":    func(text string) string { return words.Shorten(text, maxRowText) },
 		"scrolls":  scrolls,

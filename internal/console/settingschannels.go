@@ -1,6 +1,8 @@
 package console
 
 import (
+	"strings"
+
 	"andon/api"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -10,15 +12,18 @@ func channelRoutes() []route {
 	return []route{
 		{"GET /settings/channels", withoutResult((*visit).showChannels)},
 		{"POST /settings/channels", (*visit).testChannel},
+		{"POST /settings/channels/create", (*visit).createDestination},
+		{"POST /settings/channels/delete", (*visit).deleteDestination},
 	}
 }
 
-// channelsData is the page of alert endpoints and contacts.
+// channelsData is the page of alert destinations and contacts.
 type channelsData struct {
 	settingsResult
 	searchedRows[api.Contact]
 	Endpoints []api.AlertEndpoint
 	Ask       *whomToAsk
+	AskToAdd  *whomToAsk
 }
 
 func (v *visit) showChannels(result settingsResult) error {
@@ -31,6 +36,7 @@ func (v *visit) showChannels(result settingsResult) error {
 		return err
 	}
 	d := &channelsData{settingsResult: result, Endpoints: alerts.Alerts, Ask: v.askUnlessAllowed(ops.TestAlert.Spec)}
+	d.AskToAdd = v.askUnlessAllowed(ops.CreateAlert.Spec)
 	d.searchedRows = searchRows(v, "/settings/channels", "Contact", contacts.Contacts, func(c api.Contact) string { return c.Name })
 	return v.show("settings-channels", "settings", "Notification channels", d)
 }
@@ -50,9 +56,62 @@ func (v *visit) testChannel() error {
 	}
 	var result settingsResult
 	if test.Delivered {
-		result.Done = "The test alert was delivered to " + test.Name + "."
+		result = describeAcceptedTest(&test)
 	} else {
-		result.Wrong = "The test alert was not delivered to " + test.Name + ": " + sentence(test.Error)
+		result.Wrong = "Destination " + test.Name + " did not accept the test alert: " + sentence(test.Error)
 	}
+	return v.showChannels(result)
+}
+
+func describeAcceptedTest(test *api.AlertTest) settingsResult {
+	result := settingsResult{Done: "Destination " + test.Name + " accepted the test alert."}
+	if test.Caveat == "" {
+		result.Done += " Check that your team received it."
+	} else {
+		result.addWarnings(test.Caveat)
+	}
+	return result
+}
+
+func (r *settingsResult) addWarnings(sentences ...string) {
+	for _, text := range sentences {
+		r.Warnings = append(r.Warnings, api.Warning{Detail: text})
+	}
+}
+
+func (v *visit) createDestination() error {
+	destination := api.NewAlertEndpoint{
+		Name:    v.trimmedField("name"),
+		Kind:    api.AlertKind(v.trimmedField("kind")),
+		Events:  v.splitField("events", ","),
+		Details: v.r.PostFormValue("details") != "",
+	}
+	// Each kind has its own fields, so a secret that was typed for one service is never sent to another.
+	destination.URL = v.trimmedField(string(destination.Kind) + "_url")
+	destination.Secret = v.trimmedField(string(destination.Kind) + "_secret")
+	if strings.Contains(destination.Name, "://") {
+		wrong := "Nothing was added. The name must be a word such as chat, and not the URL."
+		return v.showChannels(settingsResult{incidentForm: incidentForm{Wrong: wrong}})
+	}
+	change, err := send(v, ops.Send(ops.CreateAlert, destination))
+	if err != nil {
+		return v.rejectSettingsForm("create", err, v.showChannels)
+	}
+	result := describeAcceptedTest(&change.Message)
+	result.Done = "Added " + change.Endpoint.Name + ". " + result.Done
+	result.addWarnings(change.Warnings...)
+	return v.showChannels(result)
+}
+
+func (v *visit) deleteDestination() error {
+	change, err := send(v, ops.Call(ops.DeleteAlert, v.r.PostFormValue("endpoint")))
+	if err != nil {
+		return v.rejectSettingsForm("delete", err, v.showChannels)
+	}
+	result := settingsResult{Done: "Deleted " + change.Endpoint.Name + ". It gets no more alerts."}
+	if change.Message.Error != "" {
+		result.addWarnings("Andon could not tell the destination about this: " + sentence(change.Message.Error))
+	}
+	result.addWarnings(change.Warnings...)
 	return v.showChannels(result)
 }

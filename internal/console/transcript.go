@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ func (v *visit) newTranscriptCard(session *api.Agent) (*transcriptCard, error) {
 	}
 	card := &transcriptCard{Incidents: open.Incidents, Incident: v.trimmedField("incident"), Reason: v.trimmedField("reason")}
 	if v.r.Method != http.MethodPost {
+		card.Incident = v.findIncidentOfSession(session, open.Incidents)
 		return card, nil
 	}
 	read := api.TranscriptRead{Session: session.ID, Org: session.Org, Incident: card.Incident, Reason: card.Reason}
@@ -58,6 +60,24 @@ func (v *visit) newTranscriptCard(session *api.Agent) (*transcriptCard, error) {
 		card.setTranscript(&transcript, session.ID)
 	}
 	return card, nil
+}
+
+// findIncidentOfSession returns the ID of an incident that names the session or has one of its corrections, or "". Any
+// other incident would be a wrong justification in the audit log.
+func (v *visit) findIncidentOfSession(session *api.Agent, open []api.IncidentRow) string {
+	for i := range open {
+		subject := &open[i].Subject
+		if slices.Contains(subject.Sessions, session.ID) && (len(subject.Orgs) == 0 || slices.Contains(subject.Orgs, session.Org)) {
+			return open[i].ID
+		}
+	}
+	for _, id := range session.Corrections {
+		c, err := fetch(v, ops.Call(ops.GetCorrection, id))
+		if err == nil && c.Incident != "" && len(c.Scope.Sessions) > 0 {
+			return c.Incident
+		}
+	}
+	return ""
 }
 
 func (card *transcriptCard) setTranscript(t *api.Transcript, session string) {

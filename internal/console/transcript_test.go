@@ -55,3 +55,27 @@ func TestTranscript_IsReadOnlyByItsFormAndStaysText(t *testing.T) {
 		t.Error("the tool calls do not come first")
 	}
 }
+
+func TestTranscript_PreselectsOnlyTheSessionsIncident(t *testing.T) {
+	incidents := []api.IncidentRow{{ID: "i-3"}, {ID: "i-2"}, {ID: "i-1"}}
+	incidents[1].Subject.Sessions = []string{"named"}
+	var stop api.Correction
+	stop.Incident = "i-1"
+	stop.Scope.Sessions = []string{"stopped"}
+	a := answers{
+		"/overview":        api.Overview{},
+		"/incidents":       api.IncidentList{Incidents: incidents},
+		"/corrections/c-1": stop,
+		"/agents/other":    api.AgentTree{Sessions: []api.Agent{{ID: "other"}}, Recorded: true},
+		"/agents/named":    api.AgentTree{Sessions: []api.Agent{{ID: "named"}}, Recorded: true},
+		"/agents/stopped":  api.AgentTree{Sessions: []api.Agent{{ID: "stopped", Corrections: []string{"c-1"}}}, Recorded: true},
+	}
+	for session, want := range map[string]string{"named": "i-2", "stopped": "i-1"} {
+		if !strings.Contains(a.page(t, "/agents/"+session), `value="`+want+`" selected`) {
+			t.Errorf("the form of session %s does not preselect %s", session, want)
+		}
+	}
+	if page := a.page(t, "/agents/other"); strings.Contains(page, `" selected`) || !strings.Contains(page, "Choose an incident") {
+		t.Error("the form preselects an unrelated incident")
+	}
+}

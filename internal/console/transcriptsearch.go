@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/domain/preparation/checklist"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -27,6 +29,8 @@ type transcriptSearchData struct {
 	Wrong    string
 	Approval string // the ID of the approval request that the search waits for
 	Result   *api.TranscriptMatches
+	Setup    *checklist.Item // nil if every gateway records transcripts
+	IsOff    bool            // no gateway records, so there is nothing to search
 }
 
 // LinkToSession returns the address of a match's page.
@@ -58,7 +62,15 @@ func (*transcriptSearchData) Escape(text string) string { return words.EscapeLin
 
 func (v *visit) showTranscriptSearch() error {
 	d := &transcriptSearchData{Search: api.TranscriptSearch{Incident: v.r.URL.Query().Get("incident")}}
-	return v.show("transcriptsearch", "agents", "Search transcripts", d)
+	overview, err := v.briefCounts()
+	if err != nil {
+		return err
+	}
+	if item := checklist.CheckTranscripts(overview.Points); !item.Done {
+		d.Setup = &item
+	}
+	d.IsOff = !slices.ContainsFunc(overview.Points, func(p api.Point) bool { return p.Transcripts })
+	return v.around(http.StatusOK, "transcriptsearch", "agents", "Search transcripts", overview, d)
 }
 
 // postTranscriptSearch runs a search. The form is posted, so that its text stays out of addresses and logs.

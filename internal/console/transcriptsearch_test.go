@@ -37,3 +37,16 @@ func TestTranscriptSearch_NamesItsPeriodConditionsAndGaps(t *testing.T) {
 		t.Errorf("the page has markup from a condition, or reassures despite a gap: %s", page)
 	}
 }
+
+func TestTranscriptSearch_HasAFormOnlyIfAGatewayRecords(t *testing.T) {
+	for _, records := range []bool{false, true} {
+		a := answers{
+			"/overview": api.Overview{Points: []api.Point{{Name: "gw-1", Transcripts: records}}},
+			"/whoami":   api.Operator{ID: "op-1", Name: "ann", Role: "commander", Roles: []string{"commander"}},
+		}
+		page := a.page(t, "/transcripts")
+		if strings.Contains(page, "Text or question") != records || strings.Contains(page, "TRANSCRIPT_KEY") == records {
+			t.Errorf("recording is %t, but the page is: %s", records, page)
+		}
+	}
+}

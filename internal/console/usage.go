@@ -26,6 +26,14 @@ func convertUsageToTraffic(u *api.Usage) *api.Traffic {
 	return t
 }
 
+// formatCostOrTokens formats a cost, or the number of tokens if no price is known.
+func formatCostOrTokens(cost *float64, inputTokens, outputTokens int64) string {
+	if tokens := inputTokens + outputTokens; cost == nil && tokens > 0 {
+		return words.Number(tokens) + " tokens"
+	}
+	return dollars(cost)
+}
+
 // dollars formats a cost. An unknown cost is a dash, and a small one is never rounded to zero.
 func dollars(cost *float64) string {
 	if cost == nil {

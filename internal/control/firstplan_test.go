@@ -77,7 +77,7 @@ func TestPaging_StatusAndCheckAgree(t *testing.T) {
 	expect(w, "the endpoint has failed", true)
 	w.restart()
 	expect(w, "the endpoint failed before a restart", true)
-	if finding := w.readinessFinding("ANDON-PLAN-613", "paging"); finding == nil || !strings.HasSuffix(finding.Do, "andon config alerts test pager") {
+	if finding := w.readinessFinding("ANDON-PLAN-613", "paging"); finding == nil || !strings.HasSuffix(finding.Do, "andon alerts test pager") {
 		t.Errorf("the finding does not ask for another test: %+v", finding)
 	}
 	if e := w.endpoint("pager"); e.Failing.IsZero() || !strings.Contains(e.Error, "503") {

@@ -130,5 +130,5 @@ func describeMailSetup(problem string) term.Text {
     notices:
       smtp: {server: "mail.example.com:587", from: andon@example.com, username: andon, password: "${SMTP_PASSWORD}"}`
 	return term.Textf("%s %s, because no mail server is configured. Add yours to andon.yaml:\n%s\n"+
-		"Then restart Andon. It sends the emails that have been waiting for up to three days.\n", term.Warning, problem, term.Lines(settings))
+		"Then reload the configuration. Andon sends the emails that have been waiting for up to three days.\n", term.Warning, problem, term.Lines(settings))
 }

@@ -18,7 +18,7 @@ type Commands struct {
 	Dependents *cobra.Command // andon plan dependents
 	Terms      *cobra.Command // andon callers terms
 	OnCall     *cobra.Command // andon operators on-call
-	Alerts     *cobra.Command // andon config alerts
+	Alerts     *cobra.Command // andon alerts
 }
 
 // New constructs the commands.

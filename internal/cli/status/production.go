@@ -9,7 +9,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/cli/term"
-	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/preparation/checklist"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -29,25 +29,33 @@ type productionStep struct {
 	action *words.Action // nil if the step cannot be taken on this machine
 }
 
-// printProductionSteps leads an administrator toward production, once the installation has a second operator. It
-// prints nothing if it cannot read what it needs, as from an older control plane.
-func (c *command) printProductionSteps(ctx context.Context, cl *term.Client) {
+// printProductionSteps leads an administrator through the setup checklist, and on toward production once there is a
+// second operator. It prints nothing if it cannot read what it needs, as from an older control plane.
+// isQuiet says that no correction is active and no incident is open.
+func (c *command) printProductionSteps(ctx context.Context, cl *term.Client, gateways []api.Point, isQuiet bool) {
 	seen, err := term.Do(ctx, cl, ops.Call(ops.GetObserved).WithFlag("skip_traffic", true))
-	if err != nil || seen.Setup == nil || len(seen.Accounts) < 2 || len(seen.Models) == 0 || len(seen.Gateways) == 0 {
+	if err != nil || seen.Setup == nil || len(seen.Models) == 0 || len(seen.Gateways) == 0 {
 		return
 	}
 	me, err := term.Do(ctx, cl, ops.Call(ops.GetCurrentOperator))
 	if err != nil || !slices.Contains(me.Roles, string(authority.Administrator)) {
 		return
 	}
-	alerts, err := term.Do(ctx, cl, ops.Call(ops.ListAlerts))
+	destinations, err := term.Do(ctx, cl, ops.Call(ops.ListAlerts))
 	if err != nil {
+		return
+	}
+	alerts := checklist.CheckAlerts(destinations.Alerts, seen.PlanDigest != "")
+	if alerts.IsNeeded() && isQuiet { // Optional items alone must not repeat forever.
+		c.printChecklist(ctx, cl, alerts, gateways)
+	}
+	if len(seen.Accounts) < 2 {
 		return
 	}
 	here := c.findLocalFiles()
 	steps := slices.Concat(
-		listConfigurationSteps(&seen, alerts.Alerts, here),
-		listAlertTests(seen.Setup.Paging),
+		listEmergencyKeySteps(&seen, here),
+		listAlertSteps(alerts, seen.Setup.Paging),
 		listBackupSteps(&seen, here, c.Now()),
 		listPlanSteps(ctx, cl, &seen),
 	)
@@ -63,6 +71,21 @@ func (c *command) printProductionSteps(ctx context.Context, cl *term.Client) {
 	}
 	c.Printf("%s", term.Lines(next.advice))
 	c.PrintNext(next.action)
+}
+
+// printChecklist prints the items of the setup checklist that are not done.
+func (c *command) printChecklist(ctx context.Context, cl *term.Client, alerts checklist.Item, gateways []api.Point) {
+	models, err := term.Do(ctx, cl, ops.Call(ops.ListModels))
+	if err != nil {
+		return
+	}
+	c.Printf("\nSetup checklist\n")
+	c.Printf("  %s\n    %s To begin, run: %s\n", alerts.State, alerts.Advice, alerts.Action)
+	for _, item := range []checklist.Item{checklist.CheckPrices(models.Models), checklist.CheckTranscripts(gateways)} {
+		if !item.Done {
+			c.Printf("  %s\n    %s\n", item.State, item.Advice)
+		}
+	}
 }
 
 // localFiles says which files of a running control plane a command finds without flags.
@@ -84,46 +107,28 @@ func exists(name string) bool {
 	return err == nil
 }
 
-const alertsAdvice = `To get alerts, add your pager's webhook to andon.yaml.
-  control:
-    alerts: [{name: pager, url: "https://hooks.example.com/andon", secret: "${PAGER_SECRET}"}]
-Set PAGER_SECRET to whsec_ followed by the output of "openssl rand -base64 32", and give your pager the same secret.
-`
-
-// listConfigurationSteps returns the steps that change andon.yaml. They share their advice, so that one restart is enough.
-func listConfigurationSteps(seen *plan.Observed, endpoints []api.AlertEndpoint, here localFiles) (steps []productionStep) {
-	advice := ""
-	var action *words.Action
-	if here.hasConfiguration {
-		action = term.CheckConfig.With()
+func listEmergencyKeySteps(seen *plan.Observed, here localFiles) []productionStep {
+	if seen.Setup.EmergencyKeys > 0 {
+		return nil
 	}
-	if !slices.ContainsFunc(endpoints, takesPages) && seen.PlanDigest == "" { // A plan can page through its contacts, and its check says if it cannot.
-		steps = append(steps, productionStep{need: "alerts"})
-		advice = alertsAdvice
+	step := productionStep{need: "an emergency key"}
+	switch {
+	case !exists(emergencyKeyFile):
+		step.advice = "An emergency key lets you stop a model while the control plane is down.\n"
+		step.action = term.CreateEmergencyKey.With("-f", emergencyKeyFile)
+	case here.hasConfiguration:
+		step.advice = "Add the public key of " + emergencyKeyFile + " to gateway.emergency_trust in andon.yaml.\n" +
+			"Then check the file, and restart Andon.\n"
+		step.action = term.CheckConfig.With()
 	}
-	if seen.Setup.EmergencyKeys == 0 {
-		steps = append(steps, productionStep{need: "an emergency key"})
-		if exists(emergencyKeyFile) {
-			advice += "Add the public key of " + emergencyKeyFile + " to gateway.emergency_trust in andon.yaml.\n"
-		} else {
-			advice += "An emergency key lets you stop a model while the control plane is down.\n"
-			action = term.CreateEmergencyKey.With("-f", emergencyKeyFile)
-		}
-	}
-	if action.Is(term.CheckConfig) {
-		advice += "Then check the file, and restart Andon.\n"
-	}
-	for i := range steps {
-		steps[i].advice = advice
-		steps[i].action = action
-	}
-	return steps
+	return []productionStep{step}
 }
 
-func takesPages(e api.AlertEndpoint) bool { return slices.Contains(e.Events, alertevent.Page) }
-
-// listAlertTests returns the test of an endpoint that has never accepted an alert.
-func listAlertTests(paging plan.Paging) []productionStep {
+// listAlertSteps asks for a working destination, and then for a test of any other that takes pages.
+func listAlertSteps(alerts checklist.Item, paging plan.Paging) []productionStep {
+	if alerts.IsNeeded() {
+		return []productionStep{{need: "alerts", action: alerts.Action}}
+	}
 	if len(paging.Untested) == 0 {
 		return nil
 	}

@@ -22,7 +22,7 @@ const marker = "MARKER"
 // private are the members of entries that name customers or hold what an operator or a caller wrote.
 var private = strings.Fields("org orgs user users keys lists title reason says why detail statement question text note summary whom ticket public_reason source")
 
-// repeats are the types whose alerts repeat a text as it was written. "andon config alerts --help" lists their events.
+// repeats are the types whose alerts repeat a text as it was written. "andon alerts --help" lists their events.
 var repeats = map[string]string{"drill.injected": "text", "drill.finished": "detail why", "witness.alarmed": "detail", "alert.disabled": "says",
 	"alarm.raised": "text", "roster.gap": "whom"} // these two are the program's own words
 

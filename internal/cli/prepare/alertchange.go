@@ -1,0 +1,172 @@
+package prepare
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// No error in this file quotes what was typed, because a secret is easily pasted in the wrong place.
+
+func (c *command) alertsCreateCmd() *cobra.Command {
+	var destination api.NewAlertEndpoint
+	var secretFile string
+	cmd := &cobra.Command{
+		Use: "create NAME", Short: "Send alerts to Slack, PagerDuty, Teams or a webhook", Args: checkDestinationName,
+		Long: `Add a destination for alerts. Andon sends it a test, and adds it only if it accepts the test. You need
+the administrator role, but no plan and no restart.
+
+What --secret-file contains depends on --kind:
+
+  slack      The URL of an incoming webhook.
+  teams      The URL of a workflow that posts to a channel.
+  pagerduty  The routing key of an Events API v2 integration.
+  webhook    The signing secret: whsec_ and the output of "openssl rand -base64 32". Also give --url.
+
+A chat's URL also works in --url, but then it stays in your shell's history. Andon never shows a
+secret again. It stores secrets like its signing keys, so its data and its backups reveal them.`,
+		Example: `  andon alerts create chat --kind slack --secret-file slack-url.txt --details
+  andon alerts create pager --kind pagerduty --secret-file -
+  andon alerts create siem --kind webhook --url https://siem.example.com/in --secret-file secret.txt`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			destination.Name = args[0]
+			return c.createDestination(cmd, destination, secretFile)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar((*string)(&destination.Kind), "kind", "", "`kind` of destination: "+listAlertKinds())
+	f.StringVar(&destination.URL, "url", "", "`address` to send alerts to (default for pagerduty: its Events API)")
+	f.StringVar(&secretFile, "secret-file", "", "`file` with the secret, at most 4 KiB; - reads standard input")
+	term.AddListFlag(f, &destination.Events, "events", "`events` to send, such as case,incident (default: those that suit the kind)")
+	f.BoolVar(&destination.Details, "details", false, "name organizations, users and titles in alerts about cases")
+	term.MustNotBeEmpty(cmd, "url", "secret-file", "events")
+	return cmd
+}
+
+func listAlertKinds() string {
+	return words.Either(slicesx.Map(api.AlertKinds, func(kind api.AlertKind) string { return string(kind) }))
+}
+
+// checkDestinationName requires one argument, and keeps a URL from being sent and repeated as a name.
+func checkDestinationName(cmd *cobra.Command, args []string) error {
+	if len(args) == 1 && strings.Contains(args[0], "://") {
+		return term.Misusef(cmd, "The argument must be the destination's name, such as chat, and not its URL.")
+	}
+	return term.Exactly(1)(cmd, args)
+}
+
+func (c *command) createDestination(cmd *cobra.Command, destination api.NewAlertEndpoint, secretFile string) error {
+	destination.Kind = api.AlertKind(strings.ToLower(string(destination.Kind)))
+	destination.URL = strings.TrimSpace(destination.URL)
+	if !slices.Contains(api.AlertKinds, destination.Kind) {
+		return term.Misusef(cmd, "Set --kind to %s.", listAlertKinds())
+	}
+	if secretFile == "" && destination.URL == "" {
+		return term.Misusef(cmd, "The destination needs its URL or key. Give it with --secret-file FILE, or paste it with --secret-file -.")
+	}
+	if secretFile != "" {
+		secret, err := c.readSecretFile(secretFile)
+		if err != nil {
+			return err
+		}
+		destination.Secret = secret
+	}
+	return term.Run(c.Command, cmd, ops.Send(ops.CreateAlert, destination), func(change *api.AlertEndpointChange) error {
+		c.Printf("Added destination %s (%s).\n", change.Endpoint.Name, change.Endpoint.Kind)
+		c.printAcceptedTest(&change.Message)
+		c.printChangeWarnings(change)
+		c.PrintUndo(words.ListAlerts.With("delete", change.Endpoint.Name))
+		return nil
+	})
+}
+
+// readSecretFile returns the secret in a file. The name - stands for standard input, which a terminal does not echo.
+func (c *command) readSecretFile(name string) (string, error) {
+	if name == "-" && c.Interactive {
+		typed, err := c.Secrets("URL or key: ")
+		if err != nil {
+			return "", err
+		}
+		return decodeSecret(strings.NewReader(typed[0]))
+	}
+	if name == "-" {
+		return decodeSecret(c.Stdin)
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return "", term.WithHint(describeUnreadSecret(err), "Give the name of a file that contains the secret, or - to paste the secret.")
+	}
+	defer file.Close()
+	return decodeSecret(file)
+}
+
+// decodeSecret reads a secret without the byte-order mark, white space and quotes that editors and shells add.
+func decodeSecret(from io.Reader) (string, error) {
+	const advice = "Put only the URL or the key in it, on one line."
+	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(from), api.MaxAlertSecret+1))
+	if err != nil {
+		return "", describeUnreadSecret(err)
+	}
+	secret := strings.TrimFunc(string(data), func(r rune) bool {
+		return unicode.In(r, unicode.White_Space, unicode.Quotation_Mark, unicode.Cc, unicode.Cf)
+	})
+	switch {
+	case len(data) > api.MaxAlertSecret:
+		return "", term.Usagef(advice, "The secret file exceeds the limit of %d bytes.", api.MaxAlertSecret)
+	case secret == "":
+		return "", term.Usagef(advice, "The secret file is empty.")
+	case strings.ContainsFunc(secret, unicode.IsSpace):
+		return "", term.Usagef(advice, "The secret file has more than one line or word.")
+	}
+	return secret, nil
+}
+
+// describeUnreadSecret leaves out the file's name, which may be the secret itself.
+func describeUnreadSecret(err error) error {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathError.Err
+	}
+	return fmt.Errorf("cannot read the file given with --secret-file: %v", err)
+}
+
+func (c *command) alertsDeleteCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "delete NAME", Short: "Stop sending alerts to a destination", Args: checkDestinationName,
+		Long: `Delete a destination and its secret. Andon tells the destination that it gets no more alerts.
+
+To delete a destination of the control.alerts setting, remove it there and reload the configuration.`,
+		Example: "  andon alerts delete chat",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Run(c.Command, cmd, ops.Call(ops.DeleteAlert, args[0]), c.printDeletedDestination)
+		},
+	}
+}
+
+func (c *command) printDeletedDestination(change *api.AlertEndpointChange) error {
+	c.Printf("Deleted destination %s. It gets no more alerts.\n", change.Endpoint.Name)
+	if change.Message.Error != "" {
+		c.PrintWarning("Andon could not tell the destination about this: %s", change.Message.Error)
+	}
+	c.printChangeWarnings(change)
+	return nil
+}
+
+func (c *command) printChangeWarnings(change *api.AlertEndpointChange) {
+	for _, warning := range change.Warnings {
+		c.PrintWarning("%s", warning)
+	}
+}
