@@ -112,7 +112,7 @@ func TestDestinations_DetailsAreAChoice(t *testing.T) {
 		}
 	}
 
-	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"globex is affected","tlp":"TLP:AMBER"}`, nil)
+	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"globex is affected","marking":{"tlp":"amber"}}`, nil)
 	if marked := detailed.awaitMessage(t, 3).Payload; strings.Contains(string(marked), "globex") {
 		t.Errorf("a marked case has details: %s", marked)
 	}
