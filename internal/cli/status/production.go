@@ -31,8 +31,7 @@ type productionStep struct {
 
 // printProductionSteps leads an administrator through the setup checklist, and on toward production once there is a
 // second operator. It prints nothing if it cannot read what it needs, as from an older control plane.
-// isQuiet says that no correction is active and no incident is open.
-func (c *command) printProductionSteps(ctx context.Context, cl *term.Client, gateways []api.Point, isQuiet bool) {
+func (c *command) printProductionSteps(ctx context.Context, cl *term.Client, current *overview) {
 	seen, err := term.Do(ctx, cl, ops.Call(ops.GetObserved).WithFlag("skip_traffic", true))
 	if err != nil || seen.Setup == nil || len(seen.Models) == 0 || len(seen.Gateways) == 0 {
 		return
@@ -46,8 +45,8 @@ func (c *command) printProductionSteps(ctx context.Context, cl *term.Client, gat
 		return
 	}
 	alerts := checklist.CheckAlerts(destinations.Alerts, seen.PlanDigest != "")
-	if alerts.IsNeeded() && isQuiet { // Optional items alone must not repeat forever.
-		c.printChecklist(ctx, cl, alerts, gateways)
+	if alerts.IsNeeded() && len(current.Corrections) == 0 { // Optional items alone must not repeat forever.
+		c.printChecklist(ctx, cl, alerts, current.Points)
 	}
 	if len(seen.Accounts) < 2 {
 		return

@@ -106,7 +106,7 @@ func (c *command) showStatus(ctx context.Context, watch, listChores bool, from s
 		c.PrintNextText(nextCommand)
 	}
 	if len(s.Waiting) == 0 && chores == "" && len(s.Restorations) == 0 {
-		c.printProductionSteps(ctx, cl, s.Points, len(s.Corrections)+len(s.Incidents) == 0)
+		c.printProductionSteps(ctx, cl, &s.overview)
 	}
 	return nil
 }
