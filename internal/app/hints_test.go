@@ -113,7 +113,7 @@ func TestHints_ReportToPostmortem(t *testing.T) {
 	if len(out) > 15 {
 		t.Errorf("the incident took %d commands", len(out))
 	}
-	in.says(out[0], "Needs your attention\n  t-1  SEV-3  Public report: harmful output  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
+	in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
 	in.says(out[1], "  | It gave a recipe.\n", "  | Request: "+request)
 	if strings.Contains(out[1], "reporter@") {
 		t.Error("the case shows the reporter's contact details")

@@ -69,9 +69,9 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		on("GET /on-call", 200, onCallNow).
 		on("GET /plan", 200, `{"version":2,"plan":{"review_by":"2026-11-01"}}`).
 		on("GET /alerts", 500, `{"title":"Something went wrong inside","status":500,"code":"internal"}`)
-	r := f.run(t, "status")
+	r := f.run(t, "status", "--chores")
 	r.want(t, 0,
-		"a-2 needs your approval: lift c-1, due in 2h: andon approvals approve a-2",
+		"a-2 needs your approval: lift c-1, due in 2h", "next: andon approvals approve a-2",
 		"a-1 has 0 of 2 approvals: lift c-9, waiting for bea, due in 30m: andon approvals show a-1",
 		"a-3 has 1 of 1 approvals",
 		"! Correction c-1 needs 1 more confirmation (approver), due 60m ago: andon corrections confirm c-1", "! Reminder...c-2 is still needed",
@@ -80,7 +80,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"Decision d-1 is open: withdraw sim-large?, due in 60m: andon incidents decisions show d-1",
 		"i-1  sev2...\"leak\" (contained, 1 active correction)...: andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
 		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: ann and bea (roster safety)",
-		"! Version 2...review...2026-11-01: andon plan check",
+		"  Version 2...review...2026-11-01: andon plan check",
 		"! Gateway gw-1 reports an error: another root", "credential of gateway gw-2 expires", "warning: Could not read alerts: Something went wrong inside",
 		"3 of 3 gateways are up to date", "c-3  active")
 	for _, not := range []string{"gateway gw-3", "c-3 is still needed", "c-3 needs", "team safety is on call from", "\x1b"} {
@@ -91,8 +91,8 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 	if a, b := strings.Index(r.out, "a-2 needs"), strings.Index(r.out, "a-3 has"); a > b || strings.Index(r.out, "a-3 has") > strings.Index(r.out, "a-1 has") {
 		t.Error("yours do not come first, or not by the clock")
 	}
-	if strings.Index(r.out, "i-2  sev1") < strings.Index(r.out, "i-1  sev2") {
-		t.Error("yours do not come first")
+	if strings.Index(r.out, "i-2  sev1") > strings.Index(r.out, "i-1  sev2") {
+		t.Error("a contained incident comes before an uncontained one")
 	}
 	if strings.Index(r.out, "GATEWAY") < strings.Index(r.out, "gw-1 reports an error") {
 		t.Error("what waits is not at the top")
@@ -107,7 +107,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		OnCall []string
 		Unread []string `json:"unread"`
 	}
-	if err := json.Unmarshal([]byte(r.out), &got); err != nil || len(got.Points) != 3 || len(got.Waiting) != 16 || len(got.Unread) != 1 || got.Waiting[0].ID != "gw-1" || got.Waiting[1].ID != "a-2" || !got.Waiting[1].Yours {
+	if err := json.Unmarshal([]byte(r.out), &got); err != nil || len(got.Points) != 3 || len(got.Waiting) != 16 || len(got.Unread) != 1 || got.Waiting[0].ID != "a-2" || !got.Waiting[0].Yours {
 		t.Errorf("%v %d %+v", err, len(got.Waiting), got)
 	}
 }

@@ -131,26 +131,20 @@ func (c *command) printItem(t *api.WaitingItem, next term.Text) {
 		ending = term.Textf("%s: %s", details, commands)
 	}
 	c.Printf("%s%s%s\n", mark, c.describeItem(t, !ending.IsEmpty()), ending)
-	if t.Case != "" && t.Details != "" {
-		c.Printf("    %s.\n", c.Cut(describeCaseState(t), 250))
+	if t.Kind == "triage" && t.Case != "" && t.Details != "" {
+		c.Printf("    %s.\n", c.Cut(t.Details, 250))
 	}
 }
 
-// describeCaseState returns the details of a case's item, without repeating its headline.
-func describeCaseState(t *api.WaitingItem) string {
-	if rest, repeats := strings.CutPrefix(t.Details, t.Title+": "); repeats {
-		return words.Capital(rest)
+// formatTitle returns the text that follows an item's ID and severity.
+func (c *command) formatTitle(t *api.WaitingItem) string {
+	switch {
+	case t.Kind == "outage": // Its details are the headline with the provider's errors.
+		return c.Cut(t.Details, 250)
+	case t.Case != "" && t.Action.Is(words.ShowCase): // No check of Andon has opened it, so it may have someone else's words.
+		return c.Cut(strconv.Quote(t.Title), 150)
 	}
-	return t.Details
-}
-
-// formatTitle returns an item's title. It keeps the quotes that the control plane puts around someone else's words.
-func formatTitle(t *api.WaitingItem) string {
-	quoted := strconv.Quote(t.Title)
-	if strings.Contains(t.Says, quoted) {
-		return quoted
-	}
-	return t.Title
+	return c.Cut(t.Title, 150)
 }
 
 // describeItem returns the beginning of an item's line. If the line continues, the text loses its final period.
@@ -159,7 +153,7 @@ func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
 		return term.JoinTexts("  ",
 			term.TextOf(cmp.Or(t.Case, t.ID)),
 			term.TextOf(incident.Severity(t.Severity)),
-			term.TextOf(c.Cut(formatTitle(t), 150)),
+			term.TextOf(c.formatTitle(t)),
 			term.TextOf(words.Until(t.Since, c.Now())),
 		)
 	}
