@@ -32,6 +32,9 @@ var allowedSearches = map[string][]string{
 		"internal/lib/detect/parameters.go lengthError",
 		"trigger/when.go compileWhen",
 	},
+	"it only avoids saying the same words twice": {
+		"internal/control/monitoring/alerts/message.go describeCase",
+	},
 	"it reads a protocol, a file format, or a key of the state that contains a space": {
 		"api/openapi/texts.go readFields",
 		"correction/addedwhen.go addedCondition",

@@ -12,8 +12,10 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/words"
 )
 
 // receiver sends single messages to one destination. It needs no control plane, and is safe for concurrent use.
@@ -67,12 +69,13 @@ var urgencies = map[incident.Severity]channel.Urgency{
 	incident.Sev3: channel.Warning,
 }
 
-// formatTitle returns the first line that people read. PagerDuty shows the severity by itself.
+// formatTitle returns the first line that people read. PagerDuty shows the severity by itself, and the text about an
+// incident already has it.
 func (r *receiver) formatTitle(q *queued) string {
 	data := &q.what.Data
 	title := cmp.Or(q.headline, data.Says)
-	if r.IsChat() && !data.Over && !strings.HasPrefix(title, string(data.Severity)) {
-		return string(data.Severity) + ": " + title
+	if r.IsChat() && !data.Over && q.event != alertevent.Incident {
+		return words.Join(": ", string(data.Severity), title)
 	}
 	return title
 }
