@@ -44,14 +44,23 @@ func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
 			t.Errorf("from %s, %q is suggested", page, got)
 		}
 	}
-	if got := v.opens("/stop?case=t-1").findApplyLabel(); got != "Block API key k-2" || v.at.Path != "/triage/t-1" {
-		t.Errorf("the alert leads to %s, which offers %q", v.at, got)
-	}
 	for _, page := range []string{"/stop?model=sim-large&key=k-2&do=block", "/stop?model=sim-large&key=k-2&incident=i-1&rung=1"} {
 		if got := v.opens(page).findApplyLabel(); !strings.Contains(got, "sim-large") {
 			t.Errorf("%s asks for one model, and %q is chosen", page, got)
 		}
 	}
+}
+
+func TestConsole_ConfirmsTheStepOfACaseInAnIncident(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	secret := in.misusedKey()
+	v := in.colleague("desk-1", "responder").opens("/stop?case=t-1").reads("Recommended action").presses("Block API key k-2")
+	if v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
+		t.Errorf("the button leads to %s", v.at)
+	}
+	in.expect("a call of the key", 403, secret, "sim-large")
+	v.opens("/triage/t-1").presses("Mark as contained").reads("Contained")
 }
 
 func TestACorrectionOfItsIncidentAnswersACase(t *testing.T) {
