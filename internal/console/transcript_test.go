@@ -63,6 +63,7 @@ func TestTranscript_PreselectsOnlyTheSessionsIncident(t *testing.T) {
 	stop.Incident = "i-1"
 	stop.Scope.Sessions = []string{"stopped"}
 	a := answers{
+		"/whoami":          api.Operator{ID: "op-1", Name: "ann", Role: "commander", Roles: []string{"commander"}},
 		"/overview":        api.Overview{},
 		"/incidents":       api.IncidentList{Incidents: incidents},
 		"/corrections/c-1": stop,
@@ -70,12 +71,21 @@ func TestTranscript_PreselectsOnlyTheSessionsIncident(t *testing.T) {
 		"/agents/named":    api.AgentTree{Sessions: []api.Agent{{ID: "named"}}, Recorded: true},
 		"/agents/stopped":  api.AgentTree{Sessions: []api.Agent{{ID: "stopped", Corrections: []string{"c-1"}}}, Recorded: true},
 	}
+	console, err := New(Config{API: a, Now: func() time.Time { return night }, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	readHTML := func(session string) string {
+		response := httptest.NewRecorder()
+		console.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/agents/"+session, nil))
+		return response.Body.String()
+	}
 	for session, want := range map[string]string{"named": "i-2", "stopped": "i-1"} {
-		if !strings.Contains(a.page(t, "/agents/"+session), `value="`+want+`" selected`) {
+		if !strings.Contains(readHTML(session), `value="`+want+`" selected`) {
 			t.Errorf("the form of session %s does not preselect %s", session, want)
 		}
 	}
-	if page := a.page(t, "/agents/other"); strings.Contains(page, `" selected`) || !strings.Contains(page, "Choose an incident") {
+	if page := readHTML("other"); strings.Contains(page, `" selected`) || !strings.Contains(page, "Choose an incident") {
 		t.Error("the form preselects an unrelated incident")
 	}
 }

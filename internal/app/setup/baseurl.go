@@ -35,13 +35,13 @@ func (f *File) ApplyBaseURLs(providers []Provider, getenv func(string) string) (
 	return notes
 }
 
+// sdkBaseURLVariables has the variables that a provider's own SDK reads instead of the usual one.
+var sdkBaseURLVariables = map[string]string{"GEMINI_BASE_URL": "GOOGLE_GEMINI_BASE_URL"}
+
 // findBaseURLVariable returns the name of the variable that has the provider's address, or "" if none is set.
 func (p *Provider) findBaseURLVariable(getenv func(string) string) string {
-	names := []string{variableName(p.Name) + "_BASE_URL"}
-	if p.Name == "gemini" {
-		names = slices.Insert(names, 0, "GOOGLE_GEMINI_BASE_URL")
-	}
-	for _, name := range names {
+	usual := variableName(p.Name) + "_BASE_URL"
+	for _, name := range []string{cmp.Or(sdkBaseURLVariables[usual], usual), usual} {
 		if strings.TrimSpace(getenv(name)) != "" {
 			return name
 		}
