@@ -94,4 +94,9 @@ func TestReload_AppliesAlertsAndTheMailServer(t *testing.T) {
 	if got := call(http.MethodGet, "/alerts", "") + call(http.MethodGet, "/customer-contacts", ""); strings.Contains(got, "team") || !strings.Contains(got, lacksServer) {
 		t.Errorf("the removed settings are still in use: %s", got)
 	}
+
+	call(http.MethodPost, "/alerts", fmt.Sprintf(`{"name":"team","kind":"slack","url":%q}`, chat.url))
+	if _, err := s.reload(t, strings.Replace(s.text, "control: {", added, 1)); err == nil {
+		t.Error("a reload has replaced an added destination")
+	}
 }

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -14,9 +15,11 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/app/running"
+	"andon/internal/control/monitoring/alerts"
 	"andon/internal/gateway"
 	"andon/internal/gateway/cloudauth"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/store"
 )
 
 // reloading is a request to read the configuration again.
@@ -133,6 +136,9 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	}
 	if err := a.check(next); err != nil {
 		return out, err
+	}
+	if i := alerts.FindNameClash(store.Dir(a.cfg.Data), next.Control.Endpoints()); i >= 0 {
+		return out, next.Fault(fmt.Sprintf("control.alerts[%d].name", i), "an administrator has added a destination with this name. Choose another name, or delete that destination first")
 	}
 	certificates := map[string]*credential.Files{}
 	for path := range a.files {

@@ -133,6 +133,18 @@ func TestDestinations_OneThatIsDownLosesAndDelaysNothing(t *testing.T) {
 	down.expectMessage(t, 2, "SEV-3: An agent called DROP TABLE")
 }
 
+func TestDestinations_AChatIsNotToldThatAnOpenCaseIsResolved(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	chat := w.addDestination(api.AlertSlack, false)
+	w.receiveSignals(1, dropSignal("run-17"))
+	chat.awaitMessage(t, 2)
+	w.ok(200, "POST", "/cases/t-1/assess", `{}`, nil)
+	chat.expectMessage(t, 3, "Being handled: An agent called DROP TABLE")
+	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
+	chat.expectMessage(t, 4, "Resolved: An agent called DROP TABLE")
+}
+
 func TestDestinations_RefusalsAndSecrets(t *testing.T) {
 	t.Parallel()
 	w := alerted(t, newReceived(t, "configured", "glass"))
@@ -152,6 +164,7 @@ func TestDestinations_RefusalsAndSecrets(t *testing.T) {
 		{Name: "x", Kind: api.AlertSlack, Secret: destinationSecret},
 		{Name: "x", Kind: api.AlertPagerDuty, URL: chat.URL},
 		{Name: "x", Kind: api.AlertPagerDuty, URL: chat.URL, Secret: destinationSecret, Events: []string{"revoked"}},
+		{Name: "x", Kind: api.AlertPagerDuty, URL: chat.URL, Secret: chat.URL},
 		{Name: "x", Kind: api.AlertTeams, URL: chat.URL + strings.Repeat("x", api.MaxAlertSecret)},
 	} {
 		shown += jsonText(w.bad(422, "invalid_field", "POST", "/alerts", jsonText(wrong)))

@@ -97,7 +97,7 @@ func TestWhatIsCommentedOutIsRight(t *testing.T) {
 				lines[i], lines[i+1] = strings.Replace(l, "# ", "", 1), strings.Replace(lines[i+1], "# ", "", 1)
 			}
 		}
-		load(t, strings.Join(lines, "\n"), "PAGER_SECRET", "OPENAI_API_KEY")
+		load(t, strings.Join(lines, "\n"), "SLACK_WEBHOOK_URL", "PAGERDUTY_ROUTING_KEY", "OPENAI_API_KEY")
 	}
 	var out []string
 	for l := range strings.Lines(text) {

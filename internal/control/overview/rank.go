@@ -12,7 +12,7 @@ import (
 type rank int
 
 const (
-	rankControl  rank = iota // The control plane may not be able to carry out anything below.
+	rankControl  rank = iota // The control plane may be unable to act, or may have lost some of what is below.
 	rankHeld                 // A caller waits, and is refused within minutes.
 	rankApproval             // Another operator waits.
 	rankFailed               // A correction does not work, although someone relies on it.
@@ -25,6 +25,8 @@ const (
 var ranksByKind = map[string]rank{
 	"control":     rankControl,
 	"ledger":      rankControl,
+	"backup":      rankControl,
+	"restored":    rankControl,
 	"hold":        rankHeld,
 	"approval":    rankApproval,
 	"probe":       rankFailed,
@@ -34,8 +36,6 @@ var ranksByKind = map[string]rank{
 	"failover":    rankDegraded,
 	"source":      rankDegraded,
 	"restoration": rankDegraded,
-	"backup":      rankDegraded,
-	"restored":    rankDegraded,
 }
 
 // choreKinds lists the kinds whose items are all chores.

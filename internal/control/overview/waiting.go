@@ -326,9 +326,9 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		}
 		switch e.State {
 		case "failing":
-			t.Says = fmt.Sprintf("Alerts to endpoint %s started failing %s. The last error was: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
+			t.Says = fmt.Sprintf("Alerts to destination %s started failing %s. The last error was: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
 		case "disabled":
-			t.Says = "Alerts to endpoint " + e.Name + " are disabled, because it responded with status 410 (Gone)"
+			t.Says = "Alerts to destination " + e.Name + " are disabled, because it responded with status 410 (Gone)"
 		default:
 			continue
 		}

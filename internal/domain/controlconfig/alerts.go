@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,6 +98,9 @@ func (e *AlertEndpoint) Address() (*url.URL, error) {
 	return u, nil
 }
 
+// routingKey leaves the length to PagerDuty, but keeps another service's secret, such as a chat's URL, from going there.
+var routingKey = regexp.MustCompile(`^[\w-]+$`)
+
 // checkSecret returns what is wrong with the secret, without repeating it.
 func (e *AlertEndpoint) checkSecret() error {
 	switch {
@@ -106,8 +110,8 @@ func (e *AlertEndpoint) checkSecret() error {
 		}
 		return nil
 	case e.Kind == api.AlertPagerDuty:
-		if e.Secret == "" || strings.ContainsFunc(e.Secret, isInvisible) {
-			return errors.New("must be the routing key of an Events API v2 integration in PagerDuty, and nothing else")
+		if !routingKey.MatchString(e.Secret) {
+			return errors.New("use the routing key of an Events API v2 integration in PagerDuty, which has 32 letters and digits")
 		}
 		return nil
 	}

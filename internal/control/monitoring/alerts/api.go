@@ -104,8 +104,12 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 }
 
 func (c *Service) sendTest(cl *core.Call, r *receiver) api.AlertTest {
-	data := alertData{Says: "This is a test alert requested by " + cl.Op.Name + ". No action is needed.", By: cl.Op.ID, Link: c.Page("")}
+	data := alertData{Says: "This is a test alert requested by " + c.nameOperator(cl) + ". No action is needed.", By: cl.Op.ID, Link: c.Page("")}
 	return r.sendOnce(cl.R.Context(), newMessage(typeTest, c.Cfg.Now(), data))
+}
+
+func (c *Service) nameOperator(cl *core.Call) string {
+	return core.Read(c.Core, func(s *state.State) string { return s.NameOf(cl.Op.ID) })
 }
 
 func (c *Service) findDestination(name string) (*destination, error) {

@@ -59,6 +59,12 @@ func combineDestinations(configured, added []controlconfig.AlertEndpoint) (all [
 	return all
 }
 
+// FindNameClash returns the index of a configured destination that has the name of an added one, or -1.
+func FindNameClash(files store.Store, configured []controlconfig.AlertEndpoint) int {
+	added, _ := readDestinations(files) // The control plane reports a damaged file.
+	return slices.IndexFunc(configured, func(e controlconfig.AlertEndpoint) bool { return hasName(added, e.Label()) })
+}
+
 func hasName(all []controlconfig.AlertEndpoint, name string) bool {
 	return slices.ContainsFunc(all, func(e controlconfig.AlertEndpoint) bool { return e.Label() == name })
 }
@@ -130,7 +136,7 @@ func (c *Service) reconcileAddedLocked() (added []controlconfig.AlertEndpoint) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(recorded)) {
 		if hasName(c.configured, name) {
-			c.Alarm("an added alert destination gets no alerts, because control.alerts has one with the same name, so rename that one", "endpoint", name)
+			c.Alarm("the added alert destination " + name + " gets no alerts until you rename the one in control.alerts that has the same name")
 		}
 		if !hasName(added, name) {
 			lost := recorded[name]

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
 
@@ -40,14 +39,15 @@ type floodSummary struct {
 	worst []queued // the most severe of those that have not ended, the worst first
 }
 
-func (s *floodSummary) add(q queued, severity incident.Severity) {
+// add counts an alert. It keeps q, and not its description, because the summary is described when it is sent.
+func (s *floodSummary) add(q queued, described *queued) {
 	s.worst = slices.DeleteFunc(s.worst, func(named queued) bool { return named.what.Data.Key == q.what.Data.Key })
-	if q.what.Data.Over {
+	if q.what.Data.Over && !described.isHandled {
 		s.ended++
 		return
 	}
 	s.begun++
-	q.what.Data.Severity = severity
+	q.what.Data.Severity = described.what.Data.Severity
 	s.worst = append(s.worst, q)
 	slices.SortStableFunc(s.worst, func(a, b queued) int { return cmp.Compare(a.what.Data.Severity, b.what.Data.Severity) })
 	s.worst = s.worst[:min(len(s.worst), namedInSummary)]
@@ -66,8 +66,8 @@ func (c *Service) summarizeQueue(e *destination) {
 		e.queue = slices.Insert(e.queue, 0, *first)
 	}
 	for q := c.prepare(e, 1); q != nil; q = c.prepare(e, 1) {
-		e.queue[0].summary.add(e.queue[1], q.what.Data.Severity)
-		e.open.record(q)
+		e.queue[0].summary.add(e.queue[1], q)
+		e.recordOpen(q)
 		e.queue = slices.Delete(e.queue, 1, 2)
 	}
 }

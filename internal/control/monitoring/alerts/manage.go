@@ -47,6 +47,11 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	if base, err := url.Parse(c.Base()); err == nil && netproxy.IsLoopback(base.Hostname()) {
 		change.Warnings = []string{"Links in alerts lead to " + c.Base() + ", which only this machine can open. Set control.url to an address that your team can reach."}
 	}
+	for _, other := range c.listDestinations() {
+		if other != e && other.digest == e.digest && slicesx.Overlap(other.Events, e.Events) {
+			change.Warnings = append(change.Warnings, "Destination "+other.Name+" sends to the same place, so alerts will arrive there twice.")
+		}
+	}
 	return change, nil
 }
 
@@ -79,6 +84,9 @@ func readNewDestination(x *api.NewAlertEndpoint) (controlconfig.AlertEndpoint, e
 	}
 	fault := faults[0]
 	detail := "The destination's " + fieldNames[fault.Field] + " is not valid: " + fault.Detail
+	if fault.Field == "secret" && settings.Secret == "" {
+		detail = "The destination needs a secret: " + fault.Detail
+	}
 	return settings, api.BadField(fault.Field, words.EndSentence(detail), fault.Allowed...)
 }
 
@@ -141,7 +149,7 @@ func (c *Service) deleteAlert(cl *core.Call) (change api.AlertEndpointChange, er
 	}
 	defer e.close()
 	change.Endpoint = c.viewEndpoint(e)
-	data := alertData{Says: "Andon sends no more alerts here, because " + cl.Op.Name + " deleted the destination " + e.Name + ".", By: cl.Op.ID}
+	data := alertData{Says: "Destination " + e.Name + " gets no more alerts from Andon, because " + c.nameOperator(cl) + " deleted it.", By: cl.Op.ID}
 	change.Message = e.sendOnce(context.WithoutCancel(cl.R.Context()), newMessage(typeDeleted, c.Cfg.Now(), data))
 	if e.Kind == api.AlertPagerDuty && len(e.open.Keys) > 0 {
 		change.Warnings = append(change.Warnings, "PagerDuty still has "+words.Plural(int64(len(e.open.Keys)), "open alert")+" from Andon, which you now have to resolve there.")

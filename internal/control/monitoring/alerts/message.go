@@ -80,6 +80,8 @@ type queued struct {
 	caseID     string // the case that the alert is about, if any
 	canEnd     bool   // a later alert with the same key will end this one
 	onlyGrowth bool
+	text       string        // what the entry says, without additions
+	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
 	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
 
 	// How people read the alert, if that differs from what.Data.Says and a general link.
@@ -151,7 +153,7 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 
 // composeAlert returns an alert without its ID, and without what describeCase adds.
 func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
-	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth}
+	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, text: a.Text}
 	data := alertData{
 		Entry:      new(x.Seq),
 		Key:        keyOf(a, x.Seq),
@@ -212,13 +214,20 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	}
 	data := &q.what.Data
 	data.Severity = cmp.Or(summary.Severity, data.Severity)
-	if data.Over {
-		return &q
-	}
 	hasDetails := e.Details && !summary.Marked
 	q.headline = summary.AnonymousHeadline
 	if hasDetails {
 		q.headline = summary.Headline
+	}
+	if data.Over {
+		q.isHandled = data.By != core.System && summary.Step != nil
+		if q.isHandled {
+			q.headline = "Being handled: " + q.headline
+		} else {
+			q.headline = "Resolved: " + q.headline
+		}
+		q.remark = q.text
+		return &q
 	}
 	q.remark = "Case " + q.caseID
 	if q.event == alertevent.Page || e.open.has(data.Key) {

@@ -35,8 +35,12 @@ func (o *openAlerts) has(key string) bool { return slices.Contains(o.Keys, key) 
 
 func (o *openAlerts) mayHave(key string) bool { return o.Incomplete || o.has(key) }
 
-// record notes that an alert has begun or ended.
-func (o *openAlerts) record(q *queued) {
+// recordOpen notes that an alert has begun or ended.
+func (e *destination) recordOpen(q *queued) {
+	if q.isHandled && e.IsChat() {
+		return // A pager stops ringing, but a chat still has to hear how the problem ends.
+	}
+	o := e.open
 	data := &q.what.Data
 	o.Keys = slices.DeleteFunc(o.Keys, func(key string) bool { return key == data.Key })
 	if !data.Over && (q.canEnd || data.Correction != "") {
@@ -60,7 +64,7 @@ func (c *Service) rememberAccepted(e *destination, q *queued) {
 	if e.Kind == api.AlertWebhook {
 		return
 	}
-	e.open.record(q)
+	e.recordOpen(q)
 	err := store.WriteJSON(e.open.files, e.open.file, e.open)
 	if err != nil && c.Complaints.First("open alerts "+e.Name) {
 		c.Log.Error("cannot save which alerts are open, so some may not be resolved after a restart", "endpoint", e.Name, "error", err)

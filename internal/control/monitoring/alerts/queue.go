@@ -103,6 +103,7 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	}
 	if e.flood.isQuiet(time.Now()) {
 		c.summarizeQueue(e)
+		e.note(func(p *alertProgress) { p.next = e.flood.quietUntil.UTC().Round(0) })
 		return alertPace
 	}
 	q := c.prepare(e, 0)
