@@ -118,6 +118,8 @@ func linkToAction(a *api.Action) string {
 		return linkToAgent(operands[0], named.Get("org"))
 	case a.Is(words.Restore) && slices.Contains(kinds.Find(a.ID), kinds.Correction):
 		return kinds.Correction.Link(a.ID) + "/restore"
+	case a.Is(words.Rollback):
+		return addQuery("/changes/"+url.PathEscape(operands[0])+"/rollback", named)
 	case a.Is(words.Lift):
 		return kinds.Correction.Link(a.ID) + "/lift"
 	case a.Is(words.ShowRestoration):

@@ -18,6 +18,7 @@ var (
 	Stop             = NewVerb("correction.stop", "stop")
 	Block            = NewVerb("correction.block", "block")
 	Pin              = NewVerb("correction.pin", "pin")
+	Rollback         = NewVerb("change.roll_back", "rollback")
 	ApplyCorrection  = NewVerb("correction.apply", []string{}...) // Its arguments begin with the command, such as "disable".
 	ShowCorrection   = NewVerb("correction.show", "corrections", "show")
 	ShowRecord       = NewVerb("record.show", []string{}...)

@@ -30,6 +30,7 @@ type Summary struct {
 const ViewLabel = "View the case"
 
 var actionLabels = map[words.Verb]string{
+	words.Rollback:        "Roll back",
 	words.CloseCase:       "Close the case",
 	words.DisableActuator: "Close the route",
 	words.FindRelated:     "Find related callers",
