@@ -39,6 +39,13 @@ type (
 	Severity           = incident.Severity       // from SEV-1, the worst, to SEV-4
 )
 
+// The parts of a finding.
+type (
+	IncidentFinding = incident.Finding        // the result of a search, or the requests that a change affected
+	FindingCounts   = incident.Counts         // users, API keys and requests
+	FindingCustomer = incident.CustomerCounts // one organization's part
+)
+
 // The kinds of incident.
 const (
 	IncidentReal     = incident.Real

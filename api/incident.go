@@ -242,6 +242,8 @@ type Incident struct {
 
 	Redactions []incident.Redaction `json:"redactions,omitempty"` // what is removed from its filings, exports, peer bundles and notices to outsiders
 
+	Findings []incident.Finding `json:"findings,omitempty"` // what a search for related callers found, and whom changes affected
+
 	NextFiling *Filing `json:"next_filing,omitempty"` // the unsent filing with the earliest deadline, without its fields
 
 	PossibleFilings []PossibleFiling `json:"possible_filings,omitempty"` // reports that its harms may require, if the plan lists no regimes

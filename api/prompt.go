@@ -25,6 +25,15 @@ type CommonText struct {
 	Included  bool    `json:"included,omitzero"`  // the search or the filter matches the text
 	Suggested bool    `json:"suggested,omitzero"` // most other callers have not sent the text, so Andon suggests including it
 	Callers   int64   `json:"callers,omitzero"`   // of a search: the callers who are related only by this text
+
+	Senders  int64 `json:"senders,omitzero"`  // the application's recent users who sent the text
+	Users    int64 `json:"users,omitzero"`    // all its recent users; missing: they could not be counted
+	Minority bool  `json:"minority,omitzero"` // at most half of at least ten users sent the text, so it is included without asking
+}
+
+// DescribeSenders says who sent the text, such as "5 of its 50 recent users".
+func (t *CommonText) DescribeSenders() string {
+	return words.Number(t.Senders) + " of its " + words.Plural(t.Users, "recent user")
 }
 
 // DescribeShare says how common the text is, such as "in 25% of the prompts of API key k-2".
@@ -41,6 +50,9 @@ func (t *CommonText) DescribeShare() string {
 
 // DescribeSearch says what a search for related callers did about the text.
 func (t *CommonText) DescribeSearch() string {
+	if t.Minority {
+		return "The shared text is " + t.DescribeShare() + ", but only " + t.DescribeSenders() + " sent it, so the result includes them."
+	}
 	if t.Included {
 		return "The result includes the callers who sent text that is " + t.DescribeShare() + "."
 	}

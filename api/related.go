@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -57,6 +58,9 @@ type Likeness struct {
 	Gateways []GatewaySpan   `json:"gateways"`       // those that answered
 	Notes    []string        `json:"notes"`          // what the search could not see
 	Step     *Step           `json:"step,omitempty"` // what to do next, after a search from a case or an incident
+
+	Finding *incident.Finding `json:"finding,omitempty"`  // the result in numbers; missing: it is empty, or probably has ordinary customers
+	SavedOn string            `json:"saved_on,omitempty"` // the incident or case on which this search has saved the finding
 
 	CommonOnly int64 `json:"common_only"` // callers left out because their prompts share only common text, such as a template
 

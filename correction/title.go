@@ -14,6 +14,10 @@ import (
 type ListSize struct {
 	Dimension string `json:"dimension"`
 	Entries   int64  `json:"entries"`
+
+	// A list that was made from a search knows whose users it has, until it is edited.
+	InScope int64  `json:"in_scope,omitzero"` // the users of the organizations in the scope
+	ByOrg   string `json:"by_org,omitempty"`  // if these are several, such as "7 at globex, 4 at initech"
 }
 
 // Context holds what a description can say about a correction only with the control plane's help. The zero value
@@ -89,6 +93,9 @@ func (d describer) describeAction() Wording {
 		linked := addPrefix(", along with callers that have the same ", words.Either(p.Linked))
 		if d.startsWithApp() { // A title must not capitalize the name.
 			callers = "application " + callers
+		}
+		if d.list.ByOrg != "" && len(d.Scope.Lists) == 1 && len(d.Scope.Orgs) > 1 && !d.Scope.Has(CallerDims&^(DimLists|DimOrgs)) {
+			return conjugateVerb("block", "blocked", words.Plural(d.list.InScope, "user"), on+" ("+d.list.ByOrg+")"+linked)
 		}
 		return conjugateVerb("block", "blocked", cmp.Or(callers, "all callers"), on+linked)
 	case ActionAllowOnly:
@@ -249,7 +256,7 @@ func (d describer) countListed() string {
 	others := CallerDims &^ DimLists
 	switch d.list.Dimension {
 	case "users":
-		if len(d.Scope.Orgs) == 1 {
+		if len(d.Scope.Orgs) == 1 || d.list.InScope > 0 {
 			others &^= DimOrgs
 		}
 	case "orgs", "keys":
@@ -259,7 +266,8 @@ func (d describer) countListed() string {
 	if len(d.Scope.Lists) != 1 || d.Scope.Has(others) {
 		return ""
 	}
-	return words.Number(d.list.Entries) + " " + words.Metric(d.list.Entries, callerNouns[strings.TrimSuffix(d.list.Dimension, "s")]+"s")
+	count := cmp.Or(d.list.InScope, d.list.Entries)
+	return words.Number(count) + " " + words.Metric(count, callerNouns[strings.TrimSuffix(d.list.Dimension, "s")]+"s")
 }
 
 // describeConditions returns whatever else narrows or widens the correction.

@@ -67,6 +67,10 @@ type KnownCaller struct {
 	CommonOnly bool `json:"common_only,omitzero"` // in Likeness: a prompt is alike only with the template
 
 	Similar int64 `json:"similar,omitzero"` // in Likeness: the prompts that reach LikeAsk.CountFrom
+
+	// The times of the first and the last of these prompts. Older gateways omit them.
+	FirstSimilar time.Time `json:"first_similar,omitzero"`
+	LastSimilar  time.Time `json:"last_similar,omitzero"`
 }
 
 // Marks are fingerprints of prompts under one key.
@@ -136,6 +140,10 @@ type LikeAsk struct {
 
 	// CountFrom asks to count each caller's prompts that agree in this many places. Older gateways ignore it.
 	CountFrom int `json:"count_from,omitzero"`
+
+	// UsersOf asks to also list the users of this application who have a stored prompt under a key of Prompts. Older
+	// gateways ignore it.
+	UsersOf *CallerRef `json:"users_of,omitempty"`
 }
 
 // Likeness answers a LikeAsk.
@@ -152,6 +160,8 @@ type Likeness struct {
 	OtherKeys    bool          `json:"other_keys,omitzero"`    // it holds prompts under a key for which the question has no marks
 	Lost         int64         `json:"lost,omitzero"`          // calls since its start of which it kept nothing
 	Unmarked     int64         `json:"unmarked,omitzero"`      // calls since its start whose prompts it did not read; 0 if all were before LikeAsk.Since
+
+	ListsUsers bool `json:"lists_users,omitzero"` // it has followed LikeAsk.UsersOf
 }
 
 // NameAsk asks for the name behind a pseudonym.

@@ -32,6 +32,8 @@ type ListBody struct {
 	Spellings  map[string]string `json:"spellings,omitempty"`  // added: for a hash in ByHand, that of the user's canonical spelling
 
 	PseudonymKey string `json:"pseudonym_key,omitempty"` // if List.Pseudonyms: id of the key that gateways used when the first ones were added
+
+	UsersByOrg map[string]int64 `json:"users_by_org,omitempty"` // loaded from a search: how many of the users each organization has
 }
 
 // ListRemovedBody removes a list.

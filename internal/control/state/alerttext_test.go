@@ -99,7 +99,7 @@ func laterEntries() []string {
 
 // silent reports whether a type shares its alert function with others, and never causes an alert itself.
 func silent(kind string) bool {
-	return slices.Contains([]string{"actuator.saved", "filing.approved", "filing.decided", "filing.sent", "filing.written", "incident.partner_task", "incident.redacted", "mute.created", "signal.ended", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
+	return slices.Contains([]string{"actuator.saved", "filing.approved", "filing.decided", "filing.sent", "filing.written", "incident.finding", "incident.partner_task", "incident.redacted", "mute.created", "signal.ended", "triage.finding", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
 }
 
 // TestAlertsHaveNothingPrivate plays the released ledgers with a marker in each private value.

@@ -87,6 +87,28 @@ type ListRecord struct {
 // Names returns the number of entries as users see them.
 func (l *ListRecord) Names() int64 { return cmp.Or(l.Body.Names, l.Entries) }
 
+// maxOrgsInTitle is the most organizations whose users a title counts separately.
+const maxOrgsInTitle = 4
+
+// measureFor returns the size of the list in a scope with these organizations.
+func (l *ListRecord) measureFor(orgs []string) correction.ListSize {
+	size := correction.ListSize{Dimension: l.Dimension, Entries: l.Names()}
+	users := l.Body.UsersByOrg
+	if slices.ContainsFunc(orgs, func(org string) bool { return users[org] == 0 }) {
+		return size
+	}
+	var parts []string
+	largestFirst := func(a, b string) int { return cmp.Compare(users[b], users[a]) }
+	for _, org := range slices.SortedStableFunc(slices.Values(orgs), largestFirst) {
+		size.InScope += users[org]
+		parts = append(parts, words.Number(users[org])+" at "+org)
+	}
+	if len(parts) > 1 && len(parts) <= maxOrgsInTitle {
+		size.ByOrg = strings.Join(parts, ", ")
+	}
+	return size
+}
+
 var listEvents = []declared{
 	&Event[entry.ListBody]{Type: entry.TypeListPut, Fold: foldList,
 		Mentions: func(b entry.ListBody) mention.Refs { return mention.Refs{Lists: []string{b.List.Name}} },

@@ -94,7 +94,7 @@ func (s *State) MeasureList(c *correction.Correction) correction.ListSize {
 		return *r.listAtEnd
 	}
 	if l := s.Lists[c.Scope.Lists[0]]; l != nil {
-		return correction.ListSize{Dimension: l.Dimension, Entries: l.Names()}
+		return l.measureFor(c.Scope.Orgs)
 	}
 	return correction.ListSize{}
 }

@@ -14,7 +14,8 @@ import (
 type Content struct {
 	Name, Dimension string
 	Entries         []string
-	Orgs            []string // of its users; nil if they are not known
+	Orgs            []string         // of its users; nil if they are not known
+	UsersByOrg      map[string]int64 // for each of Orgs
 }
 
 // Free returns an error unless a new list can have this name.
@@ -58,7 +59,7 @@ func (c *Service) create(cl *core.Call, reason string, lists []Content) (overtur
 		if err != nil {
 			return nil, uploadProblem(err)
 		}
-		b := entry.ListBody{Action: "loaded", Reason: reason, Names: int64(report.Entries), Added: int64(report.Added)}
+		b := entry.ListBody{Action: "loaded", Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), UsersByOrg: l.UsersByOrg}
 		has := pseudonyms{known: true}
 		for _, e := range l.Entries {
 			has = has.add(l.Dimension, e)

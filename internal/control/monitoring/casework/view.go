@@ -63,6 +63,7 @@ func (c *Service) viewIncident(s *state.State, op *state.Operator, in *incident.
 	}
 	v := api.Incident{IncidentRow: rowOf(s, op, in, early), Harm: in.Harm, Roles: slices.Clone(in.Roles), Hypotheses: slices.Clone(in.Hypotheses),
 		Tasks: slices.Clone(in.Tasks), Decisions: in.Decisions, Merged: seen(in.Merged), Splits: seen(in.Splits), Next: incident.Next[in.Status]}
+	v.Findings = b.ListFindings(&r, in.ID)
 	v.Redactions = listRedactions(b, r, in)
 	if in.Marking != nil {
 		v.Need = in.Marking.Need

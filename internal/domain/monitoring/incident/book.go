@@ -100,7 +100,7 @@ var readers = map[string]func(raw jsontext.Value) (Event, error){
 	"incident.task": reader[*On[TaskChange]], "incident.attached": reader[*On[Attached]], "incident.detached": reader[*On[Detached]],
 	"incident.marked": reader[*On[Marked]], "incident.described": reader[*On[Described]], "incident.near_miss": reader[*On[NearMiss]],
 	"incident.closed": reader[*On[Closed]], "incident.reopened": reader[*On[Reopened]], "incident.redacted": reader[*On[Redacted]],
-	"incident.partner_task": reader[*On[PartnerTask]],
+	"incident.partner_task": reader[*On[PartnerTask]], "incident.finding": reader[*On[Finding]], "triage.finding": reader[*CaseFinding],
 }
 
 func reader[E Event](raw jsontext.Value) (Event, error) {

@@ -43,6 +43,7 @@ type Incident struct {
 	Attachments []Attachment
 	Corrections []LinkedCorrection
 	Redactions  []Redaction
+	Findings    []Finding // see Book.ListFindings
 	Decisions   int
 	NearMiss    *NearMiss // without its text
 

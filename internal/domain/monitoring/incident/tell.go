@@ -49,7 +49,7 @@ func StartsWithVerb(entryType string) bool {
 }
 
 var caseActs = []string{
-	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined",
+	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined", "triage.finding",
 }
 
 func told(text, more string) Told {

@@ -29,6 +29,8 @@ type Case struct {
 	Key      Key    // zero if an operator opened it
 	Follows  string // the earlier case with the same key
 
+	Finding *Finding // the result of a search from the case, or nil
+
 	OpenedAt, ChangedAt, ClosedAt time.Time
 	OpenedBy                      string
 	LookedAt                      time.Time // when an operator first opened, assessed or closed it, or acted in its incident
