@@ -11,6 +11,7 @@ const (
 	OutageFailing    = "failing"     // callers get the provider's errors
 	OutageFailedOver = "failed_over" // gateways send the failed requests to the fallback
 	OutageStopped    = "stopped"     // a stop keeps requests from the model, so its health is unknown
+	OutageBack       = "back"        // test requests succeed during a failover, which can be lifted
 	OutageRestoring  = "restoring"   // requests test the model, during a restoration or after that stop
 	OutageRecovered  = "recovered"   // the provider serves the model again
 	OutageIdle       = "idle"        // the model has had no requests for an hour
@@ -21,7 +22,7 @@ type Outage struct {
 	Model    string    `json:"model"`
 	Provider string    `json:"provider"`
 	Cause    string    `json:"cause" enum:"withdrawn,failing"`
-	State    string    `json:"state" enum:"failing,failed_over,stopped,restoring,recovered,idle"`
+	State    string    `json:"state" enum:"failing,failed_over,stopped,back,restoring,recovered,idle"`
 	Since    time.Time `json:"since"`
 	EndedAt  time.Time `json:"ended_at,omitzero"`
 	Case     string    `json:"case,omitempty"`     // ID of its default case
@@ -44,5 +45,8 @@ func (o *Outage) SuggestReason() string {
 	if o.Cause == order.CauseWithdrawn {
 		return "model withdrawn"
 	}
-	return "provider outage"
+	return FailoverReason
 }
+
+// FailoverReason is the default reason of a failover.
+const FailoverReason = "provider outage"

@@ -141,6 +141,7 @@ var catalogue = []KindInfo{
 		Params: []ParamInfo{
 			{Name: "level", Type: "text", Required: true, Allowed: levels, Summary: "how much to stop, from L0 (least) to L4 (most)"},
 			{Name: "drain", Type: "duration", Default: "2m", Bounds: "up to 24h; L2 only", Summary: "how long running requests can continue"},
+			{Name: "cause", Type: "text", Allowed: []string{CauseOutage}, Bounds: "L2 only", Summary: "makes the stop a failover, which keeps the model's restrictions"},
 		},
 	},
 	{

@@ -75,7 +75,7 @@ func newCap(c *Correction, cl *Clause) *Rule {
 	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
 		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback, Quiet: c.Quiet}
 	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, severity: capSeverity, act: actLimit, compiled: true,
-		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop}}}
+		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop, ofFailover: c.IsFailover()}}}
 }
 
 // Counter returns the name under which the clause's cap counts.

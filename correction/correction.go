@@ -238,6 +238,7 @@ type Params struct {
 	// stop
 	Level string   `json:"level,omitempty"` // L0 to L4; L5 and L6 need a custody case
 	Drain Duration `json:"drain,omitzero"`  // L2: how long running requests may go on; default 2m, at most 24h
+	Cause string   `json:"cause,omitempty"` // L2: "outage" makes the stop a failover
 }
 
 // Filter looks for text in prompts or answers and says what happens if it is found. It has its

@@ -175,7 +175,7 @@ func (r *Rule) judge(q *query, now Span, v *Verdict) {
 	if now.Late < r.start || now.Early >= r.end {
 		return
 	}
-	if q.r.Excepted != nil && slices.Contains(q.r.Excepted, r.Correction.ID) && r.Correction.Level() < 4 {
+	if q.r.Excepted != nil && r.Correction.isExcepted(q.r.Excepted) {
 		return
 	}
 	d := r.detail

@@ -27,8 +27,9 @@ type effect struct {
 
 	orgs, keys cond // that have acknowledged
 
-	counter string // of a cap: see Rule.Counter
-	ofStop  bool   // a cap belongs to a stop
+	counter    string // of a cap: see Rule.Counter
+	ofStop     bool   // a cap belongs to a stop
+	ofFailover bool   // that stop is a failover
 }
 
 // textCond returns the cond of a set of texts, which cannot fail.

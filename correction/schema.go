@@ -175,7 +175,7 @@ func schemaRules(k Kind) []any {
 	when := func(cond, then object) object { return object{"if": cond, "then": then} }
 	switch k {
 	case Stop:
-		return []any{when(given("drain"), is("level", "L2"))}
+		return []any{when(given("drain"), is("level", "L2")), when(given("cause"), is("level", "L2"))}
 	case Access:
 		return []any{when(given("linked"), is("mode", "block"))}
 	case Use:

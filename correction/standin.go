@@ -36,6 +36,7 @@ var meanings = append(fieldMeanings(), []meaning{
 	{NeedsReturnedExcept, func(*Correction) bool { return false }, withoutReturnedExcept},
 	{NeedsExactPseudonyms, (*Correction).usesExactPseudonyms, withoutExactPseudonyms},
 	{NeedsSealedUsers, func(*Correction) bool { return false }, func(*Correction) string { return "" }},
+	{NeedsFailover, (*Correction).IsFailover, withoutCause},
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},

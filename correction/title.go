@@ -139,6 +139,9 @@ func (d describer) describeAction() Wording {
 
 // describeStop names every level except L3, the default.
 func (d describer) describeStop(on, whom string) Wording {
+	if d.IsFailover() {
+		return d.describeFailover(whom)
+	}
 	suffix := ""
 	switch level := d.Params.Level; level {
 	case "L0":

@@ -131,7 +131,7 @@ func (c *Correction) checkForeignParams() *FieldError {
 		{"per", p.Per != ""}, {"on_exceed", p.OnExceed != ""}, {"disable", p.Disable != nil}, {"clamp", p.Clamp != nil},
 		{"use_case", p.UseCase != ""}, {"basis", p.Basis != ""}, {"action", p.Action != ""},
 		{"level", p.Level != ""}, {"drain", p.Drain != 0}, {"linked", p.Linked != nil}, {"filter", p.Filter != nil}, {"pin", p.Pin != ""},
-		{"instruct", p.Instruct != nil}, {"disable_prefixes", p.DisablePrefixes != nil}, {"ready", p.Ready != nil},
+		{"instruct", p.Instruct != nil}, {"disable_prefixes", p.DisablePrefixes != nil}, {"ready", p.Ready != nil}, {"cause", p.Cause != ""},
 		{"acknowledge_by", !p.AcknowledgeBy.IsZero()}, {"detector", p.Detector != ""}, {"threshold", p.Threshold != 0},
 	} {
 		if f.given && !slices.Contains(own, f.name) {
@@ -151,6 +151,9 @@ func (c *Correction) checkStop(direct bool) *FieldError {
 		if err := oneOf("params.level", "level", p.Level, levels); err != nil {
 			return err
 		}
+	}
+	if err := c.checkCause(); err != nil {
+		return err
 	}
 	if p.Drain != 0 && level != 2 {
 		return wrong("params.drain", "Only a stop at level L2 has a drain period. Use level L2, or remove the period.")

@@ -63,6 +63,9 @@ func (c *Correction) Does() string {
 	if p.Filter != nil {
 		text += " by " + p.Filter.words(p.Ready)
 	}
+	if c.IsFailover() {
+		text += " failover"
+	}
 	if p.Drain > 0 {
 		text += " drain " + p.Drain.String()
 	}

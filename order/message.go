@@ -103,6 +103,8 @@ type Knows struct {
 
 	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store; older gateways do not send it
 	RecordStore     string `json:"record_store,omitempty"`     // ID of its request records, which a lost disk changes; older gateways do not send it
+
+	RecoveryCheckMillis int64 `json:"recovery_check_millis,omitzero"` // gateway.recovery_checks; 0 if they are off or the gateway is older
 }
 
 // Hits counts the calls that a correction has refused, limited or changed, or in shadow mode
@@ -152,6 +154,7 @@ type ModelNames struct {
 	BaseVersion string `json:"base_version,omitempty"` // the version or fine-tune of SameAs that this entry serves
 	Format      string `json:"format,omitempty"`       // of request bodies on a cloud's routes that differ by maker
 	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
+	CallersKey  bool   `json:"callers_key,omitzero"`   // the gateway has no provider key for it, and forwards each caller's own
 
 	Former *correction.FormerName `json:"former,omitempty"` // what an earlier release derived from its ID, if that differs
 

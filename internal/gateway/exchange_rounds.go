@@ -265,12 +265,7 @@ func (r *rounds) startOver() bool {
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
 	next := x.catalog.ByName[name]
-	isFailover := name != "" && len(why.refused) == 0 // No correction has chosen this fallback.
-	move := r.route.FallBack
-	if isFailover {
-		move = r.route.FailOver
-	}
-	if !move(x.catalog.Evaluated, name) {
+	if name == "" || !r.route.Leave(x.catalog.Evaluated, name, why.refused) {
 		return false
 	}
 	r.slot.Free()
@@ -280,7 +275,7 @@ func (r *rounds) fallBack(name string, why *reason) bool {
 		r.isFallbackFull = true
 		return false
 	}
-	if isFailover && x.place.failed == nil {
+	if effect.IsFailover(why.refused) && x.place.failed == nil {
 		x.place.failed = r.model
 	}
 	x.place.passOver(r.model)

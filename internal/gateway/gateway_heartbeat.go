@@ -36,6 +36,8 @@ func (e enforcer) Describe(b *order.Beat) {
 		CallModels:  !g.agent.ChecksLackModel(),
 		Transcripts: order.TranscriptsOff,
 		RecordStore: g.recorder.ID(),
+
+		RecoveryCheckMillis: g.cfg.RecoveryCheckInterval().Milliseconds(),
 	}
 	if g.transcripts != nil {
 		b.Knows.Transcripts = order.TranscriptsOn

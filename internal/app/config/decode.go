@@ -75,7 +75,7 @@ func single(path, written string, into reflect.Value, lookup func(string) (strin
 
 // acceptsOff matches the settings that can have the value off. Tools that follow YAML 1.1, such as Helm and Ansible,
 // turn an unquoted off into false.
-var acceptsOff = regexp.MustCompile(`[._]tls\.mode$|^gateway\.(system_prompts|identity\.headers\.(org|user|key|tier|attributes))$`)
+var acceptsOff = regexp.MustCompile(`[._]tls\.mode$|^gateway\.(system_prompts|recovery_checks|identity\.headers\.(org|user|key|tier|attributes))$`)
 
 // unsetError is the name of an environment variable that the configuration uses, and that is not set.
 type unsetError string

@@ -73,7 +73,7 @@ terms.accepted key.created key.reinstated app.registered app.removed point.joine
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
 operator.proved operator.enrolled operator.readmitted operator.renamed passkey.registered passkey.used passkey.deleted
 change.recorded actuator.interrupted actuator.resumed
-failover.began failover.ended failover.retried outage.began outage.ended
+failover.began failover.ended failover.retried outage.began outage.checked outage.ended
 usage_source.failing usage_source.recovered usage_source.coverage usage_source.blind usage_source.counting
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked

@@ -19,6 +19,23 @@ var outageEvents = []declared{
 			}
 			return []Alert{{Event: alertevent.Case, Key: b.Case, Text: "Case " + b.Case + " needs attention again, because " + b.Describe() + "."}}
 		}},
+	&Event[outage.Checked]{Type: outage.TypeChecked, Text: outage.Checked.Describe,
+		Fold: func(s *State, e ledger.Entry, b outage.Checked, _ *order.Order) (func(), error) {
+			return func() { s.Recoveries = copyWith(s.Recoveries, b.Model, outage.Recovery{Checked: b, At: e.At}) }, nil
+		},
+		// The alert does not end the case's earlier one, because someone still has to lift the failover.
+		Alert: func(_ *State, _ ledger.Entry, b outage.Checked) []Alert {
+			alert := Alert{Event: alertevent.Case, Key: b.Case, Text: makeSentence(b.Describe())}
+			if b.IsBack {
+				alert.Text += " To end the failover, run: " + b.SuggestLift().Command()
+			} else {
+				alert.Text += " Keep the failover " + b.Correction + "."
+			}
+			if b.Case == "" {
+				alert.Correction = b.Correction
+			}
+			return []Alert{alert}
+		}},
 	&Event[outage.Ended]{Type: outage.TypeEnded, Text: outage.Ended.Describe,
 		Fold: func(s *State, e ledger.Entry, b outage.Ended, _ *order.Order) (func(), error) {
 			record := s.Outages[b.Model]

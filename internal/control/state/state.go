@@ -256,7 +256,8 @@ type parts struct {
 
 	Fleet             fleetHistory
 	Failovers         failoverState
-	Outages           map[string]outage.Record // the latest one of each model; replaced, never changed
+	Outages           map[string]outage.Record   // the latest one of each model; replaced, never changed
+	Recoveries        map[string]outage.Recovery // by model; never changed in place
 	Bypasses          finding.Book
 	CorrectionChanges correctionChanges
 

@@ -8,9 +8,23 @@ import (
 )
 
 // A fallback that an operator chose for a correction replaces the model, and only the model's filters follow the
-// request there. A failover is any other fallback: the provider fails, has withdrawn the model or is too slow, or the
-// gateway has no lease. Nobody has decided that it should loosen anything, so the request keeps every restriction of
-// the model that it leaves, except for a pin.
+// request there. A failover is any other fallback: the provider fails, has withdrawn the model or is too slow, the
+// gateway has no lease, or an operator has run andon failover. Nobody has decided that it should loosen anything, so
+// the request keeps every restriction of the model that it leaves, except for a pin.
+
+// IsFailover reports whether a request that leaves a model does so in a failover. refused has the rules that refuse it
+// there, if any. One failover among them is enough, so that a further stop never drops a restriction.
+func IsFailover(refused []*correction.Rule) bool {
+	return len(refused) == 0 || slices.ContainsFunc(refused, (*correction.Rule).IsFailover)
+}
+
+// Leave moves a route from a model that these rules refuse to a fallback, with FailOver or FallBack.
+func (r *Route) Leave(models Catalog, fallback string, refused []*correction.Rule) bool {
+	if IsFailover(refused) {
+		return r.FailOver(models, fallback)
+	}
+	return r.FallBack(models, fallback)
+}
 
 // FailOver is FallBack for a failover.
 func (r *Route) FailOver(models Catalog, name string) bool {
@@ -35,7 +49,15 @@ func (k Kept) Join(policy *correction.Policy, q *correction.Request, now correct
 	}
 }
 
+var everyFailover = []string{correction.EveryFailover}
+
 func (k Kept) join(policy *correction.Policy, q correction.Request, now correction.Span, v *correction.Verdict) {
+	// The drain and the caps of a failover are only for the requests that reach the failing model.
+	if q.Excepted == nil {
+		q.Excepted = everyFailover
+	} else {
+		q.Excepted = slices.Concat(q.Excepted, everyFailover)
+	}
 	var left correction.Verdict
 	for i := range k {
 		k[i].Describe(&q)
@@ -86,6 +108,7 @@ type Dropped struct {
 }
 
 // ListDropped returns the active restrictions that no longer apply to requests which a correction sends to fallbacks.
+// For a failover, that holds only at gateways without correction.NeedsFailover.
 func (s *Snapshot) ListDropped(refusing *correction.Correction) (all []Dropped) {
 	restrictions := s.compileStaying(s.Models.AffectedBy(refusing).onAnyModel())
 	if restrictions == nil {

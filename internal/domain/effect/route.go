@@ -185,10 +185,8 @@ func (w *World) advance(r *Route, step Step) bool {
 	switch step.Kind {
 	case ChangeVersion:
 		return true
-	case Refuse:
-		return r.FallBack(w.Models, step.Fallback)
-	case RefuseStale:
-		return r.FailOver(w.Models, step.Fallback)
+	case Refuse, RefuseStale:
+		return r.Leave(w.Models, step.Fallback, step.Refused)
 	}
 	return false
 }

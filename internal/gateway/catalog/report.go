@@ -109,6 +109,7 @@ func (m *Model) describeEntry() order.ModelNames {
 		SameAs:     m.resells,
 		Format:     m.format,
 		NoUpstream: m.Endpoint == NoUpstream,
+		CallersKey: m.Endpoint != NoUpstream && !m.SendsCredentials() && m.Catalog.Settings.Identity.Mode != "keys",
 		Former:     m.former,
 
 		FailsOverIfFailing:   m.OnFailing == settings.UseFallback,

@@ -200,6 +200,9 @@ func (k *checker) unknown() {
 	if k.UnknownModels != "refuse" && k.Model(k.UnknownModels) == nil {
 		k.fail("unknown_models", fmt.Sprintf("unknown model %q", k.UnknownModels), append([]string{"refuse"}, k.names()...)...)
 	}
+	if k.RecoveryChecks != "off" && k.RecoveryCheckInterval() == 0 {
+		k.fail("recovery_checks", fmt.Sprintf("invalid interval %q", k.RecoveryChecks), "100ms to 1h", "off")
+	}
 	if p := k.SystemPrompts; p != "off" && p != "digests" && p != "texts" {
 		k.fail("system_prompts", fmt.Sprintf("unknown value %q", p), "off", "digests", "texts")
 	}

@@ -105,6 +105,9 @@ type Gateway struct {
 	// What the gateway keeps of callers' system prompts as incident evidence: `off`, `digests` or
 	// `texts`. The data stays in memory until evidence is collected. `off` also disables change detection.
 	SystemPrompts string `yaml:"system_prompts"`
+	// How often a model gets a tiny real request after `andon failover`, from `100ms` to `1h`, or `off`. After eight
+	// successes in a row, Andon says that the provider is back. Only one gateway sends these requests.
+	RecoveryChecks string `yaml:"recovery_checks"`
 	// The secret that turns end users and IP addresses into pseudonyms. It must have at least 16 bytes
 	// and be the same on all gateways. By default, the control plane provides it, or it is derived from
 	// `control.token`.
@@ -344,7 +347,7 @@ func Default() Gateway {
 		Identity: Identity{Mode: "keys"}, Lease: 15 * time.Second, MaxBody: 32 << 20,
 		CORS:        CORS{Origins: []string{AutoOrigins}},
 		IdleTimeout: 620 * time.Second, KeepAlive: 15 * time.Second, ShutdownDelay: 10 * time.Second, DrainTimeout: 15 * time.Second,
-		UnknownModels: "refuse", SystemPrompts: "texts",
+		UnknownModels: "refuse", SystemPrompts: "texts", RecoveryChecks: "15s",
 		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep, Disk: 1 << 30, Transcripts: defaultTranscripts},
 	}
 }
@@ -381,3 +384,12 @@ func (g *Gateway) AdvisesOthers() bool {
 
 // Ephemeral reports whether the gateway joins with the join secret, and leaves when it shuts down.
 func (g *Gateway) Ephemeral() bool { return g.JoinURL != "" }
+
+// RecoveryCheckInterval returns the value of recovery_checks. It is 0 if that is off or invalid.
+func (g *Gateway) RecoveryCheckInterval() time.Duration {
+	interval, err := time.ParseDuration(g.RecoveryChecks)
+	if err != nil || interval < 100*time.Millisecond || interval > time.Hour {
+		return 0
+	}
+	return interval
+}

@@ -16,6 +16,7 @@ func NewVerb(name Verb, command ...string) Verb {
 // Corrections.
 var (
 	Stop             = NewVerb("correction.stop", "stop")
+	Failover         = NewVerb("correction.failover", "failover")
 	Block            = NewVerb("correction.block", "block")
 	Pin              = NewVerb("correction.pin", "pin")
 	Rollback         = NewVerb("change.roll_back", "rollback")

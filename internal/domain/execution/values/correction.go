@@ -117,6 +117,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 		rows.addText("Acknowledge by", p.AcknowledgeBy.UTC().Format("2 Jan 2006 15:04 UTC"))
 	}
 	rows.addText("Level", DescribeLevel(p.Level))
+	rows.addText("Cause", p.Cause)
 	if p.Drain > 0 {
 		rows.addText("Drain time", p.Drain.String())
 	}

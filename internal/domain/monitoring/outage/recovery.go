@@ -1,0 +1,51 @@
+package outage
+
+import (
+	"time"
+
+	"andon/internal/lib/words"
+)
+
+// TypeChecked is the ledger entry for a change in what the recovery checks of a failover say.
+const TypeChecked = "outage.checked"
+
+// ChecksToRecover is how many recovery checks must succeed in a row.
+const ChecksToRecover = 8
+
+// Checked is the body of TypeChecked.
+type Checked struct {
+	Correction string `json:"correction"` // the failover
+	Model      string `json:"model"`
+	Provider   string `json:"provider"`
+	Case       string `json:"case,omitempty"` // of the model's outage, if that is open
+	IsBack     bool   `json:"back"`           // otherwise, the provider was back and has failed again
+}
+
+// Describe returns the text of the entry.
+func (b Checked) Describe() string {
+	if b.IsBack {
+		return "provider " + b.Provider + " is back: " + b.Model + " has served " + words.Plural(ChecksToRecover, "test request") + " in a row"
+	}
+	return "provider " + b.Provider + " has failed a test request for " + b.Model + " again"
+}
+
+// SuggestLift returns the action that ends the failover.
+func (b Checked) SuggestLift() *words.Action {
+	return words.Lift.On(b.Correction, "--reason", "the provider is back")
+}
+
+// Recovery is a model's latest entry of TypeChecked.
+type Recovery struct {
+	Checked
+	At time.Time
+}
+
+// IsBackFor reports whether the checks of this failover say that the provider is back.
+func (r Recovery) IsBackFor(failover string) bool { return r.IsBack && r.Correction == failover }
+
+// Progress is the state of a failover's recovery checks in this process.
+type Progress struct {
+	Successes  int    // in a row
+	LastStatus int    // of the last check, if that failed
+	Obstacle   string // why the last check did not reach the provider, as a clause
+}
