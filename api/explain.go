@@ -36,7 +36,7 @@ type ExplainedModel struct {
 	Change        []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
 
 	// Channels says which requests the entry is about, if they fare differently: proxy, ext_proc, guardrail,
-	// agent_hooks, anthropic_hooks, bedrock_invoke or vertex_native. Missing: all of them.
+	// agent_hooks, anthropic_hooks, bedrock_invoke, vertex_native or not_chat. Missing: all of them.
 	Channels []string `json:"channels,omitempty"`
 
 	Failover string `json:"failover,omitempty" enum:"withdrawn,failing"` // why the provider's errors send requests to the fallback

@@ -156,6 +156,9 @@ type ModelNames struct {
 	NoUpstream  bool   `json:"no_upstream,omitzero"`   // only Envoy or LiteLLM can reach it, and the proxy cannot
 	CallersKey  bool   `json:"callers_key,omitzero"`   // the gateway has no provider key for it, and forwards each caller's own
 
+	ChatOnly       bool `json:"chat_only,omitzero"`       // its upstream serves only Chat Completions
+	IgnoresSchemas bool `json:"ignores_schemas,omitzero"` // its upstream ignores response_format and strict
+
 	Former *correction.FormerName `json:"former,omitempty"` // what an earlier release derived from its ID, if that differs
 
 	FailsOverIfFailing   bool `json:"fails_over_if_failing,omitzero"`   // it has on_failing: fallback; older gateways do not say

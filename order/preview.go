@@ -77,6 +77,11 @@ type Reach struct {
 	// Only for models. Older gateways do not send them.
 	NoReroute int64 `json:"no_reroute,omitzero"` // of Requests: at an endpoint that cannot use a fallback
 	OwnFormat int64 `json:"own_format,omitzero"` // of the other Requests: with a body in the format of the model's maker
+
+	// Of the Requests that can use a fallback. Those that an older release has recorded are in none of these.
+	Chat       int64 `json:"chat,omitzero"`        // to Chat Completions
+	ChatSchema int64 `json:"chat_schema,omitzero"` // of Chat: with a response format or a strict tool
+	NotChat    int64 `json:"not_chat,omitzero"`    // to any other API
 }
 
 // ToolOffered says how many recorded requests offered a tool.

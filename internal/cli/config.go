@@ -71,6 +71,9 @@ provider. An existing file is never overwritten.
 If a variable such as OPENAI_BASE_URL is set, the provider gets that address, unless it names this
 gateway.
 
+With several providers, each model of Anthropic and Gemini gets a second entry, NAME-chat, to which
+Chat Completions requests can fail over.
+
 --provider adds a provider whose key is not set yet:
   ` + term.WrapWords(setup.Names()) + `
 
@@ -99,6 +102,7 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 				f.AddServer(server)
 			}
 			addressNotes := f.ApplyBaseURLs(found, c.Getenv)
+			chatEntries := f.AddChatEntries()
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
 			prices, err := c.writeConfigWithPrices(cmd.Context(), file, f, pricesSource)
 			if err != nil {
@@ -124,6 +128,9 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 				if c.Getenv(p.Variables[0]) == "" {
 					c.Printf("Set the environment variable %s before you start Andon.\n", p.Variables[0])
 				}
+			}
+			if len(chatEntries) > 0 {
+				c.Printf("During an outage, Chat Completions requests can fail over to another maker: %s.\n", strings.Join(chatEntries, ", "))
 			}
 			c.printMovedPort(f)
 			c.printPricesSetup(f, prices)

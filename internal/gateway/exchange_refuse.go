@@ -193,6 +193,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	if !why.alone && slices.ContainsFunc(why.refused, func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind }) {
 		p.Detail += " Another restriction also blocks this request." // a blocked user should not wait for a stop to end
 	}
+	if c.missesChatFallback(why) {
+		p.Detail += " The fallback model serves only Chat Completions, so it cannot take this request."
+	}
 	if why.isFallbackFull {
 		p.Detail += " The fallback model is at capacity, so try again later."
 		p.Varies = true

@@ -134,13 +134,21 @@ func signedRequest() *wire.Problem {
 
 // reaches reports whether the request's API and route lead to a model. LiteLLM translates between all APIs.
 func (x *exchange) reaches(m *catalog.Model) bool {
-	return x.guardrail != nil || m.Serves(x.wr.Name()) && m.Servers().Offers(x.rt.Servers)
+	return x.guardrail != nil || m.Serves(x.wr.Name()) && m.Servers().Offers(x.rt.Servers) && !x.exceedsChatOnly(m)
+}
+
+// exceedsChatOnly reports whether a model serves only Chat Completions, and the request is for something else.
+func (x *exchange) exceedsChatOnly(m *catalog.Model) bool {
+	return m.IsChatOnly() && wires.NeedsMoreThanChat(&x.rt)
 }
 
 // unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
 func (x *exchange) unreachedModel(name string, m *catalog.Model) *wire.Problem {
 	p := unknownModel(name)
 	switch quoted := strconv.Quote(refusal.Printable(name)); {
+	case m != nil && x.exceedsChatOnly(m):
+		p.Detail = "The model " + quoted + " is not offered through this API, because its upstream serves only Chat Completions. " +
+			"Use /v1/chat/completions, because the gateway does not translate between APIs."
 	case m != nil && m.Serves(x.wr.Name()):
 		p.Detail = "The server behind the model " + quoted + " does not have the route " + refusal.Printable(x.r.URL.Path) + x.serverAdvice()
 	case m != nil:

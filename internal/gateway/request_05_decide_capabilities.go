@@ -18,7 +18,13 @@ func (c *call) channel() effect.Channel {
 	if c.hook != nil {
 		return c.hook.channel
 	}
-	return effect.Channel{NoInspect: !c.can.Inspect, NoRewrite: !c.can.Rewrite, NoReroute: !c.can.Reroute, OwnFormat: wires.HasOwnFormat(c.wire, c.route)}
+	return effect.Channel{
+		NoInspect: !c.can.Inspect,
+		NoRewrite: !c.can.Rewrite,
+		NoReroute: !c.can.Reroute,
+		OwnFormat: wires.HasOwnFormat(c.wire, c.route),
+		NotChat:   wires.NeedsMoreThanChat(&c.route),
+	}
 }
 
 // canReroute reports whether a fallback may serve the call.

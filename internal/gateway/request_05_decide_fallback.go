@@ -38,7 +38,8 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 		return ""
 	}
 	world := effect.World{Policy: why.ruleset.Policy, Models: c.model.Catalog.Evaluated, Now: now}
-	route := effect.NewRoute(c.model.Facts(), effect.Constraints{API: c.api(), KeepFormat: c.channel().OwnFormat, Servers: c.route.Servers})
+	channel := c.channel()
+	route := effect.NewRoute(c.model.Facts(), effect.Constraints{API: c.api(), KeepFormat: channel.OwnFormat, NotChat: channel.NotChat, Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)
 	}
@@ -48,6 +49,15 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 		return ""
 	}
 	return route.Model.Name
+}
+
+// missesChatFallback reports whether a refused call has a fallback, which serves only Chat Completions and so not this call.
+func (c *call) missesChatFallback(why *reason) bool {
+	if c.model == nil || why.alone || c.route.Op != wire.OpGenerate || !c.channel().NotChat {
+		return false
+	}
+	next := c.model.Catalog.ByName[c.model.FallbackFor(why.refused...)]
+	return next != nil && next.IsChatOnly()
 }
 
 // refusedAsAsked returns the rules that end a call which a fallback serves, because they refuse it on the way from

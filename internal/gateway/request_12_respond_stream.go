@@ -392,7 +392,7 @@ func (x *exchange) releaseBody(c *call) {
 	c.releasedBody = weak.Make(new(x.body))
 	x.body = nil
 	// env refers to the body. Only what the end of the request reads is kept.
-	x.env = wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
+	x.env = wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts, StrictTools: x.env.StrictTools}
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,

@@ -58,6 +58,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
 		Basis: x.tariff(nil).Basis, Billing: record.NewBilling(&used, x.tariff(c.model).Asked), ProviderID: record.NewProviderID(x.providerID),
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
+	r.Form = record.FindForm(&x.rt, c.req.Features, x.env.StrictTools)
 	r.Session = cmp.Or(x.sessions.recorded, x.sessions.own)
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()

@@ -191,6 +191,7 @@ type Envelope struct {
 	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
 	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
+	StrictTools bool // a function of Chat Completions requires arguments that match its schema
 	Unreadable  bool // the body has a format that Andon does not know, so it may use anything
 
 	// For bodies that are not generation bodies.
@@ -237,6 +238,7 @@ func (e *Envelope) Reset() {
 	e.Choices, e.Temperature = 1, -1
 	e.First = nil
 	e.Opening = nil
+	e.StrictTools = false
 	e.ModelAt, e.MaxNull, e.FileAt = Region{}, Region{}, Region{}
 	e.Tools, e.Users, e.Others, e.System = e.Tools[:0], e.Users[:0], e.Others[:0], e.System[:0]
 	e.OptionalTools, e.Session, e.Claimed = e.OptionalTools[:0], e.Session[:0], e.Claimed[:0]

@@ -70,7 +70,7 @@ func (k *checker) speaks(m *settings.Model, at string) {
 	case wires.Serves(own, its):
 		k.fail(path, fmt.Sprintf("the fallback %s supports only the %s API, so requests in other APIs will be refused while %s is stopped", f.Name, its, m.Name))
 	default:
-		k.fail(path, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API, so requests will be refused while %[3]s is stopped. Choose a fallback with the same API", f.Name, its, m.Name, own))
+		k.fail(path, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API, so requests will be refused while %[3]s is stopped. %[5]s", f.Name, its, m.Name, own, g.SuggestFallback(m, f)))
 	}
 }
 

@@ -52,9 +52,10 @@ func Packaged() *File {
 	return &File{Data: "/var/lib/andon/data", Variables: "/etc/andon/environment"}
 }
 
-// ProviderNames returns the names of the file's upstreams.
+// ProviderNames returns the names of the file's upstreams, without those that AddChatEntries has added.
 func (f *File) ProviderNames() []string {
-	return slicesx.Map(f.Upstreams, func(u settings.Upstream) string { return u.Name })
+	providers := slicesx.Filter(f.Upstreams, func(u settings.Upstream) bool { return !u.ChatOnly })
+	return slicesx.Map(providers, func(u settings.Upstream) string { return u.Name })
 }
 
 // UsualGatewayPort is the port on which callers reach the gateway, unless a model server has it.
@@ -154,6 +155,12 @@ func upstreamFields(u *settings.Upstream) []field {
 		if f.value != "" {
 			out = append(out, field{f.key, quote(f.value)})
 		}
+	}
+	if u.ChatOnly {
+		out = append(out, field{"chat_only", "true"})
+	}
+	if u.IgnoresSchemas {
+		out = append(out, field{"ignores_schemas", "true"})
 	}
 	if u.AnswerWithin > 0 {
 		out = append(out, field{"answer_within", strconv.FormatInt(int64(u.AnswerWithin.Seconds()), 10) + "s"})

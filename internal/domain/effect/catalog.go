@@ -32,6 +32,9 @@ type Entry struct {
 	Servers  wire.ServerSet
 	Sources  []order.ModelSource
 	Channels []Channel
+
+	ChatOnly       bool
+	IgnoresSchemas bool
 }
 
 // NewCatalog relates entries to each other: fine-tunes and resellers to their base models, and entries that are the
@@ -41,6 +44,7 @@ func NewCatalog(entries []Entry) Catalog {
 	for _, e := range entries {
 		byName[e.Name] = e
 	}
+	hasChatOnly := slices.ContainsFunc(entries, func(e Entry) bool { return e.ChatOnly })
 	c := Catalog{}
 	for _, e := range entries {
 		m := &Model{
@@ -48,6 +52,7 @@ func NewCatalog(entries []Entry) Catalog {
 			Versions: slices.Sorted(maps.Keys(e.Versions)), Upstreams: e.Versions,
 			Fallback: e.Fallback, API: e.API, Format: e.Format, Upstream: e.Upstream, External: e.External,
 			OnStale: e.OnStale, Servers: e.Servers, Sources: e.Sources, Channels: e.Channels,
+			ChatOnly: e.ChatOnly, IgnoresSchemas: e.IgnoresSchemas, besideChatOnly: hasChatOnly,
 		}
 		if e.TunedFrom != "" {
 			m.deriveFrom(e.TunedFrom, byName[e.TunedFrom])

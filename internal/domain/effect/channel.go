@@ -9,8 +9,9 @@ import (
 
 // The names of the channels that are no endpoint of their own. The other channels are named by their endpoint's type.
 const (
-	ChannelInvoke = "bedrock_invoke" // Bedrock's InvokeModel at the proxy
-	ChannelVertex = "vertex_native"  // Vertex AI's routes at the proxy, except the one for OpenAI's SDKs
+	ChannelInvoke  = "bedrock_invoke" // Bedrock's InvokeModel at the proxy
+	ChannelVertex  = "vertex_native"  // Vertex AI's routes at the proxy, except the one for OpenAI's SDKs
+	ChannelNotChat = "not_chat"       // the routes at the proxy other than Chat Completions, such as the Responses API
 )
 
 // Channel is one way in which requests for a model arrive. A correction can do something different on each channel.
@@ -22,6 +23,7 @@ type Channel struct {
 	NoRewrite bool // It cannot change a request, so it refuses the request instead.
 	NoReroute bool // It cannot choose another model or provider, so it refuses the request instead.
 	OwnFormat bool // Request bodies are in the format of the model's maker.
+	NotChat   bool // Requests are for another API than Chat Completions.
 
 	Hook     bool   // It gets checks of prompts and tool calls instead of requests. See FindCheckEffect.
 	Precheck bool   // For a hook: the agents' requests also pass through a proxy.
@@ -43,7 +45,7 @@ func ChannelAt(e order.Endpoint) Channel {
 
 // Constraints returns the limits that the channel puts on the route of every request.
 func (c Channel) Constraints() Constraints {
-	return Constraints{KeepModel: c.NoReroute, KeepUpstream: c.NoReroute, KeepVersion: c.NoRewrite, KeepFormat: c.OwnFormat}
+	return Constraints{KeepModel: c.NoReroute, KeepUpstream: c.NoReroute, KeepVersion: c.NoRewrite, KeepFormat: c.OwnFormat, NotChat: c.NotChat}
 }
 
 // Skips reports whether the channel ignores a correction, because it cannot see what the correction bounds. If it
@@ -95,6 +97,9 @@ func (m *Model) ListChannels() []Channel {
 		channels = []Channel{{Name: order.EndpointProxy}}
 	}
 	canReroute := slices.ContainsFunc(channels, func(c Channel) bool { return !c.NoReroute })
+	if canReroute && m.besideChatOnly && m.hasAllOfOpenAI() {
+		channels = append(channels, Channel{Name: ChannelNotChat, NotChat: true})
+	}
 	if m.Format == "" || !canReroute {
 		return channels
 	}
@@ -120,6 +125,8 @@ func DescribeChannel(name string) string {
 		return "from Claude Enterprise"
 	case ChannelInvoke:
 		return "to Bedrock's InvokeModel"
+	case ChannelNotChat:
+		return "to APIs other than Chat Completions"
 	case ChannelVertex:
 		return "to Vertex AI's own routes"
 	}

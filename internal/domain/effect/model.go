@@ -45,6 +45,10 @@ type Model struct {
 	OnStale  OnStale
 	Servers  wire.ServerSet // The self-hosted servers that Upstream may be. Only gateways know them.
 
+	ChatOnly       bool // Of OpenAI's APIs, its upstream serves only Chat Completions.
+	IgnoresSchemas bool // Its upstream ignores response_format, and strict in tools.
+	besideChatOnly bool // Some model of its catalog is ChatOnly.
+
 	Channels  []Channel           // Those of the gateways' endpoints; empty for only a proxy. See ListChannels.
 	Sources   []order.ModelSource // What it asks of which server. See Catalog.Link.
 	Upstreams map[string]string   // The provider of each version, if some versions have their own.

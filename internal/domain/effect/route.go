@@ -31,6 +31,7 @@ type Constraints struct {
 	KeepVersion  bool   // No other version can serve it. Embeddings of two versions cannot be compared.
 	KeepUpstream bool   // It names further models, which only the same provider knows.
 	KeepFormat   bool   // Its body is in the format of the model's maker, which Andon does not translate.
+	NotChat      bool   // It is for another API than Chat Completions.
 
 	Servers wire.ServerSet // Only these self-hosted servers have its route; empty if any provider of the API has it.
 }
@@ -137,7 +138,7 @@ func (r *Route) FallBack(models Catalog, name string) bool {
 		return false
 	}
 	api, ok := SharedAPI(r.API, next.API)
-	if !ok || !next.Servers.Offers(r.Servers) {
+	if !ok || !next.Servers.Offers(r.Servers) || r.NotChat && next.ChatOnly {
 		return false
 	}
 	r.passed[r.fallbacks] = r.Model.Name

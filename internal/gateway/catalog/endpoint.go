@@ -65,7 +65,7 @@ func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, prev
 	}
 	issuesKeys := b.Started.Identity.Mode == "keys"
 	passesCallersKeys := !e.HasCredentials() && !issuesKeys
-	e.PassesAccount = e.Account == "pass" || e.Account == "" && passesCallersKeys
+	e.PassesAccount = e.Account == "pass" || e.Account == "" && passesCallersKeys && !e.ChatOnly
 	e.AccountRules = newAccountRules(&configured, issuesKeys)
 	e.mayBeAzure = e.KeyHeader == "Api-Key" || e.Auth.Type == settings.AuthAzure || passesCallersKeys
 	if err := e.setHost(previous); err != nil {

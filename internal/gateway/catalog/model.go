@@ -83,6 +83,9 @@ func (k *Catalog) newModel(configured settings.Model, e *Endpoint) *Model {
 // Serves reports whether the model can be called with this API.
 func (m *Model) Serves(api string) bool { return wires.Serves(m.Wire, api) || m.Endpoint == NoUpstream }
 
+// IsChatOnly reports whether the model's upstream serves only Chat Completions.
+func (m *Model) IsChatOnly() bool { return m.Endpoint != nil && m.Endpoint.ChatOnly }
+
 // HasVersion reports whether a version is one of the model's own.
 func (m *Model) HasVersion(version string) bool { return slices.Contains(m.known.All, version) }
 
@@ -133,6 +136,7 @@ func (m *Model) Facts() effect.Model {
 		External:    m.Endpoint == NoUpstream,
 		OnStale:     effect.OnStale(m.OnStale),
 		Servers:     m.Servers(),
+		ChatOnly:    m.IsChatOnly(),
 	}
 }
 
@@ -155,6 +159,9 @@ func (m *Model) newEntry() effect.Entry {
 		OnStale:     facts.OnStale,
 		Servers:     facts.Servers,
 		Sources:     m.sources,
+
+		ChatOnly:       facts.ChatOnly,
+		IgnoresSchemas: m.Endpoint.IgnoresSchemas,
 	}
 	for _, listed := range m.Versions {
 		entry.Versions[listed.Version] = listed.Upstream

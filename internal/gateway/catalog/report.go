@@ -112,6 +112,9 @@ func (m *Model) describeEntry() order.ModelNames {
 		CallersKey: m.Endpoint != NoUpstream && !m.SendsCredentials() && m.Catalog.Settings.Identity.Mode != "keys",
 		Former:     m.former,
 
+		ChatOnly:       m.IsChatOnly(),
+		IgnoresSchemas: m.Endpoint.IgnoresSchemas,
+
 		FailsOverIfFailing:   m.OnFailing == settings.UseFallback,
 		FailsOverIfWithdrawn: m.OnWithdrawn == settings.UseFallback,
 	}

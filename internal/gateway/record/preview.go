@@ -405,11 +405,7 @@ func (w *worker) report(out *order.Preview) {
 	models, orgs, keys := map[string]*order.Reach{}, map[string]*order.Reach{}, map[string]*order.Reach{}
 	for p, t := range w.byProfile {
 		model := reach(models, p.req.Model, t)
-		if channel := w.p.channelOf(p); channel.NoReroute {
-			model.NoReroute += t.touched
-		} else if channel.OwnFormat {
-			model.OwnFormat += t.touched
-		}
+		countFallbackNeeds(model, w.p.channelOf(p), p.form, t.touched)
 		reach(orgs, p.req.Org, t)
 		k := reach(keys, p.req.Key, t)
 		k.Org = smaller(k.Org, p.req.Org)

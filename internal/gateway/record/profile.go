@@ -21,6 +21,7 @@ type profile struct {
 	counts        bool     // the calls only count tokens
 	basis         spend.Basis
 	channel       Channel
+	form          Form
 	name          string   // the configured model that was called
 	code          string   // of the error that the gateway answered
 	corrections   []string // that refused, ended or changed the calls
@@ -115,7 +116,7 @@ func appendProfile(b []byte, c *Call, bare bool) []byte {
 	b = appendTexts(b, tools, &cut)
 	b = appendTexts(b, optional, &cut)
 	b = binary.AppendUvarint(b, uint64(q.Features))
-	b = binary.AppendUvarint(b, uint64(q.Optional))
+	b = binary.AppendUvarint(b, c.Form.packWith(q.Optional))
 	more := q.BaseVersion != "" || q.ClaimedUses != 0 || c.ServedDerivative != "" || len(c.OtherDerivatives) > 0
 	if more { // earlier releases did not have these
 		b = appendText(b, q.BaseVersion, &cut)
@@ -211,7 +212,8 @@ func readProfile(key string) (*profile, error) {
 		*s = text()
 	}
 	q.Attributes, p.others, q.UseCases, q.Tools, q.OptionalTools = texts(), texts(), texts(), texts(), texts()
-	q.Features, q.Optional = correction.Features(number()), correction.Features(number())
+	q.Features = correction.Features(number())
+	p.form, q.Optional = unpackForm(number())
 	if ok && len(key) > 0 && key[len(key)-1]&8 != 0 {
 		q.BaseVersion, p.derivative, p.derivatives = text(), text(), texts()
 		q.ClaimedUses = int(min(number(), maxNames))

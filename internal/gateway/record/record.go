@@ -99,6 +99,7 @@ type Call struct {
 	Basis      spend.Basis
 	Billing    Billing
 	Channel    Channel
+	Form       Form
 	ProviderID ProviderID
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed

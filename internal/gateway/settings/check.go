@@ -165,6 +165,7 @@ func (k *checker) upstreams() {
 		}
 		k.checkAuth(at, &u)
 		k.checkProject(at, &u)
+		k.checkChatOnly(at, &u)
 		k.headerPatterns(at+".drop_headers", u.DropHeaders, false)
 		k.headerPatterns(at+".pass_headers", u.PassHeaders, true)
 		if u.AnswerWithin != 0 {
@@ -298,7 +299,7 @@ func (k *checker) checkFailover(at, value string, m *Model) {
 		k.fail(at, fmt.Sprintf("the fallback %s is the same model on the same server as %s. Choose a different model", f.Name, m.Name))
 	default:
 		if own, its := k.Speaks(m), k.Speaks(f); f.Upstream != "" && m.Upstream != "" && own != "" && its != "" && !wires.Serves(own, its) && !wires.Serves(its, own) {
-			k.fail(at, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API. Choose a fallback with the same API", f.Name, its, m.Name, own))
+			k.fail(at, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API. %s", f.Name, its, m.Name, own, k.SuggestFallback(m, f)))
 		}
 	}
 }

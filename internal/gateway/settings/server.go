@@ -22,7 +22,7 @@ func (u *Upstream) Servers() wire.ServerSet {
 	if name := u.ServerName(); name != "" {
 		return wire.ServerNamed(name)
 	}
-	if base, err := url.Parse(u.BaseURL); err == nil && base.Scheme == "http" {
+	if base, err := url.Parse(u.BaseURL); err == nil && base.Scheme == "http" && !u.ChatOnly {
 		return wire.OnLlamaCpp | wire.OnOllama | wire.OnVLLM | wire.OnSGLang
 	}
 	return 0

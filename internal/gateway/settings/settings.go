@@ -187,6 +187,12 @@ type Upstream struct {
 	// The upstream's API: `openai`, `anthropic`, `gemini`, or `all` for a server that supports all three.
 	// Use `bedrock` for Amazon Bedrock, and `vertex` for Google Vertex AI.
 	Wire string `yaml:"wire"`
+	// With wire `openai`: the upstream serves only Chat Completions, as Anthropic's compatible endpoint does. The
+	// gateway refuses other requests for its models, and does not use them as a fallback for such requests.
+	ChatOnly bool `yaml:"chat_only"`
+	// With `chat_only`: the upstream ignores `response_format`, and `strict` in tools. The gateway still forwards
+	// requests with these fields, and the preview of a fallback counts them.
+	IgnoresSchemas bool `yaml:"ignores_schemas"`
 	// The program behind a self-hosted upstream: `llama.cpp`, `ollama`, `vllm` or `sglang`. Callers
 	// can then use that server's own routes, such as `/v1/rerank` or Ollama's `/api/chat`. By default,
 	// an address with port 11434 is Ollama, any other `http://` address may be any of the

@@ -63,5 +63,7 @@ func (k *checker) checkVersionUpstream(field string, m *Model, name string) {
 		k.fail(field, fmt.Sprintf("unknown upstream %q", name), slicesx.Map(k.Upstreams, func(u Upstream) string { return u.Name })...)
 	case wire != "" && !wires.Serves(u.Wire, wire):
 		k.fail(field, fmt.Sprintf("upstream %s has wire %s, but the upstream of model %s has wire %s. Choose an upstream with the same API, so that this version can serve all callers of the model", name, u.Wire, m.Name, wire))
+	case u.ChatOnly && !k.isChatOnly(m):
+		k.fail(field, fmt.Sprintf("upstream %s serves only Chat Completions, so this version could not serve all callers of model %s. Choose an upstream without chat_only", name, m.Name))
 	}
 }

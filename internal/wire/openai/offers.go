@@ -214,10 +214,21 @@ func (r *reader) subagents() {
 // named reads an object with the name of a tool.
 func (r *reader) named() (title string) {
 	s := r.s
-	s.StrictField("name", functionNames, func() {
-		title, _, _ = s.Text()
-		r.offerName(title)
-	})
+	if !s.Object() {
+		return ""
+	}
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		switch string(name) {
+		case "name":
+			title, _, _ = s.Text()
+			r.offerName(title)
+		case "strict":
+			r.e.StrictTools = r.e.StrictTools || s.Kind() == 't'
+			s.Skip()
+		default:
+			s.Other(name, functionNames)
+		}
+	}
 	return title
 }
 

@@ -45,6 +45,9 @@ type Request struct {
 	Body   string
 }
 
+// ChatPath is the path of a request to Chat Completions.
+const ChatPath = "/v1/chat/completions"
+
 // AllWires returns every wire for which Make makes requests.
 func AllWires() []string { return append(wires.Names(), wires.Bedrock, wires.Vertex) }
 
@@ -195,7 +198,7 @@ func forOpenAI(s *Spec) (path string, b object) {
 		b["response_format"] = object{"type": "json_object"}
 	}
 	b["messages"] = messages
-	return "/v1/chat/completions", b
+	return ChatPath, b
 }
 
 var anthropicTools = map[correction.Features]object{

@@ -5,6 +5,7 @@ import (
 
 	"andon/internal/wire"
 	"andon/internal/wire/bedrock"
+	"andon/internal/wire/openai"
 	"andon/internal/wire/vertex"
 )
 
@@ -43,4 +44,10 @@ func FindFormat(wireName, id, sameAs string) string {
 		return format + "/" + parsed.vendor
 	}
 	return format
+}
+
+// NeedsMoreThanChat reports whether an upstream that serves only Chat Completions cannot take a request. Gateways
+// answer questions about their models by themselves.
+func NeedsMoreThanChat(rt *wire.Route) bool {
+	return rt.API != openai.Chat && rt.Op != wire.OpListModels && rt.Op != wire.OpGetModel
 }

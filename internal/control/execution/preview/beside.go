@@ -191,8 +191,10 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 			continue
 		}
 		if shared, ok := effect.SharedAPI(m.API, fallback.API); !ok {
-			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s cannot serve callers of %s, so they will be refused. The fallback uses the %s API, but %s uses the %s API.",
-				fallback.Name, m.Name, fallback.API, m.Name, m.API))
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s cannot serve callers of %s, so they will be refused. The fallback uses the %s API, but %s uses the %s API.%s",
+				fallback.Name, m.Name, fallback.API, m.Name, m.API, suggestEntry(models, cor, m, fallback)))
+		} else if fallback.ChatOnly && !m.ChatOnly {
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves only Chat Completions. Other requests for %s, such as those to the Responses API, will be refused.", fallback.Name, m.Name))
 		} else if m.API == effect.AllAPIs && shared != m.API {
 			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves callers of %s only on the %s API. Callers that use other APIs will be refused.", fallback.Name, m.Name, shared))
 		} else if channel, is := models.FindUnreadChannel(m, fallback.Name); is {
@@ -203,6 +205,15 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 		}
 	}
 	return out
+}
+
+// suggestEntry is Catalog.SuggestEntry, unless following that advice would take the fallback from the model's main entry.
+func suggestEntry(models effect.Catalog, cor *correction.Correction, m *effect.Model, fallback effect.Model) string {
+	base := models[m.Base]
+	if base != nil && base.API == fallback.API && slices.Contains(cor.Scope.Models, base.Name) {
+		return ""
+	}
+	return models.SuggestEntry(*m, fallback)
 }
 
 // warnOfLowerSpendLimit warns that a second, higher spend limit does not raise the first.

@@ -107,8 +107,8 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 		if err != nil {
 			return
 		}
-		m.substitute(&with, &own, c.fleet.Models())
-		m.substitute(&without, &own, c.fleet.Models())
+		m.substitute(&with, &own, c.fleet.Catalog())
+		m.substitute(&without, &own, c.fleet.Catalog())
 		total += *cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64))
 	}
 	if total = min(total, refused); total > 0 {

@@ -48,7 +48,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		v.StatusVaries = c.fleet.HasOtherStatus(s, cor)
 		v.OtherTraffic = c.fleet.DescribeOtherTraffic(s, cor)
 	})
-	m.substitute(&v, cor, c.fleet.Models())
+	m.substitute(&v, cor, c.fleet.Catalog())
 	c.substituted(ctx, &v, cor)
 	c.substitutedHeld(ctx, &v, cor, m.Refused)
 	if v.Substituted != nil { // gateways count them among the refused
@@ -156,40 +156,6 @@ func (m *Merged) Add(p *order.Preview) {
 	}
 }
 
-// substitute counts the refused requests that another model would answer. It only does so
-// if the correction does nothing else to requests. Gateways count a derived model under its
-// base model, so their refused requests are only counted if both have a substitute.
-func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models map[string]api.Model) {
-	if !cor.Action().Refuses() || m.Limited+m.Changed > 0 {
-		return
-	}
-	answered := map[string]bool{}
-	needsFormat := map[string]bool{} // Its fallback cannot read bodies in its maker's format.
-	for _, i := range v.Instead {
-		name := i.Model
-		if base := cmp.Or(models[name].Base, models[name].SameAs); base != "" {
-			name = base
-		}
-		all, again := answered[name]
-		answered[name] = i.By != "" && i.APIs == nil && (all || !again) // recorded traffic does not show the API
-		needsFormat[name] = needsFormat[name] || slices.Contains(i.RefusedOn, effect.ChannelInvoke) || slices.Contains(i.RefusedOn, effect.ChannelVertex)
-	}
-	var n int64
-	for name, all := range answered {
-		r := m.models[name]
-		if r == nil || !all {
-			continue
-		}
-		n += r.Requests - r.NoReroute
-		if needsFormat[name] {
-			n -= r.OwnFormat
-		}
-	}
-	if n = min(n, m.Refused); n > 0 {
-		v.Substituted = &n
-	}
-}
-
 func join(m map[string]*order.Reach, list []order.Reach) {
 	for _, r := range list {
 		have := m[r.Name]
@@ -201,6 +167,9 @@ func join(m map[string]*order.Reach, list []order.Reach) {
 		have.Of += r.Of
 		have.NoReroute += r.NoReroute
 		have.OwnFormat += r.OwnFormat
+		have.Chat += r.Chat
+		have.ChatSchema += r.ChatSchema
+		have.NotChat += r.NotChat
 		have.Org, have.Criticality = cmp.Or(have.Org, r.Org), cmp.Or(have.Criticality, r.Criticality)
 	}
 }

@@ -233,7 +233,7 @@ func (p *planner) buildRequest(wire string, s subject) (req testRequest, ok bool
 	spec.SameAs = s.entry.SameAs
 	r, ok := sample.Make(wire, spec)
 	p.budget -= 1 + len(r.Body)>>12
-	if !ok {
+	if !ok || s.entry.ChatOnly && r.Path != sample.ChatPath {
 		return req, false
 	}
 	req = testRequest{subject: s, call: call.Call{Path: r.Path, Header: map[string]string{}, Body: r.Body, Caller: caller}}
