@@ -186,6 +186,9 @@ type Correction struct {
 	// names one was accepted. The control plane sets it; orders do not carry it.
 	PseudonymKey string `json:"pseudonym_key,omitempty"`
 
+	// RollsBack is the ID of the change that the correction undoes. The control plane sets it; orders do not carry it.
+	RollsBack string `json:"rolls_back,omitempty"`
+
 	// Returned holds the stages in which access has been given back, oldest first. The control plane
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
@@ -212,10 +215,11 @@ type Params struct {
 	OnExceed string   `json:"on_exceed,omitempty"` // reject (default) | queue
 
 	// capability: exactly one of disable, clamp, filter, pin and instruct.
-	Disable []string           `json:"disable,omitempty"` // features of the registry, "tool:NAME" or "tool:PREFIX*"
-	Clamp   map[string]float64 `json:"clamp,omitempty"`   // clamps of the registry, e.g. output_tokens; whole numbers, but for temperature and session_spend
-	Filter  *Filter            `json:"filter,omitempty"`
-	Pin     string             `json:"pin,omitempty"` // the version of the model that is served
+	Disable  []string           `json:"disable,omitempty"` // features of the registry, "tool:NAME" or "tool:PREFIX*"
+	Clamp    map[string]float64 `json:"clamp,omitempty"`   // clamps of the registry, e.g. output_tokens; whole numbers, but for temperature and session_spend
+	Filter   *Filter            `json:"filter,omitempty"`
+	Pin      string             `json:"pin,omitempty"`     // the version of the model that is served
+	Observed bool               `json:"observed,omitzero"` // of a pin: the version is a name from the provider's responses, and needs no configuration; only a rollback sets it
 
 	Instruct *Instruction `json:"instruct,omitzero"`
 

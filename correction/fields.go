@@ -61,6 +61,7 @@ var fields = indexFields([]Field{
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
 	{Name: "params", Class: EffectField, InOrders: true, askFirst: []meaning{
 		{NeedsInstruct, func(c *Correction) bool { return c.Params.Instruct != nil }, withoutInstruction},
+		{NeedsObservedPin, func(c *Correction) bool { return c.Params.Observed }, withoutObserved},
 		{NeedsLike, func(c *Correction) bool { return c.Params.Filter.UsesFingerprint() }, withoutLike},
 		{NeedsToolPrefixes, usesToolPrefixes, withoutToolPrefixes},
 		{NeedsSessionFilter, isSessionFilter, withoutSessionFilter},
@@ -146,6 +147,10 @@ var fields = indexFields([]Field{
 	{
 		Name: "pseudonym_key", Class: DerivedField, ReadOnly: true,
 		Description: "ID of the key that generated the user pseudonyms in the scope",
+	},
+	{
+		Name: "rolls_back", Class: DerivedField, ReadOnly: true, presettable: true,
+		Description: "ID of the change that the correction rolls back",
 	},
 	{
 		Name: "returned", Class: EffectField, InOrders: true, ReadOnly: true,

@@ -34,6 +34,9 @@ var laterMembers = map[string]func(*Correction){
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
+	"observed": func(c *Correction) {
+		c.Kind, c.Params, c.Scope = Capability, Params{Pin: "v1", Observed: true}, Scope{Models: []string{"big"}}
+	},
 	"quiet":            func(c *Correction) { c.Quiet = true },
 	"instruct":         func(c *Correction) { c.Kind, c.Params = Capability, Params{Instruct: &Instruction{Add: "a"}} },
 	"disable_prefixes": func(c *Correction) { c.Kind, c.Params = Capability, Params{DisablePrefixes: []string{"mcp__"}} },

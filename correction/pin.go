@@ -19,6 +19,14 @@ func withoutLatestPin(c *Correction) string {
 	return "refuses requests that also match another pin"
 }
 
+// NeedsObservedPin is the feature of gateways that can pin a version which is not in their configuration.
+const NeedsObservedPin = "pin.observed"
+
+func withoutObserved(c *Correction) string {
+	c.Params.Observed = false
+	return "refuses the requests, unless its configuration has version " + c.Params.Pin
+}
+
 // Pin returns the version that the call is pinned to, by the latest pin that reaches it, or "".
 // If pins of different versions reach it and one of them depends on what the caller merely
 // claims (see ReachesByClaim), they conflict and the call is refused, so that callers cannot

@@ -29,6 +29,9 @@ func schema(k Kind) jsontext.Value {
 			}
 		}
 	}
+	if k == Capability {
+		props["observed"] = object{"type": "boolean", "readOnly": true, "description": "the pinned version needs no configuration; only a rollback sets this"}
+	}
 	s["properties"] = props
 	if required != nil {
 		s["required"] = required

@@ -127,6 +127,9 @@ func (d describer) describeAction() Wording {
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
 	case ActionInstruct: // Titles go into alerts, so they leave out the text.
+		if d.RollsBack != "" {
+			return conjugateVerb("roll back", "rolled back", "system prompt", on+whom)
+		}
 		if p.Instruct.Add == "" {
 			return conjugateVerb("replace", "replaced", "text", " in the system prompt"+on+whom)
 		}

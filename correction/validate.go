@@ -122,6 +122,9 @@ func (c *Correction) check(direct bool) *FieldError {
 // checkForeignParams refuses parameters of other kinds.
 func (c *Correction) checkForeignParams() *FieldError {
 	p := &c.Params
+	if p.Observed && p.Pin == "" {
+		return wrong("params.observed", "Only a pin takes this parameter.")
+	}
 	own := paramNames[c.Kind]
 	for _, f := range []struct {
 		name  string

@@ -11,4 +11,7 @@ type Evaluation struct {
 	Model   string   `json:"model"`             // that serves the call, in place of the one in the request
 	Version string   `json:"version,omitempty"` // "": the one that the model's name stands for
 	Except  []string `json:"except,omitempty"`  // ids of corrections that do not apply
+
+	// Observed says that Version is the provider's own name. Only gateways with correction.NeedsObservedPin know it.
+	Observed bool `json:"observed,omitzero"`
 }

@@ -165,7 +165,7 @@ func TestDigestIsOfTheContent(t *testing.T) {
 
 func TestVariablesAreFilledInEveryTextOfACorrection(t *testing.T) {
 	for field := range reflect.TypeFor[correction.Correction]().Fields() {
-		if field.Type != reflect.TypeFor[string]() || slices.Contains([]string{"ID", "Incident", "PseudonymKey", "Counter"}, field.Name) { // a playbook cannot give these
+		if field.Type != reflect.TypeFor[string]() || slices.Contains([]string{"ID", "Incident", "PseudonymKey", "RollsBack", "Counter"}, field.Name) { // a playbook cannot give these
 			continue
 		}
 		var c correction.Correction

@@ -31,9 +31,9 @@ func (x *exchange) decide(c *call, rl *ruleset.Ruleset, route *effect.Route) (*r
 		return &reason{ruleset: rl, refused: slices.Clone(step.Refused), detail: needed(&x.env, step.Refused)}, step.Fallback
 	}
 	if step.Pin != nil {
-		if p := c.model.AtPinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
+		if p := c.model.AtRequired(route.Model.Version, step.Pin.Correction.Params.Observed); p != c.model { // Only the provider's name for it may differ.
 			// The request may be unable to reach that version.
-			if !x.reaches(p) {
+			if p == nil || !x.reaches(p) {
 				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
 			}
 			x.pinned = p

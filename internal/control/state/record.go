@@ -101,6 +101,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 		made.Criteria = b.Criteria
 		made.PostponedExpiry = b.PostponedExpiry
 		s.indexCriteria(made)
+		s.indexRollback(made)
 		for _, id := range b.Held {
 			if one := s.Correction(id); one != nil {
 				one.With = b.Correction.ID

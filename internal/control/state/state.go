@@ -251,6 +251,8 @@ type parts struct {
 
 	RecordingHistories map[string]RecordingHistory // by gateway, of all that have ever recorded transcripts
 
+	Rollbacks map[string][]string // IDs of corrections, by the change that they roll back
+
 	AfterActions afteraction.Book
 	Assessments  assessment.Book
 

@@ -44,6 +44,7 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"Reached":      {func(c *cor) { c.Reached = []correction.Session{{ID: "s"}} }, true, All},
 		"ReachedMore":  {func(c *cor) { c.ReachedMore = true }, true, All},
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
+		"RollsBack":    {func(c *cor) { c.RollsBack = "x" }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
 
 		"Counter":          {func(c *cor) { c.Counter = "c-0" }, true, All},

@@ -224,7 +224,9 @@ func modelRule(c *correction.Correction, models correction.Scope, except *correc
 	rule := correction.Correction{ID: c.ID, Kind: c.Kind, Scope: models, Except: except, Fallback: c.Fallback}
 	switch {
 	case c.Params.Pin != "":
-		if rule.Params.Pin = c.Params.Pin; c.ReachesByClaim() { // Such a pin conflicts with other pins.
+		rule.Params.Pin = c.Params.Pin
+		rule.Params.Observed = c.Params.Observed
+		if c.ReachesByClaim() { // Such a pin conflicts with other pins.
 			rule.Scope.Users = plainRequest.Users
 		}
 	case c.Kind == correction.Stop:

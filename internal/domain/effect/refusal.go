@@ -80,7 +80,7 @@ func (g *Gateway) describeRewrite(c *correction.Correction) string {
 		return "remove a disabled tool from a request"
 	case p.Filter != nil && p.Filter.Action == "redact":
 		return "redact text"
-	case p.Pin != "" && g.hasModel(c, hasOtherVersion):
+	case p.Observed, p.Pin != "" && g.hasModel(c, hasOtherVersion):
 		return servePinned
 	}
 	return ""

@@ -105,6 +105,9 @@ func (w *World) Next(r *Route, v *correction.Verdict) Step {
 func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 	pin := pins[0]
 	pinned, ok := w.Models.Pinned(&r.Model, pin.Correction.Params.Pin)
+	if pin.Correction.Params.Observed && pinned.Name != "" && !pinned.Tuned {
+		ok = true // The provider knows the version, so the configuration does not have to.
+	}
 	switch otherVersion := pinned.Version != r.Model.Version; {
 	case !ok:
 		return Step{Kind: Refuse, Pin: pin, Refused: pins[:1], Fallback: r.Model.FallbackFor(pin)}

@@ -205,6 +205,28 @@ func (m *Model) AtPinned(version string) *Model {
 	return m.Root.atCurrent()
 }
 
+// AtRequired returns the model at the version that a pin or a test request requires, or nil if it has no such version.
+// An observed version needs no configuration, because it is the provider's own name.
+func (m *Model) AtRequired(version string, isObserved bool) *Model {
+	if isObserved && m.Version == version && m.UpstreamModel == version {
+		return m
+	}
+	configured := m.AtPinned(version)
+	if !isObserved || m.Root == nil || m.isTuned {
+		return configured
+	}
+	// The entry of the current version may use the alias that has moved on. Other sellers have IDs of their own.
+	if configured != nil && (version != m.Root.Version || m.isResold()) {
+		return configured
+	}
+	if m.Catalog.knows(version) && m.Catalog.Resolve(version).CountsAs != m.CountsAs {
+		return nil // The request would escape the corrections on that other model.
+	}
+	observed := m.Root.atVersion(version, version)
+	observed.lookUpPriceOfSynonym(m.Root)
+	return observed
+}
+
 // ListVersions returns a configured model at each of the versions that it lists besides its current one.
 func (m *Model) ListVersions() []*Model { return slicesx.Map(m.Versions, m.atListed) }
 

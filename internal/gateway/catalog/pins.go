@@ -80,7 +80,7 @@ func (p *PinCheck) List(k *Catalog, policy *correction.Policy) (found []order.Pi
 func (k *Catalog) hasPinnedVersion(v pinnedVersion) bool {
 	m := k.ByName[v.model]
 	if m != nil {
-		m = m.AtPinned(v.version)
+		m = m.AtRequired(v.version, v.upstreamModel == v.version)
 	}
 	return m != nil && m.pinnedVersion() == v
 }

@@ -108,10 +108,10 @@ func (k *Catalog) FindAgent(name, api string) *Model {
 // FindEvaluated returns the model at the version that an eval names, or nil.
 func (k *Catalog) FindEvaluated(e *order.Evaluation) *Model {
 	m := k.ByName[e.Model]
-	if m == nil || e.Version == "" || e.Version == m.baseVersion {
+	if m == nil || e.Version == "" || e.Version == m.baseVersion && !e.Observed {
 		return m
 	}
-	return m.AtPinned(e.Version)
+	return m.AtRequired(e.Version, e.Observed)
 }
 
 // FindForJob returns the model of a background job's requests, at its version. If the model is no longer configured,

@@ -115,6 +115,8 @@ type Created struct {
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
 
+	IsRollback bool // package rollback has made and tested it
+
 	direct        bool // the command can be repeated with acceptOlder, so an operator can be asked
 	acceptOlder   bool // older gateways and endpoints may enforce a much stricter substitute
 	fingerprinted bool // completeLike has run
@@ -132,7 +134,7 @@ func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) erro
 	switch {
 	case how.acceptOlder:
 		return nil
-	case how.direct:
+	case how.direct, how.IsRollback:
 		return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckSubstitutes(s, cor) })
 	case cor.IsSpendLimit():
 		return nil
@@ -141,6 +143,9 @@ func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) erro
 }
 
 func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
+	if (cor.RollsBack != "" || cor.Params.Observed) && !how.IsRollback {
+		return "", nil, api.BadField("rolls_back", "Only a rollback can set rolls_back and params.observed. Remove them, or run: andon rollback MODEL")
+	}
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
 		err = CheckIncident(s, op, &next)

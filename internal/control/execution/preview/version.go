@@ -22,7 +22,7 @@ import (
 // CheckVersion returns an error for a pin to a version that none of the model's gateways has, because the pin
 // would refuse every request. It accepts any version while no connected gateway serves the model.
 func (c *Service) CheckVersion(cor *correction.Correction) error {
-	if cor.Params.Pin == "" {
+	if cor.Params.Pin == "" || cor.Params.Observed {
 		return nil
 	}
 	return core.Read(c.Core, func(*state.State) error {

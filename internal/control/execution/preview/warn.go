@@ -301,7 +301,7 @@ func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (o
 // pinWarnings names the models whose pinned version no gateway can serve.
 func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
 	pin := cor.Params.Pin
-	if pin == "" {
+	if pin == "" || cor.Params.Observed {
 		return nil
 	}
 	for _, m := range cor.Scope.Models {
@@ -315,7 +315,7 @@ func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.War
 // unserved reports whether a correction pins models to a version that no live gateway has,
 // so that the calls are refused. The caller must not hold mu.
 func (c *Service) unserved(cor *correction.Correction) bool {
-	return core.Read(c.Core, func(*state.State) bool {
+	return !cor.Params.Observed && core.Read(c.Core, func(*state.State) bool {
 		live := c.fleet.Live()
 		return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
 	})

@@ -24,7 +24,7 @@ const previousVersion = "previous"
 // replaced. It is an error if several versions could be the previous one.
 func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took api.NamedModel, err error) {
 	pin := cor.Params.Pin
-	if pin == "" {
+	if pin == "" || cor.Params.Observed {
 		return took, nil
 	}
 	if pin != previousVersion {

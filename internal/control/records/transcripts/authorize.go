@@ -22,7 +22,7 @@ type Use = disclosure.TranscriptsUsed
 // Authorize decides whether the caller may use transcripts, and writes the use to the ledger. Return nothing from a
 // transcript unless it returns nil. If others have to approve first, it asks them and returns a *core.PendingError.
 func (c *Service) Authorize(cl *core.Call, use Use) error {
-	if use.Incident == "" {
+	if use.Incident == "" && use.Kind != disclosure.UseLines {
 		return api.BadField("incident", "You can use transcripts only for an open incident. Pass its ID. To list incidents, run: andon incidents list")
 	}
 	if err := api.ReasonGiven(use.Reason); err != nil {
@@ -42,6 +42,10 @@ func (c *Service) Authorize(cl *core.Call, use Use) error {
 // draftUse drafts the entry for a use. If no approval covers the use although one is needed, it drafts a request for
 // approval instead, unless one is open, and returns its ID.
 func (c *Service) draftUse(s *state.State, op *state.Operator, use Use, now time.Time) (drafts []core.Draft, approval string, err error) {
+	if use.Incident == "" {
+		drafts, err = draftUseWithoutIncident(s, op, use)
+		return drafts, "", err
+	}
 	use.Incident, err = findOpenIncident(s, op, use.Incident)
 	if err != nil {
 		return nil, "", err
@@ -67,6 +71,19 @@ func (c *Service) draftUse(s *state.State, op *state.Operator, use Use, now time
 
 		Independent: func(jsontext.Value) bool { return true }, // The open requests are those of other operators.
 	}, now)
+}
+
+// draftUseWithoutIncident drafts the entry for a read of changed lines, unless the read needs approval.
+func draftUseWithoutIncident(s *state.State, op *state.Operator, use Use) ([]core.Draft, error) {
+	needs, err := core.Require(s, op, authority.Question{Act: authority.Transcripts})
+	if err != nil {
+		return nil, err
+	}
+	if needs.Approvals > 0 {
+		return nil, api.BadField("incident", "Another operator has to approve before you read the lines of a system prompt, and an approval "+
+			"belongs to an incident. Pass the ID of an open incident. To list incidents, run: andon incidents list")
+	}
+	return []core.Draft{{Kind: disclosure.TypeTranscriptsUsed, Body: use}}, nil
 }
 
 // findOpenRequest returns the ID of the operator's open request for the transcripts of an incident, or "".

@@ -21,6 +21,7 @@ const (
 	UseRead   UseKind = "read"
 	UseSearch UseKind = "search"
 	UseReplay UseKind = "replay"
+	UseLines  UseKind = "lines" // the changed lines of a system prompt, which come from gateways' memory
 )
 
 // TranscriptsGranted says that others have approved an operator's use of transcripts in an incident, for Shown.
@@ -50,6 +51,8 @@ func (b TranscriptsUsed) Text() string {
 	switch b.Kind {
 	case UseSearch:
 		text = "transcripts were searched"
+	case UseLines:
+		text = "the changed lines of a system prompt were read"
 	case UseReplay:
 		text = "transcripts were replayed"
 	}

@@ -108,6 +108,9 @@ func (rows *Rows) addParams(p *correction.Params) {
 	}
 	*rows = append(*rows, ListInstruction(p.Instruct)...)
 	rows.addText("Version", p.Pin)
+	if p.Observed {
+		rows.addText("Version source", "Observed in the provider's responses")
+	}
 	rows.addText("Use case", p.UseCase)
 	rows.addText("Basis", words.Capital(p.Basis))
 	rows.addText("Detector", p.Detector)
@@ -132,9 +135,12 @@ func ListInstruction(in *correction.Instruction) (rows Rows) {
 		rows.addLiterals("Add", []string{in.Add})
 	}
 	for _, r := range in.Replace {
-		if r.New == "" {
+		switch r.New {
+		case "":
 			rows.addLiterals("Delete", []string{r.Old})
-		} else {
+		case r.Old:
+			rows.addLiterals("Keep", []string{r.Old})
+		default:
 			rows.addLiterals("Replace", []string{r.Old})
 			rows.addLiterals("With", []string{r.New})
 		}
