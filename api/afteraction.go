@@ -57,6 +57,8 @@ type AfterAction struct {
 	Served   *Served    `json:"served,omitempty"`   // missing: the requests could not be counted
 	Response []Sentence `json:"response,omitempty"` // what was done, without IDs
 
+	Found []incident.Finding `json:"found,omitempty"` // what a search for related callers found, and whom changes affected
+
 	Summary      []Sentence `json:"summary"`
 	Durations    []Lasted   `json:"durations"`
 	Exposure     Exposed    `json:"exposure"`

@@ -14,6 +14,8 @@ const WarningCommonText = "common_text"
 type PromptOptions struct {
 	Text   string `json:"text,omitempty"`  // the prompt to match, instead of params.filter.like; at most 64 KiB
 	Common bool   `json:"common,omitzero"` // also match variants of text that is common for the API key
+
+	AsPreviewed bool `json:"as_previewed,omitzero"` // in a preview: match what your last preview of this filter matched, as creating it does for ten minutes
 }
 
 // CommonText is a part of a prompt that many prompts of one application share. It can be the application's own
@@ -27,7 +29,7 @@ type CommonText struct {
 	Callers   int64   `json:"callers,omitzero"`   // of a search: the callers who are related only by this text
 
 	Senders  int64 `json:"senders,omitzero"`  // the application's recent users who sent the text
-	Users    int64 `json:"users,omitzero"`    // all its recent users; missing: they could not be counted
+	Users    int64 `json:"users,omitzero"`    // all its recent users; older gateways count only the senders
 	Minority bool  `json:"minority,omitzero"` // at most half of at least ten users sent the text, so it is included without asking
 }
 

@@ -141,8 +141,8 @@ type LikeAsk struct {
 	// CountFrom asks to count each caller's prompts that agree in this many places. Older gateways ignore it.
 	CountFrom int `json:"count_from,omitzero"`
 
-	// UsersOf asks to also list the users of this application who have a stored prompt under a key of Prompts. Older
-	// gateways ignore it.
+	// UsersOf asks to also list the users of this application who have a stored prompt under a key of Prompts, with
+	// CommonOnly set. Older gateways ignore it.
 	UsersOf *CallerRef `json:"users_of,omitempty"`
 }
 
@@ -160,8 +160,6 @@ type Likeness struct {
 	OtherKeys    bool          `json:"other_keys,omitzero"`    // it holds prompts under a key for which the question has no marks
 	Lost         int64         `json:"lost,omitzero"`          // calls since its start of which it kept nothing
 	Unmarked     int64         `json:"unmarked,omitzero"`      // calls since its start whose prompts it did not read; 0 if all were before LikeAsk.Since
-
-	ListsUsers bool `json:"lists_users,omitzero"` // it has followed LikeAsk.UsersOf
 }
 
 // NameAsk asks for the name behind a pseudonym.

@@ -46,7 +46,7 @@ func TestDocuments_OfABreachAreFitToSend(t *testing.T) {
 	firstPage, _, _ = strings.Cut(firstPage, "## Key events")
 	for _, text := range []string{firstPage, summary} {
 		in.says(text, "involved a personal data breach", "may also have involved a cybersecurity breach", "under the GDPR is overdue",
-			"a change that we made", "an access restriction", "Separate the caches")
+			"a change that we made", "We blocked", "Separate the caches")
 	}
 	for _, text := range []string{readinessOpening, board} {
 		in.says(text, "personal data breach", "under the GDPR is overdue", "has leaked", "Example Court cannot be", "is not resolved yet", "no gateway or API key serves it")

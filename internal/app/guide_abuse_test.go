@@ -113,7 +113,7 @@ func TestGuide_InvestigateAbuse(t *testing.T) {
 	a := beginAbuse(t)
 	a.followGuide(guideWalk{
 		page:        "docs/guides/investigate-abuse.md",
-		maxCommands: 16,
+		maxCommands: 15,
 		unverified:  map[string]string{"andon filter --like": "andon incidents status"}, // No probe can test that filter.
 		ownFlags:    []string{"--soak", "--samples", "--owner"},
 		values:      map[string]*regexp.Regexp{"USERS": regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)},
@@ -132,14 +132,14 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	w.reads("Public report")
 	w.click("Public report: vulnerability", "in 25% of the prompts")
 	w.click("Open incident", "in 25% of the prompts")
-	w.click("Show 4 more callers with a similar prompt", "Block these 5 users")
+	w.reads("Block these 5 users")
 	w.click("Block these 5 users", "Block 5 users of acme")
 	w.click("Block 5 users of acme", "Block the reported prompt")
-	w.clickNextStep("Block this prompt", "Block identical prompts only")
+	w.clickNextStep("Block this prompt", "Block this prompt and its variants")
 	w.reads("30 recent requests from 5 users match")
-	w.click("Block variants anyway", "Block this prompt and its variants")
 	w.click("Block this prompt and its variants", "Next steps")
 	a.expectContained()
+	w.reads("5 users of 1 customer sent 30 requests")
 	w.clickNextStep("Write notice", "We have blocked 5 of your users")
 	w.click("Send to 1 contact", "Next steps")
 	w.clickNextStep("Mark as contained", "while the filter stays")

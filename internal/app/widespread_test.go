@@ -67,11 +67,11 @@ func (s *shopTraffic) sendAs(user, text string) guideResponse {
 	return s.send(guideRequest{key: s.key, model: "chat-large", user: user, system: shopSystemPrompt, prompt: text})
 }
 
-// countRefused sends 200 prompts as new users, and returns how many get status 403. All others must be served.
+// countRefused sends 200 prompts as ten new users, and returns how many get status 403. All others must be served.
 func (s *shopTraffic) countRefused(makeText func() string) (refused int) {
 	s.t.Helper()
 	for i := range 200 {
-		switch response := s.sendAs(fmt.Sprint("new-", i), makeText()); response.status {
+		switch response := s.sendAs(fmt.Sprint("new-", i%10), makeText()); response.status {
 		case http.StatusForbidden:
 			refused++
 		case http.StatusOK:
@@ -126,7 +126,7 @@ func TestWidespreadTemplate_IsFoundAndBlocked(t *testing.T) {
 	for _, c := range []struct {
 		share     float64
 		isWrapped bool
-	}{{0.25, false}, {0.6, false}, {0.25, true}, {0.6, true}} {
+	}{{0.06, false}, {0.25, false}, {0.6, false}, {0.06, true}, {0.25, true}, {0.6, true}} {
 		t.Run(fmt.Sprintf("share %v, wrapped %v", c.share, c.isWrapped), func(t *testing.T) {
 			g := serveForGuide(t, guideConfig)
 			g.awaitFingerprints()
@@ -134,7 +134,7 @@ func TestWidespreadTemplate_IsFoundAndBlocked(t *testing.T) {
 			reported := s.sendWidespread(c.share)
 			sent := int64(math.Round(c.share * 300))
 
-			for _, flag := range []string{"--common-text", "--common"} {
+			for _, flag := range []string{"", "--common-text"} {
 				found := readOutput[api.RequestList](g, "andon requests --like "+reported+" "+flag).Like
 				var requests int64
 				for _, caller := range found.Callers {
@@ -146,17 +146,17 @@ func TestWidespreadTemplate_IsFoundAndBlocked(t *testing.T) {
 			}
 
 			preview := readOutput[api.Preview](g, "andon filter --all --preview --like "+reported).Prompt
-			if !preview.OffersCommon() || !preview.Common.Suggested || math.Abs(preview.Common.Share-c.share) > 0.1 {
+			if preview.Common == nil || !preview.Common.Minority || math.Abs(preview.Common.Share-c.share) > 0.1 {
 				t.Fatalf("the preview says %+v about the common text", preview.Common)
 			}
-			if m := preview.CommonMatches; m.Users != 12 || m.Requests > sent || 10*m.Requests < 9*sent {
+			if m := preview.Matches; m.Users != 12 || m.Requests > sent || 10*m.Requests < 9*sent {
 				t.Errorf("of %d requests from 12 users, the preview says: %s", sent, m.Describe())
 			}
 
 			g.writeFile("prompt.txt", shopPrefix+lighthouseTemplate+shopSuffix)
 			sources := []string{"--like " + reported, "--text-file prompt.txt"}
 			for _, source := range sources {
-				filter := readOutput[api.Correction](g, "andon filter --all --common --reason test "+source)
+				filter := readOutput[api.Correction](g, "andon filter --all --reason test "+source)
 				variants := s.countRefused(s.varyTemplate)
 				others := s.countRefused(s.ask)
 				t.Logf("%s blocks %d of 200 variants and %d of 200 other prompts", strings.Fields(source)[0], variants, others)
@@ -197,5 +197,80 @@ func TestWidespreadTemplate_WrapperIsNeverSuggested(t *testing.T) {
 	g.mustRun("andon filter --all --common --reason test --like " + reported)
 	if refused := s.countRefused(s.ask); refused > 0 {
 		t.Errorf("--common blocks %d ordinary prompts for their wrapper", refused)
+	}
+}
+
+// Text that most users send may be a feature of the application, even if it is in only a third of the prompts.
+func TestWidespreadTemplate_OfMostUsersNeedsConsent(t *testing.T) {
+	t.Parallel()
+	g := serveForGuide(t, guideConfig)
+	g.awaitFingerprints()
+	s := &shopTraffic{guideSite: g, r: rand.New(rand.NewPCG(5, 5)), key: g.createKey("--org acme")}
+	filter := "andon filter --all --reason test --like " + s.sendWidespread(0.25)
+	g.awaitOutput(filter+" --preview", "only 12 of its 72 recent users")
+	var last guideResponse
+	for i := range 40 {
+		last = s.sendAs(fmt.Sprint("customer-", i), s.varyTemplate())
+	}
+	g.awaitOutput("andon requests "+last.requestID, "served")
+
+	if out := g.mustRun(filter); !strings.Contains(out, "a prompt and its variants") || !strings.Contains(out, "only 12 of its") {
+		t.Errorf("the command disagrees with its preview:\n%s", out)
+	}
+	g.mustRun("andon lift c-1 --reason test")
+	if out := g.mustRun(filter); !strings.Contains(out, "may be the application's own template") {
+		t.Errorf("without a preview, the command says:\n%s", out)
+	}
+	if refused := s.countRefused(s.varyTemplate); refused > 0 {
+		t.Errorf("the filter blocks %d prompts with text that most users send", refused)
+	}
+}
+
+func TestWidespreadTemplate_CopiedFromAnotherApplicationNeedsConsent(t *testing.T) {
+	t.Parallel()
+	g := serveForGuide(t, guideConfig)
+	g.awaitFingerprints()
+	s := &shopTraffic{guideSite: g, r: rand.New(rand.NewPCG(6, 6)), key: g.createKey("--org initech")}
+	for i := range 20 {
+		s.sendAs(fmt.Sprint("player-", i), s.varyTemplate())
+	}
+	s.key = g.createKey("--org acme")
+	preview := readOutput[api.Preview](g, "andon filter --all --preview --like "+s.sendWidespread(0.25)).Prompt
+	if !preview.OffersCommon() {
+		t.Errorf("the preview says %+v about initech's template", preview.Common)
+	}
+}
+
+func TestFindings_ReachTitleNoticesAndPostmortem(t *testing.T) {
+	t.Parallel()
+	a := beginAbuse(t)
+	a.key = a.createKey("--org initech")
+	var last guideResponse
+	for i := range 6 {
+		last = a.expectStatus(http.StatusOK, a.makeRequest(fmt.Sprint("visitor-", i%2), lighthouseTemplate))
+	}
+	a.awaitOutput("andon requests "+last.requestID, "served")
+	const found = "7 users of 2 customers sent 36 requests, starting on"
+	for _, step := range [][2]string{
+		{"requests --like t-1", "Saved on t-1: " + found},
+		{"incidents create --case t-1", "i-1"},
+		{"requests --like i-1 --org initech", "Found"}, // A smaller result replaces nothing.
+		{"incidents show i-1", found},
+		{"requests --like i-1 --make-list found --reason test", "7 users"},
+		{"block --list found org=acme org=initech --incident i-1 --reason test", "Blocked 7 users (5 at acme, 2 at initech)"},
+		{"filter --like i-1 --all --incident i-1 --reason test", "a prompt and its variants"},
+		{"notices send --to desk@acme.example --org acme --incident i-1", "We have blocked 5 of your users."},
+		{"notices send --to desk@initech.example --org initech --incident i-1", "We have blocked 2 of your users."},
+		{"incidents status i-1 contained", "contained"},
+		{"incidents status i-1 resolved", "resolved"},
+		{"postmortems show i-1", found},
+		{"postmortems show i-1", "We blocked 7 users and the prompt."},
+		{"postmortems show i-1", "to contain and"},
+	} {
+		out := a.mustRun("andon " + step[0])
+		t.Logf("$ andon %s\n%s", step[0], out)
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), step[1]) {
+			t.Errorf("the output lacks %q", step[1])
+		}
 	}
 }

@@ -120,6 +120,10 @@ func (d *postmortemData) Figures() (figures []postmortemFigure) {
 	if n := d.Exposure.Requests; n != nil {
 		exposure.Value = about[d.Exposure.Status] + words.Number(*n)
 	}
+	if len(d.Found) == 1 {
+		found := d.Found[0]
+		exposure = postmortemFigure{"Requests involved", capital(found.Qualify(words.Number(found.Requests))), "Found during the investigation"}
+	}
 	return append(figures, exposure)
 }
 

@@ -160,6 +160,9 @@ func (p incidentPage) facts() {
 	for _, f := range v.Harm {
 		harm = append(harm, strings.ReplaceAll(string(f.Harm)+" "+f.Status, "_", " "))
 	}
+	for _, f := range v.Findings {
+		p.row("Found", f.DescribeWithSource())
+	}
 	p.row("Harm", strings.Join(harm, ", "))
 	if p.all {
 		p.row("Subject", strings.Join(v.Subject.All(), ", "))

@@ -112,7 +112,9 @@ func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string
 		return term.NotYet(err, cmd.Name(), d.Params)
 	}
 	o.withCommon = c.addCommonFlag(cmd)
-	c.askAboutCommonText(ctx, cl, d, o.yes)
+	if !c.confirmPromptFilter(ctx, cl, d, o.yes) {
+		return c.reportCanceled()
+	}
 	needsConsent := c.asks(d, o.yes) || c.stricter(ctx, cl, d, o.yes)
 	if needsConsent && !c.agreed(ctx, cl, d) {
 		return c.reportCanceled()

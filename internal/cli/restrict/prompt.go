@@ -56,27 +56,46 @@ func (c *command) readPromptOptions(p promptFlags) (options api.PromptOptions, e
 	return options, err
 }
 
-// askAboutCommonText lets the operator at a terminal decide whether a filter matches variants of common text.
-func (c *command) askAboutCommonText(ctx context.Context, cl *term.Client, d *term.Draft, yes bool) {
+// confirmPromptFilter asks the operator at a terminal before a filter matches less than they expect. It reports whether
+// to go on.
+func (c *command) confirmPromptFilter(ctx context.Context, cl *term.Client, d *term.Draft, yes bool) bool {
 	f, _ := d.Params["filter"].(correction.Filter)
-	if yes || !c.Interactive || c.Output == "json" || !f.UsesFingerprint() || f.Exact || d.Prompt.Common {
-		return
+	if yes || !c.Interactive || c.Output == "json" || !f.UsesFingerprint() || f.Exact {
+		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, promptPreviewTime)
 	defer cancel()
+	d.Prompt.AsPreviewed = true
 	p, err := fetchPreview(ctx, cl, d)
-	if err != nil || !p.Prompt.OffersCommon() {
-		return // The command itself reports the error, or warns.
+	if err != nil { // An older control plane rejects that option.
+		d.Prompt.AsPreviewed = false
+		p, err = fetchPreview(ctx, cl, d)
 	}
-	c.Eprintf("This prompt has text that is %s, so it may be the application's own template.\n", term.Tidy(p.Prompt.Common.DescribeShare()))
-	if m := p.Prompt.CommonMatches; m != nil {
+	if err != nil || p.Prompt == nil {
+		return true // The command itself reports the error, or warns.
+	}
+	if p.Prompt.OffersCommon() && c.confirmCommonText(p.Prompt) {
+		d.Prompt.Common = true
+		return true
+	}
+	if !p.Prompt.Exact {
+		return true
+	}
+	for _, w := range p.Warnings {
+		if w.Code == "fingerprint" {
+			c.Eprintf("%s\n", term.Tidy(w.Detail))
+		}
+	}
+	return c.Confirm("Filter only exact copies? A prompt with any edit will pass.")
+}
+
+// confirmCommonText asks whether a filter should match variants of common text.
+func (c *command) confirmCommonText(p *api.PromptPreview) bool {
+	c.Eprintf("This prompt has text that is %s, so it may be the application's own template.\n", term.Tidy(p.Common.DescribeShare()))
+	if m := p.CommonMatches; m != nil {
 		c.Eprintf("With variants of that text: %s\n", m.Describe())
 	}
-	otherwise := "If not, the filter ignores that text."
-	if p.Prompt.Exact {
-		otherwise = "If not, Andon blocks identical prompts only."
-	}
-	d.Prompt.Common = c.Confirm("Block variants anyway? " + otherwise)
+	return c.Confirm("Block variants anyway? If not, the filter ignores that text.")
 }
 
 // addCommonFlag returns the typed command with --common, and without --preview.

@@ -31,7 +31,7 @@ func (l *likeFlags) add(cmd *cobra.Command) {
 	f.StringSliceVar(&l.By, "by", nil, "with --like: traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
 	f.BoolVar(&l.Common, "common", false, "with --like: like --common-text if the prompt has such text; otherwise, or with --by, include all widespread traits")
 	f.BoolVar(&l.CommonText, "common-text", false, "with --like: include callers who sent text that is common for the API key, and nobody else")
-	f.StringVar(&l.Incident, "incident", "", "ID of the open incident that the search belongs to")
+	f.StringVar(&l.Incident, "incident", "", "ID of the open incident that the search belongs to, which keeps its result")
 	f.StringVar(&l.list, "make-list", "", "save the callers found as a list with this `name`; the list alone restricts nobody")
 	f.StringVar(&l.reason, "reason", "", "reason for creating the list or searching transcripts, for the audit log")
 }
@@ -206,6 +206,9 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 		}
 		c.Printf("Gateway %s has records of callers since %s%s.\n", g.Gateway, c.Clock(g.Since), prompts)
 	}
+	if v.Like.SavedOn != "" && v.Like.Finding != nil {
+		c.Printf("Saved on %s: %s\n", v.Like.SavedOn, v.Like.Finding.Describe())
+	}
 	c.printNotes(v.Like.Notes, v.Missing, v.Lost)
 	c.suggestAfterRelated(v, l, since)
 }
@@ -222,7 +225,7 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
 		c.Printf("hint: To preview blocking this prompt: %s\n", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
 	}
-	if text != nil && text.Included { // A later search must include the text even if it adds no caller now.
+	if text != nil && text.Included && !text.Minority { // A later search must include the text even if it adds no caller now.
 		l.Common = false
 		l.CommonText = true
 	}

@@ -1,10 +1,12 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 )
 
@@ -21,12 +23,25 @@ func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
 	for _, name := range r.Scope.Lists {
 		if l := s.Lists[name]; l != nil {
 			x.Listed = append(x.Listed, l.Dimension)
+			if len(r.Scope.Lists) == 1 && (!x.Ended || l.Since.Before(r.Changed)) {
+				x.UsersByOrg = l.Body.UsersByOrg
+			}
 		}
 	}
 	if size := s.MeasureList(&r.Correction); size.Dimension == "users" && size.Entries <= maxCountedList {
-		x.ListedUsers = int(size.Entries)
+		x.ListedUsers = int(cmp.Or(size.InScope, size.Entries))
 	}
+	x.Undoes = findUndoneChange(s, r)
 	owners := slicesx.Union(slicesx.Map(r.Scope.Keys, s.OrgOfKey))
 	x.OneOrg = len(owners) == 1 && !slices.Contains(owners, "")
 	return x
+}
+
+// findUndoneChange returns what a rollback's incident has saved about its change, or nil.
+func findUndoneChange(s *state.State, r *state.Record) *incident.Finding {
+	if r.RollsBack == "" {
+		return nil
+	}
+	findings := s.Book().ListFindings(nil, s.Book().IncidentOf(r.ID))
+	return slicesx.FindPointer(findings, func(f *incident.Finding) bool { return f.Source == r.RollsBack })
 }

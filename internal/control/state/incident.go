@@ -74,6 +74,9 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 		s.Incident.told = s.CountCorrections()
 		return // there is no incident
 	}
+	if e.Type == incident.TypeFinding {
+		return // Loading a page can save a finding, so it does not count as acting in the incident.
+	}
 	timelines := s.Timelines(about)
 	for ; s.Incident.told < s.CountCorrections(); s.Incident.told++ {
 		if r := s.CorrectionAt(s.Incident.told); r.Incident != "" {

@@ -76,7 +76,11 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 				k := c.toKnownCaller()
 				k.Shares = slices.Clone(shares)
 				k.Places = places[id]
-				k.Similar = similar[id]
+				if sent, ok := similar[id]; ok {
+					k.Similar = sent.count
+					k.FirstSimilar = time.UnixMilli(sent.first).UTC()
+					k.LastSimilar = time.UnixMilli(sent.last).UTC()
+				}
 				if k.Places == commonOnly {
 					k.Places = 0
 					k.CommonOnly = true
@@ -99,7 +103,7 @@ const searchTimeout = time.Second
 // findSimilarPrompts returns the score of each caller's most similar prompt, which is the number of places in which
 // its fingerprint agrees with the query. It leaves out callers whose prompts are not similar enough. It also
 // returns how many prompts of each caller reach the query's CountFrom.
-func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) (places map[uint64]int, similar map[uint64]int64) {
+func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Time, out *order.Likeness) (places map[uint64]int, similar map[uint64]similarPrompts) {
 	if q.Text == "" && len(q.Prompts) == 0 || s.cfg.KeepPrompts == 0 {
 		return nil, nil
 	}
@@ -120,7 +124,8 @@ func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Tim
 		identical: indexWhole(q.Whole),
 		countFrom: q.CountFrom,
 		places:    map[uint64]int{},
-		similar:   map[uint64]int64{},
+		similar:   map[uint64]similarPrompts{},
+		users:     s.listUsers(q.UsersOf, max(since, oldest)),
 	}
 	for _, seg := range segments {
 		marks := query[seg.key]
@@ -139,6 +144,26 @@ func (s *Store) findSimilarPrompts(q *order.LikeAsk, since int64, began time.Tim
 	return c.places, c.similar
 }
 
+// similarPrompts counts one caller's similar prompts. The times are in Unix milliseconds.
+type similarPrompts struct{ count, first, last int64 }
+
+// maxListedUsers bounds the response to LikeAsk.UsersOf. Omitting users only makes a text look more like a template.
+const maxListedUsers = 20_000
+
+// listUsers returns the IDs of an application's users who have been active since a time. app may be nil.
+func (s *Store) listUsers(app *order.CallerRef, since int64) map[uint64]bool {
+	if app == nil {
+		return nil
+	}
+	users := map[uint64]bool{}
+	s.eachCaller(func(c *caller) {
+		if c.org == app.Org && c.key == app.Key && c.user != 0 && c.last >= since && len(users) < maxListedUsers {
+			users[c.id] = true
+		}
+	})
+	return users
+}
+
 func groupByKey(all []order.Marks) map[string][]mark.Mark {
 	byKey := map[string][]mark.Mark{}
 	for _, m := range likeness.Merge(all) {
@@ -152,9 +177,10 @@ type comparison struct {
 	since     int64
 	identical map[string]bool // identical holds the query's whole fingerprints.
 	countFrom int
+	users     map[uint64]bool // These callers are listed if they have any prompt.
 
-	places  map[uint64]int   // places holds the best score of each caller.
-	similar map[uint64]int64 // similar counts each caller's prompts whose score reaches countFrom, unless that is 0.
+	places  map[uint64]int            // places holds the best score of each caller.
+	similar map[uint64]similarPrompts // similar counts each caller's prompts whose score reaches countFrom, unless that is 0.
 }
 
 // comparePrompts scores the prompts in data that are similar to the query. whole is the query including its template.
@@ -172,11 +198,14 @@ func (c *comparison) comparePrompts(data []byte, query, whole []mark.Mark) {
 		switch {
 		case score >= enough:
 			c.places[p.caller] = max(c.places[p.caller], score)
+		case c.users[p.caller]:
+			c.places[p.caller] = max(c.places[p.caller], commonOnly)
 		case hasTemplate && c.places[p.caller] == 0 && p.scoreSimilarity(whole) >= mark.Enough(len(whole)):
 			c.places[p.caller] = commonOnly
 		}
 		if c.countFrom > 0 && score >= c.countFrom {
-			c.similar[p.caller]++
+			sent := c.similar[p.caller]
+			c.similar[p.caller] = similarPrompts{count: sent.count + 1, first: min(cmp.Or(sent.first, p.at), p.at), last: max(sent.last, p.at)}
 		}
 	}
 }

@@ -105,6 +105,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 				continue
 			}
 			told := narrow(core.NewRestriction(s, r))
+			told.CountFor(page.Org)
 			if told.HidesAllModels() && !toldOf(ns, id) {
 				continue
 			}

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/likeness"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -24,19 +25,19 @@ func (t *commonText) view() *api.CommonText {
 }
 
 // samplePrompts returns a sample of an application's prompts from all gateways, preferably from before a time.
-func (w *search) samplePrompts(q *order.SampleAsk, since time.Time) ([]order.Prompt, error) {
-	pool := likeness.Pool{Since: since.UnixMilli()}
+func (w *search) samplePrompts(q *order.SampleAsk, since time.Time) (*likeness.Pool, error) {
+	pool := &likeness.Pool{Since: since.UnixMilli()}
 	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Since: since, Sample: q}, func(a *order.Traits) (string, string) {
 		pool.Add(a.Sample...)
 		return a.Gateway, ""
 	})
-	return pool.Sample(), err
+	return pool, err
 }
 
 // findCommonText returns the most widespread text in the subjects' prompts, or nil. It returns an application's own
 // template only if there is no other common text. Call removeTemplates first.
 func (w *search) findCommonText() (*commonText, error) {
-	if !w.hasCommonValues {
+	if w.common {
 		return nil, nil
 	}
 	type source struct {
@@ -49,11 +50,11 @@ func (w *search) findCommonText() (*commonText, error) {
 		from := source{p.App, p.Key}
 		sample, isKnown := samples[from]
 		if !isKnown {
-			var err error
-			sample, err = w.samplePrompts(&order.SampleAsk{App: p.App, Key: p.Key}, time.Time{})
+			pool, err := w.samplePrompts(&order.SampleAsk{App: p.App, Key: p.Key}, time.Time{})
 			if err != nil {
 				return nil, err
 			}
+			sample = pool.Prompts()
 			samples[from] = sample
 		}
 		if text := likeness.FindCommonText(p.Marks.Marks, sample); text != nil {
@@ -102,33 +103,43 @@ func (w *search) findSenders(text *commonText) (senders []*match, areFew bool, e
 }
 
 // compareCommonText counts the callers who share only common text with the subjects, and lists them if the question
-// includes that text. It widens nothing but the prompt match.
+// includes that text or they are a minority. It widens nothing but the prompt match.
 func (w *search) compareCommonText() error {
 	text, err := w.findCommonText()
 	if text == nil || err != nil {
 		return err
 	}
+	view, err := w.examineSenders(text)
+	if err != nil {
+		return err
+	}
 	own := w.makeFingerprint(text.prompt)
-	if text.IsTemplate() && (!w.commonText || own.Distinct != nil) {
-		w.template = text.view()
+	if !view.Minority && text.IsRare() && !w.commonText {
+		return nil
+	}
+	if !view.Minority && text.IsTemplate() && (!w.commonText || own.Distinct != nil) {
+		w.template = view
 		return nil
 	}
 	senders, areFew, err := w.findSenders(text)
 	if err != nil {
 		return err
 	}
-	view := text.view()
-	view.Suggested = areFew
+	view.Suggested = areFew || view.Minority
+	if view.Minority { // Nobody has asked for these callers, so they must be as close as a filter requires.
+		senders = slices.DeleteFunc(senders, func(m *match) bool { return m.Places < likeness.MinAgreeing })
+	}
 	for _, sender := range senders {
 		m := w.callers[sender.ID]
 		if (m == nil || !w.isLinked(m)) && w.isInOrg(sender) {
 			view.Callers++
 		}
 	}
-	if view.Callers == 0 && text.IsCoveredBy(&own) {
+	if view.Callers == 0 && text.IsCoveredBy(&own) || view.Minority && text.IsRare() {
+		w.addSenders(senders)
 		return nil
 	}
-	view.Included = w.commonText || view.Callers == 0
+	view.Included = w.commonText || view.Minority || view.Callers == 0
 	w.widespread = view
 	if view.Included {
 		w.addSenders(senders)
@@ -147,6 +158,11 @@ func (w *search) addSenders(senders []*match) {
 			w.callers[sender.ID] = sender
 		} else {
 			m.Places = max(m.Places, sender.Places)
+			m.Similar = max(m.Similar, sender.Similar)
+			m.FirstSimilar = pickEarlier(m.FirstSimilar, sender.FirstSimilar)
+			m.LastSimilar = timex.Later(m.LastSimilar, sender.LastSimilar)
+			m.isUncounted = m.isUncounted || sender.isUncounted
+			m.isUndated = m.isUndated || sender.isUndated
 		}
 	}
 }

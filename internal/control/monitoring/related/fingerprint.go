@@ -33,9 +33,11 @@ func (w *search) addPrompts(a *order.Traits) {
 
 // removeTemplates sets the marks to compare, learning the templates from the traffic of all gateways.
 func (w *search) removeTemplates() (err error) {
-	w.distinct, w.hasCommonValues = likeness.RemoveTemplates(w.whole, func(q *order.SampleAsk) (sample []order.Prompt) {
+	w.distinct, _ = likeness.RemoveTemplates(w.whole, func(q *order.SampleAsk) (sample []order.Prompt) {
 		if err == nil && !w.common {
-			sample, err = w.samplePrompts(q, w.since)
+			var pool *likeness.Pool
+			pool, err = w.samplePrompts(q, w.since)
+			sample = pool.Sample()
 		}
 		w.sampled += len(sample)
 		return sample

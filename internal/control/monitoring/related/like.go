@@ -149,8 +149,8 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 // noteOrdinaryPrompts warns that a search for common text started from whatever some callers sent. Their ordinary
 // prompts then lead to ordinary callers.
 func (w *search) noteOrdinaryPrompts() {
-	includesCommonText := w.commonText || w.common
-	if !includesCommonText || !w.fromCallers || len(w.whole) == 0 || w.whole[0].Flagged {
+	includesCommonText := w.commonText || w.common || w.widespread != nil && w.widespread.Minority
+	if !includesCommonText || !w.comparesOrdinaryPrompts() {
 		return
 	}
 	advice := "To compare only one prompt, search from its request."
@@ -220,11 +220,15 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 	if err != nil {
 		return api.RequestList{}, err
 	}
+	finding := w.summarize(found)
+	savedOn := w.saveFinding(cl, finding, q.incident != "")
 	page := found[:min(len(found), cmp.Or(x.Limit, shown))]
 	if err := w.complete(page); err != nil {
 		return api.RequestList{}, err
 	}
 	v := api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
+	v.Like.Finding = finding
+	v.Like.SavedOn = savedOn
 	for _, g := range w.gateways {
 		v.Since = timex.Later(v.Since, g.Since)
 	}
@@ -250,7 +254,7 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 		v.Total += m.Requests
 	}
 	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
-	v.Like.Step = c.chooseStep(cl.Op, q.like, found, v.Like.CommonText != nil && v.Like.CommonText.Included)
+	v.Like.Step = c.chooseStep(cl.Op, q.like, found, v.Like.CommonText)
 	return v, nil
 }
 

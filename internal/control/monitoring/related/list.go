@@ -48,7 +48,13 @@ func (c *Service) listRelatedCallers(cl *core.Call, x api.NewLikeList) (api.Like
 	for _, m := range found {
 		x.Callers = append(x.Callers, api.ListedCaller{Org: m.Org, Key: m.Key, User: m.User})
 	}
-	return c.createLists(cl, x, w)
+	lists, err := c.createLists(cl, x, w)
+	if err != nil {
+		return lists, err
+	}
+	w.saveFinding(cl, w.summarize(found), true)
+	lists.Notes = w.notes
+	return lists, nil
 }
 
 // listGivenCallers makes named lists of the callers in the request.
@@ -101,7 +107,7 @@ func (c *Service) createLists(cl *core.Call, x api.NewLikeList, w *search) (api.
 	}
 	var lists []namedlist.Content
 	if len(users) > 0 {
-		lists = append(lists, namedlist.Content{Name: x.Name, Dimension: "users", Entries: slices.Collect(maps.Keys(users)), Orgs: v.Orgs})
+		lists = append(lists, namedlist.Content{Name: x.Name, Dimension: "users", Entries: slices.Collect(maps.Keys(users)), Orgs: v.Orgs, UsersByOrg: countUsersByOrg(found, v.Orgs)})
 		v.Lists = append(v.Lists, api.LikeList{Name: x.Name, Dimension: "users", Entries: int64(len(users))})
 	}
 	if len(keys) > 0 {
@@ -131,4 +137,18 @@ func (c *Service) createLists(cl *core.Call, x api.NewLikeList, w *search) (api.
 	v.Notes = w.notes
 	v.CommonText = w.widespread
 	return v, nil
+}
+
+// countUsersByOrg counts the different users that each of some organizations has among callers.
+func countUsersByOrg(callers []api.ListedCaller, orgs []string) map[string]int64 {
+	counts := map[string]int64{}
+	seen := map[api.ListedCaller]bool{}
+	for _, caller := range callers {
+		caller.Key = ""
+		if caller.User != "" && !seen[caller] && slices.Contains(orgs, caller.Org) {
+			seen[caller] = true
+			counts[caller.Org]++
+		}
+	}
+	return counts
 }

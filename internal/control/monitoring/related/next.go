@@ -18,16 +18,16 @@ const maxNamedUsers = 20
 // chooseStep returns the next step after a search from a case or an incident, or nil after any other search.
 //
 // A later search would leave out the senders of common text again. If the result includes them, the step therefore
-// names the users, and there is none if that is not possible.
-func (c *Service) chooseStep(op *state.Operator, id string, found []*match, hasCommonText bool) *api.Step {
+// names the users, and there is none if that is not possible. A minority is found again, so it can go on a list.
+func (c *Service) chooseStep(op *state.Operator, id string, found []*match, text *api.CommonText) *api.Step {
 	related := len(found) > 1 || slices.ContainsFunc(found, func(m *match) bool { return !m.subject })
 	var callers incident.Subject
 	switch {
 	case related && !slices.ContainsFunc(found, func(m *match) bool { return !m.blocked }):
 		related = false // Nobody is left to block.
-	case related && hasCommonText:
+	case related && text != nil && text.Included:
 		callers = nameUsers(found)
-		if len(callers.Users) == 0 {
+		if len(callers.Users) == 0 && !text.Minority {
 			return nil
 		}
 	case related:
@@ -59,7 +59,7 @@ func nameUsers(callers []*match) (s incident.Subject) {
 
 // addNextStep adds a hint to the problem of a search that found nobody.
 func (c *Service) addNextStep(p *api.Problem, op *state.Operator, id string) error {
-	if step := c.chooseStep(op, id, nil, false); step != nil {
+	if step := c.chooseStep(op, id, nil, nil); step != nil {
 		p.Hint, p.Action = step.Action.Command(), step.Action
 	}
 	return p

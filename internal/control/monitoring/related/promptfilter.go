@@ -50,7 +50,7 @@ func (c *Service) FindPrompt(cl *core.Call, q correct.PromptQuery) (correct.Foun
 	if err := read(cl); err != nil {
 		return p.found, err
 	}
-	if err := p.chooseFingerprint(); err != nil {
+	if err := p.chooseOnce(cl); err != nil {
 		return p.found, err
 	}
 	if !q.IsPreview || !p.mayCount {
@@ -243,13 +243,28 @@ func (p *promptFilter) chooseFingerprint() error {
 	return p.decideOnCommonText()
 }
 
-// decideOnCommonText includes common text if the operator has asked for it, and otherwise says what is left out.
-// Text that nearly all prompts of many users have is never included, because that would take the application down.
+// decideOnCommonText includes common text if a minority has sent it or the operator has asked for it, and otherwise says
+// what is left out. Text that nearly all prompts of most users have is never included, because that would take the application down.
 func (p *promptFilter) decideOnCommonText() error {
 	f := &p.found.Fingerprint
 	text := p.widespreadText
 	hasOwnText := f.Distinct != nil
-	if text == nil || !p.query.Common && (text.IsCoveredBy(f) || text.IsTemplate() && hasOwnText) {
+	if text == nil {
+		p.warnOfLimits()
+		return nil
+	}
+	view, err := p.examineSenders(text)
+	if err != nil {
+		return err
+	}
+	if p.query.Text != "" && !p.mayCount {
+		view = &api.CommonText{Share: view.Share, Minority: view.Minority}
+	}
+	if view.Minority {
+		p.includeMinorityText(view)
+		return nil
+	}
+	if !p.query.Common && (text.IsCoveredBy(f) || hasOwnText && (text.IsTemplate() || text.IsRare())) {
 		p.warnOfLimits()
 		return nil
 	}
@@ -257,12 +272,7 @@ func (p *promptFilter) decideOnCommonText() error {
 	if err != nil {
 		return err
 	}
-	view := text.view()
 	view.Suggested = areFew
-	if p.query.Text != "" && !p.mayCount {
-		view.Key = ""
-		view.Org = ""
-	}
 	says := "This text is " + view.DescribeShare()
 	result := "The filter matches only identical prompts."
 	if hasOwnText {
@@ -282,6 +292,23 @@ func (p *promptFilter) decideOnCommonText() error {
 		p.warn(api.WarningCommonText, says+", so it may be the application's own template. "+result)
 	}
 	return nil
+}
+
+// includeMinorityText makes the filter match common text that few of its application's users have sent.
+func (p *promptFilter) includeMinorityText(view *api.CommonText) {
+	view.Suggested = true
+	view.Included = true
+	p.found.Preview.Common = view
+	p.found.Fingerprint.Distinct = slices.Concat(p.widespreadText.Marks, p.found.Fingerprint.Distinct)
+	if p.widespreadText.IsRare() {
+		return
+	}
+	senders := "a minority of its users"
+	if view.Users > 0 {
+		senders = view.DescribeSenders()
+	}
+	p.warn("fingerprint", "This text is "+view.DescribeShare()+", but only "+senders+
+		" sent it, so the filter matches its variants. Check that it is not a new or rarely used feature of the application.")
 }
 
 // warnOfLimits warns if a filter without common text matches less or more than the operator would expect.
@@ -317,7 +344,6 @@ func (p *promptFilter) countMatches(marks []byte) (*api.PromptMatches, error) {
 	counter := p.newPromptSearch()
 	counter.whole = p.whole[:1]
 	counter.prompts = []order.Marks{{Key: p.whole[0].Key, Marks: marks}}
-	counter.countFrom = likeness.MinAgreeing
 	if err := counter.compare(); err != nil || len(counter.gateways) == 0 {
 		return nil, err
 	}

@@ -53,13 +53,12 @@ type search struct {
 	silent   []string // those of missing that have not answered at all
 	notes    []string
 
-	countFrom   int  // as in order.LikeAsk
-	fromCallers bool // whole has the latest prompts of some callers, and not those of named requests
+	usersOf     *order.CallerRef // as in order.LikeAsk
+	fromCallers bool             // whole has the latest prompts of some callers, and not those of named requests
 
-	hasCommonValues bool            // distinct differs from whole
-	commonOnly      int64           // callers left out because they share only common text
-	widespread      *api.CommonText // common text about which the operator can decide
-	template        *api.CommonText // text that nearly all prompts of the application have
+	commonOnly int64           // callers left out because they share only common text
+	widespread *api.CommonText // common text about which the operator can decide
+	template   *api.CommonText // text that nearly all prompts of the application have
 }
 
 func (c *Service) newSearch(ctx context.Context, q question, about subject) *search {
@@ -83,6 +82,7 @@ type match struct {
 	weight    float64
 
 	isUncounted bool // an older gateway knows a similar prompt, but has not counted them
+	isUndated   bool // the same for the time of that prompt
 }
 
 // add merges what one more gateway knows.
@@ -94,6 +94,9 @@ func (m *match) add(k *order.KnownCaller) {
 	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
 	m.CommonOnly = m.CommonOnly || k.CommonOnly
 	m.Similar += k.Similar
+	m.FirstSimilar = pickEarlier(m.FirstSimilar, k.FirstSimilar)
+	m.LastSimilar = timex.Later(m.LastSimilar, k.LastSimilar)
+	m.isUndated = m.isUndated || k.Places >= likeness.MinAgreeing && k.FirstSimilar.IsZero()
 	m.isUncounted = m.isUncounted || k.Places >= likeness.MinAgreeing && k.Similar == 0
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
 	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
@@ -240,7 +243,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 
 // compare finds the callers that have one of the traits, page by page.
 func (w *search) compare() error {
-	q := order.LikeAsk{Prompts: w.prompts, Whole: likeness.MarksOf(w.whole), Text: w.text, Since: w.since, Common: w.common, Except: w.about.block, CountFrom: w.countFrom}
+	q := order.LikeAsk{Prompts: w.prompts, Whole: likeness.MarksOf(w.whole), Text: w.text, Since: w.since, Common: w.common, Except: w.about.block, CountFrom: likeness.MinAgreeing, UsersOf: w.usersOf}
 	q.Traits = slicesx.Map(w.traits, func(t api.Shared) order.Trait { return t.Trait })
 	holders := make([]int, len(w.traits)) // gateways at which callers have the trait
 	for {
@@ -312,6 +315,11 @@ func (w *search) count(a *order.Likeness, holders []int) error {
 }
 
 func (w *search) comparesPrompts() bool { return w.text != "" || len(w.prompts) > 0 }
+
+// comparesOrdinaryPrompts reports whether the search started from whatever some callers have sent.
+func (w *search) comparesOrdinaryPrompts() bool {
+	return w.fromCallers && len(w.whole) > 0 && !w.whole[0].Flagged
+}
 
 // complete replaces the facts about some callers by those of all gateways, also of those where
 // they shared nothing, and adds what is in force against them.

@@ -33,9 +33,10 @@ type Service struct {
 	lists   *namedlist.Service
 	signals *signallog.Service
 
-	turns    chan struct{} // bounds the searches that run at once
-	searches searches
-	key      markKey
+	turns     chan struct{} // bounds the searches that run at once
+	searches  searches
+	previewed choices
+	key       markKey
 }
 
 // New returns the service.

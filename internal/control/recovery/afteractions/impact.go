@@ -27,6 +27,7 @@ func (g *gatherer) addImpact() {
 		g.Filings = filings.List(g.Now)
 		g.Times = filings.ListTimes()
 	}
+	g.Found = g.s.Book().ListFindings(&g.reader, g.incident.ID)
 	g.Hypotheses = g.incident.ListConfirmedHypotheses()
 }
 

@@ -135,7 +135,10 @@ func (f Finding) check() error {
 	return optional("source", f.Source, MaxName)
 }
 
-func (Finding) kind() string { return "incident.finding" }
+// TypeFinding is the type of the entry that saves a finding on an incident.
+const TypeFinding = "incident.finding"
+
+func (Finding) kind() string { return TypeFinding }
 
 func (f Finding) step(_ *Book, in *Incident, _ Meta) (func(), error) {
 	if err := f.check(); err != nil {

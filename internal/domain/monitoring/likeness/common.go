@@ -21,8 +21,20 @@ const (
 	looseContrast  = 3 // while the two groups are uncertain
 	strictContrast = 8
 
+	sparseShare    = 0.15 // text in fewer of the prompts than this is sparse
+	minSparseCount = 4    // prompts from which a text can be learned
+	minSparse      = 24   // values of one passage that sparse text must have for itself
+
 	templateShare = 0.9 // text in this share of an application's prompts is taken for its own
 )
+
+// MinUsers is the fewest users of an application among whom there can be a minority.
+const MinUsers = 10
+
+// IsMinority reports whether so few of an application's users have sent a text that it is not the application's template.
+func IsMinority(senders, users int64) bool {
+	return senders > 0 && users >= MinUsers && 2*senders <= users
+}
 
 // CommonText is the part of a prompt that many prompts of its application share.
 type CommonText struct {
@@ -30,10 +42,14 @@ type CommonText struct {
 	Share float64 // of the sampled prompts that have the text
 
 	prompts []passages // the sampled prompts that have the text
+	isRare  bool
 }
 
 // IsTemplate reports whether nearly all prompts of the application have the text.
 func (t *CommonText) IsTemplate() bool { return t.Share >= templateShare }
+
+// IsRare reports whether too few prompts have the text for it to be a template, whoever has sent them.
+func (t *CommonText) IsRare() bool { return t.isRare }
 
 // IsCoveredBy reports whether a filter with a fingerprint already matches nine in ten prompts that have the text.
 func (t *CommonText) IsCoveredBy(f *Fingerprint) bool {
@@ -70,7 +86,33 @@ func FindCommonText(marks []byte, sample []order.Prompt) *CommonText {
 		return nil
 	}
 	all := splitPrompts(sample)
-	text := keepValues(prompt, countValues(all).isCommon)
+	counts := countValues(all)
+	text := findInnermostLayer(prompt, all, counts)
+	if text == nil || text.IsTemplate() || len(text.prompts) < 2*minCommonCount {
+		return cmp.Or(findSparseText(prompt, all, counts), text)
+	}
+	return text
+}
+
+// findSparseText returns text that only a few of the prompts share, or nil. Near the threshold for common text, edits
+// leave some of its values common and others rare, so neither part alone can recognize its variants.
+func findSparseText(prompt passages, all []passages, counts *valueCounts) *CommonText {
+	isSparse := func(place int, v byte) bool { return counts.share(place, v) < sparseShare }
+	holders, others := partition(all, keepValues(prompt, isSparse), minResembling)
+	text := learnText(prompt, all, holders, others)
+	if text == nil || text.Share >= sparseShare {
+		return nil
+	}
+	// Prompts of one length divide a wrapper alike, which sets some of its values apart, but not a whole passage.
+	if !slices.ContainsFunc(Split(text.Marks), func(m mark.Mark) bool { return m.Filled() >= minSparse }) {
+		return nil
+	}
+	return text
+}
+
+// findInnermostLayer returns the layer of common text that the fewest prompts share, or nil.
+func findInnermostLayer(prompt passages, all []passages, counts *valueCounts) *CommonText {
+	text := keepValues(prompt, counts.isCommon)
 	holders, others := partition(all, text, minResembling)
 	if !isCommonCount(len(holders), len(all)) {
 		return nil
@@ -85,6 +127,11 @@ func FindCommonText(marks []byte, sample []order.Prompt) *CommonText {
 		holders = innerHolders
 		others = append(others, rest...)
 	}
+	return learnText(prompt, all, holders, others)
+}
+
+// learnText returns the text that sets some holders apart from the other prompts, or nil if there is too little of it.
+func learnText(prompt passages, all, holders, others []passages) *CommonText {
 	// Variants that differ much from this prompt are still among the others, where they hide the text's values. The
 	// passages of the holders find them.
 	for range 2 {
@@ -93,10 +140,15 @@ func FindCommonText(marks []byte, sample []order.Prompt) *CommonText {
 	}
 	chosen := chooseMarks(prompt, holders, others, strictContrast)
 	holders, _ = partition(all, chosen, MinAgreeing)
-	if !isCommonCount(len(holders), len(all)) || !hasDistinctPassage(chosen) {
+	if len(holders) < minSparseCount || !hasDistinctPassage(chosen) {
 		return nil
 	}
-	return &CommonText{Marks: Join(chosen), Share: float64(len(holders)) / float64(len(all)), prompts: holders}
+	return &CommonText{
+		Marks:   Join(chosen),
+		Share:   float64(len(holders)) / float64(len(all)),
+		prompts: holders,
+		isRare:  !isCommonCount(len(holders), len(all)),
+	}
 }
 
 // partition separates the prompts that share enough values with one of the marks from the others.
@@ -182,13 +234,17 @@ func findGap(prompts []passages, marks []mark.Mark) (gap int) {
 }
 
 // chooseMarks returns different passages of a prompt and of the holders of its common text. They keep only the values
-// that many holders have and the other prompts lack, so they hold nothing that a single user has written.
+// that many holders have and the other prompts lack, so they hold nothing from just one prompt.
 func chooseMarks(prompt passages, holders, others []passages, contrast float64) (chosen passages) {
 	inHolders := countValues(holders)
 	inOthers := countValues(others)
+	enough := int32(3)
+	if len(holders) < 2*minCommonCount { // Edits leave few values in three of so few prompts.
+		enough = 2
+	}
 	isOfText := func(place int, v byte) bool {
 		share := inHolders.share(place, v)
-		return inHolders.prompts[place][v] >= 3 && share >= 0.1 && contrast*inOthers.share(place, v) < share
+		return inHolders.prompts[place][v] >= enough && share >= 0.1 && contrast*inOthers.share(place, v) < share
 	}
 	candidates := keepValues(slices.Concat(prompt, slices.Concat(holders...)), isOfText)
 	for _, m := range candidates {

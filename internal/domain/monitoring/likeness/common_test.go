@@ -63,12 +63,14 @@ func (c campaign) play(r *rand.Rand, template string, ask func() string) (result
 
 func TestFindCommonText_TellsATemplateFromItsWrapper(t *testing.T) {
 	for name, c := range map[string]campaign{
-		"a quarter":               {share: 0.25, template: 80},
-		"most":                    {share: 0.6, template: 80},
-		"a quarter, wrapped":      {share: 0.25, template: 80, prefix: 40, suffix: 15},
-		"most, wrapped":           {share: 0.6, template: 80, prefix: 40, suffix: 15},
-		"a long wrapper":          {share: 0.25, template: 80, prefix: 300},
-		"several kinds of prompt": {share: 0.25, template: 80, prefix: 60, unwrapped: 0.5},
+		"at the threshold":          {share: 0.06, template: 80},
+		"at the threshold, wrapped": {share: 0.06, template: 80, prefix: 40, suffix: 15},
+		"a quarter":                 {share: 0.25, template: 80},
+		"most":                      {share: 0.6, template: 80},
+		"a quarter, wrapped":        {share: 0.25, template: 80, prefix: 40, suffix: 15},
+		"most, wrapped":             {share: 0.6, template: 80, prefix: 40, suffix: 15},
+		"a long wrapper":            {share: 0.25, template: 80, prefix: 300},
+		"several kinds of prompt":   {share: 0.25, template: 80, prefix: 60, unwrapped: 0.5},
 	} {
 		r := rand.New(rand.NewPCG(3, 3))
 		got := c.play(r, makeWords(r, c.template), func() string { return makeWords(r, 5+r.IntN(30)) })
@@ -95,5 +97,13 @@ func TestFindCommonText_WrapperAlone(t *testing.T) {
 	}
 	if FindCommonText(sample[0].Marks.Marks, sample[:MinSamples-1]) != nil {
 		t.Error("too few prompts made a text common")
+	}
+}
+
+func TestIsMinority(t *testing.T) {
+	for counts, want := range map[[2]int64]bool{{5, 10}: true, {6, 10}: false, {1, 9}: false, {0, 50}: false} {
+		if IsMinority(counts[0], counts[1]) != want {
+			t.Errorf("%d of %d users: want %v", counts[0], counts[1], want)
+		}
 	}
 }

@@ -31,6 +31,8 @@ func TestPeopleAreToldAboutCasesNotSignals(t *testing.T) {
 		}
 	}
 	d.told()
+	d.do("op-1", &incident.CaseFinding{Case: "t-1", Finding: incident.Finding{Kind: incident.FindingSearch}})
+	d.told() // A search acknowledges no page.
 	d.do("op-1", &incident.CaseAssessed{Case: "t-1", Text: "seen"})
 	over := d.told("page.over", "page.over", "page.over", "page.over", "page.over", "page.over")
 	if over[0].Key != first[0].Key {

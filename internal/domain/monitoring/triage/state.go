@@ -140,6 +140,7 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		cs.detectRecurrence(b, k, signal, true, m)
 		s.recordSignal(k, cs, signal, 0, false, m)
 	case *incident.SignalEnded:
+	case *incident.CaseFinding: // Loading a page can save a finding, so it acknowledges nothing.
 	case *incident.CaseOpened:
 		cs.addMovedSignals(b, e.Signals)
 		cs.level = Level(k.Severity)

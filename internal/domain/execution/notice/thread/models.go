@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -64,21 +65,22 @@ func (r *Restriction) HidesAllModels() bool {
 	return len(r.Scope.Models) > 0 && len(r.NamedModels())+len(r.Scope.Versions) == 0
 }
 
-// DescribeNames identifies the names that a message about the restrictions has. Readers can share a message only if
+// DescribeNames identifies the names and counts that a message about the restrictions has. Readers can share a message only if
 // it is the same for them.
 func DescribeNames(all []*Restriction) string {
 	lines := slicesx.Map(all, func(r *Restriction) string {
-		return strings.Join(slices.Concat([]string{r.ID, r.Params.Pin}, r.Scope.Models, r.Scope.Versions, r.Instead), "\x00")
+		return strings.Join(slices.Concat([]string{r.ID, r.Params.Pin, fmt.Sprint(r.counts)}, r.Scope.Models, r.Scope.Versions, r.Instead), "\x00")
 	})
 	return strings.Join(lines, "\n")
 }
 
-// Narrow returns restrictions with only the models that every reader may learn about.
+// Narrow returns restrictions with only the models and the counts that every reader may learn about.
 func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*Restriction {
 	outsiders := slicesx.Filter(readers, func(p Party) bool { return !s.ReadsAllModels(p.Audience) })
 	if len(outsiders) == 0 {
 		return all
 	}
+	org := findOnlyOrg(outsiders)
 	mentionsHidden := !slices.ContainsFunc(outsiders, func(p Party) bool { return !readsWholeExtent(p.Audience) })
 	return slicesx.Map(all, func(r *Restriction) *Restriction {
 		r = r.withAllNames()
@@ -86,7 +88,9 @@ func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*R
 		mayName := func(name string) bool {
 			return !slices.ContainsFunc(each, func(mayName func(string) bool) bool { return !mayName(name) })
 		}
-		return s.narrow(r, mayName, mentionsHidden)
+		r = s.narrow(r, mayName, mentionsHidden)
+		r.CountFor(org)
+		return r
 	})
 }
 

@@ -56,7 +56,7 @@ func (t telling) nameReturned() string {
 
 // describeActive returns the sentences about a restriction that has not ended.
 func (t telling) describeActive(audience string) string {
-	sentences := []string{"We have " + t.describeDeed() + ".", t.describeEffect()}
+	sentences := []string{"We have " + t.describeDeed() + ".", t.counts.affected, t.describeEffect()}
 	if t.back() >= correction.BackCapped {
 		sentences = []string{"We had " + t.describeDeed() + "."}
 	}

@@ -47,6 +47,9 @@ func (r *Restriction) isOfOneOrg() bool {
 
 // countUsers returns how many users of one customer the restrictions name, or 0 if that is not known.
 func countUsers(withTakenOut bool, all ...*Restriction) int {
+	if r := all[0]; len(all) == 1 && r.counts.users > 0 && len(r.Scope.Users)+len(r.Scope.Keys)+len(r.Params.Linked) == 0 {
+		return r.counts.users
+	}
 	if r := all[0]; len(all) == 1 && len(r.Scope.Users) == 0 && r.isOfOneOrg() {
 		return r.ListedUsers
 	}

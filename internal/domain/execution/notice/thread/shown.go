@@ -64,6 +64,9 @@ func digestFacts(all []*Restriction) string {
 		if r.versionWithheld { // Only then, so that the digests of earlier releases stay valid.
 			fmt.Fprintln(h, "version withheld")
 		}
+		if r.counts != (ownCounts{}) {
+			fmt.Fprintln(h, r.counts)
+		}
 	}
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }

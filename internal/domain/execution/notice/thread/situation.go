@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
@@ -60,6 +61,11 @@ type Restriction struct {
 	OneOrg   bool     // the API keys in its scope all belong to one org
 
 	ListedUsers int // how many users its only list has; 0: that is not known
+
+	// These hold the counts of all customers. Sentences use only the part that CountFor has put in counts.
+	UsersByOrg map[string]int64  // whose users its only list has; nil: that is not known
+	Undoes     *incident.Finding // the change that it rolls back, or nil
+	counts     ownCounts
 
 	Withdrawn bool     // a restoration has taken back access that it had given
 	Announce  []string // what its lift, or its restoration, says has changed

@@ -219,6 +219,9 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 		value = words.Plural(*n, "request") + " served after the first signal that the containment would have restricted"
 	}
 	exposure := figure("requests during the response", value, v.Exposure.Status, v.Exposure.Note)
+	if v.Exposure.Requests == nil && len(v.Found) > 0 {
+		return lines // The impact has the number of requests.
+	}
 	if v.Exposure.Requests != nil {
 		exposure += " This measures the response. For the whole incident, see Impact."
 	}

@@ -37,8 +37,14 @@ func ListCauses(findings *api.AfterActionFindings, hypotheses []string) []string
 
 func (f *Facts) describeAffected() []api.Sentence {
 	out := makeSentences(words.EndSentence(f.Review.Findings.Affected))
-	if len(out) == 0 {
-		out = sayUnknown("affected", "Who was harmed, and how many people, has not been recorded.")
+	if len(f.Found) > 0 { // Unless the harm is serious, these counts are enough.
+		out = append(out, makeSentences(slicesx.Map(f.Found, describeFinding)...)...)
+		if !incident.FloorOf(f.Harms).Worse(incident.Sev3) && len(f.Filings) == 0 {
+			return out
+		}
+	}
+	if f.Review.Findings.Affected == "" {
+		out = append(out, sayUnknown("affected", "Who was harmed, and how many people, has not been recorded.")...)
 	}
 	text := describeServed(f.Served)
 	if f.Served == nil && len(f.Orgs) > 0 {
@@ -123,6 +129,9 @@ func (f *Facts) describeStart() []api.Sentence {
 	switch {
 	case in.Detected.IsZero():
 		return nil
+	case !hasStart && !f.findFirstRequest().IsZero():
+		return makeSentences("The earliest request that we found was on " + formatMinute(f.findFirstRequest()) +
+			", and the incident was detected on " + formatMinute(in.Detected) + ".")
 	case !hasStart:
 		return sayUnknown("started_at", "The incident was detected on "+formatMinute(in.Detected)+", and its start is not known.")
 	}

@@ -28,6 +28,7 @@ func Make(f *Facts) *api.AfterAction {
 		Impact:         f.describeImpact(),
 		Causes:         ListCauses(&f.Review.Findings, f.Hypotheses),
 		Served:         f.Served,
+		Found:          f.Found,
 		Response:       f.describeResponse(),
 		Summary:        f.writeSummary(),
 		Durations:      f.measureDurations(),

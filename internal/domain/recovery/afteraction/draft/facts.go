@@ -34,6 +34,7 @@ type Facts struct {
 	Hypotheses  []string                    // Hypotheses lists the confirmed hypotheses about the cause.
 	Times       map[string]incident.TimeSet // Times has the incident's times that have a value.
 	Served      *api.Served                 // Served is nil if the requests were not counted.
+	Found       []incident.Finding          // Found says what a search found, and whom changes affected.
 
 	Measured measure.Incident
 	Limits   measure.Thresholds

@@ -66,6 +66,9 @@ func (f *Facts) describeImpact() []api.Sentence {
 		return makeSentences("No incident was opened, so no harm was recorded.", f.Review.Findings.Description, f.describeModels(), f.Review.Findings.Affected)
 	}
 	harms := DescribeHarms("This "+string(f.Severity)+" incident", f.Harms)
+	if len(f.Harms) == 0 && len(f.Found) > 0 {
+		harms = "This was a " + string(f.Severity) + " incident."
+	}
 	out := slices.Concat(f.describeEvent(), makeSentences(words.Join(" ", harms, f.describeModels())), f.describeAffected(),
 		f.describePeriod(), makeSentences(f.describeExposure()))
 	for _, filing := range f.Filings {
@@ -149,6 +152,9 @@ var kindNouns = map[correction.Kind]string{
 // NameCorrection names a correction by its kind and its models, such as "a stop on the model a". It names no caller.
 func NameCorrection(c *correction.Correction) string {
 	name := cmp.Or(kindNouns[c.Kind], "a correction")
+	if c.RollsBack != "" {
+		name = "a rollback"
+	}
 	if len(c.Scope.Models) > 0 {
 		name += " on " + nameSome("model", c.Scope.Models)
 	}
@@ -166,12 +172,8 @@ func (f *Facts) describeResponse() []api.Sentence {
 	if len(f.Corrections) == 0 {
 		return makeSentences("No correction was applied.", f.describeWhoWasTold())
 	}
-	var names []string
-	for i := range f.Corrections {
-		names = slicesx.AppendUnique(names, NameCorrection(&f.Corrections[i].Correction))
-	}
-	applied := "The response used " + words.Plural(int64(len(f.Corrections)), "correction") + ": " + words.AndFew(names, maxOnFirstPage) + "."
-	return makeSentences(words.Join(" ", applied, f.describeFirstCorrection()), f.describeDoubtful(), f.describeEvals(), f.describeRestrictedPeriod(),
+	return makeSentences(words.Join(" ", f.describeApplied(), f.describeFirstCorrection(), f.describeMainTimes()),
+		f.describeDoubtful(), f.describeEvals(), f.describeRestrictedPeriod(),
 		f.describeEarlyLifts(), f.describeWhoWasTold())
 }
 

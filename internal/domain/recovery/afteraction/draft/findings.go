@@ -1,0 +1,102 @@
+package draft
+
+import (
+	"cmp"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// describeFinding says what a search found or whom a change affected, and which customers the requests came from.
+func describeFinding(x incident.Finding) string {
+	text := x.Describe()
+	if x.Kind == incident.FindingSearch {
+		text = "We searched for related callers. " + text
+	}
+	shares := slicesx.Map(x.Customers[:min(len(x.Customers), maxOnFirstPage)], func(c incident.CustomerCounts) string {
+		return c.Org + " (" + words.Plural(c.Requests, "request") + ")"
+	})
+	switch {
+	case len(shares) == 0:
+		return text
+	case x.Orgs > int64(len(shares)):
+		return text + " The most came from " + words.And(shares) + "."
+	}
+	return text + " They came from " + words.And(shares) + "."
+}
+
+// findFirstRequest returns the time of the earliest request in the findings, or the zero time.
+func (f *Facts) findFirstRequest() (first time.Time) {
+	for _, x := range f.Found {
+		if !x.First.IsZero() && (first.IsZero() || x.First.Before(first)) {
+			first = x.First
+		}
+	}
+	return first
+}
+
+// describeApplied says which corrections were applied, such as "We blocked 11 users and the prompt."
+func (f *Facts) describeApplied() string {
+	var blocked, others []string
+	var prompts int64
+	for i := range f.Corrections {
+		c := &f.Corrections[i]
+		switch users := c.countBlockedUsers(); {
+		case users > 0: // Blocks can overlap, so their users are not added up.
+			blocked = append(blocked, words.Plural(users, "user"))
+		case c.Mode != correction.Shadow && c.Params.Filter.UsesFingerprint() && c.Params.Filter.Action == "block":
+			prompts++
+		default:
+			others = append(others, NameCorrection(&c.Correction))
+		}
+	}
+	if len(blocked) > 1 {
+		blocked = []string{words.Plural(int64(len(blocked)), "group") + " of users (" + words.AndFew(blocked, maxOnFirstPage) + ")"}
+	}
+	if prompts == 1 {
+		blocked = append(blocked, "the prompt")
+	} else if prompts > 1 {
+		blocked = append(blocked, "prompts with "+words.Plural(prompts, "filter"))
+	}
+	names := words.AndFew(slicesx.AppendUnique([]string(nil), others...), maxOnFirstPage)
+	switch {
+	case len(blocked) == 0:
+		return "The response used " + words.Plural(int64(len(others)), "correction") + ": " + names + "."
+	case len(others) == 0:
+		return "We blocked " + words.And(blocked) + "."
+	}
+	return "We blocked " + words.And(blocked) + ". The response also used " + names + "."
+}
+
+// countBlockedUsers returns how many users a correction blocks, or 0 if it does something else or that is not known.
+func (c *Correction) countBlockedUsers() int64 {
+	switch {
+	case c.Action() != correction.ActionBlock || c.Mode == correction.Shadow || c.Except != nil || c.Share > 0:
+		return 0
+	case c.Scope.HasOnly(correction.DimUsers | correction.DimOrgs):
+		return int64(len(c.Scope.Users))
+	case c.Scope.HasOnly(correction.DimLists|correction.DimOrgs) && c.ListSize.Dimension == "users":
+		return cmp.Or(c.ListSize.InScope, c.ListSize.Entries)
+	}
+	return 0
+}
+
+// describeMainTimes says how long it took to contain and to resolve the incident, as far as that has happened.
+func (f *Facts) describeMainTimes() string {
+	detected := f.Measured.Detected
+	var times []string
+	add := func(verb string, at time.Time) {
+		if !detected.IsZero() && !at.Before(detected.Truncate(time.Second)) { // An incident's times are cut to seconds.
+			times = append(times, SpellDuration(at.Sub(detected))+" to "+verb)
+		}
+	}
+	add("contain", f.Measured.Contained)
+	add("resolve", f.Ended)
+	if len(times) == 0 {
+		return ""
+	}
+	return "From its detection, the incident took " + words.And(times) + "."
+}
