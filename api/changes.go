@@ -24,6 +24,7 @@ type RecentChanges struct {
 
 // RecentChange is one change that may explain why traffic or responses are different.
 type RecentChange struct {
+	ID         string    `json:"id,omitempty"` // such as ch-41
 	At         time.Time `json:"at"`
 	Kind       string    `json:"kind"`                 // deployment, prompt (also for tool definitions), version, configuration, failover, outage, correction, plan, list or key
 	Says       string    `json:"says"`                 // the description
@@ -31,6 +32,44 @@ type RecentChange struct {
 	Correction string    `json:"correction,omitempty"` // ID of the correction that changed
 	URL        string    `json:"url,omitempty"`        // a page with the details of a deployment
 	By         string    `json:"by,omitempty"`         // who made the change; missing if Andon made or detected it
+
+	Undoes   string `json:"undoes,omitempty"`   // ID of the change that this one reverses
+	Rollback string `json:"rollback,omitempty"` // ID of an active correction that rolls this change back
+	KeysLeft int    `json:"keys_left,omitzero"` // with rollback: how many of the API keys that made the change no rollback covers
+	GoneBack bool   `json:"gone_back,omitzero"` // the application or the provider has returned to the earlier prompt or version by itself
+}
+
+// ChangeDetail is a change, with who got it.
+type ChangeDetail struct {
+	RecentChange
+	Keys           []string     `json:"keys,omitempty"`             // the API keys whose system prompt changed
+	Models         []string     `json:"models,omitempty"`           // the models on which the change was seen
+	From           string       `json:"from,omitempty"`             // the earlier model version
+	To             string       `json:"to,omitempty"`               // the new model version
+	Affected       *ChangeReach `json:"affected,omitzero"`          // only for a changed prompt or version
+	CannotRollBack string       `json:"cannot_roll_back,omitempty"` // why Andon cannot undo the change
+}
+
+// ChangeReach counts the recorded requests that a model answered under a changed prompt or version.
+type ChangeReach struct {
+	Requests   int64           `json:"requests"`             // without those that a rollback repaired
+	Users      int64           `json:"users"`                // different end users
+	Customers  int64           `json:"customers"`            // different organizations
+	First      time.Time       `json:"first,omitzero"`       // when the first of the requests began
+	Last       time.Time       `json:"last,omitzero"`        // when the last one ended
+	UpperBound bool            `json:"upper_bound,omitzero"` // some of the requests may not have got the change
+	Truncated  bool            `json:"truncated,omitzero"`   // there are more users or customers than could be counted
+	Orgs       []AffectedOrg   `json:"orgs"`                 // the most requests first
+	Models     []string        `json:"models"`               // the models that answered
+	Lost       int64           `json:"lost,omitzero"`        // number of requests that gateways could not record, since their start
+	Missing    []MissingRecord `json:"missing"`              // what the counts lack
+}
+
+// AffectedOrg is one organization's part of a ChangeReach.
+type AffectedOrg struct {
+	Org      string `json:"org"`      // empty for callers without an organization
+	Requests int64  `json:"requests"` // number of requests
+	Users    int64  `json:"users"`    // different end users
 }
 
 // NewChange describes a deployment, or another change outside Andon.

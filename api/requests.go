@@ -18,6 +18,8 @@ type RequestList struct {
 	Lost        int64                   `json:"lost,omitempty"` // number of requests that gateways could not record, since their start
 	Missing     []MissingRecord         `json:"missing"`        // what the answer lacks
 	Like        *Likeness               `json:"like,omitempty"` // only of a search for related callers, which lists callers by how close they are, and no requests
+
+	UpperBound bool `json:"upper_bound,omitzero"` // with the filter change: some of the requests may not have got the change
 }
 
 // HeaderMissing is a response header of an export. Each value is a MissingRecord as JSON.

@@ -223,6 +223,8 @@ type Decision struct {
 	Tools           []CalledTool `json:"tools,omitempty"`
 	ToolsIncomplete bool         `json:"tools_incomplete,omitzero"`
 	Hook            string       `json:"hook,omitempty"`
+	ServedVersion   string       `json:"served_version,omitempty"`
+	SystemPrompt    string       `json:"system_prompt,omitempty"`
 }
 
 // Pseudonym returns the user of a Decision or a recorded request as scopes and signals write it,

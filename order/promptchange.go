@@ -22,4 +22,7 @@ type PromptChange struct {
 
 	Tools     map[string]string `json:"tools,omitempty"`     // by name: added, removed or changed
 	MoreTools int               `json:"more_tools,omitzero"` // how many did not fit into Tools
+
+	Edit   PromptEdit   `json:"edit,omitzero"` // older gateways do not send it
+	Hashes PromptHashes `json:"hashes,omitzero"`
 }

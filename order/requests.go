@@ -51,6 +51,9 @@ type RecordedRequest struct {
 
 	ProviderID string `json:"provider_id,omitempty"` // the provider's ID of the response
 
+	ServedVersion string `json:"served_version,omitempty"` // the model that the provider named in its response
+	SystemPrompt  string `json:"system_prompt,omitempty"`  // a keyed hash of the system prompt, as the application sent it
+
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 
 	Session         string       `json:"session,omitempty"`         // the agent session that it belongs to
@@ -108,9 +111,21 @@ type RequestsAsk struct {
 
 	Scripts *ScriptsAsk `json:"scripts,omitempty"` // replaces the rest of the question; older gateways ignore it
 
+	Version string        `json:"version,omitempty"` // the configured or the served version; older gateways ignore it
+	Change  *ChangeFilter `json:"change,omitzero"`   // older gateways ignore it
+	Prompts *PromptsAsk   `json:"prompts,omitzero"`  // replaces the rest of the question; older gateways ignore it
+
 	// Export asks the gateways that it names for a page of all their records, including those on
 	// disk, in the order in which they were recorded. Older gateways ignore it.
 	Export map[string]ExportPlace `json:"export,omitempty"`
+}
+
+// Start returns the time from which a complete answer needs records; zero if the question has no start.
+func (q *RequestsAsk) Start() time.Time {
+	if q.Change != nil && q.Change.Began.After(q.Since) {
+		return q.Change.Began
+	}
+	return q.Since
 }
 
 // ExportPlace is where an export continues in a gateway's records. The zero value is the beginning.
@@ -160,6 +175,9 @@ type Requests struct {
 	Report *Report `json:"report,omitempty"` // from the gateway that RequestsAsk.Report names
 
 	Scripts *Scripts `json:"scripts,omitempty"` // if they were asked for
+
+	Change  *ChangeCounts `json:"change,omitzero"`  // if the gateway has applied a filter for a change or a version
+	Prompts *Prompts      `json:"prompts,omitzero"` // if they were asked for, and the gateway compares system prompts
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

@@ -50,6 +50,10 @@ func TestChanges_DeploymentsBesideCorrectionsAndTraffic(t *testing.T) {
 		`{"says":"a","url":"javascript:a"}`: "https", `{"says":"a","model":"sim-lage"}`: "sim-lage"} {
 		in.refuses("POST", "/changes", body, want)
 	}
+	for _, id := range []string{"ch-0", "ch-99999", "nothing"} {
+		in.refuses("GET", "/changes/"+id, "", "There is no change")
+		in.refuses("GET", "/requests?change="+id, "", "There is no change")
+	}
 	in.refuses("GET", "/changes?since=soon", "", "not a valid time")
 	if c := in.expectChanges("", "deployment deployment correction"); c[0].By != "ci" || c[1].By == "" || c[2].Correction != "c-1" || c[2].Model != "sim-large" {
 		t.Errorf("%+v", c)
@@ -76,6 +80,10 @@ func TestChanges_HideNeedToKnow(t *testing.T) {
 	in.printed("lift", "c-1", "--reason", "espionage ended")
 	in.says(in.printed("changes"), "espionage")
 	in.colleague("oncall-1", "responder").opens("/changes").reads("c-1").misses("suspect").misses("espionage")
+	outsider := in.colleague("oncall-2", "responder")
+	for _, c := range in.expectChanges("", "correction correction") {
+		outsider.opens("/changes/" + c.ID).reads("c-1").misses("suspect").misses("espionage")
+	}
 }
 
 func TestChanges_ConfigurationAndVersions(t *testing.T) {
@@ -86,6 +94,10 @@ func TestChanges_ConfigurationAndVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitText("/changes", "from version v1 to v2")
-	s.expectChanges("", "version configuration")
+	id := s.expectChanges("", "version configuration")[0].ID
+	s.awaitText("/overview", "andon changes show "+id)
+	s.says(s.printed("changes", "show", id), "0 requests", "andon rollback "+id, "andon requests --change "+id)
+	s.colleague("oncall-1", "responder").opens("/changes/"+id).reads("Earlier version", "Roll back").
+		follows("View affected requests").reads("Requests that got change")
 	s.expectChanges("?model=tiny", "configuration")
 }

@@ -122,6 +122,8 @@ func linkToAction(a *api.Action) string {
 		return addQuery("/changes/"+url.PathEscape(operands[0])+"/rollback", named)
 	case a.Is(words.Lift):
 		return kinds.Correction.Link(a.ID) + "/lift"
+	case a.Is(words.ShowChange):
+		return kinds.Change.Link(a.ID)
 	case a.Is(words.ShowRestoration):
 		return kinds.Restoration.Link(a.ID)
 	}

@@ -33,6 +33,7 @@ var attentionKinds = []attentionKind{
 	{"actuator", "server", "actuator problem", "/actuators", nil},
 	{"source", "server", "failing usage source", "/sources", nil},
 	{"failover", "change", "model failover", "/models", linkToModel},
+	{"change", "change", "recent change", "/changes", kinds.Change.Link},
 	{"restored", "undo", "recovered change", "", nil},
 	{"hold", "pause", "held request", "/holds", nil},
 	{"approval", "approve", "approval request", "/approvals", kinds.Approval.Link},
@@ -110,7 +111,7 @@ func (t item) Recommendation() *nextStep {
 		return nil
 	}
 	next := &nextStep{Button: triage.LabelAction(t.Step.Action), Path: t.Place}
-	if t.Step.Action != nil && listPages[t.Step.Action.Verb] != "" {
+	if t.Step.Action != nil && (listPages[t.Step.Action.Verb] != "" || t.Step.Action.Is(words.ShowChange)) {
 		next.Path = cmp.Or(linkToAction(t.Step.Action), t.Place)
 	}
 	return next

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -15,6 +16,7 @@ import (
 func recentChangeRoutes() []route {
 	return []route{
 		{"GET /changes", (*visit).recentChanges},
+		{"GET /changes/{id}", (*visit).recentChange},
 	}
 }
 
@@ -72,4 +74,53 @@ func (v *visit) recentChanges() error {
 		d.Card.Chart.setMarkers(markers)
 	}
 	return v.show("changes", "changes", "Changes", d)
+}
+
+const customersPerChange = 50
+
+type recentChangeData struct {
+	api.ChangeDetail
+	Title, Status, Reach  string
+	UpperBoundNote        string
+	Customers             []api.AffectedOrg
+	OffersRollback        bool
+	RequestsLink, Command string
+}
+
+var changeTitles = map[string]string{
+	api.ChangePrompt:     "Changed prompt",
+	api.ChangeVersion:    "New model version",
+	api.ChangeDeployment: "Deployment",
+}
+
+// recentChange shows a change, and who got it.
+func (v *visit) recentChange() error {
+	detail, err := fetch(v, ops.Call(ops.GetChange, v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	d := &recentChangeData{
+		ChangeDetail:   detail,
+		Title:          cmp.Or(changeTitles[detail.Kind], "Change "+detail.ID),
+		Status:         change.DescribeStatus(detail.RecentChange),
+		UpperBoundNote: change.UpperBoundNote,
+		OffersRollback: change.OffersRollback(&detail),
+		RequestsLink:   requestFilter{Since: detail.At.UTC().Format(time.RFC3339)}.link(),
+		Command:        words.Command("changes", "show", detail.ID),
+	}
+	if reach := detail.Affected; reach != nil {
+		d.Reach = change.DescribeReach(reach)
+		d.Customers = reach.Orgs[:min(len(reach.Orgs), customersPerChange)]
+		d.RequestsLink = requestFilter{Change: detail.ID}.link()
+	}
+	return v.show("recentchange", "changes", d.Title, d)
+}
+
+// findStartOfChange returns a start of the period that includes all requests of a change, or "" if it has none.
+func (v *visit) findStartOfChange(id string) string {
+	detail, err := fetch(v, ops.Call(ops.GetChange, id))
+	if err != nil || detail.Affected == nil || detail.Affected.First.IsZero() { // The list reports an unknown change.
+		return ""
+	}
+	return detail.Affected.First.UTC().Format(time.RFC3339)
 }

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -43,6 +44,7 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 // requestFilter is what the page's address asks for.
 type requestFilter struct {
 	Model, Org, Who, Outcome, Correction, Trace, Since, Until, After string
+	Change, Version                                                  string
 	Chart                                                            string // the selected summary figure
 }
 
@@ -69,7 +71,8 @@ func (f requestFilter) link(changes ...string) string {
 // Given returns the parameters that are set, by name.
 func (f requestFilter) Given() map[string]string {
 	given := map[string]string{}
-	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
+	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction,
+		"change": f.Change, "version": f.Version, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
 		if value != "" {
 			given[name] = value
 		}
@@ -131,9 +134,12 @@ func (v *visit) requests() error {
 	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
 	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
-		After: value("after"), Chart: value("chart")}}
+		After: value("after"), Chart: value("chart"), Change: value("change"), Version: value("version")}}
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
+	}
+	if d.Change != "" && value("since") == "" && v.r.PathValue("id") == "" {
+		return v.goTo(d.link("since", cmp.Or(v.findStartOfChange(d.Change), d.Since)))
 	}
 	if isID(kinds.APIKey, d.Who) {
 		d.APIKey, _ = fetchPointer(v, ops.Call(ops.GetKey, d.Who)) // A proxy can name keys that Andon has not issued.
@@ -305,6 +311,9 @@ func (d *requestsData) CloseLink() string {
 // Latency formats a duration in milliseconds.
 func (d *requestsData) Latency(ms int64) string { return abbreviateLatency(float64(max(ms, 1))) }
 
+// UpperBoundNote explains why the list of a change is not exact.
+func (d *requestsData) UpperBoundNote() string { return change.UpperBoundNote }
+
 // Outcomes returns the choices of the outcome filter.
 func (d *requestsData) Outcomes() []requestOutcome { return requestOutcomes }
 
@@ -321,7 +330,8 @@ func (d *requestsData) Command() string {
 	if d.Who != "" {
 		args = append(args, words.Bare("user", d.Who))
 	}
-	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--trace", d.Trace}, {"--since", d.Since}, {"--until", d.Until}} {
+	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction},
+		{"--change", d.Change}, {"--version", d.Version}, {"--trace", d.Trace}, {"--since", d.Since}, {"--until", d.Until}} {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
 		}

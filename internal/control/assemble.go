@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
@@ -79,6 +80,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.fleet.FindHolds = c.holds.ListOfRequest
 	c.correct = correct.New(k, c.callers, c.fleet, c.holds, c.namedlist, c.preview)
 	c.correct.WarnOfEarlierSpend = c.traffic.WarnOfEarlierSpend
+	c.changes = changes.New(k, c.fleet, c.signals, c.traffic)
 	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
 	c.correct.FindPrompt = c.related.FindPrompt
 	c.actuators = actuators.New(k, c.correct, c.fleet)

@@ -7,7 +7,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
-	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
@@ -43,7 +42,7 @@ func (c *Control) allModules() []core.Module {
 		c.sources.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
-		changes.New(c.Core, c.fleet, c.signals).Module(),
+		c.changes.Module(),
 		c.peers.Module(),
 		c.appeals.Module(),
 		legalOrders.Module(),

@@ -37,6 +37,7 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
@@ -83,6 +84,7 @@ type Control struct {
 	transcripts  *transcripts.Service
 	fleet        *fleet.Service
 	traffic      *traffic.Service
+	changes      *changes.Service
 	monitors     *monitors.Service
 	savedCounts  *savedcounts.Service
 	sessions     *sessions.Service

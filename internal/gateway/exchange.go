@@ -95,7 +95,8 @@ type exchange struct {
 	received time.Duration // from the start of the request until the end of its body
 	outcome  outcome
 
-	providerID []byte // of the response; empty until it is known
+	providerID   []byte // of the response, with the model that it names; empty until it is known
+	systemPrompt order.PromptHash
 
 	tools     *calledtools.Capture // the response from its first tool call on; nil: it has none
 	recording *recording           // nil: its text is not recorded

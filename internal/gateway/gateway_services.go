@@ -58,7 +58,6 @@ func (g *Gateway) openServices() error {
 	}
 	g.blocked = g.newBlockedPrompts()
 	g.compiler = ruleset.Compiler{Observes: cfg.Observes(), Pseudonyms: g.pseudo, Blocked: g.blocked, Log: g.log}
-	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	g.acknowledgements = acknowledge.Service{Name: cfg.Name, Bus: cfg.Bus, Log: g.log}
 	if cfg.Identity.Mode == "header" && cfg.Bus != nil {
 		g.linked = &linked.Reporter{Name: cfg.Name, Bus: cfg.Bus, Pseudonyms: g.pseudo, Log: g.log}
@@ -116,9 +115,10 @@ func (g *Gateway) openAgent() error {
 // startRecord sets up the pseudonyms and the recording of calls.
 func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
+	g.promptChanges = sysprompt.NewDetector(g.cfg.SystemPrompts, g.pseudo.Key())
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff}, g.pseudo)
+			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff, ClassifyPrompts: g.promptChanges.Classify}, g.pseudo)
 		g.traits = g.newTraits()
 	}
 }
@@ -290,6 +290,7 @@ func (g *Gateway) newResponder() *questions.Responder {
 		Name:      g.cfg.Name,
 		Mode:      g.cfg.Mode,
 		Decisions: g.decisions,
+		Prompts:   g.promptChanges,
 		Recorder:  g.recorder,
 		Traits:    g.traits,
 		Blocked:   g.blocked,

@@ -203,6 +203,6 @@ func (x *exchange) replaceBody(body []byte) error {
 // samplePrompt offers a request, as the application sent it, to the detection of changed prompts.
 func (x *exchange) samplePrompt(c *call, m *catalog.Model) {
 	if x.rt.Op == wire.OpGenerate && !m.IsAccount && !c.caller.IsSigned {
-		x.g.promptChanges.Offer(sysprompt.Source{Model: m.Name, Key: c.caller.Key, API: x.rt.API}, x.body, &x.env)
+		x.systemPrompt = x.g.promptChanges.Offer(sysprompt.Source{Model: m.Name, Key: c.caller.Key, API: x.rt.API}, x.body, &x.env, c.began)
 	}
 }

@@ -15,17 +15,24 @@ func (g *Gateway) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
 }
 
-// noteProviderID looks for the provider's ID in a response, or in a part of one.
+// lacksProviderID reports whether the record still needs the provider's ID. The model's name may be known already.
+func (x *exchange) lacksProviderID() bool {
+	return (len(x.providerID) == 0 || x.providerID[0] == 0) && x.g.recorder != nil
+}
+
+// noteProviderID looks for the provider's ID and the model's name in a response, or in a part of one.
 func (x *exchange) noteProviderID(data []byte) {
-	if len(x.providerID) == 0 && x.g.recorder != nil && x.generates() {
-		x.providerID = wire.AppendResponseID(x.providerID, x.rt, data)
+	if x.lacksProviderID() && x.generates() {
+		if found := wire.AppendResponseID(x.providerID[:0], x.rt, data); len(found) > 0 {
+			x.providerID = found
+		}
 	}
 }
 
 // noteProviderID looks for the provider's ID in the first events of a stream.
 func (r *relay) noteProviderID(event []byte) {
 	const firstEvents = 32 // Pings may come before the ID.
-	if x := r.x; len(x.providerID) == 0 && x.g.recorder != nil && x.tally.events < firstEvents {
+	if x := r.x; x.lacksProviderID() && x.tally.events < firstEvents {
 		if data, ok := r.framer.Data(event, x.scratch[:0]); ok {
 			x.noteProviderID(data)
 		}
@@ -59,6 +66,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		Basis: x.tariff(nil).Basis, Billing: record.NewBilling(&used, x.tariff(c.model).Asked), ProviderID: record.NewProviderID(x.providerID),
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens, Channel: record.PackChannel(c.channel())}
 	r.Form = record.FindForm(&x.rt, c.req.Features, x.env.StrictTools)
+	r.SystemPrompt = x.systemPrompt
 	r.Session = cmp.Or(x.sessions.recorded, x.sessions.own)
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()

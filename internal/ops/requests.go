@@ -28,6 +28,8 @@ var (
 	requestWhoFilter        = text("who", "an API key, an end user (pseudonym or name) or a request ID to filter by. A lookup by name is recorded in the audit log", 10_000)
 	requestOutcomeFilter    = query("outcome", "only requests with this outcome; not_served means refused, interrupted or failed", append(slices.Clone(order.Outcomes), NotServed)...)
 	requestCorrectionFilter = query("correction", "only requests that this correction affected, or would have affected in shadow mode")
+	requestChangeFilter     = query("change", "only requests that a model answered under this change of a system prompt or a version")
+	requestVersionFilter    = text("version", "only requests with this version or served_version", 512)
 	requestTraceIDFilter    = query("trace_id", "only requests in this distributed trace: 32 hexadecimal digits, or a traceparent header value")
 	requestSince            = query("since", "only requests that ended at or after this time, such as 2026-11-20T12:00:00Z")
 	requestMaxAge           = number("max_age", "maximum age in seconds of a cached result; by default, gateways are queried for every request", 1, MaxCachedSeconds)
@@ -93,6 +95,8 @@ var ListRequests = declare[None, api.RequestList](Spec{
 		requestWhoFilter,
 		requestOutcomeFilter,
 		requestCorrectionFilter,
+		requestChangeFilter,
+		requestVersionFilter,
 		requestTraceIDFilter,
 		requestSince,
 		flag("brief", "if true, omits the summary of callers unless who is set"),
@@ -123,6 +127,8 @@ var GetUsage = declare[None, api.Usage](Spec{
 		requestWhoFilter,
 		requestOutcomeFilter,
 		requestCorrectionFilter,
+		requestChangeFilter,
+		requestVersionFilter,
 		requestTraceIDFilter,
 		requestSince,
 		requestUntil,

@@ -10,41 +10,75 @@ import (
 // MaxResponseID is the length of the longest response ID that is recorded.
 const MaxResponseID = 512
 
-// AppendResponseID appends the provider's ID from a response, or from the data of one of its
-// events. It reads no further than the ID, which is normally the first member.
+// maxResponseModel limits the name of the model in a response.
+const maxResponseModel = 256
+
+// AppendResponseID appends the provider's ID from a response, or from the data of one of its events. If the response
+// names its model, a zero byte and that name follow. It reads no further than these two, which are normally among the
+// first members.
 func AppendResponseID(to []byte, rt Route, data []byte) []byte {
-	last := rt.ModelPath != Region{} && !rt.Frames && !strings.Contains(rt.API, "anthropic") // Gemini puts it at the end, so data may be only the end.
+	var room [maxResponseModel]byte
+	model := room[:0]
+	last := rt.ModelPath != Region{} && !rt.Frames && !strings.Contains(rt.API, "anthropic") // Gemini puts them at the end, so data may be only the end.
 	if last {
-		const name = `"responseId":`
-		at := bytes.LastIndex(data, []byte(name))
-		if at < 0 {
-			return to
-		}
-		data = data[at+len(name):]
+		to = appendLastMember(to, data, `"responseId":`, MaxResponseID)
+		model = appendLastMember(model, data, `"modelVersion":`, maxResponseModel)
+	} else {
+		s := scan.New(data)
+		to, model = appendIDAndModel(to, model, s)
+		s.Free()
 	}
-	s := scan.New(data)
+	if len(model) == 0 {
+		return to
+	}
+	return append(append(to, 0), model...)
+}
+
+// SplitResponseID returns the two parts that AppendResponseID has appended.
+func SplitResponseID(both []byte) (id, model []byte) {
+	if i := bytes.IndexByte(both, 0); i >= 0 {
+		return both[:i], both[i+1:]
+	}
+	return both, nil
+}
+
+func appendLastMember(to, data []byte, name string, limit int) []byte {
+	at := bytes.LastIndex(data, []byte(name))
+	if at < 0 {
+		return to
+	}
+	s := scan.New(data[at+len(name):])
 	defer s.Free()
-	if last || seekID(s) {
-		if id := s.Word(); len(id) <= MaxResponseID {
-			return append(to, id...)
-		}
+	return appendShortWord(to, s, limit)
+}
+
+func appendShortWord(to []byte, s *scan.Scanner, limit int) []byte {
+	if word := s.Word(); len(word) <= limit && strings.IndexByte(word, 0) < 0 {
+		return append(to, word...)
 	}
 	return to
 }
 
-// seekID moves to the ID of an object, or of the response that an event wraps.
-func seekID(s *scan.Scanner) bool {
-	if !s.Object() {
-		return false
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		switch string(name) {
-		case "id":
-			return true
-		case "response", "message", "interaction":
-			return seekID(s)
+// appendIDAndModel reads an object, or the response that an event wraps.
+func appendIDAndModel(id, model []byte, s *scan.Scanner) ([]byte, []byte) {
+	var hasID, hasModel bool
+	isObject := s.Object()
+	for isObject && !(hasID && hasModel) {
+		name, ok := s.Member()
+		switch {
+		case !ok:
+			return id, model
+		case !hasID && string(name) == "id":
+			id = appendShortWord(id, s, MaxResponseID)
+			hasID = true
+		case !hasModel && string(name) == "model":
+			model = appendShortWord(model, s, maxResponseModel)
+			hasModel = true
+		case !hasID && (string(name) == "response" || string(name) == "message" || string(name) == "interaction"):
+			isObject = s.Object()
+		default:
+			s.Skip()
 		}
-		s.Skip()
 	}
-	return false
+	return id, model
 }

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,7 @@ changes to system prompts, tools, model versions, gateway settings, corrections,
 	cmd.Flags().StringVar(&model, "model", "", "show only the traffic of this model, and changes that can affect it")
 	list := &cobra.Command{Use: "list", Short: "List recent changes", Args: term.NoneBelow, RunE: cmd.RunE}
 	list.Flags().AddFlagSet(cmd.Flags())
-	cmd.AddCommand(list, c.createChangeCmd())
+	cmd.AddCommand(list, c.showChangeCmd(), c.createChangeCmd())
 	term.MarkNoun(cmd, nil)
 	return cmd
 }
@@ -45,6 +46,12 @@ func (c *command) listChanges(cmd *cobra.Command, since, model string) error {
 		}
 		if list.Truncated {
 			c.PrintWarning("This period has too many records, so earlier changes may be missing.")
+		}
+		for _, v := range slices.Backward(list.Changes) {
+			if v.ID != "" && (v.Kind == api.ChangePrompt || v.Kind == api.ChangeVersion) {
+				c.PrintNext(words.ShowChange.On(v.ID))
+				break
+			}
 		}
 		return nil
 	})
@@ -80,16 +87,16 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 	if err == nil && t.Since.Before(start) {
 		changes = append([]api.RecentChange{{At: t.Since, Says: "(before these changes)"}}, changes...)
 	}
-	rows := [][]string{{"TIME (UTC)", "SERVED", "REFUSED", "FAILED", "KIND", "BY", "CHANGE"}}
+	rows := [][]string{{"ID", "TIME (UTC)", "SERVED", "REFUSED", "FAILED", "KIND", "BY", "CHANGE"}}
 	for i, v := range changes {
 		until := t.Until
 		if i+1 < len(changes) {
 			until = changes[i+1].At
 		}
-		rows = append(rows, []string{v.At.UTC().Format(time.DateTime),
+		rows = append(rows, []string{term.Dash(v.ID), v.At.UTC().Format(time.DateTime),
 			countBetween(&t, v.At, until, order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback, order.OutcomeClientGone),
 			countBetween(&t, v.At, until, order.OutcomeRefused, order.OutcomeCut), countBetween(&t, v.At, until, order.OutcomeFailed),
-			term.Dash(v.Kind), term.Dash(c.Cut(v.By, 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL)})
+			term.Dash(v.Kind), term.Dash(c.Cut(v.By, 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL, describeUndoing(v))})
 	}
 	term.Table(c.Stdout, rows)
 	if err != nil {
@@ -98,6 +105,18 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 	}
 	c.Printf("\nEach row counts the requests until the next change, with times rounded down to %s.\n", words.Span(time.Duration(t.Slot)*time.Second))
 	c.printMissing(t.Missing, t.Lost)
+}
+
+func describeUndoing(v api.RecentChange) string {
+	switch {
+	case v.GoneBack:
+		return "(has gone back)"
+	case v.Rollback != "":
+		return "(rolled back by " + v.Rollback + ")"
+	case v.Undoes != "":
+		return "(undoes " + v.Undoes + ")"
+	}
+	return ""
 }
 
 // countBetween adds up the time slots from the one that contains from to the one before until. It returns "-" if

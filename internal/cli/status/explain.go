@@ -120,6 +120,8 @@ func (c *command) printDecision(d *order.Decision) {
 		served = ""
 	}
 	term.Row(c.Command, "Served by", served)
+	term.Row(c.Command, "Version", term.Tidy(d.ServedVersion))
+	term.Row(c.Command, "Prompt hash", d.SystemPrompt)
 	term.Row(c.Command, "Organization", d.Org)
 	term.Row(c.Command, "API key", d.Key)
 	term.Row(c.Command, "User", order.Pseudonym(d.User))

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/slicesx"
@@ -19,9 +20,12 @@ import (
 	"andon/order"
 )
 
+const maxListedRequests = order.MaxRecordedRequests - 1
+
 // requestsOptions are the flags of andon requests.
 type requestsOptions struct {
 	model, org, outcome, correction, trace, since, until, export string
+	change, version                                              string
 	oldest, callers, answered                                    bool
 	like                                                         likeFlags
 	limit                                                        int
@@ -66,6 +70,10 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	f.StringVar(&o.org, "org", "", "show only requests from this organization")
 	f.StringVar(&o.outcome, "outcome", "", "show only requests with this outcome: "+words.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
 	f.StringVar(&o.correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
+	f.StringVar(&o.change, "change", "", "show only requests that got this change of a prompt or version (up to 500 by default)")
+	f.StringVar(&o.version, "version", "", "show only requests with this model version, as configured or as named in the response")
+	term.MustNotBeEmpty(cmd, "change")
+	term.MustNotBeEmpty(cmd, "version")
 	f.StringVar(&o.trace, "trace", "", "show only requests with this trace ID or traceparent header")
 	f.StringVar(&o.since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
 	f.BoolVar(&o.oldest, "oldest", false, "list the oldest requests first")
@@ -80,8 +88,12 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 		cmd.MarkFlagsMutuallyExclusive("export", other)
 	}
 	cmd.MarkFlagsMutuallyExclusive("until", "like")
+	for _, other := range []string{"like", "search", "ask"} {
+		cmd.MarkFlagsMutuallyExclusive("change", other)
+		cmd.MarkFlagsMutuallyExclusive("version", other)
+	}
 	term.MarkNoun(cmd, nil)
-	term.SetCommonFlags(cmd, "since model org outcome correction like search make-list limit")
+	term.SetCommonFlags(cmd, "since model org outcome correction change like search make-list limit")
 	return cmd
 }
 
@@ -118,6 +130,9 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 		}
 		return c.searchLike(cmd, &o.like, o.since)
 	}
+	if o.change != "" && !cmd.Flags().Changed("limit") {
+		o.limit = maxListedRequests
+	}
 	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
 		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
 			if err := c.CheckExists(cmd.Context(), who); err != nil {
@@ -125,6 +140,9 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 			}
 		}
 		c.printRequestList(l, who, o)
+		if o.change != "" {
+			c.suggestRollback(cmd, o.change)
+		}
 		return nil
 	})
 }
@@ -138,6 +156,8 @@ func (c *command) selectRequests(who string, o *requestsOptions) (ops.Request[ap
 		With("org", o.org).
 		With("outcome", strings.ReplaceAll(o.outcome, " ", "_")).
 		With("correction", o.correction).
+		With("change", o.change).
+		With("version", o.version).
 		With("trace_id", o.trace)
 	if o.answered && o.model == "" {
 		return request, term.Usagef("Name the model, such as --model sim-small --answered.",
@@ -166,6 +186,17 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 		c.printRequests(l)
 	}
 	isEmpty := len(l.Requests) == 0
+	if l.UpperBound {
+		c.Printf("%s\n", change.UpperBoundNote)
+	}
+	areVictims := o.change != "" || o.version != ""
+	switch {
+	case isEmpty || areVictims:
+	case o.callers:
+		c.blockBusiest(l)
+	default:
+		c.suggestInvestigation(l)
+	}
 	if isEmpty && !l.Since.IsZero() {
 		c.Printf("The gateways' records cover the time since %s.\n", c.Clock(l.Since))
 	}
@@ -197,7 +228,7 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 		switch value = values[0]; {
 		case name == "key" || name == "user":
 			who = append(who, value)
-		case !slices.Contains([]string{"org", "model", "outcome", "correction"}, name):
+		case !slices.Contains([]string{"org", "model", "outcome", "correction", "version"}, name):
 			return nil, term.Usagef("Use key=ID, user=NAME, org=NAME or model=NAME.", "Cannot look up requests by %q.", arg)
 		case cmd.Flags().Changed(name):
 			return nil, term.Usagef("", "You passed the %s filter twice. Remove one of them.", name)
@@ -227,11 +258,17 @@ func (c *command) printRequests(l *api.RequestList) {
 	addOptionalColumn(rows, "RULES", l.Requests, func(r order.RecordedRequest) string { return c.describeRules(r.ListRules()) })
 	addOptionalColumn(rows, "TRACE", l.Requests, func(r order.RecordedRequest) string { return r.TraceID })
 	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
-	if l.Next != "" {
+	if l.Next != "" && len(l.Requests) == maxListedRequests {
+		c.Printf("Showing %d of %s requests. Use --export FILE to get all of them.\n", len(l.Requests), words.Number(l.Total))
+	} else if l.Next != "" {
 		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), words.Number(l.Total))
 	}
-	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	c.printMissing(l.Missing, l.Lost)
+}
+
+// suggestInvestigation prints the next steps below a list that has requests.
+func (c *command) suggestInvestigation(l *api.RequestList) {
+	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	example := &l.Requests[max(affected, 0)]
 	if haveMostlyFailed(l.Requests) {
 		c.Printf("hint: To see whether the provider has an outage, and how to fail over: %s\n", term.ShowStatus.With())
@@ -314,7 +351,6 @@ func (c *command) printCallers(l *api.RequestList) {
 	if slices.ContainsFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Tools) > 0 }) {
 		c.Printf("hint: To see what their agents have done: %s\n", words.ListAgents.With())
 	}
-	c.blockBusiest(l)
 }
 
 // blockBusiest prints the command that shows what it would mean to block the caller with the most

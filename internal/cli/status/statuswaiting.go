@@ -251,6 +251,7 @@ var allOf = map[string]*words.Action{
 	"appeal":       words.ListAppeals.With(),
 	"approval":     term.ListApprovals.With(),
 	"authority":    words.ShowCA.With(),
+	"change":       words.ListChanges.With(),
 	"cluster":      term.ShowStatus.With(),
 	"concern":      term.ListConcerns.With(),
 	"custody":      term.ListCustody.With(),

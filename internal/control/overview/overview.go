@@ -126,6 +126,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		{"notices", m.notices},
 		{"triage cases", m.triage},
 		{"models", m.models}, // after the cases, which stand for most outages
+		{"changes", m.listChanges},
 		{"concerns", m.concerns},
 		{"legal orders and appeals", m.outside},
 		{"monitors", m.listFailingMonitors},

@@ -19,6 +19,7 @@ import (
 	"andon/internal/gateway/preview"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/snapshot"
+	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
 	"andon/internal/gateway/transcript"
 	"andon/internal/gateway/transcript/search"
@@ -33,6 +34,7 @@ type Responder struct {
 
 	Decisions *explain.Log
 	Recorder  *record.Recorder
+	Prompts   *sysprompt.Detector // may be nil
 	Traits    *trait.Store
 	Blocked   *blocked.Store
 	Jobs      *job.Store
@@ -97,6 +99,8 @@ func (r *Responder) explainRequest(q *order.ExplainRequest) *order.Decision {
 	if recorded != nil {
 		d = new(*d) // The log shares its decisions.
 		d.Hook = recorded.Hook
+		d.ServedVersion = recorded.ServedVersion
+		d.SystemPrompt = recorded.SystemPrompt
 		d.Session = recorded.Session
 		d.Tools = recorded.Tools
 		d.ToolsIncomplete = recorded.ToolsIncomplete
@@ -131,6 +135,8 @@ func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
 func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 	place, isExported := q.Export[r.Name]
 	switch {
+	case q.Prompts != nil:
+		return &order.Requests{Prompts: r.Prompts.Answer(q.Prompts)}
 	case q.Scripts != nil:
 		return &order.Requests{Scripts: r.Previews.FindScripts(q.Scripts, r.Lineage)}
 	case q.Report != nil && q.Report.Gateway == r.Name:

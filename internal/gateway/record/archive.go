@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"andon/internal/lib/durable"
+	"andon/internal/wire"
 )
 
 // archived is the file of a segment that has left memory. Its name says which time it covers, so
@@ -134,7 +135,9 @@ func (s *segment) erase(users map[uint64]bool) bool {
 		activity := old.activity(&x)
 		billing := old.billing(&x)
 		if theirs(x) {
-			id = nil
+			responseID, _ := wire.SplitResponseID(id)
+			id = id[len(responseID):]
+			x.prompt = 0 // A personal prompt would link the calls.
 			activity = appendActivity(nil, "", old.readTools(&x))
 			x.users = [4]uint64{}
 			x.names = 0

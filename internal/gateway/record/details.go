@@ -5,9 +5,13 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+
+	"andon/internal/wire"
+	"andon/order"
 )
 
-// ProviderID is a copy of the provider's ID of a response. One of the usual length needs no allocation.
+// ProviderID is a copy of the provider's ID of a response and of the model that it names, as wire.AppendResponseID
+// joins them. One of the usual length needs no allocation.
 type ProviderID struct {
 	short [95]byte
 	size  uint8
@@ -32,6 +36,12 @@ func (p *ProviderID) bytes() []byte {
 
 func (s *segment) providerID(x *row) []byte { return s.ids[x.idAt:][:x.idLen] }
 
+// namedVersion returns the model that the response named.
+func (s *segment) namedVersion(x *row) []byte {
+	_, version := wire.SplitResponseID(s.providerID(x))
+	return version
+}
+
 func (s *segment) billing(x *row) []byte {
 	return s.ids[x.idAt+uint32(x.idLen)+uint32(x.activityLen):][:x.billingLen]
 }
@@ -54,12 +64,13 @@ func (s *segment) setTexts(x *row, id, activity, billing []byte) {
 }
 
 func (x *row) hasDetails() bool {
-	return x.cached|x.cacheWrite != 0 || x.added|x.idLen|x.activityLen|x.billingLen != 0
+	return x.prompt != 0 || x.cached|x.cacheWrite != 0 || x.added|x.idLen|x.activityLen|x.billingLen != 0
 }
 
 // appendDetails writes the parts of rows that vary in length: four varints, the provider's ID, the activity and the
 // billing. The last varint is the length of all three. The third has the latency, the billing's length and the
-// activity's length in 16 bits each. Earlier releases can therefore still read the file, although they take what they
+// activity's length in 16 bits each. The first two have the halves of the prompt's hash above their 32 bits.
+// Earlier releases can therefore still read the file, although they take what they
 // do not know for a part of the ID.
 func (s *segment) appendDetails(b []byte, rows []row) []byte {
 	if !slices.ContainsFunc(rows, func(x row) bool { return x.hasDetails() }) {
@@ -68,8 +79,8 @@ func (s *segment) appendDetails(b []byte, rows []row) []byte {
 	for i := range rows {
 		x := &rows[i]
 		length := uint64(x.idLen) + uint64(x.activityLen) + uint64(x.billingLen)
-		b = binary.AppendUvarint(b, uint64(x.cached))
-		b = binary.AppendUvarint(b, uint64(x.cacheWrite))
+		b = binary.AppendUvarint(b, uint64(x.cached)|uint64(x.prompt)>>32<<32)
+		b = binary.AppendUvarint(b, uint64(x.cacheWrite)|uint64(x.prompt)<<32)
 		b = binary.AppendUvarint(b, uint64(x.added)|uint64(x.billingLen)<<16|uint64(x.activityLen)<<32)
 		b = binary.AppendUvarint(b, length)
 		b = append(b, s.ids[x.idAt:][:length]...)
@@ -100,6 +111,7 @@ func (s *segment) readDetails(rows []row, b []byte) bool {
 		s.setTexts(x, b[:activityAt], b[activityAt:billingAt], b[billingAt:length])
 		x.cached = uint32(cached)
 		x.cacheWrite = uint32(cacheWrite)
+		x.prompt = order.PromptHash(cached>>32<<32 | cacheWrite>>32)
 		x.added = uint16(packed)
 		b = b[length:]
 	}

@@ -27,6 +27,7 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	r.mu.Unlock()
 	lacks := func(end int64) { out.Since = timex.Later(out.Since, time.Unix(0, end+1)) }
 	w := r.newSearch(q)
+	out.Change = w.changeCounts
 	var s *segment
 	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && a.last >= w.since && a.first < w.until }); i >= 0 {
 		var whole bool

@@ -3,7 +3,7 @@
 // calls ended over time.
 //
 // Guarantees:
-//   - Storage is bounded: at most Config.Requests records of 144 bytes, a response ID and on average 384 bytes for
+//   - Storage is bounded: at most Config.Requests records of 152 bytes, a response ID, a version and on average 384 bytes for
 //     the session and tools, none older than Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
 //     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
 //   - Records that leave memory stay in files for exports, within Config.Disk and Config.Keep.
@@ -48,6 +48,9 @@ type Config struct {
 
 	// Tariff returns the current prices of a model at a version. Costs are computed when calls are read.
 	Tariff func(model, derivative, version string) spend.Tariff
+
+	// ClassifyPrompts says which system prompts have a change, as far as that is known. It may be nil.
+	ClassifyPrompts func(*order.ChangeFilter) map[order.PromptHash]bool
 }
 
 // Limits and defaults of Config.
@@ -101,6 +104,8 @@ type Call struct {
 	Channel    Channel
 	Form       Form
 	ProviderID ProviderID
+
+	SystemPrompt order.PromptHash
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
 	TraceID     [16]byte // of its distributed trace; zero: it has none

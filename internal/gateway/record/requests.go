@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/spend"
+	"andon/internal/wire"
 	"andon/order"
 )
 
@@ -69,6 +70,9 @@ type search struct {
 
 	folded map[*row]int64 // how many calls a found one stands for, if that is more than one
 
+	change       *changeSearch
+	changeCounts *order.ChangeCounts // nil without a filter for a change or a version
+
 	replaced replacedCalls
 	recorder *Recorder
 	tariffs  map[*profile]*spend.Tariff
@@ -87,7 +91,10 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	r.mu.Unlock()
 	out.Unlisted = out.Deleted && len(segments) > 0 && len(segments[0].rows) > 0 && segments[0].rows[0].call == 0
 	w := r.newSearch(q)
+	out.Change = w.changeCounts
 	switch {
+	case q.Change != nil && q.Change.Count:
+		w.countChange(segments)
 	case q.Usage != nil:
 		out.Usage = r.sumUsage(w, segments)
 	case q.Sessions != nil:
@@ -113,6 +120,12 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	w := &search{q: q, limit: min(max(q.Limit, 1), order.MaxRecordedRequests), by: map[caller]*order.RequestCaller{}}
 	w.recorder = r
+	if q.Change != nil || q.Version != "" {
+		w.changeCounts = &order.ChangeCounts{}
+	}
+	if q.Change != nil {
+		w.change = r.newChangeSearch(q.Change)
+	}
 	w.tariffs = map[*profile]*spend.Tariff{}
 	if !q.Since.IsZero() {
 		w.since = int64(q.Since.Sub(time.Unix(0, 0)))
@@ -204,7 +217,9 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 		if end < w.since || end >= w.until || !w.ends[kindOf(x.outcome, len(p.corrections) > 0)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
 			continue
 		}
-		visit(p, found{end, s, x})
+		if f := (found{end, s, x}); w.matchesChange(p, f) {
+			visit(p, f)
+		}
 	}
 }
 
@@ -301,9 +316,12 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	c := Call{Request: p.req, ID: s.id(x), TraceID: x.trace, At: time.Unix(0, x.at), Took: time.Duration(x.end() - x.at),
 		Name: p.name, Served: p.served, ServedVersion: p.servedVersion, ServedDerivative: p.derivative,
 		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
-		Input: in, Output: out, Hook: p.hook}
+		Input: in, Output: out, Hook: p.hook, ProviderID: NewProviderID(s.providerID(x))}
 	d := c.Describe()
-	d.Org, d.ProviderID = valid(d.Org), valid(string(s.providerID(x)))
+	d.Org = valid(d.Org)
+	if x.prompt > order.NoPrompt {
+		d.SystemPrompt = x.prompt.String()
+	}
 	if u := x.first(); u != 0 {
 		d.User = text(u)
 	}
@@ -315,13 +333,14 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	return d
 }
 
-// Describe returns the call as Requests will list it, except for the gateway's name, the user, the session and the tools.
+// Describe returns the call as Requests will list it, except for the gateway's name, the user, the prompt, the session and the tools.
 func (c *Call) Describe() order.RecordedRequest {
 	q := &c.Request
+	providerID, version := wire.SplitResponseID(c.ProviderID.bytes())
 	d := order.RecordedRequest{ID: c.ID, TraceID: formatTraceID(c.TraceID), At: c.At.Add(c.Took).UTC(), TookMS: c.Took.Milliseconds(),
 		Model: c.Name, Version: q.Version, Org: q.Org, Key: q.Key, Outcome: order.Outcomes[kindOf(c.Outcome, len(c.Corrections) > 0)],
 		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output,
-		ProviderID: valid(string(c.ProviderID.bytes())), Hook: valid(c.Hook)}
+		ProviderID: valid(string(providerID)), ServedVersion: valid(string(version)), Hook: valid(c.Hook)}
 	if c.Outcome == Fallback {
 		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
 	} else if c.ServedVersion != "" { // A pin has chosen another version.

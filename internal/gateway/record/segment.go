@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // The size of a row on disk without its details, and its sizes in files of earlier releases.
@@ -44,6 +45,7 @@ type row struct {
 	trace       [16]byte // ID of its distributed trace; zero: it has none
 
 	// Its details; see appendDetails.
+	prompt             order.PromptHash
 	cached, cacheWrite uint32 // the exact parts of usedIn
 	idAt               uint32 // of the provider's ID in its segment's ids
 	idLen              uint16
@@ -110,7 +112,7 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 		usedIn: small(c.Input), usedOut: min(small(c.Output), 1<<usedBits-1), took: small(int64(c.Took / tick)),
 		messages: uint16(min(small(q.Messages), math.MaxUint16)), calls: uint16(min(small(c.ToolCalls), math.MaxUint16)),
 		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID, cached: small(c.Cached), cacheWrite: small(c.CacheWrite),
-		added: ticksOf(c.Added)}
+		added: ticksOf(c.Added), prompt: c.SystemPrompt}
 	if n := number(c.ID, r.cfg.Boot); n != 0 {
 		x.call = n<<16 | uint64(uint16(c.Status))
 	}

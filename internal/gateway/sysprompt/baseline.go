@@ -20,11 +20,15 @@ const (
 	stableFor = 8 // samples after which a changed baseline is reported
 )
 
+// reportedKept is how many unchanged lines a report names.
+const reportedKept = 16
+
 // baseline tracks which lines and tools nearly all requests of one source have.
 type baseline struct {
 	items           map[uint64]*item
 	samples, stable int
 	used            time.Time
+	variants        variants
 }
 
 // item is a line of a system prompt, or a tool definition.
@@ -70,26 +74,31 @@ func (b *baseline) takeChange() *order.PromptChange {
 	var digest uint64
 	var appeared, vanished int64
 	for hash, it := range b.items {
+		if it.member && it.before && it.tool == "" {
+			c.Edit.Kept = append(c.Edit.Kept, order.PromptHash(hash))
+		}
 		if it.member == it.before {
 			continue
 		}
-		how, lines := "added", &c.Added
+		how, lines := "added", &c.Edit.Added
 		if it.before = it.member; it.member {
 			digest, appeared = digest+hash, max(appeared, it.first)
 		} else {
-			how, lines = "removed", &c.Removed
+			how, lines = "removed", &c.Edit.Removed
 			digest, vanished = digest-hash, max(vanished, it.last)
 			it.first = b.used.UnixMilli() // It may return before it is deleted.
 		}
 		switch {
 		case it.tool == "":
-			*lines++
+			*lines = append(*lines, order.PromptHash(hash))
 		case cmp.Or(c.Tools[it.tool], how) != how:
 			c.Tools[it.tool] = "changed"
 		default:
 			c.Tools[it.tool] = how
 		}
 	}
+	c.Added = len(c.Edit.Added)
+	c.Removed = len(c.Edit.Removed)
 	if c.Added+c.Removed+len(c.Tools) == 0 {
 		return nil
 	}
@@ -98,5 +107,24 @@ func (b *baseline) takeChange() *order.PromptChange {
 		c.MoreTools++
 	}
 	c.At, c.Digest = time.UnixMilli(cmp.Or(appeared, vanished)).UTC(), strconv.FormatUint(digest, 16)
+	c.Edit.Added = keepLowest(c.Edit.Added, order.MaxEditedLines)
+	c.Edit.Removed = keepLowest(c.Edit.Removed, order.MaxEditedLines)
+	c.Edit.Kept = keepLowest(c.Edit.Kept, reportedKept)
+	c.Hashes = b.variants.describeUse(c.Edit).Hashes
 	return c
+}
+
+func keepLowest(hashes []order.PromptHash, limit int) []order.PromptHash {
+	slices.Sort(hashes)
+	return slices.Clone(hashes[:min(len(hashes), limit)])
+}
+
+// isSettled reports whether the latest sample had all lines of the reported baseline.
+func (b *baseline) isSettled() bool {
+	for _, it := range b.items {
+		if it.before && it.tool == "" && it.seen&1 == 0 {
+			return false
+		}
+	}
+	return true
 }

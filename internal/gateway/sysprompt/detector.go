@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/puzpuzpuz/xsync/v4"
+
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -20,6 +22,7 @@ const (
 	bytesPerSecond   = 4 << 20 // likewise
 	maxSources       = 4096
 	maxHashes        = 1 << 18 // of all sources together
+	extrasPerSecond  = 4       // further samples of one source, for prompts that are not known yet
 	maxUnsent        = 256
 )
 
@@ -29,7 +32,10 @@ type Source struct{ Model, Key, API string }
 // sample has copies of the system texts and the tool definitions of one request.
 type sample struct {
 	Source
-	parts []samplePart
+	parts   []samplePart
+	prompt  order.PromptHash
+	at      time.Time
+	isExtra bool // It has no tools, and does not count for the baseline.
 }
 
 type samplePart struct {
@@ -38,18 +44,24 @@ type samplePart struct {
 }
 
 // Detector notices lasting changes of system prompts and tool definitions. It samples one request a second from
-// each source, and keeps only keyed hashes and the names of tools. A nil Detector does nothing.
+// each source, and reports only keyed hashes and the names of tools. It also keeps each source's recent prompts in
+// memory, to say who else has made a change, and which lines have changed. A nil Detector does nothing.
 type Detector struct {
 	seed    maphash.Seed
 	second  atomic.Uint32
-	sampled [4096]atomic.Uint32 // by a hash of the source: the second of its last sample
+	sampled [4096]atomic.Uint32 // by a hash of the source: the second of its last sample, and in the low byte how many it had
 	budget  atomic.Int64        // bytes that can still be sampled in this second
 	samples chan sample
 
-	// Only Run uses these.
-	hasher    *hasher
-	baselines map[Source]*baseline
-	hashes    int
+	whole      wholeHasher
+	known      *xsync.Map[uint64, *variant] // by the hashes of the source and the prompt
+	keepsTexts bool
+
+	comparing    sync.Mutex // guards the following; no request takes it
+	variantBytes int
+	hasher       *hasher
+	baselines    map[Source]*baseline
+	hashes       int
 
 	mu     sync.Mutex
 	unsent []unsentChange
@@ -66,6 +78,9 @@ func NewDetector(keep string, key []byte) *Detector {
 		return nil
 	}
 	d := &Detector{seed: maphash.MakeSeed(), samples: make(chan sample, samplesPerSecond), hasher: newHasher(key), baselines: map[Source]*baseline{}}
+	d.whole = newWholeHasher(key)
+	d.known = xsync.NewMap[uint64, *variant]()
+	d.keepsTexts = keep == Texts
 	d.beginSecond()
 	return d
 }
@@ -77,29 +92,62 @@ func (d *Detector) beginSecond() {
 	d.second.Add(1)
 }
 
-// Offer samples a request if it is the first of its source in this second. Any other request costs a hash of the
-// source and two atomic reads.
-func (d *Detector) Offer(from Source, body []byte, e *wire.Envelope) {
+// Offer returns the hash of a request's system prompt. It samples the first request of a source in each second, and a
+// few more if their prompts are new. Any other request costs the hash and a lock-free lookup.
+func (d *Detector) Offer(from Source, body []byte, e *wire.Envelope, now time.Time) order.PromptHash {
 	if d == nil {
-		return
+		return 0
 	}
-	second := d.second.Load()
-	hash := uint64(second) // Sources that collide in one second do not in the next.
+	prompt := d.whole.hashRegions(body, e.System)
+	source := d.hashSource(from)
+	allowed := uint32(1)
+	if v, isKnown := d.known.Load(source ^ uint64(prompt)); isKnown {
+		v.noteUse(now)
+	} else if d.budget.Load() > bytesPerSecond/2 { // The rest is reserved for the baselines.
+		allowed += extrasPerSecond
+	}
+	if number := d.drawSample(source, allowed); number > 0 {
+		from = Source{strings.Clone(from.Model), strings.Clone(from.Key), from.API}
+		d.queueSample(sample{Source: from, prompt: prompt, at: now, isExtra: number > 1}, body, e)
+	}
+	return prompt
+}
+
+const mixer = 0x9E3779B97F4A7C15
+
+func (d *Detector) hashSource(from Source) (hash uint64) {
 	for _, name := range [...]string{from.Model, from.Key, from.API} {
-		hash = (hash ^ maphash.String(d.seed, name)) * 0x9E3779B97F4A7C15
+		hash = (hash ^ maphash.String(d.seed, name)) * mixer
 	}
-	slot := &d.sampled[hash>>52]
-	if slot.Load() == second || d.budget.Load() <= 0 || slot.Swap(second) == second {
-		return
+	return hash
+}
+
+// drawSample returns the number of a source's next sample in this second, or 0 if it has had all that are allowed.
+func (d *Detector) drawSample(source uint64, allowed uint32) uint32 {
+	second := d.second.Load() << 8
+	slot := &d.sampled[(source^uint64(second)*mixer)*mixer>>52] // Sources that collide in one second do not in the next.
+	before := slot.Load()
+	number := uint32(1)
+	if before&^0xff == second {
+		number += before & 0xff
 	}
-	s, size := sample{Source: Source{strings.Clone(from.Model), strings.Clone(from.Key), from.API}}, 0
+	if number > allowed || d.budget.Load() <= 0 || !slot.CompareAndSwap(before, second|number) {
+		return 0
+	}
+	return number
+}
+
+func (d *Detector) queueSample(s sample, body []byte, e *wire.Envelope) {
+	size := 0
 	add := func(tool string, at wire.Region) {
 		if size += at.End - at.Start; size <= maxSample && len(s.parts) < maxSampleHashes && at.Start < at.End && at.End <= len(body) {
 			tool = strings.ToValidUTF8(tool[:min(len(tool), order.MaxChangedName)], "?")
 			s.parts = append(s.parts, samplePart{strings.Clone(tool), bytes.Clone(body[at.Start:at.End])})
 		}
 	}
-	e.VisitTools(add)
+	if !s.isExtra {
+		e.VisitTools(add)
+	}
 	for _, at := range e.System {
 		add("", at)
 	}
@@ -126,7 +174,7 @@ func (d *Detector) Run(ctx context.Context, announce func()) {
 		case <-tick.C:
 			d.beginSecond()
 		case s := <-d.samples:
-			if d.addSample(s, time.Now()) {
+			if d.addSample(s) {
 				announce()
 			}
 		}
@@ -134,15 +182,20 @@ func (d *Detector) Run(ctx context.Context, announce func()) {
 }
 
 // addSample reports whether the sample has completed a change.
-func (d *Detector) addSample(s sample, now time.Time) bool {
+func (d *Detector) addSample(s sample) bool {
+	d.comparing.Lock()
+	defer d.comparing.Unlock()
 	b := d.baselines[s.Source]
 	if b == nil {
-		b = &baseline{items: map[uint64]*item{}}
+		b = &baseline{items: map[uint64]*item{}, used: s.at}
 		d.baselines[s.Source] = b
 	}
-	d.hashes -= len(b.items)
-	change := b.addSample(d.hasher.hashParts(s.parts), now)
-	d.hashes += len(b.items)
+	v := d.rememberLocked(&b.variants, s)
+	var change *order.PromptChange
+	if !s.isExtra {
+		change = d.compareLocked(b, s, v)
+	}
+	d.trimVariantsLocked()
 	for len(d.baselines) > maxSources || d.hashes > maxHashes {
 		d.evictBaseline()
 	}
@@ -158,6 +211,21 @@ func (d *Detector) addSample(s sample, now time.Time) bool {
 	return true
 }
 
+// compareLocked adds a sample to its baseline. It returns a change, or nil.
+func (d *Detector) compareLocked(b *baseline, s sample, v *variant) *order.PromptChange {
+	hashes := d.hasher.hashTools(s.parts)
+	for _, line := range v.sorted {
+		hashes[uint64(line)] = ""
+	}
+	d.hashes -= len(b.items)
+	change := b.addSample(hashes, s.at)
+	d.hashes += len(b.items)
+	if b.isSettled() {
+		b.variants.settled = v
+	}
+	return change
+}
+
 // evictBaseline deletes the least recently used of a few random baselines.
 func (d *Detector) evictBaseline() {
 	var oldest Source
@@ -171,6 +239,9 @@ func (d *Detector) evictBaseline() {
 		}
 	}
 	d.hashes -= len(d.baselines[oldest].items)
+	for vs := &d.baselines[oldest].variants; len(vs.list) > 0; {
+		d.forgetLocked(vs, vs.list[0])
+	}
 	delete(d.baselines, oldest)
 }
 

@@ -30,9 +30,9 @@ func detectChanges(t *testing.T, key, path string, seconds int, body func(second
 			t.Fatalf("cannot read %s", data)
 		}
 		d.beginSecond()
-		d.Offer(Source{"m", "k-1", rt.API}, data, &e)
+		d.Offer(Source{"m", "k-1", rt.API}, data, &e, firstSample.Add(time.Duration(i)*time.Second))
 		clear(data) // The gateway reuses it.
-		d.addSample(<-d.samples, firstSample.Add(time.Duration(i)*time.Second))
+		d.addSample(<-d.samples)
 	}
 	return d
 }
@@ -108,13 +108,13 @@ func TestDetector_RepeatsAChangeThroughAnOutage(t *testing.T) {
 func TestDetector_IsBounded(t *testing.T) {
 	d, body := NewDetector(Texts, nil), []byte(`"Help."`)
 	e := wire.Envelope{System: []wire.Region{{End: len(body)}}}
-	if n := testx.AllocsPerRun(t, 100, func() { d.Offer(Source{"m", "k", "a"}, body, &e) }); n != 0 || len(d.samples) != 1 {
+	if n := testx.AllocsPerRun(t, 100, func() { d.Offer(Source{"m", "k", "a"}, body, &e, firstSample) }); n != 0 || len(d.samples) != 1+extrasPerSecond {
 		t.Errorf("%v allocations, and %d samples in one second", n, len(d.samples))
 	}
 	for i := range maxSources + 100 {
-		d.addSample(sample{Source{Key: strconv.Itoa(i)}, []samplePart{{json: body}}}, firstSample)
+		d.addSample(sample{Source: Source{Key: strconv.Itoa(i)}, parts: []samplePart{{json: body}}, at: firstSample})
 	}
-	if len(d.baselines) != maxSources || d.hashes != maxSources {
+	if len(d.baselines) != maxSources || d.hashes != maxSources || d.known.Size() != maxSources {
 		t.Errorf("%d baselines with %d hashes", len(d.baselines), d.hashes)
 	}
 	if NewDetector(Off, nil) != nil {

@@ -8,6 +8,8 @@ import (
 	"hash"
 	"strings"
 	"unicode"
+
+	"andon/order"
 )
 
 const maxSampleHashes = 2048 // further lines of a sample are ignored
@@ -16,9 +18,13 @@ const maxSampleHashes = 2048 // further lines of a sample are ignored
 type hasher struct{ mac hash.Hash }
 
 func newHasher(key []byte) *hasher {
+	return &hasher{hmac.New(sha256.New, deriveKey(key, "prompt changes"))}
+}
+
+func deriveKey(key []byte, purpose string) []byte {
 	derive := hmac.New(sha256.New, key)
-	derive.Write([]byte("prompt changes"))
-	return &hasher{hmac.New(sha256.New, derive.Sum(nil))}
+	derive.Write([]byte(purpose))
+	return derive.Sum(nil)
 }
 
 func (h *hasher) hashText(text string) uint64 {
@@ -27,18 +33,21 @@ func (h *hasher) hashText(text string) uint64 {
 	return binary.BigEndian.Uint64(h.mac.Sum(nil))
 }
 
-// hashParts returns the hashes of a sample, with the names of those that are tools.
-func (h *hasher) hashParts(parts []samplePart) map[uint64]string {
+func (p samplePart) decode() (value any) {
+	if json.Unmarshal(p.json, &value) != nil {
+		_ = json.Unmarshal([]byte("{"+string(p.json)+"}"), &value) // A built-in tool can be a member of an object.
+	}
+	return value
+}
+
+// hashTools returns the names of a sample's tools by the hashes of their definitions.
+func (h *hasher) hashTools(parts []samplePart) map[uint64]string {
 	hashes := map[uint64]string{}
 	for _, p := range parts {
-		var value any
-		if json.Unmarshal(p.json, &value) != nil {
-			_ = json.Unmarshal([]byte("{"+string(p.json)+"}"), &value) // A built-in tool can be a member of an object.
-		}
 		if p.tool == "" {
-			h.hashLines(value, hashes)
 			continue
 		}
+		value := p.decode()
 		if definition, ok := value.(map[string]any); ok {
 			delete(definition, "cache_control") // Clients move it to the last tool.
 		}
@@ -48,22 +57,46 @@ func (h *hasher) hashParts(parts []samplePart) map[uint64]string {
 	return hashes
 }
 
-// hashLines adds the lines of a text, a message or a list of its parts.
-func (h *hasher) hashLines(value any, hashes map[uint64]string) {
+// splitParts returns the lines of a sample's system prompt.
+func (h *hasher) splitParts(parts []samplePart) (lines []order.PromptLine) {
+	for _, p := range parts {
+		if p.tool == "" {
+			lines = h.appendLines(lines, p.decode())
+		}
+	}
+	return lines
+}
+
+// appendLines appends the lines of a text, a message or a list of its parts.
+func (h *hasher) appendLines(lines []order.PromptLine, value any) []order.PromptLine {
 	switch v := value.(type) {
 	case string:
-		for line := range strings.Lines(v) {
-			if line = strings.TrimSpace(line); line != "" && len(hashes) < maxSampleHashes {
-				hashes[h.hashText(maskNumbers(line))] = ""
-			}
+		rest := strings.TrimSpace(v)
+		for rest != "" && len(lines) < maxSampleHashes {
+			text, _, _ := strings.Cut(rest, "\n")
+			line := h.hashLine(strings.TrimSpace(text))
+			next := strings.TrimSpace(rest[len(line.Text):])
+			line.Gap = rest[len(line.Text) : len(rest)-len(next)]
+			lines = append(lines, line)
+			rest = next
 		}
 	case []any:
 		for _, part := range v {
-			h.hashLines(part, hashes)
+			lines = h.appendLines(lines, part)
 		}
 	case map[string]any:
-		h.hashLines([]any{v["content"], v["parts"], v["text"]}, hashes)
+		return h.appendLines(lines, []any{v["content"], v["parts"], v["text"]})
 	}
+	return lines
+}
+
+func (h *hasher) hashLine(text string) order.PromptLine {
+	literal := order.PromptHash(h.hashText(text))
+	line := order.PromptLine{Text: text, Hash: literal, Literal: literal}
+	if masked := maskNumbers(text); masked != text {
+		line.Hash = order.PromptHash(h.hashText(masked))
+	}
+	return line
 }
 
 // dateWords are the English words of dates and times.

@@ -84,6 +84,7 @@ var (
 	FindRelated      = NewVerb("caller.find_related", "requests")
 	ListRequests     = NewVerb("request.list", "requests")
 	ListChanges      = NewVerb("change.list", "changes")
+	ShowChange       = NewVerb("change.show", "changes", "show")
 	CreateEval       = NewVerb("eval.create", "evals", "create")
 	RunEval          = NewVerb("eval.run", "evals", "run")
 	ShowEval         = NewVerb("eval.show", "evals", "show")

@@ -10,7 +10,7 @@ var All = []*Kind{
 	Correction, EmergencyCorrection, Approval, Review, Incident, Decision, Evidence, Signal,
 	GatewaySignal, TriageCase, Mute, Report, Appeal, Notice, CustomerContact, Filing, Bundle,
 	LegalOrder, Custody, Run, Drill, Eval, Restoration, APIKey, Concern,
-	Task, Operator, APIToken, LoginSession, JoinToken, Request,
+	Task, Operator, APIToken, LoginSession, JoinToken, Request, Change,
 }
 
 var Correction = &Kind{
@@ -183,6 +183,14 @@ var Eval = &Kind{
 	Name:    "eval",
 	Get:     ops.GetEvaluation.Spec,
 	Command: words.ShowEval,
+}
+
+var Change = &Kind{
+	Prefix:  "ch-",
+	Name:    "change",
+	Get:     ops.GetChange.Spec,
+	Command: words.ShowChange,
+	Page:    "/changes/{id}",
 }
 
 var Restoration = &Kind{

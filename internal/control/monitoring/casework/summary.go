@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/signaltype"
 )
 
 // SummarizeCase returns the headline, the severity and the recommended action of a case, as an administrator sees
@@ -99,6 +100,11 @@ func suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) 
 	newest := findNewestSignal(s, op, k, func(*incident.Signal) bool { return true })
 	if newest == nil || !defaultcase.IsCopy(newest.By, newest.Dedup) {
 		return look
+	}
+	if newest.Type == signaltype.ModelChanged && len(newest.Subject.Models) > 0 {
+		if t := s.Changes.FindVersion(newest.Subject.Models[0], newest.LastAt); t != nil {
+			return &api.Step{Says: "see who got the new version, and roll it back if it is bad", Action: words.ShowChange.On(t.ID)}
+		}
 	}
 	return cmp.Or(defaultcase.SuggestStep(newest.Type, newest.Request, &newest.Subject), look)
 }

@@ -35,11 +35,16 @@ func (c *Service) createChange(cl *core.Call, b api.NewChange) (api.RecentChange
 			return api.RecentChange{}, names.Unknown("model", b.Model)
 		}
 	}
-	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
+	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: change.TypeRecorded, Body: change.Record{RecentChange: v}}}, nil
 	})
 	if err != nil {
 		return api.RecentChange{}, err
+	}
+	for _, e := range entries {
+		if e.Type == change.TypeRecorded {
+			v.ID = change.FormatID(e.Seq)
+		}
 	}
 	v.By = cmp.Or(v.By, cl.Op.Name)
 	return v, nil

@@ -46,10 +46,14 @@ var kindsByType = map[string]string{
 func (c *Service) listRoutes() []core.Route {
 	return []core.Route{
 		core.Handle(ops.ListChanges, c.listChanges),
+		core.Handle(ops.GetChange, c.getChange),
 	}
 }
 
 func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
+	if cl.Query().Get("current") == "true" {
+		return c.listCurrent(cl.Op), nil
+	}
 	since, err := readSince(cl.Query(), c.Cfg.Now())
 	if err != nil {
 		return api.RecentChanges{}, err
@@ -73,7 +77,7 @@ func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
 		var batch []ledger.Entry
 		err := c.Cfg.Log.Read(cl.R.Context(), end-min(end, readBatch), end, func(e ledger.Entry) error {
 			done = done || e.At.Before(since.Add(-maxAhead))
-			if e.Type == change.TypeRecorded || kindsByType[e.Type] != "" {
+			if isChange(e) {
 				batch = append(batch, e)
 			}
 			return nil
@@ -82,7 +86,15 @@ func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
 			return api.RecentChanges{}, err
 		}
 		c.View(func(s *state.State) {
+			rollbacks := c.mapRollbacks(s, cl.Op)
 			for _, e := range slices.Backward(batch) {
+				id := change.FormatID(e.Seq)
+				if t := s.Changes.Find(id); t != nil {
+					if t.ID == id && !t.At.Before(since) && (wanted == nil || slicesx.Overlap(t.Models, wanted)) {
+						list.Changes = append(list.Changes, c.viewTrace(t, rollbacks))
+					}
+					continue
+				}
 				if v, ok := describeEntry(s, cl.Op, e, wanted); ok && !v.At.Before(since) {
 					list.Changes = append(list.Changes, v)
 				}
@@ -93,6 +105,21 @@ func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
 	slices.SortStableFunc(list.Changes, func(a, b api.RecentChange) int { return a.At.Compare(b.At) })
 	return list, nil
 }
+
+// listCurrent returns the changes that Andon still follows. It does not read the ledger.
+func (c *Service) listCurrent(op *state.Operator) api.RecentChanges {
+	list := api.RecentChanges{Changes: []api.RecentChange{}}
+	c.View(func(s *state.State) {
+		rollbacks := c.mapRollbacks(s, op)
+		for _, t := range c.listFollowed(s, rollbacks) {
+			list.Changes = append(list.Changes, c.viewTrace(&t, rollbacks))
+		}
+	})
+	slices.SortStableFunc(list.Changes, func(a, b api.RecentChange) int { return a.At.Compare(b.At) })
+	return list
+}
+
+func isChange(e ledger.Entry) bool { return e.Type == change.TypeRecorded || kindsByType[e.Type] != "" }
 
 func readSince(q core.Query, now time.Time) (time.Time, error) {
 	if period, err := time.ParseDuration(cmp.Or(q.Get("since"), "24h")); err == nil && period > 0 {
@@ -112,7 +139,7 @@ func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []
 	if !visible || e.Seq >= s.Size { // The state cannot yet say who may read an entry that it has not folded.
 		return v, false
 	}
-	v = api.RecentChange{At: e.At.UTC(), Kind: kindsByType[e.Type]}
+	v = api.RecentChange{ID: change.FormatID(e.Seq), At: e.At.UTC(), Kind: kindsByType[e.Type]}
 	if s.Operators[e.Actor] != nil {
 		v.By = s.LabelOf(e.Actor)
 	}

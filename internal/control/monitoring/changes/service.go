@@ -7,6 +7,7 @@ package changes
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"andon/api"
@@ -14,6 +15,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
@@ -24,18 +26,21 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	signals *signallog.Service
+	traffic *traffic.Service
+
+	goneBack sync.Map // has the IDs of the changes that have gone back
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service) *Service {
-	return &Service{c, fleet, signals}
+func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, fleet: fleet, signals: signals, traffic: traffic}
 }
 
 // Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Clock:  c.draftDetected,
-		Jobs:   []core.Job{{Name: "model versions", Run: c.watchVersions}},
+		Jobs:   []core.Job{{Name: "model versions", Run: c.watchVersions}, {Name: "recent changes", Run: c.followChanges}},
 		Routes: slices.Concat(c.listRoutes(), c.createRoutes()),
 	}
 }

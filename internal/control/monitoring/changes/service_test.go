@@ -14,7 +14,7 @@ import (
 func TestDraftDetected_ARolloutOfNewGatewaysIsOneChange(t *testing.T) {
 	t.Parallel()
 	gateways := fleet.New(nil, nil)
-	draftDetected := changes.New(&core.Core{Cfg: core.Config{Now: time.Now}}, gateways, nil).Module().Clock
+	draftDetected := changes.New(&core.Core{Cfg: core.Config{Now: time.Now}}, gateways, nil, nil).Module().Clock
 	s := state.New()
 	for _, step := range []struct {
 		gateway, model, version string

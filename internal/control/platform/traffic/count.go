@@ -34,7 +34,7 @@ func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, 
 	if len(live) == 0 {
 		return Counted{Missing: addGaps(missing, c.findDeparted(c.findPeriod(&ask), nil))}, nil
 	}
-	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, c.findPeriod(&ask), func(short *withoutCallers) answer {
+	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Start(), c.findPeriod(&ask), func(short *withoutCallers) answer {
 		a := &short.Requests
 		if a.Why == "" {
 			v.Answered++

@@ -28,7 +28,7 @@ type period struct{ since, until time.Time }
 
 // findPeriod returns the period of a question. One about a correction starts no earlier than that.
 func (c *Service) findPeriod(ask *order.RequestsAsk) period {
-	p := period{ask.Since, ask.Until}
+	p := period{ask.Start(), ask.Until}
 	c.View(func(s *state.State) {
 		if r := s.Correction(ask.Correction); r != nil && p.since.IsZero() {
 			p.since = r.Created()

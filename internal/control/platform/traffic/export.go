@@ -28,7 +28,7 @@ const (
 // the header. If there are more, a last line {"missing": […]} lists them all and the connection is
 // cut, so that no client takes the export for complete.
 func (c *Service) Export(cl *core.Call) error {
-	ask, err := readFilters(cl)
+	ask, err := c.readFilters(cl)
 	if err == nil {
 		err = c.recordExport(cl, &ask)
 	}
@@ -155,7 +155,10 @@ func (x *export) takePage(a *order.Requests) []order.RecordedRequest {
 	switch {
 	case a.Until.IsZero():
 		gap.Why, a.Requests = "the gateway runs an older version of Andon that does not record response IDs", nil
-	case !x.ask.Since.IsZero() && a.Since.After(x.ask.Since):
+	case ignoresChange(&x.ask, a):
+		gap.Why = tooOldForChanges
+		a.Requests = nil
+	case !x.ask.Start().IsZero() && a.Since.After(x.ask.Start()):
 		gap.Why, gap.Until = "the gateway's complete records start at that time", a.Since.UTC()
 	case a.Lost > 0:
 		gap.Why = "the gateway was too busy to record some requests"
@@ -186,6 +189,7 @@ func (c *Service) concealRequests(op *state.Operator, page []order.RecordedReque
 			r.Corrections, r.Shadows = slices.DeleteFunc(r.Corrections, isHidden), slices.DeleteFunc(r.Shadows, isHidden)
 			if r.At.Before(erased[r.User]) {
 				r.User, r.TraceID, r.ProviderID = "", "", ""
+				r.SystemPrompt = "" // A personal prompt would link the requests.
 			}
 		}
 	})

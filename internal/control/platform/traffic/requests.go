@@ -100,9 +100,16 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
 
 // readFilters reads the parameters that select requests.
-func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
+func (c *Service) readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 	q := cl.Query()
 	ask = order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction")}
+	ask.Version = q.Get("version")
+	if id := q.Get("change"); id != "" {
+		ask.Change, err = c.buildChangeFilter(id)
+		if err != nil {
+			return ask, err
+		}
+	}
 	switch o := q.Get("outcome"); o {
 	case "":
 	case ops.NotServed:
@@ -129,7 +136,7 @@ func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 // Requests returns the recorded requests of all gateways that a call of ops.ListRequests asks for.
 func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	q := cl.Query()
-	ask, err := readFilters(cl)
+	ask, err := c.readFilters(cl)
 	if err != nil {
 		return nil, err
 	}
@@ -165,9 +172,9 @@ func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (
 	live, missing := c.recording()
 	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
 		if !brief {
-			return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), add)
+			return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), add)
 		}
-		return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), func(a *withoutCallers) answer {
+		return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *withoutCallers) answer {
 			a.Distinct = 0
 			return add(&a.Requests)
 		})
@@ -220,6 +227,9 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 		m.Requests = make([]order.RecordedRequest, 0, min(gateways*ask.Limit, 1000))
 		var ends []order.RecordedRequest // after which a gateway may have more
 		missing, err := round(&ask, func(a *order.Requests) answer {
+			if ignoresChange(&ask, a) {
+				return answer{gateway: a.Gateway, why: tooOldForChanges}
+			}
 			if a.TraceID != ask.TraceID {
 				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not record trace IDs"}
 			}
@@ -262,6 +272,7 @@ func (m *merged) add(a *order.Requests) answer {
 	m.Since = timex.Later(m.Since, a.Since)
 	m.Total += a.Total
 	m.Lost += a.Lost
+	m.UpperBound = m.UpperBound || a.Change != nil && a.Change.Uncertain > 0
 	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
 		r.Gateway, r.User = a.Gateway, order.Pseudonym(r.User)
 		m.Requests = append(m.Requests, r)

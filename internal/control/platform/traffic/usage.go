@@ -23,7 +23,7 @@ type Usage struct {
 // Usage adds up the recorded requests of all gateways that a call of ops.GetUsage asks for.
 func (c *Service) Usage(cl *core.Call) (*Usage, error) {
 	q, now := cl.Query(), c.Cfg.Now().UTC().Round(0)
-	ask, err := readFilters(cl)
+	ask, err := c.readFilters(cl)
 	if err != nil {
 		return nil, err
 	}
@@ -70,12 +70,15 @@ func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time
 	live, missing := c.recording()
 	matched := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 	v, sums, total := api.Usage{Until: now, Slot: ask.Usage.Slot}, usageSums{}, &order.UsageSum{}
-	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, c.findPeriod(ask), func(a *order.Requests) answer {
+	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *order.Requests) answer {
 		if a.Usage == nil {
 			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, "the gateway runs an older version of Andon that does not report usage")}
 		}
 		if !ask.Until.IsZero() && a.Until.IsZero() {
 			return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that cannot end a period in the past"}
+		}
+		if ignoresChange(ask, a) {
+			return answer{gateway: a.Gateway, why: tooOldForChanges}
 		}
 		total.Merge(&a.Usage.Total)
 		sums.add(a.Usage.Rows, ask.Usage.Slots)

@@ -24,7 +24,8 @@ type Record struct {
 	Subject string `json:"subject,omitempty"`
 	Digest  string `json:"digest,omitempty"`
 
-	Version VersionChange `json:"version,omitzero"`
+	Version VersionChange  `json:"version,omitzero"`
+	Prompt  *PromptDetails `json:"prompt,omitzero"`
 
 	AffectsReviews bool `json:"affects_reviews,omitzero"` // It changes the detector of a session filter.
 }
@@ -35,6 +36,7 @@ type Book struct {
 	Counts   map[string]int        // of Day, by kind
 	Subjects map[string][]Detected // by Record.Subject
 	Versions []RecordedVersion
+	Traces   []Trace // the latest changes of prompts and versions, also of earlier days
 }
 
 // RecordedVersion is a change of a model's version, with its ledger entry.
@@ -64,11 +66,12 @@ func (b *Book) Fold(e ledger.Entry, r Record) (func(), error) {
 					kept[subject] = list
 				}
 			}
-			*b = Book{today, map[string]int{}, kept, slices.DeleteFunc(b.Versions, func(v RecordedVersion) bool { return e.At.Sub(v.At) > day })}
+			*b = Book{today, map[string]int{}, kept, slices.DeleteFunc(b.Versions, func(v RecordedVersion) bool { return e.At.Sub(v.At) > day }), b.Traces}
 		}
 		if r.Version.To != "" {
 			b.Versions = append(b.Versions, RecordedVersion{r.Version, r.Model, e.Seq, e.At.UTC()})
 		}
+		b.addTrace(e.Seq, r)
 		b.Counts[r.Kind]++
 		b.Subjects[r.Subject] = append(b.Subjects[r.Subject], Detected{r.At.UTC(), e.At.UTC(), r.Digest})
 	}, nil

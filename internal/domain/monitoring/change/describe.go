@@ -34,7 +34,19 @@ func DescribePrompt(c order.PromptChange) Record {
 		source = "API key " + cleanName(c.Key) + " on " + source
 	}
 	says := what + " of " + source + ": " + strings.Join(parts, ", ")
-	return Record{RecentChange: api.RecentChange{At: c.At.UTC(), Kind: api.ChangePrompt, Says: says, Model: model}, Subject: "prompt of " + source, Digest: cleanName(c.Digest)}
+	details := &PromptDetails{
+		ChangedKey: order.ChangedKey{Key: cleanName(c.Key), Since: c.At.UTC().Add(-samplingDelay), Hashes: mergeHashes(order.PromptHashes{}, c.Hashes)},
+		Edit: order.PromptEdit{
+			Added:   mergeLists(nil, c.Edit.Added, order.MaxEditedLines),
+			Removed: mergeLists(nil, c.Edit.Removed, order.MaxEditedLines),
+			Kept:    mergeLists(nil, c.Edit.Kept, order.MaxKeptLines),
+		},
+		Summary:      strings.Join(parts, ", "),
+		ChangesTools: len(c.Tools) > 0,
+		IsTooLarge:   max(c.Added, c.Removed) > order.MaxEditedLines,
+	}
+	shown := api.RecentChange{At: c.At.UTC(), Kind: api.ChangePrompt, Says: says, Model: model}
+	return Record{RecentChange: shown, Subject: "prompt of " + source, Digest: cleanName(c.Digest), Prompt: details}
 }
 
 // cleanName limits a name that a caller or a gateway has chosen, and removes what could mislead its reader.
@@ -103,4 +115,60 @@ func CompareSetups(before, after Setup, where string, now time.Time) (records []
 		records = append(records, Record{RecentChange: v, Subject: cleanName(name), Digest: cleanName(is)})
 	}
 	return records
+}
+
+// UpperBoundNote explains why a list of a change's requests is not exact.
+const UpperBoundNote = "This is an upper bound. It includes requests whose prompt or version Andon cannot identify, " +
+	"for example because the prompt has varying parts."
+
+// DescribeReach says who got a change, such as "74 requests from 37 users of 2 customers".
+func DescribeReach(r *api.ChangeReach) string {
+	text := words.Plural(r.Requests, "request")
+	before := " from "
+	if r.Truncated {
+		before = " from at least "
+	}
+	if r.Users > 0 {
+		text += before + words.Plural(r.Users, "user")
+		before = " of "
+	}
+	if r.Customers > 0 {
+		text += before + words.Plural(r.Customers, "customer")
+	}
+	switch {
+	case len(r.Missing) > 0:
+		return text + ", but some records are missing"
+	case r.UpperBound:
+		return "At most " + text
+	}
+	return text
+}
+
+// DescribeStatus says whether a change has been undone. It returns "" if there is nothing to say.
+func DescribeStatus(v api.RecentChange) string {
+	returned := "The application has gone back to the earlier prompt"
+	if v.Kind == api.ChangeVersion {
+		returned = "The model has gone back to the earlier version"
+	}
+	switch {
+	case v.GoneBack && v.Rollback != "":
+		return returned + ", so rollback " + v.Rollback + " is no longer needed."
+	case v.GoneBack:
+		return returned + "."
+	case v.KeysLeft > 0:
+		return "The rollback of " + v.ID + " does not cover " + words.Plural(int64(v.KeysLeft), "API key") + " with the same edit."
+	case v.Rollback != "":
+		return "Rolled back by " + v.Rollback + "."
+	case v.Undoes != "":
+		return "This undoes " + v.Undoes + "."
+	}
+	return ""
+}
+
+// LiftReason is the suggested reason for lifting a rollback that is no longer needed.
+const LiftReason = "the change was reverted"
+
+// OffersRollback reports whether a change is still in effect, and Andon can try to undo it.
+func OffersRollback(v *api.ChangeDetail) bool {
+	return v.CannotRollBack == "" && (v.Rollback == "" || v.KeysLeft > 0) && !v.GoneBack && v.Undoes == ""
 }

@@ -64,7 +64,7 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 			where = "in a gateway's configuration"
 		}
 		x.Text = fmt.Sprintf("The version %s changed from %s to %s.\nA new version can behave differently. If you did not expect this change, test the model. "+
-			"To roll back, list the earlier version under the model's \"versions\" in the gateway configuration, and then pin it.",
+			"If the new version is worse, roll the change back.",
 			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
 	case signaltype.MonitorFlagged:
 		where := "prompt"

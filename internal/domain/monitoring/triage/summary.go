@@ -38,6 +38,7 @@ var actionLabels = map[words.Verb]string{
 	words.ListChanges:     "View the change",
 	words.ListRequests:    "View the requests",
 	words.Restore:         "Restore in stages",
+	words.ShowChange:      "View the change",
 	words.ShowRestoration: "View the restoration",
 	words.ShowTraffic:     "Check the traffic",
 }

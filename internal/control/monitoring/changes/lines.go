@@ -1,0 +1,81 @@
+package changes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/change"
+	"andon/order"
+)
+
+const parallelKeys = 16
+
+// FetchLines returns the changed lines of each API key, from the gateways' memory. A file takes the place of the earlier
+// prompt for the keys whose prompt it is, and it is an error if there is no such key. The caller checks the permission
+// to read prompts, and holds no lock.
+func (c *Service) FetchLines(ctx context.Context, t change.Trace, file string) ([]change.KeyLines, error) {
+	if len(file) > order.MaxPromptFile || !utf8.ValidString(file) {
+		return nil, api.BadField("file", fmt.Sprintf("The file must be UTF-8 text of at most %d KiB.", order.MaxPromptFile>>10))
+	}
+	file = strings.TrimPrefix(file, "\ufeff")
+	lines := make([]change.KeyLines, len(t.Keys))
+	mismatches := make([]string, len(t.Keys))
+	failures := make([]error, len(t.Keys))
+	var workers sync.WaitGroup
+	for first := range parallelKeys {
+		workers.Go(func() {
+			for i := first; i < len(t.Keys); i += parallelKeys {
+				lines[i], mismatches[i], failures[i] = c.fetchKeyLines(ctx, t.Edit, t.Keys[i], file)
+			}
+		})
+	}
+	workers.Wait()
+	if err := cmp.Or(failures...); err != nil {
+		return nil, err
+	}
+	reason := ""
+	for i, mismatch := range mismatches {
+		if mismatch != "" {
+			reason = mismatch
+		} else if len(lines[i].Hunks) > 0 {
+			return lines, nil
+		}
+	}
+	if reason != "" {
+		return nil, api.BadField("file", "The file is not the earlier prompt of "+t.ID+", because "+reason+". Supply the system prompt as it was before the change.")
+	}
+	return lines, nil
+}
+
+// fetchKeyLines also says why the file is not the key's earlier prompt. The lines then come from memory.
+func (c *Service) fetchKeyLines(ctx context.Context, edit order.PromptEdit, key order.ChangedKey, file string) (lines change.KeyLines, mismatch string, err error) {
+	var earlier, changed *order.PromptLines
+	ask := &order.PromptsAsk{Edits: []order.PromptEdit{edit}, LinesOf: &key.Key, File: file}
+	_, err = c.askAboutPrompts(ctx, ask, func(answer *order.Prompts) {
+		earlier = chooseNewer(earlier, answer.Earlier)
+		changed = chooseNewer(changed, answer.Changed)
+	})
+	if err != nil {
+		return lines, "", err
+	}
+	if file != "" && earlier != nil && changed != nil {
+		mismatch = change.CheckFile(key, edit, earlier.Lines, changed.Lines)
+	}
+	if mismatch != "" {
+		lines, _, err = c.fetchKeyLines(ctx, edit, key, "")
+		return lines, mismatch, err
+	}
+	return change.CompareLines(key.Key, edit, earlier, changed), "", nil
+}
+
+func chooseNewer(a, b *order.PromptLines) *order.PromptLines {
+	if a == nil || b != nil && b.Seen.After(a.Seen) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,137 @@
+package changes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/words"
+	"andon/ledger"
+)
+
+// Find returns the change with an ID, or the latest change of a model's prompts or version. It first asks the gateways
+// for further API keys with the same edit. The caller holds no lock.
+func (c *Service) Find(ctx context.Context, op *state.Operator, idOrModel string) (change.Trace, error) {
+	id, err := c.resolveID(idOrModel)
+	if err != nil {
+		return change.Trace{}, err
+	}
+	t, ok := c.readTrace(id)
+	if !ok {
+		return c.readEntry(ctx, op, id)
+	}
+	if err := c.refresh(ctx, []change.Trace{t}); err != nil {
+		c.Log.Warn("cannot look for further API keys with a changed prompt", "change", id, "error", err)
+	}
+	if refreshed, ok := c.readTrace(id); ok {
+		t = refreshed
+	}
+	t.GoneBack = c.HasGoneBack(t.ID)
+	return t, nil
+}
+
+func (c *Service) resolveID(idOrModel string) (string, error) {
+	if _, isID := change.ParseID(idOrModel); isID {
+		return idOrModel, nil
+	}
+	names := c.fleet.ModelNames()
+	model := names.ModelMeant(idOrModel)
+	return core.ReadPair(c.Core, func(s *state.State) (string, error) {
+		if t := s.Changes.FindLatest(model); t != nil {
+			return t.ID, nil
+		}
+		if names.Catalog[model] == nil {
+			return "", reportMissing("There is no change or model %q.", idOrModel)
+		}
+		return "", reportMissing("Andon has noticed no change to the version or the system prompts of %s.", model)
+	})
+}
+
+func reportMissing(format, name string) error {
+	return api.NewProblem("not_found", fmt.Sprintf(format, api.Short(name))+" To list the changes, run: "+words.Command("changes"))
+}
+
+func (c *Service) readTrace(id string) (change.Trace, bool) {
+	return core.ReadPair(c.Core, func(s *state.State) (change.Trace, bool) {
+		if t := s.Changes.Find(id); t != nil {
+			return *t, true
+		}
+		return change.Trace{}, false
+	})
+}
+
+// readEntry returns a change that only the ledger has.
+func (c *Service) readEntry(ctx context.Context, op *state.Operator, id string) (t change.Trace, err error) {
+	seq, _ := change.ParseID(id)
+	var entry ledger.Entry
+	if seq < c.Cfg.Log.Size() {
+		err = c.Cfg.Log.Read(ctx, seq, seq+1, func(e ledger.Entry) error {
+			entry = e
+			return nil
+		})
+	}
+	if err != nil {
+		return t, err
+	}
+	found := false
+	if isChange(entry) {
+		c.View(func(s *state.State) { t.RecentChange, found = describeEntry(s, op, entry, nil) })
+	}
+	if !found {
+		return change.Trace{}, reportMissing("There is no change %q.", id)
+	}
+	if t.Model != "" {
+		t.Models = []string{t.Model}
+	}
+	return t, nil
+}
+
+// CountAffected counts who got a changed prompt or version. The caller holds no lock.
+func (c *Service) CountAffected(ctx context.Context, t change.Trace) (api.ChangeReach, error) {
+	return c.traffic.CountAffected(ctx, t.ID)
+}
+
+func (c *Service) getChange(cl *core.Call) (api.ChangeDetail, error) {
+	t, err := c.Find(cl.R.Context(), cl.Op, cl.R.PathValue("id"))
+	if err != nil {
+		return api.ChangeDetail{}, err
+	}
+	v := api.ChangeDetail{Models: t.Models, From: t.Version.From, To: t.Version.To, CannotRollBack: t.ExplainNoRollback()}
+	v.Keys = slices.DeleteFunc(t.ListKeys(), func(key string) bool { return key == "" })
+	c.View(func(s *state.State) {
+		v.RecentChange = c.viewTrace(&t, c.mapRollbacks(s, cl.Op))
+	})
+	if !t.IsTraceable() {
+		return v, nil
+	}
+	affected, err := c.CountAffected(cl.R.Context(), t)
+	v.Affected = &affected
+	return v, err
+}
+
+// mapRollbacks returns the active rollbacks that an operator may see, by change.
+func (c *Service) mapRollbacks(s *state.State, op *state.Operator) map[string][]*state.Record {
+	rollbacks := map[string][]*state.Record{}
+	for _, r := range c.Unended(s) {
+		if r.RollsBack != "" && r.Status(c.EarliestNow()).EnforcedOrSuspended() && (op == nil || !s.HiddenFrom(op, r.ID)) {
+			rollbacks[r.RollsBack] = append(rollbacks[r.RollsBack], r)
+		}
+	}
+	return rollbacks
+}
+
+func (c *Service) viewTrace(t *change.Trace, rollbacks map[string][]*state.Record) api.RecentChange {
+	v := t.RecentChange
+	left := t.ListKeys()
+	for _, r := range rollbacks[t.ID] {
+		left = slices.DeleteFunc(left, func(key string) bool { return len(r.Scope.Keys) == 0 || slices.Contains(r.Scope.Keys, key) })
+		v.Rollback = r.ID
+		v.KeysLeft = len(left)
+	}
+	v.GoneBack = c.HasGoneBack(t.ID)
+	return v
+}

@@ -1,0 +1,47 @@
+package overview
+
+import (
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// Most changes are intended, so only a few are listed, and they leave the list by themselves.
+const (
+	maxListedChanges = 3
+	changeListedFor  = 6 * time.Hour
+)
+
+// listChanges returns an item for each rollback that is incomplete or no longer needed, and for the newest changed prompts.
+// A changed version has a case.
+func (m *maker) listChanges() (items []api.WaitingItem, err error) {
+	got, err := read(m, ops.Call(ops.ListChanges).With("current", "true"))
+	listed := 0
+	for _, v := range slices.Backward(got.Changes) {
+		item := api.WaitingItem{Kind: "change", ID: v.ID, Route: ops.GetChange.Spec.RequestLine(v.ID)}
+		isUndone := v.GoneBack || v.Rollback != "" || v.Undoes != ""
+		switch {
+		case v.GoneBack && v.Rollback != "":
+			item.Says = change.DescribeStatus(v)
+			item.Yours = m.acts()
+			item.Action = words.Lift.On(v.Rollback, "--reason", change.LiftReason)
+		case v.KeysLeft > 0:
+			item.Says = change.DescribeStatus(v)
+			item.Yours = m.acts()
+			item.Action = words.Rollback.On(v.ID)
+			m.noteHarm(&item)
+		case v.Kind == api.ChangePrompt && !isUndone && listed < maxListedChanges && m.now.Sub(v.At) < changeListedFor:
+			listed++
+			item.Says = v.Says + " (" + words.Until(v.At, m.now) + ")"
+			item.Action = words.ShowChange.On(v.ID)
+		default:
+			continue
+		}
+		items = append(items, item)
+	}
+	return items, err
+}

@@ -1,0 +1,122 @@
+package traffic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+const tooOldForChanges = "the gateway runs an older version of Andon that does not record served versions and system prompts"
+
+// ignoresChange reports whether a gateway has ignored the filter for a change or a version.
+func ignoresChange(ask *order.RequestsAsk, a *order.Requests) bool {
+	return (ask.Change != nil || ask.Version != "") && a.Change == nil && a.Why == ""
+}
+
+// buildChangeFilter returns the filter for the requests that got a change.
+func (c *Service) buildChangeFilter(id string) (*order.ChangeFilter, error) {
+	return core.ReadPair(c.Core, func(s *state.State) (*order.ChangeFilter, error) {
+		t := s.Changes.Find(id)
+		if t == nil {
+			return nil, core.BadQuery("change", fmt.Sprintf("There is no change %q of a system prompt or a model version. To list the changes, run: %s",
+				api.Short(id), words.Command("changes")))
+		}
+		return t.BuildFilter(s.ListRollbacks(t.ID)), nil
+	})
+}
+
+// CountAffected counts the requests, users and customers that got a changed prompt or version.
+func (c *Service) CountAffected(ctx context.Context, id string) (api.ChangeReach, error) {
+	filter, err := c.buildChangeFilter(id)
+	if err != nil {
+		return api.ChangeReach{}, err
+	}
+	filter.Count = true
+	ask := &order.RequestsAsk{Change: filter, Limit: 1}
+	var reach api.ChangeReach
+	var groups []order.ChangeGroup
+	live, missing := c.recording()
+	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *order.Requests) answer {
+		if a.Change == nil {
+			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, tooOldForChanges)}
+		}
+		reach.Requests += a.Total
+		reach.Lost += a.Lost
+		reach.UpperBound = reach.UpperBound || a.Change.Uncertain > 0
+		reach.Truncated = reach.Truncated || a.Change.Truncated
+		groups = append(groups, a.Change.Groups...)
+		return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
+	})
+	reach.Missing = append(missing, more...)
+	slices.SortFunc(reach.Missing, byGateway)
+	addGroups(&reach, groups)
+	return reach, err
+}
+
+// addGroups counts each user once, however many gateways and models have served that user.
+func addGroups(reach *api.ChangeReach, groups []order.ChangeGroup) {
+	var seen order.SeenPeriod
+	orgs := map[string]api.AffectedOrg{}
+	users := map[[2]string]bool{}
+	for _, group := range groups {
+		org := orgs[group.Org]
+		org.Org = group.Org
+		org.Requests += group.Requests
+		before := len(users)
+		for _, user := range group.Users {
+			users[[2]string{group.Org, user}] = true
+		}
+		org.Users += int64(len(users) - before)
+		orgs[group.Org] = org
+		seen.Include(group.Seen)
+		reach.Models = slicesx.AppendUnique(reach.Models, group.Model)
+	}
+	for _, org := range orgs {
+		reach.Orgs = append(reach.Orgs, org)
+		if org.Org != "" {
+			reach.Customers++
+		}
+	}
+	slices.Sort(reach.Models)
+	slices.SortFunc(reach.Orgs, func(a, b api.AffectedOrg) int {
+		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Org, b.Org))
+	})
+	reach.Users = int64(len(users))
+	reach.First = seen.First
+	reach.Last = seen.Last
+}
+
+// ServesEarlierVersion reports whether a model serves its earlier version again without a pin.
+func (c *Service) ServesEarlierVersion(ctx context.Context, t change.Trace) bool {
+	findNewest := func(ask order.RequestsAsk) *order.RecordedRequest {
+		ask.Model = t.Model
+		ask.Answered = true
+		ask.Limit = 2
+		page, err := c.list(ctx, ask, true)
+		if err != nil || len(page.Missing) > 0 || len(page.Requests) == 0 {
+			return nil
+		}
+		return &page.Requests[0]
+	}
+	changed := findNewest(order.RequestsAsk{Version: t.Version.To})
+	if changed == nil || c.Cfg.Now().Sub(changed.At) < change.SettleTime {
+		return false
+	}
+	newest := findNewest(order.RequestsAsk{Outcomes: []string{order.OutcomeServed}})
+	if newest == nil || !newest.At.After(changed.At) {
+		return false
+	}
+	if t.Version.Source == "configuration" {
+		return newest.Version == t.Version.From
+	}
+	return newest.ServedVersion == t.Version.From && newest.Version == changed.Version // Otherwise the caller chose the version.
+}

@@ -1,0 +1,36 @@
+package traffic
+
+import (
+	"testing"
+
+	"andon/api"
+	"andon/order"
+)
+
+func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
+	t.Parallel()
+	for _, ask := range []order.RequestsAsk{{Version: "v2", Limit: 5}, {Change: &order.ChangeFilter{}, Limit: 5}} {
+		var older answer
+		m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+			older = add(&order.Requests{Total: 400})
+			add(&order.Requests{Total: 7, Change: &order.ChangeCounts{Uncertain: 1}})
+			return nil, nil
+		})
+		if err != nil || m.Total != 7 || !m.UpperBound || older.why != tooOldForChanges {
+			t.Errorf("%+v, %+v, %v", m, older, err)
+		}
+	}
+}
+
+func TestAddGroups_CountsEachUserOnce(t *testing.T) {
+	t.Parallel()
+	var reach api.ChangeReach
+	addGroups(&reach, []order.ChangeGroup{
+		{Org: "globex", Model: "large", Requests: 1, Users: []string{"a"}},
+		{Org: "acme", Model: "large", Requests: 2, Users: []string{"a", "b"}},
+		{Org: "acme", Model: "small", Requests: 3, Users: []string{"a"}},
+	})
+	if reach.Users != 3 || reach.Customers != 2 || reach.Orgs[0] != (api.AffectedOrg{Org: "acme", Requests: 5, Users: 2}) {
+		t.Errorf("%+v", reach)
+	}
+}

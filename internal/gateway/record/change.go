@@ -1,0 +1,138 @@
+package record
+
+import (
+	"cmp"
+	"time"
+
+	"andon/correction"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// Limits of one answer about who got a change.
+const (
+	maxChangeGroups = 2000
+	maxChangeUsers  = 20_000
+)
+
+// changeSearch is the part of a search that looks for the requests that got a change.
+type changeSearch struct {
+	*order.ChangeFilter
+	keys    map[string]time.Time      // from when each key's unknown prompts count
+	hasEdit map[order.PromptHash]bool // lacks the unknown prompts
+}
+
+func (r *Recorder) newChangeSearch(f *order.ChangeFilter) *changeSearch {
+	c := &changeSearch{ChangeFilter: f, keys: map[string]time.Time{}}
+	for _, key := range f.Keys {
+		c.keys[key.Key] = key.Since
+	}
+	if r.cfg.ClassifyPrompts != nil {
+		c.hasEdit = r.cfg.ClassifyPrompts(f)
+	}
+	return c
+}
+
+// matchesChange applies the filters for a version and a change, and counts the uncertain matches.
+func (w *search) matchesChange(p *profile, f found) bool {
+	if w.q.Version != "" && !p.hasVersion(f, w.q.Version) {
+		return false
+	}
+	if w.change == nil {
+		return true
+	}
+	matches, isCertain := w.change.match(p, f)
+	if matches && !isCertain {
+		w.changeCounts.Uncertain++
+	}
+	return matches
+}
+
+// hasVersion reports whether a request is listed with this version or served version.
+func (p *profile) hasVersion(f found, version string) bool {
+	listed := p.req.Version
+	if f.x.outcome != Fallback {
+		listed = cmp.Or(p.servedVersion, listed)
+	}
+	return listed == version || string(f.s.namedVersion(f.x)) == version
+}
+
+func (p *profile) findAnsweringModel(x *row) string {
+	if x.outcome == Fallback {
+		return cmp.Or(p.derivative, p.served)
+	}
+	return p.name
+}
+
+// wasAnswered reports whether a caller got at least a part of a model's response.
+func (p *profile) wasAnswered(x *row) bool {
+	status := x.call & 0xffff
+	isCallers := p.hook == "" && !p.counts && p.req.Org != order.EvalOrg
+	return isCallers && status > 0 && status < 400 && x.outcome != Refused && x.outcome != Limited
+}
+
+func (c *changeSearch) match(p *profile, f found) (matches, isCertain bool) {
+	ended := time.Unix(0, f.end)
+	if !p.wasAnswered(f.x) || ended.Before(c.Since) || !c.Until.IsZero() && !ended.Before(c.Until) {
+		return false, true
+	}
+	if c.Version != "" {
+		return c.matchVersion(p, f, !ended.Before(c.At))
+	}
+	since, hasChanged := c.keys[p.req.Key]
+	if !hasChanged || !p.req.Generates || p.req.Prompt == correction.PromptNone || slicesx.Overlap(p.corrections, c.Rollbacks) {
+		return false, true
+	}
+	if hasEdit, isKnown := c.hasEdit[f.x.prompt]; isKnown {
+		return hasEdit, true
+	}
+	return !ended.Before(since), false
+}
+
+func (c *changeSearch) matchVersion(p *profile, f found, isAfter bool) (matches, isCertain bool) {
+	isOfModel := p.findAnsweringModel(f.x) == c.Model
+	named := f.s.namedVersion(f.x)
+	if string(named) == c.Version {
+		return isOfModel || isAfter, true
+	}
+	if isOfModel && isAfter && c.IsConfigured {
+		return cmp.Or(p.servedVersion, p.req.Version) == c.Version, true
+	}
+	return isOfModel && isAfter && len(named) == 0 && !slicesx.Overlap(p.corrections, c.Rollbacks), false
+}
+
+// countChange counts the matching requests and their users, by organization and model.
+func (w *search) countChange(segments []segment) {
+	type member struct {
+		group int
+		user  uint64
+	}
+	counts := w.changeCounts
+	positions := map[[2]string]int{}
+	members := map[member]bool{}
+	w.scan(segments, func(p *profile, f found) {
+		w.total++
+		name := [2]string{valid(p.req.Org), valid(p.findAnsweringModel(f.x))}
+		position, isKnown := positions[name]
+		if !isKnown && len(positions) == maxChangeGroups {
+			counts.Truncated = true
+			return
+		}
+		if !isKnown {
+			position = len(positions)
+			positions[name] = position
+			counts.Groups = append(counts.Groups, order.ChangeGroup{Org: name[0], Model: name[1]})
+		}
+		group := &counts.Groups[position]
+		group.Requests++
+		group.Seen.Include(order.SeenPeriod{First: time.Unix(0, f.x.at).UTC(), Last: time.Unix(0, f.end).UTC()})
+		switch m := (member{position, f.x.first()}); {
+		case m.user == 0 || members[m]:
+		case len(members) == maxChangeUsers:
+			counts.Truncated = true
+		default:
+			members[m] = true
+			group.Users = append(group.Users, text(m.user))
+		}
+	})
+}

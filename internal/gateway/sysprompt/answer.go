@@ -1,0 +1,154 @@
+package sysprompt
+
+import (
+	"slices"
+
+	"andon/order"
+)
+
+// maxAnswerText limits the bytes of text that one answer has of a prompt.
+const maxAnswerText = 128 << 10
+
+// Answer says who has sent prompts with and without some edits, or returns the edited lines of one API key.
+func (d *Detector) Answer(ask *order.PromptsAsk) *order.Prompts {
+	if d == nil {
+		return nil
+	}
+	d.comparing.Lock()
+	defer d.comparing.Unlock()
+	if ask.LinesOf != nil && len(ask.Edits) > 0 {
+		return d.readLinesLocked(*ask.LinesOf, ask.Edits[0], ask.File)
+	}
+	answer := &order.Prompts{}
+	for i, edit := range ask.Edits[:min(len(ask.Edits), order.MaxPromptEdits)] {
+		for source, b := range d.baselines {
+			use := b.variants.describeUse(edit)
+			if use.Earlier.Last.IsZero() && use.Changed.Last.IsZero() || len(answer.Uses) == order.MaxPromptUses {
+				continue
+			}
+			use.Edit = i
+			use.Key = source.Key
+			use.Model = source.Model
+			answer.Uses = append(answer.Uses, use)
+		}
+	}
+	return answer
+}
+
+func (vs *variants) describeUse(edit order.PromptEdit) (use order.PromptUse) {
+	earlier := vs.findWithEdit(edit.Reverse())
+	use.Earlier, use.Hashes.Earlier = summarizeVariants(earlier)
+	use.Changed, use.Hashes.Changed = summarizeVariants(vs.findWithEdit(edit))
+	if len(earlier) == 0 {
+		return use
+	}
+	for _, line := range earlier[0].lines {
+		if slices.Contains(edit.Removed, line.Hash) {
+			use.Hashes.Removed += line.Literal
+		}
+	}
+	return use
+}
+
+// summarizeVariants returns no hashes if there are many, because the prompt then has varying parts.
+func summarizeVariants(list []*variant) (seen order.SeenPeriod, hashes []order.PromptHash) {
+	for _, v := range list {
+		seen.Include(v.seen())
+		if len(list) <= order.MaxPromptHashes/2 {
+			hashes = append(hashes, v.hash)
+		}
+	}
+	return seen, hashes
+}
+
+func (d *Detector) readLinesLocked(key string, edit order.PromptEdit, file string) *order.Prompts {
+	if !d.keepsTexts {
+		return &order.Prompts{}
+	}
+	answer := &order.Prompts{Changed: d.findLinesLocked(key, edit)}
+	if file == "" {
+		answer.Earlier = d.findLinesLocked(key, edit.Reverse())
+	} else {
+		answer.Earlier = &order.PromptLines{Lines: withholdUnedited(d.hasher.appendLines(nil, file), edit.Removed)}
+	}
+	return answer
+}
+
+// findLinesLocked returns an API key's latest prompt that has an edit, or nil.
+func (d *Detector) findLinesLocked(key string, edit order.PromptEdit) *order.PromptLines {
+	var found []*variant
+	for source, b := range d.baselines {
+		if source.Key != key {
+			continue
+		}
+		list := b.variants.findWithEdit(edit)
+		if len(list) > 0 && (found == nil || list[0].last.Load() > found[0].last.Load()) {
+			found = list
+		}
+	}
+	if found == nil {
+		return nil
+	}
+	lines := slices.Clone(found[0].lines)
+	for _, other := range found[1:] {
+		literals := map[order.PromptHash]bool{}
+		for _, line := range other.lines {
+			literals[line.Literal] = true
+		}
+		for i := range lines {
+			lines[i].Varies = lines[i].Varies || !literals[lines[i].Literal]
+		}
+	}
+	return &order.PromptLines{Lines: withholdUnedited(lines, edit.Added), Seen: found[0].seen().Last}
+}
+
+// withholdUnedited removes all text that a rollback does not need, so that it does not leave the gateway.
+func withholdUnedited(lines []order.PromptLine, edited []order.PromptHash) []order.PromptLine {
+	size := 0
+	for i := range lines {
+		line := &lines[i]
+		around := lines[max(0, i-1):min(len(lines), i+2)]
+		isNeeded := !line.Varies && slices.ContainsFunc(around, func(l order.PromptLine) bool { return slices.Contains(edited, l.Hash) })
+		if isNeeded {
+			size += len(line.Text) + len(line.Gap)
+		}
+		if !isNeeded || size > maxAnswerText {
+			line.Text = ""
+			line.Gap = ""
+		}
+	}
+	return lines
+}
+
+// Classify says for each remembered prompt of a change's API keys whether it has the edit.
+func (d *Detector) Classify(f *order.ChangeFilter) map[order.PromptHash]bool {
+	hasEdit := map[order.PromptHash]bool{}
+	if f.Edit.IsEmpty() {
+		return hasEdit
+	}
+	hasEdit[order.NoPrompt] = f.Edit.IsIn(nil)
+	keys := map[string]bool{}
+	for _, key := range f.Keys {
+		keys[key.Key] = true
+		for _, hash := range key.Hashes.Earlier {
+			hasEdit[hash] = false
+		}
+		for _, hash := range key.Hashes.Changed {
+			hasEdit[hash] = true
+		}
+	}
+	if d == nil {
+		return hasEdit
+	}
+	d.comparing.Lock()
+	defer d.comparing.Unlock()
+	for source, b := range d.baselines {
+		if !keys[source.Key] {
+			continue
+		}
+		for _, v := range b.variants.list {
+			hasEdit[v.hash] = f.Edit.IsIn(v.sorted)
+		}
+	}
+	return hasEdit
+}

@@ -1,0 +1,145 @@
+package sysprompt
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"andon/order"
+)
+
+const (
+	maxVariants     = 48       // of one source
+	maxPins         = 16       // of one source
+	maxVariantBytes = 64 << 20 // of all sources together
+	variantOverhead = 256      // bytes
+	lineOverhead    = 64       // bytes
+)
+
+// variant is one system prompt that a source has sent. It is only in memory, and only last changes.
+type variant struct {
+	id     uint64 // its key in Detector.known
+	hash   order.PromptHash
+	lines  []order.PromptLine
+	sorted []order.PromptHash // of the lines
+	size   int
+	first  time.Time
+	last   atomic.Int64 // Unix nanoseconds
+}
+
+// noteUse runs on the request path. It writes at most once in a millisecond, because all cores share the value.
+func (v *variant) noteUse(now time.Time) {
+	if at := now.UnixNano(); at-v.last.Load() > int64(time.Millisecond) {
+		v.last.Store(at)
+	}
+}
+
+func (v *variant) seen() order.SeenPeriod {
+	return order.SeenPeriod{First: v.first.UTC(), Last: time.Unix(0, v.last.Load()).UTC()}
+}
+
+// variants has the recent prompts of one source. If the prompt has varying parts, they soon displace each other, so
+// those that a rollback needs are pinned.
+type variants struct {
+	list    []*variant
+	size    int
+	settled *variant // the latest that had all lines of the reported baseline
+	pins    []pin    // the least recently used first
+}
+
+// pin keeps the latest prompt that has an edit.
+type pin struct {
+	edit    order.PromptEdit
+	variant *variant
+}
+
+// findWithEdit returns the prompts that have an edit, the latest first, and pins that one.
+func (vs *variants) findWithEdit(edit order.PromptEdit) (found []*variant) {
+	for _, v := range vs.list {
+		if !edit.IsIn(v.sorted) {
+			continue
+		}
+		found = append(found, v)
+		if v.last.Load() > found[0].last.Load() {
+			found[0], found[len(found)-1] = v, found[0]
+		}
+	}
+	if len(found) > 0 {
+		vs.pins = slices.DeleteFunc(vs.pins, func(p pin) bool { return p.edit.IsSame(edit) })
+		vs.pins = slices.Delete(vs.pins, 0, max(0, len(vs.pins)+1-maxPins))
+		vs.pins = append(vs.pins, pin{edit, found[0]})
+	}
+	return found
+}
+
+// findSpare returns the prompt to forget first: the least recently used, and a pinned one only if there is no other.
+func (vs *variants) findSpare() *variant {
+	var spare *variant
+	for _, v := range vs.list {
+		isPinned := v == vs.settled || slices.ContainsFunc(vs.pins, func(p pin) bool { return p.variant == v })
+		if !isPinned && (spare == nil || v.last.Load() < spare.last.Load()) {
+			spare = v
+		}
+	}
+	if spare == nil {
+		return vs.list[0]
+	}
+	return spare
+}
+
+// rememberLocked returns the variant of a sample, and adds it if it is new.
+func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
+	id := d.hashSource(s.Source) ^ uint64(s.prompt)
+	v, isKnown := d.known.Load(id)
+	if isKnown {
+		v.noteUse(s.at)
+		return v
+	}
+	v = &variant{id: id, hash: s.prompt, lines: d.hasher.splitParts(s.parts), first: s.at, size: variantOverhead}
+	v.noteUse(s.at)
+	for i, line := range v.lines {
+		v.sorted = append(v.sorted, line.Hash)
+		v.size += lineOverhead
+		if !d.keepsTexts {
+			v.lines[i] = order.PromptLine{Hash: line.Hash, Literal: line.Literal}
+		}
+	}
+	for _, part := range s.parts {
+		if part.tool == "" && d.keepsTexts {
+			v.size += len(part.json)
+		}
+	}
+	slices.Sort(v.sorted)
+	if len(vs.list) == maxVariants {
+		d.forgetLocked(vs, vs.findSpare())
+	}
+	vs.list = append(vs.list, v)
+	vs.size += v.size
+	d.variantBytes += v.size
+	d.known.Store(id, v)
+	return v
+}
+
+func (d *Detector) forgetLocked(vs *variants, v *variant) {
+	vs.list = slices.DeleteFunc(vs.list, func(other *variant) bool { return other == v })
+	vs.pins = slices.DeleteFunc(vs.pins, func(p pin) bool { return p.variant == v })
+	if vs.settled == v {
+		vs.settled = nil
+	}
+	vs.size -= v.size
+	d.variantBytes -= v.size
+	d.known.Delete(v.id)
+}
+
+// trimVariantsLocked takes memory from the source that uses the most, so that a flood of prompts displaces itself.
+func (d *Detector) trimVariantsLocked() {
+	for d.variantBytes > maxVariantBytes {
+		largest := &variants{}
+		for _, b := range d.baselines {
+			if b.variants.size > largest.size {
+				largest = &b.variants
+			}
+		}
+		d.forgetLocked(largest, largest.findSpare())
+	}
+}
