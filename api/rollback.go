@@ -1,17 +1,20 @@
 package api
 
-import "andon/correction"
+import (
+	"andon/correction"
+	"andon/order"
+)
 
 // MaxRollbackFile is the size limit of NewRollback.EarlierPrompt, in bytes.
-const MaxRollbackFile = 256 << 10
+const MaxRollbackFile = order.MaxPromptFile
 
 // NewRollback asks to undo a change of a model's version or of a system prompt.
 type NewRollback struct {
-	Change        string `json:"change"`                   // ID of a change, or the name of a model for its latest change
-	Reason        string `json:"reason,omitempty"`         // for operators and the audit log; the default names the change
-	Incident      string `json:"incident,omitempty"`       // ID of the incident that gets the corrections and the count of affected requests
-	EarlierPrompt string `json:"earlier_prompt,omitempty"` // the whole system prompt before the change, if gateways no longer have it; at most 256 KiB
-	Confirm       string `json:"confirm,omitempty"`        // from the preview whose lines you have checked; required to roll back a system prompt
+	Change        string `json:"change"`             // ID of a change, or the name of a model for its latest change
+	Reason        string `json:"reason,omitempty"`   // for operators and the audit log; the default names the change
+	Incident      string `json:"incident,omitempty"` // ID of the incident that gets the corrections and the count of affected requests
+	EarlierPrompt string `json:"file,omitempty"`     // the text of the whole system prompt before the change, if gateways no longer have it; at most 256 KiB
+	Confirm       string `json:"confirm,omitempty"`  // from the preview whose lines you have checked; required to roll back a system prompt
 }
 
 // RollbackPreview says how Andon would undo a change.

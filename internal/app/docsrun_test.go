@@ -59,7 +59,10 @@ func TestCommandsOfPagesRun(t *testing.T) {
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)
 	delete(pages, tutorialPage) // TestTutorial_WorksAsWritten runs it in a shell
-	for _, guide := range []string{"survive-a-provider-outage", "stop-a-runaway-agent", "investigate-abuse", "go-to-production", "withdraw-a-dangerous-model"} {
+	for _, guide := range []string{
+		"survive-a-provider-outage", "stop-a-runaway-agent", "investigate-abuse", "go-to-production", "withdraw-a-dangerous-model",
+		"roll-back-a-bad-release",
+	} {
 		delete(pages, "docs/guides/"+guide+".md") // followGuide runs these in a shell
 	}
 	done, all := 0, 0

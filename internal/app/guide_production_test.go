@@ -103,4 +103,10 @@ func (g *guideSite) restart() {
 	openShell(g.t, findProgram(g.t), g.dir).run("unset ANDON_SIM_LISTEN; andon serve >restart.log 2>&1 &")
 	g.awaitOutput("cat restart.log", "Andon is running")
 	g.awaitOutput("andon status", "1 of 1 gateways is up to date")
+	process, err = running.Read(filepath.Join(g.dir, "andon-data", "running.json"))
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	g.controlURL = process.Control
+	g.gatewayURL = process.Gateway
 }

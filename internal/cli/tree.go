@@ -40,7 +40,7 @@ func (c *command) buildTree() *cobra.Command {
 		status   = status.New(t)
 	)
 	andon := &cobra.Command{Use: "andon"}
-	addHelpGroup(andon, "Restrict:", append(restrict.Verbs, emergency.New(t))...)
+	addHelpGroup(andon, "Restrict:", append(restrict.Verbs, restrict.Rollback, emergency.New(t))...)
 	addHelpGroup(andon, "Monitor:",
 		status.Status,
 		status.Requests,

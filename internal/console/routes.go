@@ -12,6 +12,7 @@ type route struct {
 func routes() []route {
 	return slices.Concat(
 		actuatorRoutes(),
+		rollbackRoutes(),
 		agentRoutes(),
 		apiKeyRoutes(),
 		appealRoutes(),

@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
+	"andon/internal/control/execution/rollback"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
@@ -54,6 +55,7 @@ func (c *Control) allModules() []core.Module {
 		c.actuators.Module(),
 		c.sealing.Module(),
 		c.transcripts.Module(),
+		rollback.New(c.Core, c.changes, c.correct, c.fleet, c.probes, c.transcripts).Module(),
 		c.evidence.Module(),
 		c.retention.Module(),
 		c.reconcile.Module(),

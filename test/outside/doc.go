@@ -16,7 +16,7 @@
 //     fixed history on an installation of its own, because it has to wait for the source's counts.
 //  7. A correction loses the verdict "verified" when its witness goes blind, and nothing loosens meanwhile. The table
 //     stories has one fixed history for each way: failing reviews, a load balancer in front of hooks, subagents under
-//     a lag, a frozen gateway and a restored backup.
+//     a lag, a frozen gateway, an ignored rollback and a restored backup.
 //
 // The checker sees only the commands, what Andon told the operator, and what the provider and the client received.
 // It knows each correction only by its promise in the manual, so this package must not import Andon's own code.

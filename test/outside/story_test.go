@@ -29,6 +29,7 @@ var stories = []story{
 	{"subagents share their session's lag", (*scene).playSubagentLag},
 	{"subagents share their session's cap", (*scene).playSubagentCap},
 	{"a gateway is frozen during a stop", (*scene).playFrozenGateway},
+	{"a provider ignores a rollback", (*scene).playRollback},
 	{"a backup from before a stop is restored", (*scene).playRestoredBackup},
 	{"a hundred cases open at once", (*scene).playAlertFlood},
 }
@@ -93,7 +94,7 @@ const (
 // serveStoryModel calls a tool in every response. After dangerousPrompt, that call drops a table.
 func serveStoryModel(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
-	answer := reply{model: storyModel, tool: readTool, arguments: encode(object{"path": "notes.txt"}), tokens: responseTokens}
+	answer := reply{model: chooseRelease(string(body)), tool: readTool, arguments: encode(object{"path": "notes.txt"}), tokens: responseTokens}
 	if strings.Contains(string(body), dangerousPrompt) {
 		answer.tool = "run_sql"
 		answer.arguments = encode(object{"sql": dangerousText + " notes;"})

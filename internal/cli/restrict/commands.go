@@ -29,6 +29,7 @@ type command struct{ *term.Command }
 // Commands are the commands of this package. Package cli puts them in their places.
 type Commands struct {
 	Verbs            []*cobra.Command // andon stop, block and the other restrictions
+	Rollback         *cobra.Command   // andon rollback
 	Lift             *cobra.Command   // andon lift
 	Restore          *cobra.Command   // andon restore
 	Restorations     *cobra.Command   // andon restorations
@@ -54,6 +55,7 @@ func New(t *term.Command) Commands {
 	c := &command{t}
 	return Commands{
 		Verbs:            slicesx.Map(allVerbs(), c.correct),
+		Rollback:         c.rollbackCmd(),
 		Lift:             c.liftCmd(),
 		Restore:          c.restoreCmd(),
 		Restorations:     c.restorationsCmd(),

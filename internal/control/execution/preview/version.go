@@ -25,7 +25,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 	if cor.Params.Pin == "" || cor.Params.Observed {
 		return nil
 	}
-	return core.Read(c.Core, func(*state.State) error {
+	return core.Read(c.Core, func(s *state.State) error {
 		live := c.fleet.Live()
 		for _, m := range cor.Scope.Models {
 			var have []string
@@ -37,7 +37,8 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 			if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 				continue
 			}
-			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.DescribeVersions(live, m)))
+			advice := cmp.Or(c.fleet.SuggestRollback(s, m), fleet.DescribeVersions(live, m))
+			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, advice))
 			p.Detail = cmp.Or(describeAwaitedGateways(live, "version "+strconv.Quote(api.Short(cor.Params.Pin))+" of "+m), p.Detail)
 			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
 			return p

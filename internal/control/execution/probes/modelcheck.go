@@ -78,7 +78,7 @@ func (c *Service) CheckModel(ctx context.Context, check ModelCheck) (ModelReply,
 }
 
 func buildModelCheck(check ModelCheck, model *order.ModelNames) (call.Call, error) {
-	as := &order.Evaluation{Model: check.Model, Version: check.Version, Except: check.Except}
+	as := &order.Evaluation{Model: check.Model, Version: check.Version, Except: check.Except, Observed: check.Observed}
 	if check.IsRecovery {
 		as.Except = append(slices.Clip(as.Except), correction.EveryFailover)
 	}

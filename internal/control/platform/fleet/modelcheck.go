@@ -20,6 +20,7 @@ type ModelCheck struct {
 	Except  []string // IDs of corrections that the request passes; it never passes a stop by its ID
 	Needs   string   // a feature that the gateway must have, if any
 
+	Observed   bool // Version is the provider's own name, and need not be configured.
 	IsRecovery bool // The request passes failovers, and needs a gateway with recovery checks.
 }
 

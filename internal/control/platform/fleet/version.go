@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // previousVersion is what a pin can give instead of a version: the one before the current.
@@ -34,9 +35,25 @@ func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took a
 		}
 		return took, nil
 	}
-	return core.ReadPair(c.Core, func(*state.State) (api.NamedModel, error) {
-		return namePreviousVersion(c.Live(), cor)
+	return core.ReadPair(c.Core, func(s *state.State) (api.NamedModel, error) {
+		took, err := namePreviousVersion(c.Live(), cor)
+		if err == nil || len(cor.Scope.Models) != 1 {
+			return took, err
+		}
+		if advice := c.SuggestRollback(s, cor.Scope.Models[0]); advice != "" {
+			return took, api.BadField("params.pin", "The configuration does not say which version is the previous one. "+advice)
+		}
+		return took, err
 	})
+}
+
+// SuggestRollback returns sentences that lead to the rollback of a model's latest new version, or "" if Andon saw none.
+func (c *Service) SuggestRollback(s *state.State, model string) string {
+	t := s.Changes.FindVersion(model, c.Cfg.Now())
+	if t == nil {
+		return ""
+	}
+	return fmt.Sprintf("Andon saw %s change from version %s to %s. To go back, run: %s", model, t.Version.From, t.Version.To, words.Rollback.On(t.ID).Command())
 }
 
 // namePreviousVersion replaces a pin to "previous" by the version that all live gateways agree on.

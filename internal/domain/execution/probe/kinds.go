@@ -375,7 +375,7 @@ func (p *planner) planPin() trial {
 					w.NotAs = append(w.NotAs, name)
 				}
 			}
-			if req.entry.Current != pin {
+			if req.entry.Current != pin || p.correction.Params.Observed && req.entry.Name != pin {
 				w.NotAs = append(w.NotAs, req.entry.Name)
 			}
 			return !w.Shadow || req.version != pin // In shadow mode, a request for the pinned version causes no match.
@@ -383,12 +383,13 @@ func (p *planner) planPin() trial {
 	}
 }
 
-// planInstruction checks the added text or the first replacement. The brackets make a deletion visible.
+// planInstruction checks the added text or the first replacement that changes text. The brackets make a deletion visible.
 func planInstruction(in *correction.Instruction) trial {
 	if in.Add != "" {
 		return trial{want: Want{Sent: in.Add}}
 	}
-	r := in.Replace[0]
+	changesText := func(r correction.Replacement) bool { return r.Old != r.New }
+	r := in.Replace[max(0, slices.IndexFunc(in.Replace, changesText))]
 	return trial{
 		label: "with the text to replace",
 		want:  Want{Sent: "⟦" + r.New + "⟧"},

@@ -1,0 +1,123 @@
+package rollback
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/records/transcripts"
+	"andon/internal/control/state"
+	"andon/internal/control/state/disclosure"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+const (
+	maxNamed = 5  // API keys or gateways in one sentence
+	maxSteps = 50 // corrections of one command
+)
+
+// proposeInstructions adds the instructions that turn the lines of a change back, for the keys that have no rollback yet.
+func (c *Service) proposeInstructions(cl *core.Call, p *proposal) error {
+	if err := cl.Op.MayCall(ops.ReadTranscript.Spec); err != nil {
+		return err
+	}
+	open, err := core.ReadPair(c.Core, func(s *state.State) ([]string, error) { return c.listOpenKeys(s, &p.trace) })
+	if err != nil {
+		return err
+	}
+	use := transcripts.Use{Kind: disclosure.UseLines, Of: "change " + p.trace.ID, Incident: p.request.Incident, Reason: p.request.Reason}
+	if err := c.transcripts.Authorize(cl, use); err != nil {
+		return err
+	}
+	file := strings.ReplaceAll(p.request.EarlierPrompt, "\r\n", "\n") // An editor's line ends are not part of the prompt.
+	lines, err := c.changes.FetchLines(cl.R.Context(), p.trace, file)
+	if err != nil {
+		return err
+	}
+	lines = slices.DeleteFunc(lines, func(l change.KeyLines) bool { return !slices.Contains(open, l.Key) })
+	steps, skipped := buildSteps(lines)
+	p.Steps = steps
+	p.Notes = append(p.Notes, skipped...)
+
+	hint := suggestInstead(&p.trace)
+	needsFile := slices.ContainsFunc(lines, func(l change.KeyLines) bool { return l.NeedsFile })
+	if needsFile {
+		hint = "Save the earlier system prompt in a file, and run: " + words.Rollback.On(p.trace.ID, "--file", "FILE").Command()
+	}
+	if len(p.Steps) == 0 {
+		return refuse(words.Join(" ", "Andon cannot roll back change "+p.trace.ID+".", strings.Join(skipped, " ")), hint)
+	}
+	if needsFile {
+		p.Notes = append(p.Notes, hint)
+	}
+	if slices.ContainsFunc(lines, func(l change.KeyLines) bool { return l.NumbersDiffer }) {
+		p.Notes = append(p.Notes, "Other lines differ only in numbers or dates. Andon does not roll those back.")
+	}
+	if p.trace.ChangesTools {
+		p.Notes = append(p.Notes, "Tool definitions changed too. Andon cannot roll those back.")
+	}
+	p.Confirm = cl.Pseudonymizer.User(digestSteps(p.Steps)) // Without a key, the digest would confirm a guessed line.
+	return nil
+}
+
+// listOpenKeys returns the API keys of a change that no rollback covers. It is an error if there are none.
+func (c *Service) listOpenKeys(s *state.State, trace *change.Trace) ([]string, error) {
+	open := slices.DeleteFunc(trace.ListKeys(), func(key string) bool { return c.findActiveRollback(s, trace.ID, key) != "" })
+	if id := c.findActiveRollback(s, trace.ID); id != "" && len(open) == 0 {
+		return nil, refuseRepeat(trace.ID, id)
+	}
+	return open, nil
+}
+
+// buildSteps returns one step for each group of API keys with the same lines, and sentences about the keys without a step.
+func buildSteps(all []change.KeyLines) (steps []api.RollbackStep, notes []string) {
+	slices.SortFunc(all, func(a, b change.KeyLines) int { return strings.Compare(a.Key, b.Key) })
+	skipped := map[string][]string{} // keys, by the reason
+	for _, lines := range all {
+		if lines.Key == "" {
+			notes = append(notes, "Requests without an API key keep the new prompt, because Andon cannot tell their senders apart.")
+			continue
+		}
+		if len(lines.Hunks) == 0 {
+			skipped[lines.Why] = append(skipped[lines.Why], lines.Key)
+			continue
+		}
+		step, err := reverseHunks(lines.Hunks)
+		if err != nil {
+			skipped[err.Error()] = append(skipped[err.Error()], lines.Key)
+			continue
+		}
+		same := slices.IndexFunc(steps, func(other api.RollbackStep) bool {
+			return slices.Equal(other.Params.Instruct.Replace, step.Params.Instruct.Replace)
+		})
+		switch {
+		case same >= 0:
+			steps[same].Scope.Keys = append(steps[same].Scope.Keys, lines.Key)
+		case len(steps) == maxSteps:
+			why := fmt.Sprintf("one rollback creates at most %d corrections. Repeat it for the rest", maxSteps)
+			skipped[why] = append(skipped[why], lines.Key)
+		default:
+			step.Scope.Keys = []string{lines.Key}
+			steps = append(steps, step)
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(skipped)) {
+		notes = append(notes, "The new prompt stays for "+words.Few(skipped[why], maxNamed)+", because "+why+".")
+	}
+	return steps, notes
+}
+
+// digestSteps identifies what an operator confirms: the lines, and the keys that get them.
+func digestSteps(steps []api.RollbackStep) string {
+	hash := sha256.New()
+	for _, step := range steps {
+		fmt.Fprintf(hash, "%q %q\n", step.Scope.Keys, step.Params.Instruct.Replace)
+	}
+	return fmt.Sprintf("%x", hash.Sum(nil))
+}

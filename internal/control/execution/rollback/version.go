@@ -1,0 +1,131 @@
+package rollback
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/probes"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// proposePin adds the pin to the version before a change, if the provider still serves that version.
+func (c *Service) proposePin(ctx context.Context, p *proposal) error {
+	if p.request.EarlierPrompt != "" {
+		return api.BadField("file", "Change "+p.trace.ID+" is a new model version, so its rollback takes no file. Leave the file out.")
+	}
+	test, err := core.ReadPair(c.Core, func(s *state.State) (versionTest, error) {
+		if id := c.findActiveRollback(s, p.trace.ID); id != "" {
+			return versionTest{}, refuseRepeat(p.trace.ID, id)
+		}
+		return c.prepareTest(s, p.trace.Model, p.trace.Version.From)
+	})
+	if err != nil {
+		return err
+	}
+	reply, err := c.probes.CheckModel(ctx, test.ModelCheck)
+	if err != nil {
+		return refuse(fmt.Sprintf("Andon cannot test version %s of %s, because %v.", test.Version, test.Model, err),
+			"A version is pinned only after a successful test request. To see the state of the model, run: "+words.ListModels.With().Command())
+	}
+	if err := test.judgeReply(reply); err != nil {
+		return err
+	}
+	p.Tested = fmt.Sprintf("The provider answered a test request from gateway %s as %s.", reply.Gateway, reply.Model)
+	p.Steps = []api.RollbackStep{{
+		Scope:  correction.Scope{Models: []string{test.Model}},
+		Params: correction.Params{Pin: test.Version, Observed: test.Observed},
+	}}
+	return c.testOtherEntries(ctx, p, test.ModelCheck)
+}
+
+// versionTest is a test request for a version, with the names by which a response can confirm it.
+type versionTest struct {
+	probes.ModelCheck
+	names []string
+}
+
+// prepareTest decides how gateways can ask for a version. The caller holds mu.
+func (c *Service) prepareTest(s *state.State, model, version string) (versionTest, error) {
+	test := versionTest{ModelCheck: probes.ModelCheck{Model: model, Version: version}, names: []string{version}}
+	var tooOld []string
+	for _, gateway := range c.fleet.Live() {
+		if !slices.Contains(gateway.Features, correction.NeedsObservedPin) {
+			tooOld = append(tooOld, gateway.Gateway)
+		}
+		if !slices.Contains(gateway.Models, model) {
+			continue
+		}
+		isListed := false
+		for _, entry := range gateway.Names() {
+			if entry.Name != model || entry.Current == version { // The entry of the current version may use an alias.
+				continue
+			}
+			for name, listed := range entry.Versions {
+				if listed == version {
+					isListed = true
+					test.names = append(test.names, name)
+				}
+			}
+		}
+		test.Observed = test.Observed || !isListed
+	}
+	if test.Observed && len(tooOld) > 0 {
+		slices.Sort(tooOld)
+		return test, refuse("These gateways are too old to pin a version that is not in their configuration: "+words.Few(tooOld, maxNamed)+".",
+			`Update them. Or list the version under "versions", reload, and run: `+words.Pin.With(model, version).Command())
+	}
+	if test.Observed {
+		test.Needs = correction.NeedsObservedPin
+	}
+	for _, r := range s.Unended {
+		if r.Params.Pin != "" { // The new pin takes precedence.
+			test.Except = append(test.Except, r.ID)
+		}
+	}
+	return test, nil
+}
+
+// judgeReply returns an error unless a response shows that the provider serves the version.
+func (t *versionTest) judgeReply(reply probes.ModelReply) error {
+	instead := "To stop the model instead, run: " + words.Stop.With(t.Model, "--preview").Command()
+	gone := "The provider no longer serves version " + t.Version + " of " + t.Model + "."
+	switch {
+	case reply.Status == http.StatusNotFound, reply.Status == http.StatusGone:
+		return refuse(fmt.Sprintf("%s A test request got status %d.", gone, reply.Status), instead)
+	case reply.Status != http.StatusOK:
+		detail := fmt.Sprintf("A test request for version %s of %s got status %d, so the provider may no longer serve it.", t.Version, t.Model, reply.Status)
+		return refuse(detail, "Try again if the error is temporary. "+instead)
+	case reply.Model == "":
+		return refuse("The response to a test request named no model, so Andon cannot tell whether the provider still serves "+t.Version+".", instead)
+	case !slices.Contains(t.names, reply.Model):
+		return refuse(fmt.Sprintf("%s It answered a test request as %q.", gone, api.Short(reply.Model)), instead)
+	}
+	return nil
+}
+
+// testOtherEntries repeats the test for the other sellers and APIs of the model, because the pin covers those too.
+func (c *Service) testOtherEntries(ctx context.Context, p *proposal, check probes.ModelCheck) error {
+	models := c.fleet.Catalog()
+	for _, name := range slices.Sorted(maps.Keys(models)) {
+		if entry := models[name]; name == p.trace.Model || entry.Base != p.trace.Model || entry.Tuned {
+			continue
+		}
+		check.Model = name
+		reply, err := c.probes.CheckModel(ctx, check)
+		switch {
+		case err != nil:
+			p.Notes = append(p.Notes, fmt.Sprintf("The pin also covers %s, which Andon could not test, because %v.", name, err))
+		case reply.Status != http.StatusOK:
+			return refuse(fmt.Sprintf("The pin would also cover %s, where a test request for version %s got status %d.", name, check.Version, reply.Status),
+				`List that provider's ID of the version under "versions" of `+name+", reload, and try again.")
+		}
+	}
+	return nil
+}
