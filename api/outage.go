@@ -40,6 +40,9 @@ func (o *Outage) IsFailing() bool {
 	return o != nil && (o.State == OutageFailing || o.State == OutageFailedOver)
 }
 
+// IsBack reports whether the provider serves test requests again, so that the failover can be lifted.
+func (o *Outage) IsBack() bool { return o != nil && o.State == OutageBack }
+
 // SuggestReason returns the reason for a stop that fails the model over.
 func (o *Outage) SuggestReason() string {
 	if o.Cause == order.CauseWithdrawn {

@@ -27,7 +27,7 @@ func serveWithSlack(t *testing.T) (*guideSite, *sink.Sink) {
 	}
 	server := httptest.NewServer(slack)
 	t.Cleanup(server.Close)
-	g := serveForGuide(t, strings.Replace(guideConfig, "control:\n", "control:\n  private_networks: [127.0.0.0/8]\n", 1))
+	g := serveForGuide(t, strings.Replace(quickChecksConfig, "control:\n", "control:\n  private_networks: [127.0.0.0/8]\n", 1))
 	g.mustRun("andon alerts create ops --kind slack --url " + server.URL + sink.SlackPath + "/T0/B0/secret")
 	return g, slack
 }
@@ -113,9 +113,9 @@ func TestAlertLink_FailsOverOnAPhone(t *testing.T) {
 	g.keepSending(request)
 
 	phone := g.logInFromAlert(awaitOneAlert(t, slack, "chat-large"))
-	phone.expectActionInFirstScreen("chat-large is failing", "serve chat-small instead")
+	phone.expectActionInFirstScreen("chat-large is failing", "Fail over chat-large to chat-small")
 	phone.tapInChat(g.controlURL + "/stop?case=t-1") // the link of earlier releases, now without a login
-	phone.expectActionInFirstScreen("serve chat-small instead")
+	phone.expectActionInFirstScreen("Fail over chat-large to chat-small")
 	if list := g.mustRun("andon corrections list"); strings.Contains(list, "c-1") {
 		t.Fatalf("opening the links has applied a correction:\n%s", list)
 	}

@@ -128,7 +128,7 @@ var kindsOfCases = map[string]struct {
 	headline, command, label string
 	provoke                  func(*caseSite)
 }{
-	"outage": {"chat is failing", "andon stop chat --fallback sim-small --reason 'provider outage'", "Fail over to sim-small", func(s *caseSite) {
+	"outage": {"chat is failing", "andon failover chat --to sim-small", "Fail over to sim-small", func(s *caseSite) {
 		s.play(30, mockReply{failure: mockOutage})
 	}},
 	"destructive agent": {"An agent of acme called terraform destroy", stopRun17, "Stop this agent", func(s *caseSite) {

@@ -9,9 +9,12 @@ import (
 	"testing"
 )
 
+// quickChecksConfig notices a recovery within seconds.
+var quickChecksConfig = strings.Replace(guideConfig, "gateway:\n", "gateway:\n  recovery_checks: 200ms\n", 1)
+
 // beginOutage starts an installation whose callers use chat-large until its provider fails.
 func beginOutage(t *testing.T) (*guideSite, guideRequest) {
-	g := serveForGuide(t, guideConfig)
+	g := serveForGuide(t, quickChecksConfig)
 	request := guideRequest{key: g.createKey("--org acme --app shop"), model: "chat-large"}
 	g.expectStatus(http.StatusOK, request)
 	g.provider.setReply("chat-large", mockReply{failure: mockOutage})
@@ -36,16 +39,19 @@ func (g *guideSite) expectServedBy(model string, r guideRequest) {
 func TestGuide_SurviveAProviderOutage(t *testing.T) {
 	t.Parallel()
 	g, request := beginOutage(t)
+	hasFailedOver := false
 	g.followGuide(guideWalk{
 		page:        "docs/guides/survive-a-provider-outage.md",
 		maxCommands: 4,
-		ownFlags:    []string{"--stages", "--soak"},
-		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests`),
-		before: map[string]func(){"andon restore": func() {
-			g.expectServedBy("chat-small", request)
-			g.awaitOutput("andon cases show t-1", "next: andon restore c-1 --preview")
-			g.provider.setReply("chat-large", mockReply{})
-		}},
+		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests|every \w+`),
+		prepare: func(command string) string {
+			if hasFailedOver && command == "andon status" {
+				g.expectServedBy("chat-small", request)
+				g.provider.setReply("chat-large", mockReply{})
+			}
+			hasFailedOver = hasFailedOver || strings.HasPrefix(command, "andon failover")
+			return command
+		},
 	})
 	g.expectServedBy("chat-large", request)
 	g.awaitOutput("andon cases show t-1", "closed case t-1 as no action")
@@ -69,11 +75,11 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	g.expectServedBy("chat-small", request)
 
 	g.provider.setReply("chat-large", mockReply{})
-	w.click("Restore in stages", "Corrections to lift")
-	w.click("Use a single stage", "in 1 stage")
-	w.fill("#soak-1", "2s")
-	w.reads("over at least 2.0 s")
-	w.click("Start restoration", "Restoration")
+	g.awaitOutput("andon status", "chat-large is back")
+	w.open("/triage/t-1")
+	w.look("outage-back")
+	w.click("End the failover", "Lift")
+	w.click("Lift correction", "Lifted")
 	g.expectServedBy("chat-large", request)
 	w.open("/triage/t-1")
 	w.reads("chat-large has recovered")

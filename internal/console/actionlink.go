@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/execution/commandline"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 	"andon/internal/ops/kinds"
 )
@@ -13,8 +16,9 @@ import (
 // correctionVerbs maps the verbs that create a correction to the action of the form that does the same.
 // A case's page confirms these in place.
 var correctionVerbs = map[words.Verb]string{
-	words.Stop:  "stop",
-	words.Block: "block",
+	words.Stop:     "stop",
+	words.Block:    "block",
+	words.Failover: "failover",
 }
 
 // listPages maps verbs to pages that name their parameters like the command's flags.
@@ -65,29 +69,25 @@ func parseArguments(a *api.Action) (named url.Values, operands []string, ok bool
 }
 
 // fillCorrectionForm returns the values of the form that does exactly what an action does, or nil if there is none.
-// It never skips an argument, because the rest could be a wider correction.
 func fillCorrectionForm(a *api.Action) url.Values {
-	do := correctionVerbs[a.Verb]
-	named, operands, ok := parseArguments(a)
-	if do == "" || !ok || len(operands) > 0 && do != "stop" {
+	n, ok := commandline.ReadAction(a)
+	if !ok {
 		return nil
 	}
+	do := correctionVerbs[a.Verb]
 	form := url.Values{"do": {do}}
-	for name, values := range named {
-		switch {
-		case name == "fallback":
-			form[do+"_fallback"] = values
-		case correctionFieldsByName[name].Dimension != 0, slices.Contains([]string{"reason", "incident", "for"}, name):
-			form[name] = values
-		default:
-			return nil
+	for dimension := range correction.AllDims.Each() {
+		if values := *n.Scope.Values(dimension); len(values) > 0 {
+			form[dimension.Flag()] = values
 		}
 	}
-	for _, model := range operands {
-		form.Add("model", model)
+	for name, value := range map[string]string{do + "_fallback": n.Fallback, "reason": n.Reason, "incident": n.Incident} {
+		if value != "" {
+			form.Set(name, value)
+		}
 	}
-	if form.Get("reason") == "TEXT" { // a placeholder for the terminal
-		form.Del("reason")
+	if n.For > 0 {
+		form.Set("for", n.For.String())
 	}
 	return form
 }
@@ -121,6 +121,9 @@ func linkToAction(a *api.Action) string {
 	case a.Is(words.Rollback):
 		return addQuery("/changes/"+url.PathEscape(operands[0])+"/rollback", named)
 	case a.Is(words.Lift):
+		if named.Get("reason") == outage.LiftReason {
+			return addQuery(kinds.Correction.Link(a.ID)+"/lift", named)
+		}
 		return kinds.Correction.Link(a.ID) + "/lift"
 	case a.Is(words.ShowChange):
 		return kinds.Change.Link(a.ID)

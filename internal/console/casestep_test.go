@@ -40,7 +40,7 @@ func (a answers) respondTo(t *testing.T, r *http.Request) http.Header {
 func TestCase_ShowsAnyAction(t *testing.T) {
 	t.Parallel()
 	for want, action := range map[string]*api.Action{
-		`id="apply">Fail over to n<`:         words.Stop.With("m", "--fallback", "n"),
+		`id="apply">Fail over to n<`:         words.Failover.With("m", "--to", "n"),
 		`id="apply">Stop this agent<`:        words.Stop.With("--session", "s"),
 		`id="apply">Block API key k-1<`:      words.Block.With("key=k-1"),
 		`"/requests?who=k-1"`:                words.ListRequests.On("k-1"),
@@ -74,14 +74,14 @@ func TestCase_StopsOnlyTheNamedSession(t *testing.T) {
 
 func TestCase_AppliesOnlyWhatItShowed(t *testing.T) {
 	t.Parallel()
-	shown := words.Stop.With("m", "--fallback", "n")
+	shown := words.Failover.With("m", "--to", "n")
 	digest := regexp.MustCompile(`[0-9a-f]{64}`).FindString(caseRecommending(shown).markup(t, "/triage/t-1"))
 	const outdated = "/triage/t-1?outdated=1"
 	for now, want := range map[*api.Action]string{
-		shown:                                   "/corrections/c-1?applied=c-1",
-		words.Stop.With("m", "--fallback", "o"): outdated,
-		words.Restore.On("c-1"):                 outdated,
-		nil:                                     outdated,
+		shown:                                 "/corrections/c-1?applied=c-1",
+		words.Failover.With("m", "--to", "o"): outdated,
+		words.Restore.On("c-1"):               outdated,
+		nil:                                   outdated,
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/triage/t-1/confirm", strings.NewReader("once=1&digest="+digest))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -93,13 +93,13 @@ func TestCase_AppliesOnlyWhatItShowed(t *testing.T) {
 
 func TestCase_OffersNoConfirmationWithoutPermissionOrPreview(t *testing.T) {
 	t.Parallel()
-	a := caseRecommending(words.Stop.With("m", "--fallback", "n"))
+	a := caseRecommending(words.Failover.With("m", "--to", "n"))
 	delete(a, "/corrections/preview")
 	page := a.markup(t, "/triage/t-1")
 	says(t, page, "stop_fallback=n")
 	saysNone(t, page, `id="apply"`)
 
-	a = caseRecommending(words.Stop.With("m", "--fallback", "n"))
+	a = caseRecommending(words.Failover.With("m", "--to", "n"))
 	a["/whoami"] = api.Operator{Name: "ann", Roles: []string{"viewer"}}
 	page = a.markup(t, "/triage/t-1")
 	says(t, page, "<b>Fail over to n</b>", "can do this")
@@ -108,7 +108,7 @@ func TestCase_OffersNoConfirmationWithoutPermissionOrPreview(t *testing.T) {
 
 func TestNewCorrection_GuessesNoThreatForAnOutage(t *testing.T) {
 	t.Parallel()
-	page := caseRecommending(words.Stop.With("m", "--fallback", "n")).page(t, "/corrections/new?case=t-1&model=m")
+	page := caseRecommending(words.Failover.With("m", "--to", "n")).page(t, "/corrections/new?case=t-1&model=m")
 	says(t, page, "Recommended: Fail over to n")
 	saysNone(t, page, "Fill in")
 }

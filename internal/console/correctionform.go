@@ -112,6 +112,10 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 			p.Action = "acknowledge"
 		}
 		f.require(p.UseCase != "", "Select a use case")
+	case "failover":
+		n.Kind = correction.Stop
+		*p = correction.FailoverParams()
+		f.require(len(n.Scope.Models) > 0, "Select a model")
 	case "stop":
 		n.Kind, p.Level = correction.Stop, f.read("level")
 	default:

@@ -274,7 +274,7 @@ func (d *newCorrectionPage) Fill(fields []correctionField) (filled []correctionF
 
 func (d *newCorrectionPage) addOptions(x *correctionField) {
 	switch x.Name {
-	case "model", "block_fallback", "allow_fallback", "filter_fallback", "stop_fallback":
+	case "model", "block_fallback", "allow_fallback", "filter_fallback", "failover_fallback", "stop_fallback":
 		if len(d.models) == 0 || len(d.models) > maxModelChoices {
 			x.Placeholder, x.Options = x.Options[0].Says, nil
 			return

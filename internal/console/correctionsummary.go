@@ -30,7 +30,7 @@ type correctionSummary struct {
 }
 
 func (s *correctionSummary) asCorrection() *correction.Correction {
-	c := &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet}
+	c := &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet, Fallback: s.Fallback}
 	if s.Preview != nil && s.Preview.Prompt != nil && c.Params.Filter != nil {
 		c.Params.Filter = new(*c.Params.Filter)
 		c.Params.Filter.Exact = s.Preview.Prompt.Exact
@@ -40,7 +40,7 @@ func (s *correctionSummary) asCorrection() *correction.Correction {
 
 // GoodFaith returns the assurance that an operator reads before a stop. It is empty for other corrections.
 func (s *correctionSummary) GoodFaith() string {
-	if s.Kind != correction.Stop {
+	if s.Kind != correction.Stop || s.asCorrection().IsFailover() {
 		return ""
 	}
 	return authority.GoodFaith
@@ -53,7 +53,7 @@ func (s *correctionSummary) Button() string {
 	if c.StopsAgents() && !s.Shadow() {
 		return "Stop " + c.NameAgents()
 	}
-	if s.isFailover() && !c.IsOfAgents() {
+	if c.IsFailover() && !s.Shadow() {
 		return "Fail over"
 	}
 	p := s.Preview.Prompt
@@ -63,8 +63,8 @@ func (s *correctionSummary) Button() string {
 	return s.Label()
 }
 
-// isFailover reports whether the correction is a stop whose callers all get the fallback that the operator chose.
-func (s *correctionSummary) isFailover() bool {
+// hasChosenFallback reports whether the correction is a stop whose callers all get the fallback that the operator chose.
+func (s *correctionSummary) hasChosenFallback() bool {
 	return s.Fallback != "" && s.ServedInstead() == s.Fallback
 }
 
@@ -162,7 +162,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(i.By == "" && c.Action() == correction.ActionStop && !(everyModel && c.IsOfAgents()), callers+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
-	refuses := c.Action().Refuses() && !s.isFailover() || p.Maximum() > 0
+	refuses := c.Action().Refuses() && !s.hasChosenFallback() || p.Maximum() > 0
 	add(refuses && !s.Preview.StatusVaries, "Refused requests get status "+strconv.Itoa(c.Status())+".")
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(p.Disables() || len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")

@@ -47,7 +47,10 @@ func describeStop(m api.RestrictedModel) (label string) {
 		switch c := &m.Corrections[i]; {
 		case c.Level() < 1 || c.CurrentStatus.Phase == api.PhaseSuspended:
 		case c.Level() > 1 && c.CoversWholeModels() && c.Effect.Enforcing >= c.Effect.Desired && !c.Assessment.HasFailed():
-			return "Stopped"
+			if !c.IsFailover() {
+				return "Stopped"
+			}
+			label = cmp.Or(label, "Failed over")
 		case c.Unenforced:
 			label = cmp.Or(label, "Stop not enforced")
 		case c.Effect.Limited > 0, c.Assessment.HasFailed():

@@ -39,6 +39,7 @@ func (p *page) linkOutageStep(step api.Step) nextStep {
 	case step.Action == nil:
 	case correctionVerbs[step.Action.Verb] != "" && !mayUse(p.Me, ops.CreateCorrection.Spec):
 	case step.Action.Is(words.Restore) && !mayUse(p.Me, ops.StartRestoration.Spec):
+	case step.Action.Is(words.Lift) && !mayUse(p.Me, ops.LiftCorrection.Spec):
 	default:
 		next.Button = triage.LabelAction(step.Action)
 		next.Path = linkToAction(step.Action)
@@ -53,7 +54,7 @@ func (o outageView) Tone() string {
 		return "bad"
 	case api.OutageFailedOver:
 		return "warn"
-	case api.OutageRecovered:
+	case api.OutageRecovered, api.OutageBack:
 		return "ok"
 	}
 	return ""

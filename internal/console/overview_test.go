@@ -130,7 +130,7 @@ func TestOverview_KeepsTheRankAndFoldsChores(t *testing.T) {
 	o.Waiting = []api.WaitingItem{
 		{Kind: "hold", Says: "A call is held", Yours: true},
 		{Kind: "triage", Case: "t-2", Title: "An agent called DROP TABLE", Late: true, Step: &api.Step{Action: words.Stop.With("--session", "s")}},
-		{Kind: "outage", Case: "t-1", Title: "m is failing", Late: true, Step: &api.Step{Action: words.Stop.With("m", "--fallback", "n")}},
+		{Kind: "outage", Case: "t-1", Title: "m is failing", Late: true, Step: &api.Step{Action: words.Failover.With("m", "--to", "n")}},
 		{Kind: "notice", Says: "An email was not delivered", Yours: true, Late: true, Chore: true},
 		{Kind: "incident", ID: "i-1", Says: "Write the postmortem", Yours: true, Chore: true},
 	}

@@ -43,6 +43,14 @@ func (w *world) expectOutageCase(id, state, command string) {
 	}
 }
 
+// reportFailover reports that a gateway sends the requests for sim-large to its fallback.
+func (w *world) reportFailover() {
+	w.t.Helper()
+	failover := order.Failover{Model: "sim-large", Fallback: "sim-small", Cause: order.CauseFailing}
+	w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"},
+		Failovers: []order.Failover{failover}, Knows: &order.Knows{Failover: true}})
+}
+
 var unavailable = map[string]string{"cause": "503"}
 
 func TestOutage_FromFailureToRecovery(t *testing.T) {
@@ -54,7 +62,7 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 	w.awaitOutage("sim-large", true)
 	w.restart()
 
-	const failOver = "andon stop sim-large --fallback sim-small --reason 'provider outage'"
+	const failOver = "andon failover sim-large --to sim-small"
 	w.expectOutageCase("t-1", api.OutageFailing, failOver)
 	var overview api.Overview
 	w.ok(200, "GET", "/overview", "", &overview)
@@ -109,10 +117,10 @@ func TestOutage_AccountWithoutCredit(t *testing.T) {
 func TestOutage_FallbackAtTheSameProviderHasCredit(t *testing.T) {
 	t.Parallel()
 	w := logWorld(t)
-	// No request has failed for its caller, so the fallback has served them.
 	noCredit := map[string]string{"cause": "429", "fault": "no_credit"}
 	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "sim-large", Count: 25, Age: 15_000, Data: noCredit})
 	w.awaitOutage("sim-large", true)
+	w.reportFailover()
 	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
 }
 
@@ -124,7 +132,7 @@ func TestOutage_AFailingFallbackHasNotFailedOver(t *testing.T) {
 	// The callers asked for big, so no traffic.calls names small.
 	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "small", Count: 25, Age: 15_000, Data: unavailable})
 	w.awaitOutage("small", true)
-	w.expectOutageCase("t-1", api.OutageFailing, "andon stop small --fallback tiny --reason 'provider outage'")
+	w.expectOutageCase("t-1", api.OutageFailing, "andon failover small --to tiny")
 }
 
 func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
@@ -145,15 +153,17 @@ func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
 
 	g.beatAs(order.ModeEnforce)
 	awaitModeChanges(2)
-	w.expectOutageCase("t-1", api.OutageFailing, "andon stop big --fallback small --reason 'provider outage'")
+	w.expectOutageCase("t-1", api.OutageFailing, "andon failover big --to small")
 }
 
 func TestOutage_AfterAutomaticFailover(t *testing.T) {
 	t.Parallel()
 	w := logWorld(t)
-	// No request has failed for its caller, so there is no traffic.calls with that outcome.
+	// The callers' errors are reported seconds after the failures, so their absence proves no failover.
 	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "sim-large", Count: 25, Age: 15_000, Data: unavailable})
 	w.awaitOutage("sim-large", true)
+	w.expectOutageCase("t-1", api.OutageFailing, "andon failover sim-large --to sim-small")
+	w.reportFailover()
 	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
 }
 
@@ -164,7 +174,7 @@ func TestOutage_IncidentSuggestsTheFailover(t *testing.T) {
 	w.awaitOutage("sim-large", true)
 	var in api.Incident
 	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
-	if got := in.Step.Action.Command(); got != "andon stop sim-large --fallback sim-small --incident i-1 --reason 'provider outage'" {
+	if got := in.Step.Action.Command(); got != "andon failover sim-large --to sim-small --incident i-1" {
 		t.Errorf("the next step is %s", got)
 	}
 }
@@ -184,7 +194,7 @@ func TestOutage_WithdrawnModel(t *testing.T) {
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"a test"}`, nil)
 	var in api.Incident
 	w.ok(201, "POST", "/incidents", `{"title":"outage","cases":["t-1"]}`, &in)
-	if !in.Step.Action.Is(words.Stop, words.ListRequests) { // The second, if the job has seen the stop.
+	if !in.Step.Action.Is(words.Failover, words.ListRequests) { // The second, if the job has seen the stop.
 		t.Errorf("the next step is %s", jsonText(in.Step))
 	}
 }

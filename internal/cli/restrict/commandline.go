@@ -25,7 +25,7 @@ func (c *command) findCommand(want *correction.Correction) *words.Action {
 
 // says reads a command the way it will be read, and compares what it would apply.
 func (c *command) says(args []string, want *correction.Correction) bool {
-	make, ok := map[string]func() *verb{"stop": stopVerb, "block": blockVerb, "allow-only": allowOnlyVerb, "limit": limitVerb, "disable": disableVerb,
+	make, ok := map[string]func() *verb{"stop": stopVerb, "failover": failoverVerb, "block": blockVerb, "allow-only": allowOnlyVerb, "limit": limitVerb, "disable": disableVerb,
 		"clamp": clampVerb, "prohibit": prohibitVerb, "filter": filterVerb, "pin": pinVerb}[args[0]]
 	if !ok {
 		return false

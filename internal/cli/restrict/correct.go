@@ -40,7 +40,6 @@ func (o *options) add(cmd *cobra.Command) {
 	for field, text := range o.texts.Texts() {
 		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
 	}
-	term.MarkRequired(f, "reason")
 	f.StringVar(&o.lasting, "for", "", "how long the correction lasts, such as 2h or 7d (default: until you lift it)")
 	addRemindIn(cmd, &o.reviewIn, "when to ask whether the correction is still needed, such as 2h (default 24h without --for)")
 	f.StringVar(&o.start, "start", "", "when the correction starts, such as 10m or \"tomorrow 12:00\" (default: now)")
@@ -68,10 +67,19 @@ func (c *command) correct(v *verb) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Long: v.long, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.suggestTool(cmd, args, c.runVerb(cmd, v, &o, args))
+			err := c.runVerb(cmd, v, &o, args)
+			if cmd.Name() == "failover" {
+				return explainFailoverError(err)
+			}
+			return c.suggestTool(cmd, args, err)
 		},
 	}
 	o.add(cmd)
+	if v.defaultReason == "" {
+		term.MarkRequired(cmd.Flags(), "reason")
+	} else {
+		cmd.Flags().Lookup("reason").Usage = fmt.Sprintf("why the correction is needed, for operators and the audit log (default %q)", v.defaultReason)
+	}
 	term.SetCommonFlags(cmd, v.commonFlags)
 	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
 		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
@@ -170,6 +178,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	if err != nil {
 		return nil, err
 	}
+	o.texts.Reason = cmp.Or(o.texts.Reason, v.defaultReason)
 	if !o.preview {
 		if err := c.Need(&o.texts.Reason, "--reason", "what happened"); err != nil {
 			return nil, err
@@ -292,7 +301,11 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 			c.Printf("Agent sessions: %s\n", sessions)
 		}
 		for _, f := range fallbacks {
-			c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
+			if v.IsFailover() {
+				c.Printf("Callers of %s.\n", f)
+			} else {
+				c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
+			}
 		}
 		if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow {
 			c.Printf("hint: To allow or reject what it holds: %s\n", term.ListHeld.With())

@@ -279,7 +279,11 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 
 // printRestoration prints a restoration; in full also its gates and its history.
 func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full bool) {
-	c.Printf("Restoration %s is %s: %s.\n", v.ID, v.State, term.Prose(v.Says))
+	if v.Headline != "" {
+		c.Printf("%s (%s).\n", v.Headline, v.ID)
+	} else {
+		c.Printf("Restoration %s is %s: %s.\n", v.ID, v.State, term.Prose(v.Says))
+	}
 	if v.Why != "" {
 		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), term.Prose(v.Why))
 	}

@@ -16,6 +16,7 @@ import (
 type verb struct {
 	use, short, long, example string
 	commonFlags               string // the flags that help lists first
+	defaultReason             string // if it is empty, --reason is required
 	kind                      correction.Kind
 	bare                      string // what an argument without "=" means: "model", "" for nothing
 	flags                     func(*cobra.Command)
@@ -27,7 +28,7 @@ type verb struct {
 
 // allVerbs returns the ways to apply a correction, in the order of the help.
 func allVerbs() []*verb {
-	return []*verb{stopVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), clampVerb(), filterVerb(), disableVerb(), instructVerb(), pinVerb(), prohibitVerb()}
+	return []*verb{stopVerb(), failoverVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), clampVerb(), filterVerb(), disableVerb(), instructVerb(), pinVerb(), prohibitVerb()}
 }
 
 func stopVerb() *verb {
@@ -45,6 +46,7 @@ status 503 otherwise. Use --level to choose how much to stop:
   L3  Hard stop (default): refuse new requests and end running requests.
   L4  Hard stop with no exceptions, including partners and internal use.
 
+If only the provider is failing, use "andon failover" instead.
 To change an active stop between L2, L3 and L4, see "andon corrections level".
 To seal (L5) or destroy (L6) the model's weights, see "andon corrections custody create".
 

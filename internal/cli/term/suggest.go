@@ -27,7 +27,7 @@ var meant = map[string][]string{
 	"usage": {"traffic"}, "stats": {"traffic"}, "why": {"explain"}, "health": {"status"},
 	"ack": {"notices ack"}, "related": {"requests --like ID"}, "triage": {"cases"},
 	"exempt": {"corrections except"}, "allowlist": {"allow-only"}, "api-keys": {"keys"},
-	"failover": {"stop MODEL --fallback OTHER"}, "fail-over": {"stop MODEL --fallback OTHER"}, "fallback": {"stop MODEL --fallback OTHER"},
+	"fail-over": {"failover"}, "fallback": {"failover"},
 	"spend": {"requests --callers", "limit key=KEY --spend 50/1d --preview"}, "budget": {"limit key=KEY --spend 50/1d --preview"},
 	"users": {"operators", "callers"},
 }

@@ -8,10 +8,10 @@ import (
 	"andon/internal/ops"
 )
 
-// models returns an item for each failing model whose case is not listed, and then one for each other failover.
+// models returns an item for each failing or returned model whose case is not listed, and then one for each other failover.
 func (m *maker) models() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListModels))
-	for _, state := range []string{api.OutageFailing, api.OutageFailedOver} { // Callers of the first kind get errors.
+	for _, state := range []string{api.OutageFailing, api.OutageFailedOver, api.OutageBack} { // Callers of the first kind get errors.
 		for _, model := range got.Models {
 			if model.Outage != nil && model.Outage.State == state {
 				m.out.Outages = append(m.out.Outages, *model.Outage)
@@ -32,6 +32,10 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 			Step:    o.Step,
 			Action:  o.Step.Action,
 			Route:   ops.ListModels.Spec.RequestLine(),
+		}
+		if o.IsBack() {
+			item.Late = false
+			item.Summary = "Model " + outage.BackHeadline(o.Model)
 		}
 		if o.Case != "" {
 			item.Says += " (case " + o.Case + ")"

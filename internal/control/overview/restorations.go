@@ -35,6 +35,9 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 		if r.Cause == recovery.ByBreach {
 			says += " because its traffic crossed a safety limit"
 		}
+		if r.Headline != "" {
+			says = r.Headline + " (" + r.ID + ")"
+		}
 		out = append(out, api.WaitingItem{
 			Kind:    "restoration",
 			ID:      r.ID,

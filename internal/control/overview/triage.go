@@ -7,11 +7,12 @@ import (
 	"andon/api"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
-// cases returns the new cases, and the assessed ones that have become worse or whose model is still failing.
+// cases returns the new cases, and the assessed ones that have become worse or whose model is still failing or back.
 func (m *maker) cases() (out []api.WaitingItem, err error) {
 	fresh, err := read(m, ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("order", "urgent"))
 	if err != nil {
@@ -19,7 +20,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	}
 	assessed, err := read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
 	for _, k := range assessed.Cases {
-		if k.Worse || k.Outage.IsFailing() {
+		if k.Worse || k.Outage.IsFailing() || k.Outage.IsBack() {
 			out = append(out, m.newCaseItem(&k))
 		}
 	}
@@ -83,6 +84,10 @@ func addCaseState(item *api.WaitingItem, k *api.TriageCase) {
 		item.Details = k.Outage.Says
 	case k.Outage != nil:
 		item.Says = "Case " + k.ID + ": " + k.Outage.Says
+		if k.Outage.IsBack() {
+			item.Title = outage.BackHeadline(k.Outage.Model)
+			item.Summary = item.Title
+		}
 		item.Details = k.Outage.Says
 	case k.Worse && k.Status == incident.CaseTriaged:
 		item.Late = true
@@ -119,7 +124,9 @@ func isHarming(k *api.TriageCase) bool {
 // findCaseRoute returns the request that carries out a case's action, or else the one that assesses the case.
 func findCaseRoute(id string, action *api.Action) string {
 	switch {
-	case action.Is(words.Stop):
+	case action.Is(words.Lift):
+		return ops.LiftCorrection.Spec.RequestLine(action.ID)
+	case action.Is(words.Failover, words.Stop):
 		return ops.CreateCorrection.Spec.RequestLine()
 	case action.Is(words.CloseCase):
 		return ops.CloseCase.Spec.RequestLine(id)

@@ -146,6 +146,10 @@ func (c *Service) findChangeableStop(s *state.State, id string) (*state.Record, 
 	if r.Kind != correction.Stop {
 		return nil, api.BadField("id", "Correction "+id+" has no level, because it is not a stop. Use the ID of a stop.")
 	}
+	if r.IsFailover() {
+		return nil, api.BadField("id", "Correction "+id+" is a failover, which always has level L2. "+
+			"If the model does harm, apply a stop beside it. That also ends the test requests.")
+	}
 	if !slices.Contains(changeableLevels, r.Params.Level) {
 		return nil, api.BadField("id", "Correction "+id+" is a stop at level "+r.Params.Level+
 			", and only a stop at L2, L3 or L4 can change its level. Apply a new stop at the level that you need.")

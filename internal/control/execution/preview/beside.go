@@ -34,6 +34,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		c.refusedAtFallback(c.Instead(&own)),
 		c.warnOfRefusers(&own, func(cause effect.Cause) bool { return cause.AtFallback }),
 		c.warnOfDroppedRestrictions(&own),
+		c.warnOfMissingChecks(&own),
 		otherAPI(models, cor),
 		c.besideStops(&own))
 }

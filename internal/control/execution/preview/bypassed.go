@@ -42,7 +42,7 @@ func (c *Service) ListBypasses(s *state.State, cor *correction.Correction) []Byp
 	now := c.EarliestNow()
 	last := c.bypasses.last.Load()
 	if last == nil || last.revision != s.Revision || last.names != names || last.second != now.Unix() {
-		last = &bypasses{revision: s.Revision, names: names, second: now.Unix(), byRestriction: findBypasses(s, names.Catalog, now)}
+		last = &bypasses{revision: s.Revision, names: names, second: now.Unix(), byRestriction: c.findBypasses(s, names.Catalog, now)}
 		c.bypasses.last.Store(last)
 	}
 	return last.byRestriction[cor.ID]
@@ -54,8 +54,11 @@ func canBeBypassed(cor *correction.Correction) bool {
 	return dependsOnModel && effect.StaysWithModel(cor)
 }
 
-func findBypasses(s *state.State, models effect.Catalog, now time.Time) map[string][]Bypass {
+func (c *Service) findBypasses(s *state.State, models effect.Catalog, now time.Time) map[string][]Bypass {
 	rerouting := slicesx.Filter(s.Unended, func(r *state.Record) bool {
+		if r.IsFailover() && c.fleet.NameGatewaysWithoutFailover() == "" {
+			return false
+		}
 		return r.Action().Refuses() && effect.OffersFallback(&r.Correction) && r.Status(now).Enforced()
 	})
 	if len(rerouting) == 0 {

@@ -1,14 +1,17 @@
 package preview
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/words"
 )
 
 // failoverWarnings says how the current failovers change what a correction does.
@@ -44,14 +47,68 @@ func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []a
 	}
 	models := c.fleet.Catalog()
 	c.View(func(s *state.State) {
+		older := c.fleet.NameGatewaysWithoutFailover()
+		if cor.IsFailover() && older == "" {
+			return
+		}
 		for _, dropped := range Snapshot(models, s, c.EarliestNow()).ListDropped(cor) {
 			names := slices.Clone(dropped.IDs)
 			for i, id := range names[:min(len(names), maxDescribed)] {
 				names[i] = id + " (" + s.Describe(&s.Correction(id).Correction) + ")"
+			}
+			if cor.IsFailover() {
+				out = append(out, warn("restriction_dropped", "fallback", "The older version of Andon on %s treats this failover as a plain stop, so these corrections of %s do not apply there: %s. To keep them, upgrade or apply them to %s too.",
+					older, dropped.Model, strings.Join(names, ", "), dropped.Fallback))
+				continue
 			}
 			out = append(out, warn("restriction_dropped", "fallback", "Callers of %s get the fallback model %s, to which these corrections do not apply: %s. To keep them, apply them to %[2]s too, or use no fallback.",
 				dropped.Model, dropped.Fallback, strings.Join(names, ", ")))
 		}
 	})
 	return out[:min(len(out), maxInstead)]
+}
+
+// completeFailover gives a failover its model's own fallback by default. It returns an error if the failover would only
+// refuse requests. The caller must not hold mu.
+func (c *Service) completeFailover(cor *correction.Correction) error {
+	if !cor.IsFailover() {
+		return nil
+	}
+	if len(cor.Scope.Models) == 0 {
+		return api.BadField("scope.models", "A failover needs the model whose provider is failing. Name that model.")
+	}
+	models := c.fleet.Catalog()
+	if cor.Fallback == "" {
+		own, exists := models.FirstFallback(cor.Scope.Models[0], cor)
+		if !exists {
+			return api.BadField("fallback", "There is no default fallback for "+words.And(cor.Scope.Models)+". Name the model to fail over to.")
+		}
+		cor.Fallback = own.Name
+	}
+	if len(models) > 0 && len(models.FallbacksOf(cor)) == 0 {
+		failing := models.Model(cor.Scope.Models[0])
+		fallback, _ := models.FirstFallback(failing.Name, cor)
+		advice := cmp.Or(models.SuggestEntry(failing, fallback), " Choose a model with the same API.")
+		return api.BadField("fallback", "The gateways cannot send the requests for "+failing.Name+" to "+cor.Fallback+
+			", because the APIs differ or their endpoints cannot reroute."+advice)
+	}
+	return nil
+}
+
+// warnOfMissingChecks says why Andon will not test the provider of a failover. The caller must not hold mu.
+func (c *Service) warnOfMissingChecks(cor *correction.Correction) (out []api.Warning) {
+	if !cor.IsFailover() || cor.Mode == correction.Shadow || len(cor.Scope.Models) == 0 {
+		return nil
+	}
+	const warning = "Andon cannot test whether the provider is back, because %s. When you think it is, restore the model in stages."
+	if !cor.Scope.HasOnly(correction.DimModels) || SharedOf(cor) < 1 {
+		return []api.Warning{warn("failover", "scope", warning, "this failover covers only some requests")}
+	}
+	c.View(func(s *state.State) {
+		_, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: cor.Scope.Models[0], IsRecovery: true})
+		if err != nil {
+			out = append(out, warn("failover", "scope.models", warning, err))
+		}
+	})
+	return out
 }

@@ -31,7 +31,7 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 	var everyone *effect.Forecast
 	var callers *effect.Forecast
 	c.View(func(s *state.State) {
-		snapshot := Snapshot(models, s, c.EarliestNow())
+		snapshot := omitAgentStops(Snapshot(models, s, c.EarliestNow()), cor)
 		everyone = snapshot.Forecast(models.Requests(correction.Scope{}), cor)
 		callers = snapshot.ForecastRefused(cor)
 	})
@@ -183,7 +183,7 @@ func (c *Service) warnOfRefusers(cor *correction.Correction, skip func(effect.Ca
 	if impact.Causes = slices.DeleteFunc(impact.Causes, skip); len(impact.Causes) == 0 {
 		return nil
 	}
-	return []api.Warning{warn("fallback_refused", "fallback", "The affected callers would get the fallback model %s%s.", strings.Join(fallbacks, " or "), butRefused(impact))}
+	return []api.Warning{warn("fallback_refused", "fallback", "The affected callers get the fallback model %s%s.", strings.Join(fallbacks, " or "), butRefused(impact))}
 }
 
 // fallbackRefuser is an active correction that refuses a fallback to some of the callers who would get it.
@@ -246,4 +246,13 @@ func (c *Service) substituted(ctx context.Context, v *api.Preview, cor *correcti
 		}
 		*v.Substituted = max(0, *v.Substituted-m.Refused)
 	}
+}
+
+// omitAgentStops removes the stops of agent sessions, unless the correction is about sessions too. Those sessions get no
+// model with or without it, so they say nothing about its fallback.
+func omitAgentStops(snapshot *effect.Snapshot, cor *correction.Correction) *effect.Snapshot {
+	if len(cor.Scope.Sessions) == 0 {
+		snapshot.Active = slices.DeleteFunc(snapshot.Active, func(a effect.Active) bool { return a.Correction.StopsAgents() })
+	}
+	return snapshot
 }

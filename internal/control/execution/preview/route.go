@@ -49,6 +49,9 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if _, err := c.fleet.NameModels(&cor); err != nil {
 		return cor, err
 	}
+	if err := c.completeFailover(&cor); err != nil {
+		return cor, err
+	}
 	if err := cmp.Or(c.CheckLists(&cor), c.checkKeys(&cor)); err != nil {
 		return cor, err
 	}

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -80,6 +81,7 @@ type queued struct {
 	caseID     string // the case that the alert is about, if any
 	canEnd     bool   // a later alert with the same key will end this one
 	onlyGrowth bool
+	isUpdate   bool          // the text has news about a case that its headline lacks
 	text       string        // what the entry says, without additions
 	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
 	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
@@ -174,6 +176,7 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	switch a.Event {
 	case alertevent.Case:
 		q.caseID = a.Key
+		q.isUpdate = x.Type == outage.TypeChecked
 	case alertevent.Page:
 		q.caseID = a.About
 		q.canEnd = a.About != "" // A morning summary has no end.
@@ -230,10 +233,10 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		return &q
 	}
 	q.remark = "Case " + q.caseID
-	if q.event == alertevent.Page || e.open.has(data.Key) {
+	if q.event == alertevent.Page || q.isUpdate || e.open.has(data.Key) {
 		q.remark = data.Says // It says who is paged, or why the case comes up again.
 	}
-	if !strings.Contains(data.Says, q.headline) {
+	if !q.isUpdate && !strings.Contains(data.Says, q.headline) {
 		data.Says += " " + words.EndSentence(q.headline)
 	}
 	if summary.Step == nil || summary.Step.Action == nil {

@@ -11,7 +11,7 @@ import (
 // preferOutageStep replaces the general steps of an incident that began as an outage. Its containment is a failover,
 // and its fix is the provider's, which no eval can test. The caller holds mu.
 func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentID string, step *api.Step) *api.Step {
-	if step == nil || !step.Action.Is(words.Suggest, words.AddCorrection, words.CreateEval) {
+	if step == nil || !step.Action.Is(words.Suggest, words.AddCorrection, words.CreateEval, words.Restore) {
 		return step
 	}
 	in := s.Book().Root(incidentID)
@@ -21,6 +21,10 @@ func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentI
 	o := c.fleet.ViewOutageOfCase(s, op, in.Cases[0])
 	switch {
 	case o == nil:
+		return step
+	case o.IsBack():
+		return addressStep(s, op, *o.Step)
+	case step.Action.Is(words.Restore):
 		return step
 	case step.Action.Is(words.CreateEval):
 		if o.Step != nil && (o.Step.Action.Is(words.Restore) || o.State == api.OutageStopped) {

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -38,6 +39,10 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 	})
 	if summary.Marked {
 		return summary, true
+	}
+	if v.Outage.IsBack() {
+		summary.Headline = outage.BackHeadline(v.Outage.Model)
+		summary.AnonymousHeadline = summary.Headline
 	}
 	if v.Step != nil {
 		summary.Label = triage.LabelAction(v.Step.Action)
@@ -124,7 +129,9 @@ func findNewestSignal(s *state.State, op *state.Operator, k *incident.Case, matc
 // addressStep returns the step of an outage or an agent, with who can take it if the operator cannot.
 func addressStep(s *state.State, op *state.Operator, step api.Step) *api.Step {
 	switch {
-	case step.Action.Is(words.Stop):
+	case step.Action.Is(words.Lift):
+		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.LiftCorrection.Spec.Permission.Name})
+	case step.Action.Is(words.Failover, words.Stop):
 		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CreateCorrection.Spec.Permission.Name})
 	case step.Action.Is(words.CloseCase):
 		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CloseCase.Spec.Permission.Name})

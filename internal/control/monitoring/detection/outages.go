@@ -19,6 +19,7 @@ import (
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/timex"
+	"andon/order"
 	"andon/signaltype"
 )
 
@@ -127,6 +128,9 @@ func (j *outageJob) countRequests(records []signallog.Record) error {
 		if r.Type != signaltype.UpstreamFailing && r.Type != signaltype.TrafficCalls || r.Gateway() == "" {
 			continue
 		}
+		if slices.Contains(r.Subject.Orgs, order.EvalOrg) { // Andon's own requests are not those of callers.
+			continue
+		}
 		var data requestData
 		_ = json.Unmarshal(r.Data, &data) // The signal log has written it.
 		name := cmp.Or(data.Entry, strings.Join(r.Subject.Models, ""))
@@ -149,8 +153,6 @@ func (m *watchedModel) add(r *signallog.Record, data *requestData) {
 		}
 	case data.Outcome == "served", data.Outcome == "fallback":
 		m.AddServed(r.ObservedAt, caller, r.Count)
-	case data.Outcome == "failed":
-		m.AddPassedOn(r.ObservedAt, r.Count)
 	}
 }
 
@@ -214,6 +216,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now time.Time) error {
 	m := j.models[record.Model]
 	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case, Recovered: m.HasRecovered(record.Figures.From, now)}
+	ended.Recovered = ended.Recovered || j.isLiftedAfterChecks(record)
 	isIdle := now.Sub(timex.Later(m.LastRequest(), j.started)) >= idleAfter
 	if !ended.Recovered && !isIdle {
 		return nil
@@ -235,4 +238,14 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 		return []core.Draft{{Kind: outage.TypeEnded, Body: ended}}, nil
 	})
 	return err
+}
+
+// isLiftedAfterChecks reports whether a failover has ended after its checks succeeded, and no caller's request has
+// failed since they did.
+func (j *outageJob) isLiftedAfterChecks(record outage.Record) bool {
+	lastFailure := timex.Later(record.Figures.From, j.models[record.Model].lastFailure.ObservedAt)
+	return core.Read(j.Core, func(s *state.State) bool {
+		found := s.Recoveries[record.Model]
+		return found.IsBack && found.At.After(lastFailure) && j.fleet.FindStop(s, nil, record.Model) == nil
+	})
 }

@@ -1,7 +1,7 @@
 // Package detection reports unusual usage and outages, and opens the default cases for the signals of Andon's built-in checks.
 //
 // Its jobs follow the signal log, and continue after a restart or a failover without reporting anything twice. None
-// opens an incident or restricts a request.
+// opens an incident or restricts a request. During a failover, it also tests whether the provider is back.
 package detection
 
 import (
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/probes"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
@@ -27,6 +28,9 @@ type Service struct {
 	inbox    *casework.Inbox
 	files    store.Store
 	started  time.Time
+
+	// CheckModel sends a recovery check. It comes from package probes.
+	CheckModel func(context.Context, probes.ModelCheck) (probes.ModelReply, error)
 }
 
 // New returns the service.
@@ -44,6 +48,7 @@ func (c *Service) Module() core.Module {
 		c.newJob("unusual usage", "usage cannot be checked or its baselines cannot be stored; retrying", (&usageJob{Service: c}).checkUsage),
 		c.newJob("default cases", "cases cannot be opened for the built-in checks; retrying", (&caseJob{Service: c}).openCases),
 		c.newJob("outages", "outages of models cannot be checked or recorded; retrying", (&outageJob{Service: c}).checkOutages),
+		{Name: "recovery checks", Run: c.runRecoveryChecks},
 	}}
 }
 

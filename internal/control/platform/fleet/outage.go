@@ -20,8 +20,10 @@ import (
 const maxFallbacks = 3
 
 // FindStop returns an enforced stop of a model for all its callers, or nil. A restoration may already let some of them
-// through. It skips stops that op may not see, unless op is nil. The caller holds mu.
+// through. It skips stops that op may not see, unless op is nil, and returns a failover only if there is no other stop.
+// The caller holds mu.
 func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *state.Record {
+	var failover *state.Record
 	m := c.ModelNamesLocked().Models[model]
 	isModel := func(name string) bool { return name == model || name == m.Base || name == m.SameAs }
 	now := c.EarliestNow()
@@ -31,11 +33,19 @@ func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *st
 		}
 		whole := r.Correction
 		whole.Returned = nil
-		if whole.CoversWholeModels() && (r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)) && !s.HiddenFrom(op, r.ID) {
+		if r.IsFailover() { // It exempts the dependent systems that have fallbacks of their own.
+			whole.Except = nil
+		}
+		isOfModel := r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)
+		if !whole.CoversWholeModels() || !isOfModel || s.HiddenFrom(op, r.ID) {
+			continue
+		}
+		if !r.IsFailover() {
 			return r
 		}
+		failover = cmp.Or(failover, r)
 	}
-	return nil
+	return failover
 }
 
 // ViewOutageOfCase returns the outage for which a case was opened, or nil. The caller holds mu.
@@ -73,7 +83,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	switch {
 	case !record.IsOpen():
 		describeEnd(v, record)
-		v.Hints = c.suggestSettings(v, figures)
+		v.Hints = c.suggestSettings(s, v, figures)
 	case stop == nil && c.isUntested(record.Model):
 		describeWait(v)
 	case stop == nil:
@@ -112,10 +122,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
 	model := c.ModelNamesLocked().Models[v.Model]
-	figures.Retried = figures.Retried && !c.failsForOtherModels(v.Model, figures)
-	v.Fallbacks = c.listFallbacks(s, op, model, c.isProviderDown(v.Model, figures))
+	v.Fallbacks = c.listFallbacks(s, op, model, c.isProviderDown(s, v.Model, figures))
 	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
-	failsOver := figures.Retried || c.Failovers(s)[v.Model] != nil
+	failsOver := c.Failovers(s)[v.Model] != nil
 	if figures.Error == outage.ErrorNoCredit {
 		v.Hints = append(v.Hints, api.Step{Says: "add credit or raise the spending cap of your account at provider " + v.Provider})
 	}
@@ -132,7 +141,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 			Action: words.ListRequests.With("--model", v.Model),
 		}
 		return
-	case len(v.Fallbacks) == 0 && c.isProviderDown(v.Model, figures):
+	case len(v.Fallbacks) == 0 && c.isProviderDown(s, v.Model, figures):
 		v.Step = &api.Step{
 			Says:   "this error usually affects all models of a provider, and no other provider has a working model with the same API",
 			Action: listFailed,
@@ -143,9 +152,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 		v.Fallbacks = v.Fallbacks[:1]
 		v.Step = &api.Step{Says: "fail over to " + model.Fallback, Action: suggestFailover(v, model.Fallback)}
 	default:
-		v.Step = &api.Step{
-			Says:   "the model has no working fallback, but you can fail over to " + words.Either(v.Fallbacks),
-			Action: suggestFailover(v, v.Fallbacks[0]),
+		v.Step = &api.Step{Says: "fail over to " + v.Fallbacks[0], Action: suggestFailover(v, v.Fallbacks[0])}
+		if model.Fallback != "" {
+			v.Step.Says += ", because the usual fallback " + model.Fallback + " is affected too"
 		}
 		for _, other := range v.Fallbacks[1:] {
 			v.Hints = append(v.Hints, api.Step{Says: "to use " + other + " instead", Action: suggestFailover(v, other)})
@@ -153,21 +162,11 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	}
 }
 
-// failsForOtherModels reports whether a model is a fallback that does not fail over itself. The errors that its callers
-// get count for the model that they asked for, so its requests look as if they had been retried. The caller holds mu.
-func (c *Service) failsForOtherModels(model string, figures outage.Figures) bool {
-	for _, other := range c.ModelNamesLocked().Models {
-		if other.Fallback == model {
-			return len(figures.ListMissingSettings(c.listFailoverSettings(model))) > 0
-		}
-	}
-	return false
-}
-
 // isProviderDown reports whether the other models of a model's provider must be expected to fail too. They need not if
 // one of them serves as the fallback, as happens when a spending cap applies to one model. The caller holds mu.
-func (c *Service) isProviderDown(model string, figures outage.Figures) bool {
-	neighborServes := figures.Retried && c.sharesProviderWithFallback(model)
+func (c *Service) isProviderDown(s *state.State, model string, figures outage.Figures) bool {
+	failover := c.Failovers(s)[model]
+	neighborServes := failover != nil && !s.Outages[failover.Fallback].IsOpen() && c.sharesProviderWithFallback(model)
 	return figures.AffectsWholeProvider() && !neighborServes
 }
 
@@ -192,7 +191,7 @@ func (c *Service) allGatewaysObserve() bool {
 
 // suggestSettings returns the hint on automatic failover, if a setting is missing and would help. It is not shown
 // while callers get errors, because the failover comes first. The caller holds mu.
-func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.Step {
+func (c *Service) suggestSettings(s *state.State, v *api.Outage, figures outage.Figures) []api.Step {
 	missing := figures.ListMissingSettings(c.listFailoverSettings(v.Model))
 	if len(missing) == 0 {
 		return nil
@@ -201,7 +200,7 @@ func (c *Service) suggestSettings(v *api.Outage, figures outage.Figures) []api.S
 	if v.Cause == order.CauseWithdrawn { // The settings come too late for this model.
 		return []api.Step{{Says: "to fail over automatically next time, set " + names + " on your models before they are withdrawn"}}
 	}
-	if c.isProviderDown(v.Model, figures) && c.sharesProviderWithFallback(v.Model) {
+	if c.isProviderDown(s, v.Model, figures) && c.sharesProviderWithFallback(v.Model) {
 		return []api.Step{{Says: "to fail over automatically, choose a fallback at another provider, and set " + names + " on the model"}}
 	}
 	return []api.Step{{Says: "to fail over automatically, set " + names + " on the model"}}
@@ -234,11 +233,14 @@ func mayHideFailoverSettings(p *Point) bool {
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {
-	args := []string{words.Bare("model", v.Model), "--fallback", fallback}
+	args := []string{words.Bare("model", v.Model), "--to", fallback}
 	if v.Incident != "" {
 		args = append(args, "--incident", v.Incident)
 	}
-	return words.Stop.With(append(args, "--reason", v.SuggestReason())...)
+	if reason := v.SuggestReason(); reason != api.FailoverReason {
+		args = append(args, "--reason", reason)
+	}
+	return words.Failover.With(args...)
 }
 
 // listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
@@ -273,18 +275,33 @@ func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.
 func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record, figures outage.Figures) {
 	v.Stop = stop.ID
 	restoration := s.Restorations.Of(stop.ID)
-	if restoration != nil && slices.Contains(s.Restorations.Live(), restoration) {
-		describeRestoration(v, restoration)
+	if !slices.Contains(s.Restorations.Live(), restoration) {
+		restoration = nil
+	}
+	if c.isBack(s, v.Model, stop, restoration) {
+		describeReturn(v, s.Recoveries[v.Model])
 		return
 	}
-	v.Hints = c.suggestSettings(v, figures)
+	if restoration != nil {
+		describeRestoration(v, stop, restoration)
+		return
+	}
+	v.Hints = c.suggestSettings(s, v, figures)
 	if v.Cause == order.CauseWithdrawn && v.EndedAt.IsZero() {
-		c.describeWithdrawal(v, stop)
+		c.describeWithdrawal(s, v, stop)
 		return
 	}
 	v.State = cmp.Or(v.State, api.OutageStopped)
+	if stop.IsFailover() {
+		c.describeChecks(s, v, stop)
+		return
+	}
 	v.Says = cmp.Or(v.Says, c.describeDiversion(s, v.Model, stop)+", so Andon cannot see whether provider "+v.Provider+" has recovered")
-	v.Step = &api.Step{
+	v.Step = suggestStages(stop)
+}
+
+func suggestStages(stop *state.Record) *api.Step {
+	return &api.Step{
 		Says:   "when the provider is back, restore the model in stages. The first stage tests it",
 		Action: words.Restore.On(stop.ID, "--preview"),
 	}
@@ -293,20 +310,20 @@ func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record
 // describeDiversion says what a stop has done with a model's requests.
 func (c *Service) describeDiversion(s *state.State, model string, stop *state.Record) string {
 	fallback := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[model].Fallback)
-	if fallback == "" || fallback == correction.NoFallback || c.allGatewaysObserve() || c.FindStop(s, nil, fallback) != nil {
+	if !stop.IsFailover() || c.allGatewaysObserve() || c.FindStop(s, nil, fallback) != nil {
 		return model + " is stopped by " + stop.ID
 	}
 	return model + " failed over to " + fallback + " (" + stop.ID + ")"
 }
 
 // describeWithdrawal describes a stopped model that is not expected to return.
-func (c *Service) describeWithdrawal(v *api.Outage, stop *state.Record) {
+func (c *Service) describeWithdrawal(s *state.State, v *api.Outage, stop *state.Record) {
 	successor := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[v.Model].Fallback)
 	if successor == "" || successor == correction.NoFallback {
 		successor = "another model"
 	}
 	v.State = api.OutageStopped
-	v.Says = outage.Headline(v.Model, v.Cause) + " and is stopped by " + stop.ID
+	v.Says = outage.Headline(v.Model, v.Cause) + " and" + strings.TrimPrefix(c.describeDiversion(s, v.Model, stop), v.Model)
 	v.Step = &api.Step{
 		Says:   "move your applications to " + successor + ", and then remove " + v.Model + " from the configuration",
 		Action: words.ListRequests.With("--model", v.Model),
@@ -315,7 +332,7 @@ func (c *Service) describeWithdrawal(v *api.Outage, stop *state.Record) {
 }
 
 // describeRestoration says what the restoration of a stopped model has found so far.
-func describeRestoration(v *api.Outage, r *recovery.Record) {
+func describeRestoration(v *api.Outage, stop *state.Record, r *recovery.Record) {
 	v.Step = &api.Step{Action: words.ShowRestoration.On(r.ID)}
 	if r.State != recovery.Tightened {
 		v.State = cmp.Or(v.State, api.OutageRestoring)
@@ -323,14 +340,18 @@ func describeRestoration(v *api.Outage, r *recovery.Record) {
 		return
 	}
 	says := "restoration " + r.ID + " has stopped " + v.Model + " again"
-	if r.Cause == recovery.ByBreach && slices.ContainsFunc(r.Last(recovery.TypeBreached).Gates, readsErrors) {
+	if isBreachedByErrors(r) {
 		says = v.Model + " still fails, so restoration " + r.ID + " has stopped it again"
 	}
 	if r.Proven > 0 {
 		says += " for some callers"
 	}
 	v.State = cmp.Or(v.State, api.OutageStopped)
-	v.Says = cmp.Or(v.Says, says)
+	v.Says = cmp.Or(v.Says, DescribeRenewedFailover(stop, r), says)
+}
+
+func isBreachedByErrors(r *recovery.Record) bool {
+	return r.Cause == recovery.ByBreach && slices.ContainsFunc(r.Last(recovery.TypeBreached).Gates, readsErrors)
 }
 
 // readsErrors reports whether a condition of a breach gate is about the provider's errors.

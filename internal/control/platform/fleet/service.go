@@ -45,6 +45,8 @@ type Service struct {
 	OutageFigures atomic.Pointer[map[string]outage.Figures]
 	// Untested has those of them that have not failed since they were last stopped. Package detection sets it.
 	Untested atomic.Pointer[map[string]bool]
+	// RecoveryProgress has the state of the recovery checks, by the ID of the failover. Package detection sets it.
+	RecoveryProgress atomic.Pointer[map[string]outage.Progress]
 
 	// UsageSources compares the counts of model servers and providers with those of the gateways. Package sources sets it.
 	UsageSources UsageSources

@@ -141,6 +141,9 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
 		Breaches: r.Breaches, RequestedBy: s.LabelOf(r.History[0].By), RequestedAt: r.History[0].At}
 	v.Announce = r.Announcements()
+	if len(r.Corrections) == 1 && !s.HiddenFrom(op, r.Corrections[0]) {
+		v.Headline = fleet.DescribeRenewedFailover(s.Correction(r.Corrections[0]), r)
+	}
 	if r.Cause != "" {
 		v.Why = r.Why
 	}

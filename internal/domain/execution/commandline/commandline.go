@@ -21,6 +21,9 @@ func ListArguments(c *correction.Correction) (args []string, ok bool) {
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
 		args = []string{"stop", "--level", p.Level}
+		if c.IsFailover() {
+			args = []string{"failover"}
+		}
 	case correction.ActionBlock, correction.ActionAllowOnly:
 		args = AppendFlag([]string{c.Command()}, "--linked", JoinValues(p.Linked))
 	case correction.ActionProhibit:

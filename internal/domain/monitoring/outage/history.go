@@ -52,7 +52,6 @@ type tally struct {
 	served    int64
 	failed    int64 // attempts, including those that a fallback repeated
 	withdrawn int64 // the part of failed
-	passedOn  int64 // requests that failed for their callers too
 
 	errors        distinct
 	servedCallers distinct
@@ -63,7 +62,6 @@ func (t *tally) merge(other *tally) {
 	t.served += other.served
 	t.failed += other.failed
 	t.withdrawn += other.withdrawn
-	t.passedOn += other.passedOn
 	t.errors.merge(other.errors)
 	t.servedCallers.merge(other.servedCallers)
 	t.failedCallers.merge(other.failedCallers)
@@ -136,9 +134,6 @@ func (h *History) AddServed(at time.Time, caller string, count int64) {
 	}
 }
 
-// AddPassedOn counts requests whose callers got the provider's failure.
-func (h *History) AddPassedOn(at time.Time, count int64) { h.findSlot(at).passedOn += count }
-
 // Forget drops what is older than Window, and what lies in the future because the clock was set back.
 func (h *History) Forget(now time.Time) {
 	h.slots = slices.DeleteFunc(h.slots, func(s slot) bool { return now.Sub(s.start) > Window || s.start.After(now) })
@@ -172,7 +167,7 @@ type Figures struct {
 	Error    string    `json:"error,omitempty"` // as in Failure; empty if the errors differ
 	Failed   int64     `json:"failed"`
 	Requests int64     `json:"requests"`
-	Retried  bool      `json:"retried,omitzero"` // the fallback took most of the failed requests
+	Retried  bool      `json:"retried,omitzero"` // only in entries of earlier releases
 }
 
 // Measure returns the figures from the first failure in a period. Failed is 0 if there was none.
@@ -188,7 +183,6 @@ func (h *History) Measure(from, until time.Time) Figures {
 		Cause:    order.CauseFailing,
 		Failed:   total.failed,
 		Requests: total.failed + total.served,
-		Retried:  2*sum(h.between(slots[first].start.Add(-reportPeriod), until)).passedOn < total.failed,
 	}
 	if 2*total.withdrawn > total.failed {
 		f.Cause = order.CauseWithdrawn

@@ -90,7 +90,8 @@ func (f Figures) Describe(provider string) string {
 	} else if phrase := errorPhrases[f.Error]; phrase != "" {
 		did = phrase
 	}
-	return fmt.Sprintf("provider %s %s %s of %s since %s", provider, did, words.Number(f.Failed), words.Plural(f.Requests, "request"), FormatTime(f.From))
+	requests := words.Number(f.Requests) + " " + words.Metric(f.Requests, "requests")
+	return fmt.Sprintf("provider %s %s %s of %s since %s", provider, did, words.Number(f.Failed), requests, FormatTime(f.From))
 }
 
 // AffectsWholeProvider reports whether the error does not depend on the model.

@@ -12,6 +12,12 @@ const TypeChecked = "outage.checked"
 // ChecksToRecover is how many recovery checks must succeed in a row.
 const ChecksToRecover = 8
 
+// LiftReason is the reason that Andon suggests for ending a failover.
+const LiftReason = "the provider is back"
+
+// BackHeadline replaces Headline once the recovery checks have succeeded.
+func BackHeadline(model string) string { return model + " is back" }
+
 // Checked is the body of TypeChecked.
 type Checked struct {
 	Correction string `json:"correction"` // the failover
@@ -23,15 +29,19 @@ type Checked struct {
 
 // Describe returns the text of the entry.
 func (b Checked) Describe() string {
-	if b.IsBack {
-		return "provider " + b.Provider + " is back: " + b.Model + " has served " + words.Plural(ChecksToRecover, "test request") + " in a row"
+	provider := "provider " + b.Provider
+	if b.Provider == "" {
+		provider = "the provider"
 	}
-	return "provider " + b.Provider + " has failed a test request for " + b.Model + " again"
+	if b.IsBack {
+		return provider + " is back: " + b.Model + " has served " + words.Plural(ChecksToRecover, "test request") + " in a row"
+	}
+	return provider + " has failed a test request for " + b.Model + " again"
 }
 
 // SuggestLift returns the action that ends the failover.
 func (b Checked) SuggestLift() *words.Action {
-	return words.Lift.On(b.Correction, "--reason", "the provider is back")
+	return words.Lift.On(b.Correction, "--reason", LiftReason)
 }
 
 // Recovery is a model's latest entry of TypeChecked.

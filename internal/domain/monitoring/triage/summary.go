@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"andon/correction"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 )
@@ -48,6 +48,12 @@ func LabelAction(action *words.Action) string {
 	if action.Is(words.Stop) {
 		return labelStop(action.Args)
 	}
+	if action.Is(words.Failover) {
+		return labelFailover(action.Args)
+	}
+	if action.Is(words.Lift) && slices.Contains(action.Args, outage.LiftReason) {
+		return "End the failover"
+	}
 	if action == nil || actionLabels[action.Verb] == "" {
 		return ViewLabel
 	}
@@ -58,14 +64,18 @@ func labelStop(args []string) string {
 	isSession := func(arg string) bool {
 		return arg == "--session" || strings.HasPrefix(strings.TrimPrefix(arg, "--"), "session=")
 	}
-	if slices.ContainsFunc(args, isSession) { // This comes first, because a caller can name a session "--fallback".
+	if slices.ContainsFunc(args, isSession) {
 		return "Stop this agent"
 	}
-	flag := slices.Index(args, "--fallback")
-	if flag >= 0 && flag+1 < len(args) && args[flag+1] != correction.NoFallback {
-		return "Fail over to " + args[flag+1]
-	}
 	return ViewLabel
+}
+
+func labelFailover(args []string) string {
+	flag := slices.Index(args, "--to")
+	if flag < 0 || flag+1 == len(args) {
+		return "Fail over"
+	}
+	return "Fail over to " + args[flag+1]
 }
 
 // IsMarked reports whether a case or its incident has a marking.

@@ -1,0 +1,66 @@
+package restrict
+
+import (
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+func failoverVerb() *verb {
+	return &verb{
+		use: "failover MODEL", kind: correction.Stop, bare: "model",
+		commonFlags:   "to preview reason for incident",
+		defaultReason: api.FailoverReason,
+		short:         "Send a model's traffic to its fallback during an outage",
+		long: `Send the requests for a model to another model, because its provider is failing. Running requests
+can finish, and the model's limits, filters and instructions still apply.
+
+Andon then tests the provider with a tiny request every 15 seconds, and alerts you when it is back.
+To end the failover, use "andon lift". If the model itself does harm, use "andon stop" instead,
+because a stopped model gets no such requests.`,
+		example: `  andon failover sim-large
+  andon failover sim-large --to sim-small --preview`,
+		flags: func(cmd *cobra.Command) {
+			flags := cmd.Flags()
+			flags.Var(flags.Lookup("fallback").Value, "to", "`MODEL` that serves the requests (default: the model's fallback)")
+			for _, name := range []string{"fallback", "legal-order"} {
+				_ = flags.MarkHidden(name) // Every verb has these flags.
+			}
+			term.MustNotBeEmpty(cmd, "to")
+		},
+		params: func(*[]string, time.Time) (term.Params, error) {
+			return asParams(new(correction.FailoverParams()))
+		},
+		rescope: func(scope *correction.Scope, _ term.Params) error {
+			if len(scope.Models) != 1 {
+				return term.Usagef(words.ListModels.With(), "Name the one model whose provider is failing.")
+			}
+			return nil
+		},
+	}
+}
+
+// explainFailoverError rewords the errors that name fields for which andon failover has no flag of the same name.
+func explainFailoverError(err error) error {
+	problem, ok := errors.AsType[*term.Problem](err)
+	if !ok {
+		return err
+	}
+	switch problem.Where() {
+	case "params.cause":
+		problem.Detail = "This control plane is too old to support the failover command. Nothing has changed."
+		problem.Hint = "Upgrade the control plane, or stop the model with --level L2 and --fallback."
+	case "fallback":
+		problem.Field = "to"
+		if problem.Hint == "" {
+			problem.Hint = "Choose the model with --to."
+		}
+	}
+	return err
+}

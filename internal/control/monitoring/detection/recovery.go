@@ -1,0 +1,156 @@
+package detection
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/lib/timex"
+)
+
+// recoveryJob tests the provider of each failover. Only a change of the result is in the ledger, so a new process counts
+// the successes from zero, and repeats no alert.
+type recoveryJob struct {
+	*Service
+
+	mu       sync.Mutex
+	progress map[string]outage.Progress // by the ID of each failover that a goroutine is checking
+}
+
+// runRecoveryChecks gives each failover its own goroutine, so that a provider that hangs delays no other.
+func (c *Service) runRecoveryChecks(ctx context.Context) {
+	j := &recoveryJob{Service: c, progress: map[string]outage.Progress{}}
+	core.Every(ctx, time.Second, func(ctx context.Context) {
+		for id := range core.Read(c.Core, j.listFailovers) {
+			if j.claimFailover(id) {
+				c.Background("testing a provider", func() { j.followFailover(ctx, id) })
+			}
+		}
+	})
+}
+
+// listFailovers returns the models to test, by the ID of their failover. A failover also covers fine-tunes and other
+// sellers, which are tested only if they have an outage themselves.
+func (j *recoveryJob) listFailovers(s *state.State) map[string][]string {
+	if !slices.ContainsFunc(j.Unended(s), (*state.Record).IsFailover) {
+		return nil
+	}
+	models := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(j.fleet.ModelNamesLocked().Models)) {
+		stop := j.fleet.FindStop(s, nil, name)
+		if stop != nil && stop.IsFailover() && (slices.Contains(stop.Scope.Models, name) || s.Outages[name].IsOpen()) {
+			models[stop.ID] = append(models[stop.ID], name)
+		}
+	}
+	return models
+}
+
+// claimFailover reports whether no goroutine has been checking a failover until now.
+func (j *recoveryJob) claimFailover(id string) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	_, isClaimed := j.progress[id]
+	if !isClaimed {
+		j.progress[id] = outage.Progress{}
+	}
+	return !isClaimed
+}
+
+// publishProgress shows operators how far the checks of a failover are. nil ends the claim.
+func (j *recoveryJob) publishProgress(id string, progress *outage.Progress) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if progress == nil {
+		delete(j.progress, id)
+	} else {
+		j.progress[id] = *progress
+	}
+	j.fleet.RecoveryProgress.Store(new(maps.Clone(j.progress)))
+}
+
+// followFailover sends checks until the failover ends, or until none may be sent. The next goroutine counts from zero.
+func (j *recoveryJob) followFailover(ctx context.Context, id string) {
+	defer j.publishProgress(id, nil)
+	var progress outage.Progress
+	for {
+		models, interval := j.planRound(id)
+		if len(models) == 0 {
+			return
+		}
+		progress = j.checkModels(ctx, models, progress)
+		if ctx.Err() != nil {
+			return
+		}
+		j.publishProgress(id, &progress)
+		j.NoteFault("the result of a recovery check cannot be recorded; retrying", j.recordResult(ctx, id, models, progress))
+		if timex.Sleep(ctx, interval) != nil {
+			return
+		}
+	}
+}
+
+// planRound returns the models of a failover and the time until their next checks, or no models if one cannot be tested.
+func (j *recoveryJob) planRound(id string) (models []string, interval time.Duration) {
+	j.View(func(s *state.State) {
+		models = j.listFailovers(s)[id]
+		for _, model := range models {
+			checker, err := j.fleet.FindChecker(s, fleet.ModelCheck{Model: model, IsRecovery: true})
+			if err != nil {
+				models = nil
+				return
+			}
+			interval = max(interval, checker.Interval)
+		}
+	})
+	return models, interval
+}
+
+// checkModels sends one check to each model. The round succeeds only if all do, because one lift returns them all.
+func (j *recoveryJob) checkModels(ctx context.Context, models []string, before outage.Progress) outage.Progress {
+	for _, model := range models {
+		reply, err := j.CheckModel(ctx, fleet.ModelCheck{Model: model, IsRecovery: true})
+		if err != nil { // A rate limit may refuse some checks, which says nothing about the provider.
+			return outage.Progress{Successes: before.Successes, Obstacle: err.Error()}
+		}
+		if reply.Status != http.StatusOK {
+			return outage.Progress{LastStatus: reply.Status}
+		}
+	}
+	return outage.Progress{Successes: before.Successes + 1}
+}
+
+// recordResult writes an entry for each model that has come back, or that was back and has failed again.
+func (j *recoveryJob) recordResult(ctx context.Context, id string, models []string, progress outage.Progress) error {
+	isBack := progress.Successes >= outage.ChecksToRecover
+	if !isBack && progress.LastStatus == 0 {
+		return nil
+	}
+	draftChanges := func(s *state.State) (drafts []core.Draft) {
+		for _, model := range j.listFailovers(s)[id] {
+			if !slices.Contains(models, model) || s.Recoveries[model].IsBackFor(id) == isBack {
+				continue
+			}
+			checked := outage.Checked{Correction: id, Model: model, Provider: j.fleet.ModelNamesLocked().Models[model].Upstream, IsBack: isBack}
+			if record := s.Outages[model]; record.IsOpen() {
+				checked.Provider = record.Provider
+				checked.Case = record.Case
+			}
+			drafts = append(drafts, core.Draft{Kind: outage.TypeChecked, Body: checked})
+		}
+		return drafts
+	}
+	if len(core.Read(j.Core, draftChanges)) == 0 {
+		return nil
+	}
+	_, err := j.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return core.Read(j.Core, draftChanges), nil // The models of gateways may be read only under mu.
+	})
+	return err
+}

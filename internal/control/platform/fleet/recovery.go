@@ -1,0 +1,90 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+)
+
+// This file says what the recovery checks of a failover have found. Its callers hold mu.
+
+// isBack reports whether Andon recommends lifting a stop. It does not once it can no longer test the provider, nor if
+// real requests of a restoration know better. restoration is the stop's live one, or nil.
+func (c *Service) isBack(s *state.State, model string, stop *state.Record, restoration *recovery.Record) bool {
+	found := s.Recoveries[model]
+	if !found.IsBackFor(stop.ID) {
+		return false
+	}
+	if restoration != nil {
+		setback := restoration.Last(recovery.TypeBreached, recovery.TypeTightened)
+		if restoration.State != recovery.Tightened || setback == nil || setback.At.After(found.At) {
+			return false
+		}
+	}
+	_, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true})
+	return err == nil
+}
+
+func describeReturn(v *api.Outage, found outage.Recovery) {
+	v.State = api.OutageBack
+	v.Says = outage.BackHeadline(v.Model) + ": provider " + v.Provider + " has served " + words.Plural(outage.ChecksToRecover, "test request") + " in a row"
+	v.Step = &api.Step{Says: "end the failover", Action: found.SuggestLift()}
+}
+
+// describeChecks describes a failover whose provider is not known to be back.
+func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.Record) {
+	var progress outage.Progress
+	if all := c.RecoveryProgress.Load(); all != nil {
+		progress = (*all)[failover.ID]
+	}
+	checker, err := c.FindChecker(s, ModelCheck{Model: v.Model, IsRecovery: true})
+	if err != nil {
+		progress.Obstacle = err.Error()
+	}
+	says := c.describeDiversion(s, v.Model, failover)
+	v.Step = &api.Step{
+		Says:   "Andon tests provider " + v.Provider + " every " + correction.Duration(checker.Interval).String() + ", and alerts you when it is back",
+		Action: words.ListRequests.With("--model", v.Model),
+	}
+	switch {
+	case progress.Obstacle != "":
+		says += ". Andon cannot test provider " + v.Provider + ", because " + progress.Obstacle
+		v.Step = suggestStages(failover)
+	case progress.LastStatus != 0:
+		says += fmt.Sprintf(". The last test request got status %d", progress.LastStatus)
+	case progress.Successes > 0:
+		says += fmt.Sprintf(". Provider %s has served %d of the %d test requests that show a recovery",
+			v.Provider, min(progress.Successes, outage.ChecksToRecover), outage.ChecksToRecover)
+	}
+	v.Says = cmp.Or(v.Says, says)
+}
+
+// DescribeRenewedFailover says that a restoration has sent callers back to the fallback of a failover. It returns ""
+// in any other situation.
+func DescribeRenewedFailover(stop *state.Record, r *recovery.Record) string {
+	if !stop.IsFailover() || r.State != recovery.Tightened {
+		return ""
+	}
+	models := cmp.Or(words.And(stop.Scope.Models), "the model")
+	fallback := cmp.Or(stop.Fallback, "the fallback")
+	callers := "all"
+	if r.Proven > 0 {
+		callers = "some"
+	}
+	if isBreachedByErrors(r) {
+		return models + " still fails, so " + callers + " of its callers are back on " + fallback
+	}
+	return words.Capital(callers) + " callers of " + models + " are back on " + fallback
+}
+
+// NameGatewaysWithoutFailover names the live gateways that enforce a failover as a plain stop, or returns "".
+func (c *Service) NameGatewaysWithoutFailover() string {
+	return c.liveNames(func(p *Point) bool { return !p.Observes && !slices.Contains(p.Features, correction.NeedsFailover) })
+}
