@@ -61,7 +61,7 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	stopSending := g.keepSending(request)
 	g.awaitOutput("andon status", "next: andon failover chat-large --to chat-small")
 	stopSending()
-	g.mustRun("andon cases assess t-1 --severity SEV-3")
+	g.mustRun("andon cases assess t-1 'an outage' --severity 3")
 	result := g.mustRun("andon failover chat-large 2>&1")
 	if !strings.Contains(result, "chat-large failed over to chat-small (c-4)") || strings.Contains(result, "warning") || strings.Contains(result, "c-3") {
 		t.Errorf("the failover printed:\n%s", result)

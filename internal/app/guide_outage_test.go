@@ -79,7 +79,7 @@ func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	w.open("/triage/t-1")
 	w.look("outage-back")
 	w.click("End the failover", "Lift")
-	w.click("Lift correction", "Lifted")
+	w.click("Lift c-1", "Lifted")
 	g.expectServedBy("chat-large", request)
 	w.open("/triage/t-1")
 	w.reads("chat-large has recovered")

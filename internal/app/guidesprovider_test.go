@@ -30,9 +30,10 @@ func encodeObject(object jsonObject) string {
 type mockProvider struct {
 	url string
 
-	mu       sync.Mutex
-	replies  map[string]mockReply // by model
-	received map[string]int
+	mu         sync.Mutex
+	replies    map[string]mockReply // by model
+	received   map[string]int
+	lastBodies map[string]string
 }
 
 // mockReply is how a model responds. The zero value is a short text.
@@ -75,7 +76,7 @@ var (
 )
 
 func startMockProvider(t *testing.T) *mockProvider {
-	p := &mockProvider{replies: map[string]mockReply{}, received: map[string]int{}}
+	p := &mockProvider{replies: map[string]mockReply{}, received: map[string]int{}, lastBodies: map[string]string{}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/chat/completions", func(w http.ResponseWriter, r *http.Request) { p.respond(w, r, false) })
 	mux.HandleFunc("POST /v1/messages", func(w http.ResponseWriter, r *http.Request) { p.respond(w, r, true) })
@@ -105,13 +106,15 @@ func (p *mockProvider) respond(w http.ResponseWriter, r *http.Request, isAnthrop
 		Model  string `json:"model"`
 		Stream bool   `json:"stream"`
 	}
-	err := json.UnmarshalRead(r.Body, &request)
+	body, _ := io.ReadAll(r.Body) // A body that is cut off is not valid JSON.
+	err := json.Unmarshal(body, &request)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	p.mu.Lock()
 	p.received[request.Model]++
+	p.lastBodies[request.Model] = string(body)
 	m := mockResponse{mockReply: p.replies[request.Model], w: w, model: request.Model, id: fmt.Sprint(p.received[request.Model])}
 	p.mu.Unlock()
 	m.text = cmp.Or(m.text, "This is "+m.model+".")

@@ -68,6 +68,14 @@ func (s *correctionSummary) hasChosenFallback() bool {
 	return s.Fallback != "" && s.ServedInstead() == s.Fallback
 }
 
+// FallbackBesideLabel returns the model that serves the requests instead, unless the label already names it.
+func (s *correctionSummary) FallbackBesideLabel() string {
+	if s.asCorrection().IsFailover() && s.hasChosenFallback() {
+		return ""
+	}
+	return s.ServedInstead()
+}
+
 // NameAgents returns "this agent" or "these agents" if the correction applies only to them.
 func (s *correctionSummary) NameAgents() string { return s.asCorrection().NameAgents() }
 

@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	clampOn  = `"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":`
-	limitOn  = `"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":`
-	filterOn = `"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["x y"],"action":"block"}},"scope":`
-	onBig    = `{"models":["big"]}`
+	clampOn    = `"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":`
+	limitOn    = `"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":`
+	filterOn   = `"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["x y"],"action":"block"}},"scope":`
+	failoverOn = `"kind":"stop","params":{"level":"L2","cause":"outage"},"scope":`
+	onBig      = `{"models":["big"]}`
 )
 
 func TestResolve_OnlyAFailoverKeepsRestrictions(t *testing.T) {
@@ -24,7 +25,12 @@ func TestResolve_OnlyAFailoverKeepsRestrictions(t *testing.T) {
 	for name, c := range map[string]struct {
 		more  []string
 		limit int64
-	}{"no lease": {nil, 5}, "a stop": {[]string{stop + onBig}, 0}} {
+	}{
+		"no lease":                 {nil, 5},
+		"a stop":                   {[]string{stop + onBig}, 0},
+		"an operator's failover":   {[]string{failoverOn + onBig}, 5},
+		"a stop beside a failover": {[]string{failoverOn + onBig, stop + onBig}, 5},
+	} {
 		w := worldWith(t, models, append(c.more, clampOn+onBig, pin+`"big-1"}`)...)
 		w.Stale = true
 		route, trial := NewRoute(models.Model("big"), Constraints{}), Trial{Request: plainRequest}
@@ -99,6 +105,20 @@ func TestFindGap_OlderGatewayDropsRestrictionsInAFailover(t *testing.T) {
 		gap := c.gateway.FindGap(parsed(t, "c-1", c.body))
 		if (gap.Cause == CauseOlderGateway) != c.hasGap || gap.LetsThrough != c.hasGap {
 			t.Errorf("case %d: %+v", i, gap)
+		}
+	}
+}
+
+// A gateway may have a stop that the control plane lacks, for example from an emergency order.
+func TestResolve_ARecoveryCheckPassesOnlyFailovers(t *testing.T) {
+	t.Parallel()
+	for want, active := range map[string][]string{"big": {failoverOn + onBig}, "small": {failoverOn + onBig, stop + onBig}} {
+		w := worldWith(t, testModels, active...)
+		route := NewRoute(testModels.Model("big"), Constraints{})
+		trial := Trial{Request: plainRequest}
+		trial.Request.Excepted = []string{correction.EveryFailover}
+		if !w.Serves(&route, &trial) || route.Model.Name != want {
+			t.Errorf("under %v, the check goes to %s", active, route.Model.Name)
 		}
 	}
 }
