@@ -30,6 +30,7 @@ var laterMembers = map[string]func(*Correction){
 		c.Kind, c.Params = Capability, Params{Filter: f}
 	},
 	"ready": withReady,
+	"cause": func(c *Correction) { c.Kind, c.Params = Stop, FailoverParams() },
 	"like":  withLike, "fingerprint": withLike,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}

@@ -34,7 +34,7 @@ func TestTitle_StatesTheEffect(t *testing.T) {
 		if err := json.Unmarshal([]byte("{"+tc.fields+"}"), &c); err != nil {
 			t.Fatal(err)
 		}
-		if got := c.DescribeEffect(ListSize{"users", 3}).Title; got != tc.want {
+		if got := c.DescribeEffect(ListSize{Dimension: "users", Entries: 3}).Title; got != tc.want {
 			t.Errorf("got %q, want %q", got, tc.want)
 		}
 	}

@@ -178,7 +178,7 @@ func refusals() []refusal {
 		{Stop, func(c *Correction) { c.Kind = "" }, `kind: The kind is missing. Allowed values: stop, access, use, capability, rate`, true},
 		{Stop, func(c *Correction) { c.Mode = "dry-run" }, `mode: "dry-run" is not a valid mode. Allowed values: enforce, shadow`, true},
 
-		{Stop, func(c *Correction) { c.Params.Mode = "block" }, `params.mode: A correction of kind stop does not take this parameter. Allowed values: level, drain`, true},
+		{Stop, func(c *Correction) { c.Params.Mode = "block" }, `params.mode: A correction of kind stop does not take this parameter. Allowed values: level, drain, cause`, true},
 		{Access, func(c *Correction) { c.Params.Limit = ptr(int64(1)) }, `params.limit: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Access, func(c *Correction) { c.Params.Metric = "requests" }, `params.metric: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Access, func(c *Correction) { c.Params.Window = 1 }, `params.window: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},

@@ -1,5 +1,5 @@
 // Package outside tests from the outside that "verified" is true. It runs a built program as control planes and
-// gateways in front of a mock provider, plays seeded random histories, and checks nine properties:
+// gateways in front of a mock provider, plays seeded random histories, and checks eight properties:
 //
 //  1. While a correction is shown as verified, nothing that it forbids reaches the provider or the client. That
 //     includes a tool call whose session review has matched or failed, and the requests of a paused session.
@@ -17,8 +17,7 @@
 //  7. A correction loses the verdict "verified" when its witness goes blind, and nothing loosens meanwhile. The table
 //     stories has one fixed history for each way: failing reviews, a load balancer in front of hooks, subagents under
 //     a lag, a frozen gateway, an ignored rollback and a restored backup.
-//     a lag, a frozen gateway and a restored backup.
-//  9. Only a model that has failed over gets test requests, and none while any other stop covers it. This is one fixed
+//  8. Only a model that has failed over gets test requests, and none while any other stop covers it. This is one fixed
 //     history with crashes, handovers and restarts of the control plane.
 //
 // The checker sees only the commands, what Andon told the operator, and what the provider and the client received.

@@ -37,7 +37,7 @@ type checkStory struct {
 	received map[string]*atomic.Int64 // by model
 }
 
-// TestOutside_StoppedModelsGetNoTestRequest checks property 9.
+// TestOutside_StoppedModelsGetNoTestRequest checks property 8.
 func TestOutside_StoppedModelsGetNoTestRequest(t *testing.T) {
 	if *plainPrices {
 		t.Skip("older programs have no failover command")
@@ -80,7 +80,7 @@ func TestOutside_StoppedModelsGetNoTestRequest(t *testing.T) {
 			t.Fatalf("%s: %v", step.name, err)
 		}
 		if err := s.expectOnlyWitnessTested(); err != nil {
-			t.Fatalf("FAILED: 9: after %s: %v", step.name, err)
+			t.Fatalf("FAILED: 8: after %s: %v", step.name, err)
 		}
 	}
 }

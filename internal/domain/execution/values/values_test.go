@@ -25,6 +25,7 @@ func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 			Like: "r-1", ByName: true, In: []string{"tool-calls"}, Arguments: []string{"sql"}, HoldFor: correction.Duration(time.Minute), Lag: 1},
 		Instruct: &correction.Instruction{Add: "Be brief."},
 		Ready:    []string{"sql"},
+		Cause:    correction.CauseOutage,
 	}
 	spend := correction.Correction{Params: correction.Params{Metric: correction.MetricSpend, Amount: "2.5"}}
 	if shown := fmt.Sprint(values.ListCorrection(spend)); !strings.Contains(shown, "$2.5") {
