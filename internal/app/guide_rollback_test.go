@@ -291,7 +291,7 @@ func TestGuide_RollBackAVersion(t *testing.T) {
 	s.ignoresVersion.Store(false)
 	s.hasRetired.Store(false)
 	s.mustRun("andon stop chat-large --level L2 --reason worse --yes")
-	s.expectRefusal(command, "is stopped")
+	s.expectRefusal(command, "a stop covers chat-large")
 	s.mustRun("andon lift c-1 --reason fixed")
 
 	s.mustRun("andon incidents create 'Wrong answers' --severity SEV-3")

@@ -26,6 +26,7 @@ func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 		Instruct: &correction.Instruction{Add: "Be brief."},
 		Ready:    []string{"sql"},
 		Cause:    correction.CauseOutage,
+		Observed: true,
 	}
 	spend := correction.Correction{Params: correction.Params{Metric: correction.MetricSpend, Amount: "2.5"}}
 	if shown := fmt.Sprint(values.ListCorrection(spend)); !strings.Contains(shown, "$2.5") {
