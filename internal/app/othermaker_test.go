@@ -141,7 +141,10 @@ func TestOtherMaker_FailoverFromConfigInit(t *testing.T) {
 				s.says(s.printed(strings.Fields(command+"gpt-5.4-mini")...), "6 served by a fallback model")
 			}
 
-			s.printed("failover", "gpt-5.5", "--to", entry)
+			applied := s.printed("failover", "gpt-5.5", "--to", entry)
+			if model == "claude-sonnet-5-5" {
+				s.says(applied, "ignores JSON schemas")
+			}
 			s.expectChats(200, model)
 			s.expectResponsesError("gpt-5.5", 503, "The fallback model serves only Chat Completions")
 			s.expectResponsesError(entry, 404, "Use /v1/chat/completions")

@@ -195,7 +195,7 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s cannot serve callers of %s, so they will be refused. The fallback uses the %s API, but %s uses the %s API.%s",
 				fallback.Name, m.Name, fallback.API, m.Name, m.API, suggestEntry(models, cor, m, fallback)))
 		} else if fallback.ChatOnly && !m.ChatOnly {
-			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves only Chat Completions. Other requests for %s, such as those to the Responses API, will be refused.", fallback.Name, m.Name))
+			out = append(out, warnOfChatOnly(m, &fallback))
 		} else if m.API == effect.AllAPIs && shared != m.API {
 			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves callers of %s only on the %s API. Callers that use other APIs will be refused.", fallback.Name, m.Name, shared))
 		} else if channel, is := models.FindUnreadChannel(m, fallback.Name); is {
@@ -206,6 +206,15 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 		}
 	}
 	return out
+}
+
+// warnOfChatOnly names what a fallback lacks, whether or not recent requests have needed it.
+func warnOfChatOnly(m, fallback *effect.Model) api.Warning {
+	w := warn("fallback_refused", "fallback", "Unlike %s, the fallback model %s serves only Chat Completions, and not the Responses API.", m.Name, fallback.Name)
+	if fallback.IgnoresSchemas {
+		w.Detail += " It also ignores JSON schemas."
+	}
+	return w
 }
 
 // suggestEntry is Catalog.SuggestEntry, unless following that advice would take the fallback from the model's main entry.
