@@ -71,8 +71,8 @@ func pickEarlier(a, b time.Time) time.Time {
 // saveFinding saves a search's result on the incident or the case that the search belongs to, and returns its ID, or "".
 //
 // The console searches whenever a page loads, and the gateways' records expire. So unless the operator has asked for it
-// by naming the incident or making a list, a result replaces only one with fewer callers.
-// A failure is only noted, because the search itself has worked.
+// by naming the incident or making a list, a result replaces another only if it has more callers or a tenth more
+// requests. A failure is only noted, because the search itself has worked.
 func (w *search) saveFinding(cl *core.Call, f *incident.Finding, isAsked bool) string {
 	if f == nil || cl.Op.May(ops.SetHypothesis.Spec.Permission.Name) != nil {
 		return ""
@@ -85,6 +85,9 @@ func (w *search) saveFinding(cl *core.Call, f *incident.Finding, isAsked bool) s
 		}
 		saved = s.Book().ListFindings(nil, id)
 	})
+	if slices.ContainsFunc(saved, func(old incident.Finding) bool { return old.Describe() == f.Describe() && slices.Equal(old.Customers, f.Customers) }) {
+		return id
+	}
 	isBetter := func(old incident.Finding) bool {
 		isMoreExact := f.AtMost && !old.AtMost
 		switch {
@@ -93,7 +96,8 @@ func (w *search) saveFinding(cl *core.Call, f *incident.Finding, isAsked bool) s
 		case isAsked:
 			return isMoreExact && old.Users == f.Users && old.Keys == f.Keys
 		}
-		return isMoreExact || !f.HasMoreCallers(old)
+		hasGrown := f.HasMoreCallers(old) || !f.AtMost && !old.HasMoreCallers(*f) && 10*f.Requests >= 11*old.Requests
+		return isMoreExact || !hasGrown
 	}
 	// A search from a whole API key or organization starts from all its users, so it has found nothing about them.
 	isNews := isAsked || f.Users+f.Keys > int64(w.about.found) || w.comparesPrompts() && !f.AtMost && f.Requests > 1

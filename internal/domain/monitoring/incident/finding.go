@@ -78,11 +78,14 @@ func (f Finding) Qualify(count string) string {
 }
 
 // Describe returns a sentence such as "11 users of 2 customers sent 33 requests, starting on 2026-11-20 at 02:00:49 UTC."
-func (f Finding) Describe() string {
+func (f Finding) Describe() string { return f.describeAs("The change") }
+
+// describeAs is Describe with a name for the change, if the finding is about one.
+func (f Finding) describeAs(change string) string {
 	requests := f.Qualify(words.Plural(f.Requests, "request"))
 	text := words.Capital(f.countCallers()) + " sent " + requests
 	if f.Kind == FindingChange {
-		text = "The change affected " + requests + " from " + f.countCallers()
+		text = change + " affected " + requests + " from " + f.countCallers()
 	}
 	if !f.First.IsZero() {
 		text += ", starting on " + f.First.UTC().Format("2006-01-02 at 15:04:05 UTC")
@@ -94,7 +97,7 @@ func (f Finding) Describe() string {
 func (f Finding) DescribeWithSource() string {
 	switch {
 	case f.Kind == FindingChange:
-		return "Change " + f.Source + strings.TrimPrefix(f.Describe(), "The change")
+		return f.describeAs("Change " + f.Source)
 	case f.Source == "":
 		return "Related callers: " + f.Describe()
 	}

@@ -73,8 +73,10 @@ func (f *Facts) describeApplied() string {
 
 // countBlockedUsers returns how many users a correction blocks, or 0 if it does something else or that is not known.
 func (c *Correction) countBlockedUsers() int64 {
+	unscoped := c.Correction // This shows whether an exception or a share spares anybody.
+	unscoped.Scope = correction.Scope{Models: []string{"any"}}
 	switch {
-	case c.Action() != correction.ActionBlock || c.Mode == correction.Shadow || c.Except != nil || c.Share > 0:
+	case c.Action() != correction.ActionBlock || c.Mode == correction.Shadow || !unscoped.CoversWholeModels():
 		return 0
 	case c.Scope.HasOnly(correction.DimUsers | correction.DimOrgs):
 		return int64(len(c.Scope.Users))

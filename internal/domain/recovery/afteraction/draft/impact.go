@@ -152,6 +152,9 @@ var kindNouns = map[correction.Kind]string{
 // NameCorrection names a correction by its kind and its models, such as "a stop on the model a". It names no caller.
 func NameCorrection(c *correction.Correction) string {
 	name := cmp.Or(kindNouns[c.Kind], "a correction")
+	if c.Params.Filter.UsesFingerprint() {
+		name = "a prompt filter"
+	}
 	if c.RollsBack != "" {
 		name = "a rollback"
 	}
