@@ -85,7 +85,9 @@ func (w *search) saveFinding(cl *core.Call, f *incident.Finding, isAsked bool) s
 		}
 		saved = s.Book().ListFindings(nil, id)
 	})
-	if slices.ContainsFunc(saved, func(old incident.Finding) bool { return old.Describe() == f.Describe() && slices.Equal(old.Customers, f.Customers) }) {
+	if slices.ContainsFunc(saved, func(old incident.Finding) bool {
+		return old.Describe() == f.Describe() && slices.Equal(old.Customers, f.Customers)
+	}) {
 		return id
 	}
 	isBetter := func(old incident.Finding) bool {
