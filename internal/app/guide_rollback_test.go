@@ -202,7 +202,7 @@ func TestGuide_RollBackAPrompt(t *testing.T) {
 		before: map[string]func(){"andon rollback": func() {
 			s.expectExactList("andon requests --change " + id)
 			s.expectRefusal("andon rollback "+id, goodLine)
-			s.awaitOutput("andon ledger", "changed lines of a system prompt were read")
+			s.awaitOutput("andon ledger log", "changed lines of a system prompt were read")
 			s.expectOnDisk(goodLine, false)
 			s.expectOnDisk(badLine, false)
 		}},
@@ -295,13 +295,15 @@ func TestGuide_RollBackAVersion(t *testing.T) {
 	s.mustRun("andon lift c-1 --reason fixed")
 
 	s.mustRun("andon incidents create 'Wrong answers' --severity SEV-3")
-	t.Log(s.mustRun("andon rollback chat-large --incident i-1 --yes"))
+	s.mustRun("andon rollback chat-large --incident i-1 --yes")
 	s.expectPrompt(0, goodPrompt, goodPrompt)
 	s.shell.expectNoDoubts(command)
 	s.awaitOutput("andon incidents show i-1", fmt.Sprint(len(s.wrong), " requests"))
 	s.restart()
 	s.expectPrompt(0, goodPrompt, goodPrompt)
-	t.Log(s.shell.run("andon status; andon models; andon changes; andon corrections show c-2"))
+	if list := s.mustRun("andon changes"); strings.Count(list, "changed from version") != 1 {
+		t.Errorf("a test request or the pin counts as a new version:\n%s", list)
+	}
 }
 
 func TestGuide_RollBackInTheConsole(t *testing.T) {
@@ -309,8 +311,8 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	s := serveForRelease(t)
 	w := s.openConsole()
 	rollBack := func(id, button, preview, correction string) {
-		w.open("/changes")
-		w.click(id, "globex")
+		w.open("/changes/" + id)
+		w.reads("globex")
 		w.click("Roll back", "Nothing changes yet")
 		w.click(button, preview)
 		w.look("rollback-" + correction)
@@ -326,5 +328,5 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	s.awaitOutput("andon changes", badVersion)
 	stop()
 	rollBack(changeInStatus.FindString(s.mustRun("andon changes show chat-large")), "Test earlier version", "answered a test request", "c-2")
-	w.finish(8)
+	w.finish(6)
 }

@@ -70,7 +70,10 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 func (x *exchange) samplesVersion(m *catalog.Model) bool {
 	o := &x.outcome
 	if !o.versionDrawn {
-		o.versionDrawn, o.versionSampled = true, x.runsModel() && !x.rt.Answers && !m.IsAccount && x.g.versions.Draw(m.ServedSource())
+		// A rollback's test request that gets the wrong version says nothing about what callers get.
+		isTest := x.probe != nil && x.probe.Evaluation != nil && x.probe.Evaluation.Observed
+		o.versionDrawn = true
+		o.versionSampled = !isTest && x.runsModel() && !x.rt.Answers && !m.IsAccount && x.g.versions.Draw(m.ServedSource())
 	}
 	return o.versionSampled
 }

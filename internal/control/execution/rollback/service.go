@@ -88,7 +88,9 @@ func (c *Service) previewRollback(cl *core.Call, request api.NewRollback) (api.R
 		if err != nil {
 			return api.RollbackPreview{}, err
 		}
-		p.Steps[i].Says = prepared.Correction.DescribeEffect(correction.ListSize{}).Imperative
+		p.Steps[i].Says = core.Read(c.Core, func(s *state.State) string {
+			return prepared.Correction.DescribeInContext(correction.ListSize{}, s.FindContext(&prepared.Correction)).Imperative
+		})
 		for _, warning := range prepared.Warnings {
 			if !slices.Contains(p.Warnings, warning) {
 				p.Warnings = append(p.Warnings, warning)

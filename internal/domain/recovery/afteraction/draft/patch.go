@@ -234,6 +234,9 @@ func (p *patcher) writeThreat(signal, source, owner string, triggered bool) {
 func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 	for i := range slices.Backward(p.Corrections) {
 		c := &p.Corrections[i]
+		if c.RollsBack != "" {
+			continue // It fits only one change, and may have a customer's text.
+		}
 		failed := c.Assessed.HasFailed() || slices.Contains(p.Unjustified, c.ID) ||
 			slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
 				return r.Subject == c.ID && (r.Kind == afteraction.Ineffective || r.Kind == afteraction.TooWide)
