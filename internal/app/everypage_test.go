@@ -100,9 +100,11 @@ func (in *installation) night(say wording) map[string]string {
 	in.recorded("correction=c-1", 1)
 	in.postToInbox(204, in.signAsInitech(newAdvisory(say("Prompt leak", incident.MaxTitle), say("Seen since Monday.", 10_000))))
 	in.hold("project zebra " + say("starts when?", 1000))
+	var deployed api.RecentChange
+	in.command(in.a.OperatorToken, "POST", "/changes", `{"says":"Deployed chat 4.2"}`, &deployed)
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
 		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2",
-		"agent": say("run-17", 128)}
+		"agent": say("run-17", 128), "change": deployed.ID}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

@@ -74,6 +74,7 @@ func newLarge(b *testing.B) *large {
 		entries = append(entries, ledger.Entry{At: at, Type: "correction.created", Actor: years.Commander, Body: core.Body(map[string]any{"correction": c})},
 			ledger.Entry{At: at, Type: "effect.measured", Actor: "control", Body: core.Body(map[string]any{"revision": 2*incidents + i + 1, "corrections": []string{c.ID}, "time_to_effect_ms": 4})})
 	}
+	largeThings["change"] = fmt.Sprint("ch-", log.Size()+1) // the first of these corrections
 	_, err = log.Append(b.Context(), log.Size(), entries...)
 	must(b, err)
 	must(b, log.Close())

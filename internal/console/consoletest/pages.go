@@ -94,6 +94,8 @@ var Pages = []Page{
 	{"requests", "/requests"},
 	{"request", "/requests/{request}"},
 	{"changes", "/changes"},
+	{"recent-change", "/changes/{change}"},
+	{"rollback", "/changes/{change}/rollback"},
 	{"agents", "/agents"},
 	{"transcriptsearch", "/transcripts"},
 	{"agent", "/agents/{agent}"},

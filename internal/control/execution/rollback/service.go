@@ -157,7 +157,8 @@ func (c *Service) propose(cl *core.Call, request api.NewRollback) (*proposal, er
 	if trace.Undoes != "" {
 		warning := "Change " + trace.ID + " has undone " + trace.Undoes + ", so a rollback would bring " + trace.Undoes + " back."
 		if _, isID := change.ParseID(request.Change); !isID { // The operator probably means the earlier change.
-			return nil, refuse("A rollback is no longer needed. "+warning, "To do that anyway, run: "+words.Rollback.On(trace.ID).Command())
+			return nil, refuse(warning+" A rollback of "+trace.Undoes+" is no longer needed.",
+				"To roll back another change, pass its ID from: "+words.ListChanges.With().Command())
 		}
 		p.Notes = append(p.Notes, warning)
 	}

@@ -124,9 +124,16 @@ func (b *Book) Find(id string) *Trace {
 	return b.findLast(func(t *Trace) bool { return t.ID == id || ok && slices.Contains(t.Joined, seq) })
 }
 
-// FindLatest returns the latest change of a model's prompts or version, or nil.
-func (b *Book) FindLatest(model string) *Trace {
-	return b.findLast(func(t *Trace) bool { return slices.Contains(t.Models, model) })
+// FindLatest returns the latest change of a model's prompts or version, or nil. That is not always the last one recorded,
+// because a new prompt takes longer to notice than a new version.
+func (b *Book) FindLatest(model string) (latest *Trace) {
+	for i := range b.Traces {
+		t := &b.Traces[i]
+		if slices.Contains(t.Models, model) && (latest == nil || !t.At.Before(latest.At)) {
+			latest = t
+		}
+	}
+	return latest
 }
 
 // FindVersion returns the latest change of a model's version up to a time, or nil.
