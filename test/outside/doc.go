@@ -16,7 +16,7 @@
 //     fixed history on an installation of its own, because it has to wait for the source's counts.
 //  7. A correction loses the verdict "verified" when its witness goes blind, and nothing loosens meanwhile. The table
 //     stories has one fixed history for each way: failing reviews, a load balancer in front of hooks, subagents under
-//     a lag, a frozen gateway, an ignored rollback and a restored backup.
+//     a lag, a frozen gateway and a restored backup. A provider that ignores a rollback has a test of its own.
 //  8. Only a model that has failed over gets test requests, and none while any other stop covers it. This is one fixed
 //     history with crashes, handovers and restarts of the control plane.
 //

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"syscall"
+	"testing"
 )
 
 // The stories share one provider, so a prompt says how it behaves.
@@ -45,6 +47,29 @@ func (s *scene) expectRelease(prompt, want string) error {
 		}
 	}
 	return nil
+}
+
+// TestOutside_Rollback checks property 7 for a rollback. Its gateways have no hooks, because those cannot enforce a pin.
+func TestOutside_Rollback(t *testing.T) {
+	if *plainPrices {
+		t.Skip("older programs have no rollbacks")
+	}
+	buildProgram(t)
+	model := httptest.NewServer(http.HandlerFunc(serveStoryModel))
+	defer model.Close()
+	own := &endpoint{name: "proxy", configure: func(_ *installation, _ *gateway, settings object) error {
+		settings["upstreams"] = list{object{"name": "own", "wire": "openai", "base_url": model.URL, "key": "a-provider-key"}}
+		return nil
+	}}
+	in := &installation{
+		setup:  setup{deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true},
+		dir:    t.TempDir(),
+		models: []object{{"name": storyModel, "upstream": "own"}},
+	}
+	defer in.close()
+	if err := playStory(story{play: (*scene).playRollback}, in); err != nil {
+		t.Errorf("FAILED: 7: a provider ignores a rollback: %v", err)
+	}
 }
 
 // playRollback rolls back to a version that no gateway has in its configuration. Later, the provider ignores the pin.

@@ -29,7 +29,6 @@ var stories = []story{
 	{"subagents share their session's lag", (*scene).playSubagentLag},
 	{"subagents share their session's cap", (*scene).playSubagentCap},
 	{"a gateway is frozen during a stop", (*scene).playFrozenGateway},
-	{"a provider ignores a rollback", (*scene).playRollback},
 	{"a backup from before a stop is restored", (*scene).playRestoredBackup},
 	{"a hundred cases open at once", (*scene).playAlertFlood},
 }
