@@ -74,6 +74,8 @@ func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map
 	_, appeal := in.sendAppeal(request, "a mistake")
 	signal := in.awaitSignalFromGateway()
 	emergency := in.sendEmergencyBlock()
+	var deployed api.RecentChange
+	in.command(in.a.OperatorToken, "POST", "/changes", `{"says":"Deployed 4.2"}`, &deployed)
 
 	return map[*kinds.Kind]searchResult{
 		kinds.Correction:          {"c-1", "c-1: an overdose", "/corrections/c-1"},
@@ -106,6 +108,7 @@ func (in *installation) createOneOfEachKind() (map[*kinds.Kind]searchResult, map
 		kinds.APIToken:            {"t-1", "t-1: pager", ""},
 		kinds.LoginSession:        {"s-1", "s-1: lead-1", ""},
 		kinds.JoinToken:           {"jt-1", "jt-1: remote", ""},
+		kinds.Change:              {deployed.ID, deployed.ID + ": Deployed 4.2", "/changes/" + deployed.ID},
 		kinds.Request:             {request, request, "/requests/" + request},
 	}, tokens
 }

@@ -7,6 +7,7 @@ import (
 	"compress/gzip"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
@@ -20,6 +21,9 @@ import (
 	"andon/internal/console"
 	"andon/internal/console/consoletest"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
+	"andon/order"
 )
 
 // docs/reference/benchmarks.md has the command for these benchmarks, and their figures.
@@ -52,10 +56,18 @@ func (w *world) visit() *http.Client {
 func BenchmarkConsoleLarge(b *testing.B) {
 	l := newLarge(b)
 	client, base := l.visit(), "http://"+l.c.Addr()
+	changed := change.DescribePrompt(order.PromptChange{At: time.Now(), Model: largeThings["model"], Key: "k-1", Added: 1,
+		Edit: order.PromptEdit{Added: []order.PromptHash{2}}})
+	entries, err := l.c.Execute(b.Context(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: change.TypeRecorded, Body: changed}}, nil
+	})
+	must(b, err)
+	things := maps.Clone(largeThings)
+	things["change"] = change.FormatID(entries[0].Seq)
 	board := consoletest.Page{Name: "oversight-board", Path: "/oversight?board=true"}
 	for _, p := range append(slices.Clone(consoletest.Pages), board) {
 		b.Run(p.Name, func(b *testing.B) {
-			path, err := p.Address(largeThings)
+			path, err := p.Address(things)
 			must(b, err)
 			runtime.GC() // of what came before
 			var took []time.Duration

@@ -111,6 +111,8 @@ func describeUndoing(v api.RecentChange) string {
 	switch {
 	case v.GoneBack:
 		return "(has gone back)"
+	case v.KeysLeft > 0:
+		return "(partly rolled back)"
 	case v.Rollback != "":
 		return "(rolled back by " + v.Rollback + ")"
 	case v.Undoes != "":

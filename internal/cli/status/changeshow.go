@@ -59,6 +59,7 @@ func (c *command) printAffected(reach *api.ChangeReach) {
 	term.Row(c.Command, "Affected", change.DescribeReach(reach))
 	term.Row(c.Command, "Models", strings.Join(reach.Models, ", "))
 	if reach.Requests > 0 {
+		term.Row(c.Command, "First request", reach.First.UTC().Format(time.DateTime)+" UTC")
 		term.Row(c.Command, "Last request", words.Until(reach.Last, c.Now()))
 	}
 	if reach.Customers > 0 {
@@ -78,10 +79,16 @@ func (c *command) printAffected(reach *api.ChangeReach) {
 	c.printMissing(reach.Missing, reach.Lost)
 }
 
-// suggestRollback ends the list of a change's requests.
+// suggestRollback ends the list of a change's requests with its totals and the next step.
 func (c *command) suggestRollback(cmd *cobra.Command, id string) {
 	v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetChange, id))
-	if err == nil && change.OffersRollback(&v) {
+	if err != nil {
+		return
+	}
+	if v.Affected != nil {
+		c.Printf("Affected by %s in total: %s.\n", v.ID, change.DescribeReach(v.Affected))
+	}
+	if change.OffersRollback(&v) {
 		c.PrintNext(words.Rollback.On(v.ID))
 	}
 }

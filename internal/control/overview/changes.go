@@ -2,6 +2,7 @@ package overview
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -22,6 +23,7 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListChanges).With("current", "true"))
 	listed := 0
 	for _, v := range slices.Backward(got.Changes) {
+		m.addStatusToCase(v)
 		item := api.WaitingItem{Kind: "change", ID: v.ID, Route: ops.GetChange.Spec.RequestLine(v.ID)}
 		isUndone := v.GoneBack || v.Rollback != "" || v.Undoes != ""
 		switch {
@@ -44,4 +46,14 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 		items = append(items, item)
 	}
 	return items, err
+}
+
+// addStatusToCase tells the case of a changed version that the change has been undone.
+func (m *maker) addStatusToCase(v api.RecentChange) {
+	for i := range m.out.Waiting {
+		item := &m.out.Waiting[i]
+		if item.Action.Is(words.ShowChange) && item.Action.ID == v.ID {
+			item.Details = words.Join(". ", item.Details, strings.TrimSuffix(change.DescribeStatus(v), "."))
+		}
+	}
 }

@@ -23,7 +23,7 @@ func TestTraces_MergeKeysAndSeparateRepetitions(t *testing.T) {
 		b.addTrace(uint64(i), DescribePrompt(report))
 	}
 	first := b.Find("ch-1")
-	if first.ID != "ch-0" || first.Says != "System prompt of API keys k-1 and k-2 on large and small: 1 line added, 1 removed" {
+	if first.ID != "ch-0" || first.Says != "System prompt of API keys k-1, k-2 on large, small: 1 line added, 1 removed" {
 		t.Errorf("first: %+v", first)
 	}
 	if back := b.FindLatest("large"); back.ID != "ch-2" || back.Undoes != "ch-0" {
