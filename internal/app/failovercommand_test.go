@@ -54,11 +54,11 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	limited := guideRequest{key: g.createKey("--org globex"), model: "chat-large"}
 	g.mustRun("andon instruct model=chat-large --add 'Never quote prices.' --reason prices")
 	g.mustRun("andon limit model=chat-large org=globex --requests 2/1h --reason quota")
-	g.mustRun("andon stop --session run-1 --org initech --reason loop")
-	g.expectStatus(http.StatusOK, limited)
+	g.mustRun("andon stop --session run-1 --org globex --reason loop")
 
 	g.provider.setReply("chat-large", mockReply{failure: mockOutage})
 	stopSending := g.keepSending(request)
+	awaitAlerts(t, slack, "Fail over to chat-small", 1)
 	g.awaitOutput("andon status", "next: andon failover chat-large --to chat-small")
 	stopSending()
 	g.mustRun("andon cases assess t-1 'an outage' --severity 3")
@@ -72,8 +72,12 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	if body := g.provider.readLastBody("chat-small"); !strings.Contains(body, "Never quote prices.") {
 		t.Errorf("the fallback got no instruction: %s", body)
 	}
-	g.expectStatus(http.StatusOK, limited)
+	for range 2 {
+		g.expectStatus(http.StatusOK, limited)
+	}
 	g.expectStatus(http.StatusTooManyRequests, limited)
+	g.mustRun("andon block org=globex --reason abuse")
+	g.expectStatus(http.StatusForbidden, limited)
 
 	const lift = "andon lift c-4"
 	g.awaitChecks()
@@ -92,6 +96,7 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	awaitAlerts(t, slack, lift, 2)
 	g.awaitChecks()
 	g.awaitOutput("andon status", "next: "+lift)
+	g.awaitOutput("andon cases list", "chat-large is back")
 	awaitAlerts(t, slack, "Resolved", 0)
 
 	g.mustRun(lift + " --reason 'the provider is back'")

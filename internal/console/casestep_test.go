@@ -96,7 +96,7 @@ func TestCase_OffersNoConfirmationWithoutPermissionOrPreview(t *testing.T) {
 	a := caseRecommending(words.Failover.With("m", "--to", "n"))
 	delete(a, "/corrections/preview")
 	page := a.markup(t, "/triage/t-1")
-	says(t, page, "stop_fallback=n")
+	says(t, page, "failover_fallback=n")
 	saysNone(t, page, `id="apply"`)
 
 	a = caseRecommending(words.Failover.With("m", "--to", "n"))

@@ -190,7 +190,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	default:
 		p.Detail = refusal.Detail(top)
 	}
-	if !why.alone && slices.ContainsFunc(why.refused, func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind }) {
+	isOtherRestriction := func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind && !r.Correction.IsFailover() }
+	if !why.alone && slices.ContainsFunc(why.refused, isOtherRestriction) {
 		p.Detail += " Another restriction also blocks this request." // a blocked user should not wait for a stop to end
 	}
 	if c.missesChatFallback(why) {
@@ -245,6 +246,13 @@ func titleOf(status int) string {
 // fallback answer, and another with the same status does not.
 func (r *reason) named(c *call) *correction.Rule {
 	first := r.refused[0]
+	if first.Correction.IsFailover() && !r.alone && c.model != nil { // A blocked caller must not be told to retry.
+		for _, rule := range r.refused {
+			if !isQuiet(rule) && c.model.FallbackFor(rule) == "" {
+				return rule
+			}
+		}
+	}
 	if len(r.refused) == 1 || r.alone || r.detail != "" || r.clamp != "" || c.model == nil {
 		return first
 	}

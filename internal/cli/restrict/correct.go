@@ -314,7 +314,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.
 			c.covered(ctx, cl, d)
 		}
-		c.PrintUnreachedIfNotable(v.Unreached)
+		if !v.IsFailover() { // A failover is not meant to keep anyone from the model.
+			c.PrintUnreachedIfNotable(v.Unreached)
+		}
 		c.offerRevocation(&v)
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)

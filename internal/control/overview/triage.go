@@ -7,7 +7,6 @@ import (
 	"andon/api"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -84,10 +83,6 @@ func addCaseState(item *api.WaitingItem, k *api.TriageCase) {
 		item.Details = k.Outage.Says
 	case k.Outage != nil:
 		item.Says = "Case " + k.ID + ": " + k.Outage.Says
-		if k.Outage.IsBack() {
-			item.Title = outage.BackHeadline(k.Outage.Model)
-			item.Summary = item.Title
-		}
 		item.Details = k.Outage.Says
 	case k.Worse && k.Status == incident.CaseTriaged:
 		item.Late = true

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
@@ -81,7 +82,8 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 	if cor.Fallback == "" {
 		own, exists := models.FirstFallback(cor.Scope.Models[0], cor)
 		if !exists {
-			return api.BadField("fallback", "There is no default fallback for "+words.And(cor.Scope.Models)+". Name the model to fail over to.")
+			candidates := core.Read(c.Core, func(s *state.State) []string { return c.fleet.SuggestFallbacks(s, cor.Scope.Models[0]) })
+			return api.BadField("fallback", "There is no default fallback for "+words.And(cor.Scope.Models)+". Name the model to fail over to.", candidates...)
 		}
 		cor.Fallback = own.Name
 	}

@@ -41,8 +41,7 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 		return summary, true
 	}
 	if v.Outage.IsBack() {
-		summary.Headline = outage.BackHeadline(v.Outage.Model)
-		summary.AnonymousHeadline = summary.Headline
+		summary.AnonymousHeadline = v.Title // It names only a configured model.
 	}
 	if v.Step != nil {
 		summary.Label = triage.LabelAction(v.Step.Action)
@@ -78,6 +77,9 @@ func (c *Service) describeCase(ctx context.Context, op *state.Operator, id strin
 // recommendAction sets the step of a case, which is the narrowest action that helps, and the agents that the case is
 // about. A case in an incident has the incident's step, and a closed case has none. The caller holds no lock.
 func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *api.TriageCase) {
+	if v.Outage.IsBack() { // The headline must not contradict the action.
+		v.Title = outage.BackHeadline(v.Outage.Model)
+	}
 	isShared := c.addAgents(op, v)
 	v.Step = core.Read(c.Core, func(s *state.State) *api.Step {
 		k := s.Book().Case(v.ID)

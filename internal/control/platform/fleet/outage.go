@@ -157,7 +157,11 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 			v.Step.Says += ", because the usual fallback " + model.Fallback + " is affected too"
 		}
 		for _, other := range v.Fallbacks[1:] {
-			v.Hints = append(v.Hints, api.Step{Says: "to use " + other + " instead", Action: suggestFailover(v, other)})
+			says := "to use " + other + " instead"
+			if model.Upstream != "" && c.ModelNamesLocked().Models[other].Upstream == model.Upstream {
+				says += ", which has the same provider and may be failing too"
+			}
+			v.Hints = append(v.Hints, api.Step{Says: says, Action: suggestFailover(v, other)})
 		}
 	}
 }
@@ -243,6 +247,11 @@ func suggestFailover(v *api.Outage, fallback string) *words.Action {
 	return words.Failover.With(args...)
 }
 
+// SuggestFallbacks returns the models to which a model can fail over, the best first. The caller holds mu.
+func (c *Service) SuggestFallbacks(s *state.State, model string) []string {
+	return c.listFallbacks(s, nil, c.ModelNamesLocked().Models[model], false)
+}
+
 // listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
 // other providers. If the whole provider is down, it leaves out that provider's models.
 func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.Model, isProviderDown bool) []string {
@@ -257,7 +266,13 @@ func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.
 		return 2
 	}
 	names := slices.Sorted(maps.Keys(models))
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	position := map[string]int{} // A configuration usually lists its main models first.
+	for i, m := range c.Cfg.Models {
+		position[m.Name] = i
+	}
+	slices.SortStableFunc(names, func(a, b string) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(position[a], position[b]))
+	})
 	var working []string
 	for _, name := range names {
 		m := models[name]
