@@ -14,12 +14,13 @@ type AlertKind string
 const (
 	AlertWebhook   AlertKind = "webhook"
 	AlertSlack     AlertKind = "slack"
+	AlertSlackApp  AlertKind = "slack-app"
 	AlertPagerDuty AlertKind = "pagerduty"
 	AlertTeams     AlertKind = "teams"
 )
 
 // AlertKinds lists the kinds of destinations.
-var AlertKinds = []AlertKind{AlertWebhook, AlertSlack, AlertPagerDuty, AlertTeams}
+var AlertKinds = []AlertKind{AlertWebhook, AlertSlack, AlertSlackApp, AlertPagerDuty, AlertTeams}
 
 // MaxAlertSecret is the largest size of a destination's URL or secret, in bytes.
 const MaxAlertSecret = 4096
@@ -27,11 +28,25 @@ const MaxAlertSecret = 4096
 // NewAlertEndpoint adds a destination for alerts.
 type NewAlertEndpoint struct {
 	Name    string    `json:"name"`
-	Kind    AlertKind `json:"kind" enum:"webhook,slack,pagerduty,teams"`
+	Kind    AlertKind `json:"kind" enum:"webhook,slack,slack-app,pagerduty,teams"`
 	URL     string    `json:"url,omitempty"`    // for pagerduty, the default is PagerDuty's Events API
-	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or a chat's URL instead of url
+	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, a Slack app's bot token, or a chat's URL instead of url
 	Events  []string  `json:"events,omitempty"` // the default depends on the kind
 	Details bool      `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
+
+	AppToken string `json:"app_token,omitempty"` // of slack-app: the app-level token, with which Andon receives clicks
+	Channel  string `json:"channel,omitempty"`   // of slack-app: the ID or name of the channel
+}
+
+// NewSlackLink names your own Slack account.
+type NewSlackLink struct {
+	User string `json:"user"` // the member ID, such as U012AB3CD
+}
+
+// SlackLink is the Slack account whose clicks act as you.
+type SlackLink struct {
+	User      string    `json:"user,omitempty"`      // missing: no account is linked
+	ExpiresAt time.Time `json:"expires_at,omitzero"` // with single sign-on: when the link ends unless you log in again
 }
 
 // AlertEndpointChange is a destination that was added or deleted.
@@ -60,9 +75,11 @@ type AlertEndpoint struct {
 
 	Untested bool `json:"untested,omitzero"` // it has never accepted an alert or a test, so the state ready says only that nothing has failed
 
-	Kind       AlertKind `json:"kind,omitempty" enum:"webhook,slack,pagerduty,teams"`
+	Kind       AlertKind `json:"kind,omitempty" enum:"webhook,slack,slack-app,pagerduty,teams"`
 	Details    bool      `json:"details,omitzero"`    // alerts about cases may name organizations, users and titles
 	Configured bool      `json:"configured,omitzero"` // it comes from the configuration file, so the API cannot delete it
+
+	AppTrouble string `json:"app_trouble,omitempty"` // of slack-app: why its buttons do not work, or its messages are not current
 }
 
 // AlertDelivered is an alert that an endpoint has accepted.

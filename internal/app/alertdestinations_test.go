@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -11,15 +12,18 @@ import (
 	"testing"
 	"time"
 
+	"andon/api"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/slicesx"
 	"andon/internal/sim/sink"
 )
 
 // chatInbox is an imitation of a Slack webhook.
 type chatInbox struct {
 	*sink.Sink
-	url string
+	origin string
+	url    string
 }
 
 func newChatInbox(t *testing.T) *chatInbox {
@@ -29,7 +33,7 @@ func newChatInbox(t *testing.T) *chatInbox {
 	}
 	server := httptest.NewServer(receiver)
 	t.Cleanup(server.Close)
-	return &chatInbox{Sink: receiver, url: server.URL + sink.SlackPath + "/a-secret-path"}
+	return &chatInbox{Sink: receiver, origin: server.URL, url: server.URL + sink.SlackPath + "/a-secret-path"}
 }
 
 func (c *chatInbox) got(text string) func() bool {
@@ -99,4 +103,50 @@ func TestReload_AppliesAlertsAndTheMailServer(t *testing.T) {
 	if _, err := s.reload(t, strings.Replace(s.text, "control: {", added, 1)); err == nil {
 		t.Error("a reload has replaced an added destination")
 	}
+}
+
+func TestCluster_OnlyTheLeaderTakesClicks(t *testing.T) {
+	t.Parallel()
+	database := pgtest.URL(t)
+	leader := newPlane(t, database).start()
+	standby := newPlane(t, database).start()
+	standby.awaitHealth(200)
+	chat := newChatInbox(t)
+	standby.expectExit(0, chat.describeApp(t)...)
+	standby.expectExit(0, "alerts", "link", sink.SlackUser)
+	standby.request("POST", "/api/v1/signals", customerReport, nil)
+	standby.eventually("the case has a message", func() bool { return len(chat.Slack.Messages()) > 1 && chat.Slack.CountConnections() > 0 })
+	if count := chat.Slack.CountConnections(); count != 1 {
+		t.Errorf("%d control planes are connected to Slack", count)
+	}
+	findMessage := func() sink.SlackMessage {
+		return slicesx.Find(chat.Slack.Messages(), func(m sink.SlackMessage) bool { return strings.Contains(m.Text, "t-1") })
+	}
+	standby.eventually("the delivery is recorded", func() bool {
+		var list api.AlertList
+		standby.request("GET", "/api/v1/alerts", "", &list)
+		return len(list.Alerts) == 1 && list.Alerts[0].Last != nil && findMessage().Text != ""
+	})
+	button := findMessage().FindButton("Acknowledge")
+
+	leader.stop()
+	standby.eventually("the new leader takes the old button", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		return chat.Slack.Click(ctx, sink.SlackWorkspace, sink.SlackUser, button) == nil
+	})
+	standby.eventually("the message says who has the case", func() bool { return strings.Contains(findMessage().Text, "triaged by") })
+}
+
+// describeApp returns the arguments that add the imitation as a Slack app.
+func (c *chatInbox) describeApp(t *testing.T) []string {
+	args := []string{"alerts", "create", "team", "--kind", "slack-app", "--url", c.origin + sink.SlackAPIPath, "--channel", sink.SlackChannel}
+	for flag, token := range map[string]string{"--secret-file": sink.SlackBotToken, "--app-token-file": sink.SlackAppToken} {
+		file := filepath.Join(t.TempDir(), "token.txt")
+		if err := os.WriteFile(file, []byte(token+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		args = append(args, flag, file)
+	}
+	return args
 }

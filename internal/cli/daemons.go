@@ -20,7 +20,8 @@ func (c *command) simSinkCmd() *cobra.Command {
 		Long: `Start a simulated receiver for webhooks (Standard Webhooks 1.0), to test alerts and notices.
 
 The receiver verifies signatures, and lists what it received at GET /_sink/requests. It imitates Slack
-at /slack, and PagerDuty at /v2/enqueue. Without --secret, it also accepts notices that it cannot
+at /slack and /api/, Teams at /teams, and PagerDuty at /v2/enqueue.
+Without --secret, it also accepts notices that it cannot
 verify. Nothing is saved to disk. To make the receiver fail, send:
   POST /_sink/answer {"status":429,"retry_after":"2","delay_ms":0,"times":3}`,
 		Example: "  andon serve sim sink --listen 127.0.0.1:8085",

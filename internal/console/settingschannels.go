@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -14,6 +15,8 @@ func channelRoutes() []route {
 		{"POST /settings/channels", (*visit).testChannel},
 		{"POST /settings/channels/create", (*visit).createDestination},
 		{"POST /settings/channels/delete", (*visit).deleteDestination},
+		{"POST /settings/channels/link", (*visit).linkSlack},
+		{"POST /settings/channels/unlink", (*visit).unlinkSlack},
 	}
 }
 
@@ -24,6 +27,7 @@ type channelsData struct {
 	Endpoints []api.AlertEndpoint
 	Ask       *whomToAsk
 	AskToAdd  *whomToAsk
+	SlackLink *api.SlackLink // nil without a Slack app
 }
 
 func (v *visit) showChannels(result settingsResult) error {
@@ -37,6 +41,12 @@ func (v *visit) showChannels(result settingsResult) error {
 	}
 	d := &channelsData{settingsResult: result, Endpoints: alerts.Alerts, Ask: v.askUnlessAllowed(ops.TestAlert.Spec)}
 	d.AskToAdd = v.askUnlessAllowed(ops.CreateAlert.Spec)
+	if slices.ContainsFunc(d.Endpoints, func(e api.AlertEndpoint) bool { return e.Kind == api.AlertSlackApp }) {
+		d.SlackLink, err = fetchPointer(v, ops.Call(ops.GetSlackLink))
+		if err != nil {
+			return err
+		}
+	}
 	d.searchedRows = searchRows(v, "/settings/channels", "Contact", contacts.Contacts, func(c api.Contact) string { return c.Name })
 	return v.show("settings-channels", "settings", "Notification channels", d)
 }
@@ -89,6 +99,8 @@ func (v *visit) createDestination() error {
 	// Each kind has its own fields, so a secret that was typed for one service is never sent to another.
 	destination.URL = v.trimmedField(string(destination.Kind) + "_url")
 	destination.Secret = v.trimmedField(string(destination.Kind) + "_secret")
+	destination.AppToken = v.trimmedField(string(destination.Kind) + "_token")
+	destination.Channel = v.trimmedField(string(destination.Kind) + "_channel")
 	if strings.Contains(destination.Name, "://") {
 		wrong := "Nothing was added. The name must be a word such as chat, and not the URL."
 		return v.showChannels(settingsResult{incidentForm: incidentForm{Wrong: wrong}})
@@ -114,4 +126,19 @@ func (v *visit) deleteDestination() error {
 	}
 	result.addWarnings(change.Warnings...)
 	return v.showChannels(result)
+}
+
+func (v *visit) linkSlack() error {
+	link, err := send(v, ops.Send(ops.LinkSlack, api.NewSlackLink{User: v.trimmedField("user")}))
+	if err != nil {
+		return v.rejectSettingsForm("link", err, v.showChannels)
+	}
+	return v.showChannels(settingsResult{Done: "Linked Slack account " + link.User + "."})
+}
+
+func (v *visit) unlinkSlack() error {
+	if _, err := send(v, ops.Call(ops.UnlinkSlack)); err != nil {
+		return v.rejectSettingsForm("unlink", err, v.showChannels)
+	}
+	return v.showChannels(settingsResult{Done: "No click in Slack acts as you anymore."})
 }

@@ -1,11 +1,9 @@
 package console
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -16,6 +14,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/inprocess"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -98,30 +97,14 @@ var passed = []string{"Cookie", "Origin", "Sec-Fetch-Site", "X-Forwarded-For", "
 
 func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	in := r.Clone(r.Context())
-	in.RequestURI, in.RemoteAddr, in.TLS, in.Host = r.URL.RequestURI(), t.outer.RemoteAddr, t.outer.TLS, t.outer.Host
+	in.RemoteAddr, in.TLS, in.Host = t.outer.RemoteAddr, t.outer.TLS, t.outer.Host
 	for _, name := range passed {
 		if values := t.outer.Header.Values(name); len(values) > 0 {
 			in.Header[name] = values
 		}
 	}
-	if in.Body == nil {
-		in.Body = http.NoBody
-	}
-	a := &answer{status: http.StatusOK, header: http.Header{}}
-	t.api.ServeHTTP(a, in)
-	return &http.Response{StatusCode: a.status, Header: a.header, Body: io.NopCloser(&a.body), ContentLength: int64(a.body.Len()), Request: r}, nil
+	return inprocess.Transport{Handler: t.api}.RoundTrip(in)
 }
-
-// answer keeps the answer of the API.
-type answer struct {
-	status int
-	header http.Header
-	body   bytes.Buffer
-}
-
-func (a *answer) Header() http.Header         { return a.header }
-func (a *answer) WriteHeader(status int)      { a.status = status }
-func (a *answer) Write(b []byte) (int, error) { return a.body.Write(b) }
 
 // listed is how many corrections, incidents and waiting items of one kind the overview lists.
 const listed = 10

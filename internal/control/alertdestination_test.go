@@ -30,6 +30,11 @@ func (r *received) describeDestination(kind api.AlertKind) api.NewAlertEndpoint 
 	case api.AlertPagerDuty:
 		x.URL = r.server.URL + sink.PagerDutyPath
 		x.Secret = destinationSecret
+	case api.AlertSlackApp:
+		x.URL = r.server.URL + sink.SlackAPIPath
+		x.Secret = sink.SlackBotToken
+		x.AppToken = sink.SlackAppToken
+		x.Channel = sink.SlackChannel
 	default:
 		x.Secret = r.server.URL + "/" + string(kind) + "/" + destinationSecret
 	}

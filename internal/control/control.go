@@ -89,6 +89,7 @@ func New(cfg core.Config) (*Control, error) {
 		}
 	}
 	c.handler = c.routes()
+	c.alerts.API = c.handler
 	return c, nil
 }
 

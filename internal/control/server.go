@@ -20,6 +20,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/operators"
 	"andon/internal/lib/profiling"
 	"andon/internal/ops"
 )
@@ -141,7 +142,10 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	}
 	cl := &core.Call{W: w, R: r, IsBatch: rt.Batch, KeyOf: c.audit.KeyOf, Pseudonymizer: c.fleet.Pseudonymizer()}
 	if !rt.Open {
-		err := c.trust.Certified(r)
+		var err error
+		if !operators.IsSlackClick(r.Context()) { // A click has no connection of its own.
+			err = c.trust.Certified(r)
+		}
 		if err == nil {
 			err = c.operators.Enter(w, cl, rt)
 		}

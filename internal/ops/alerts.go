@@ -48,6 +48,31 @@ var TestAlert = declare[None, api.AlertTest](Spec{
 	Returns:    "The result; delivered is true if the endpoint accepted it",
 })
 
+var mayLinkSlack = allow("alert.link", authority.All)
+
+var GetSlackLink = declare[None, api.SlackLink](Spec{
+	Route:      "GET /slack-link",
+	ID:         "getSlackLink",
+	Summary:    "Get the Slack account whose clicks act as you",
+	Permission: mayLinkSlack,
+})
+
+var LinkSlack = declare[api.NewSlackLink, api.SlackLink](Spec{
+	Route:      "PUT /slack-link",
+	ID:         "linkSlack",
+	Summary:    "Link your own Slack account",
+	Details:    "Its clicks can then acknowledge a case, stop an agent and fail over, as far as your roles allow. An API token cannot link an account.",
+	Permission: mayLinkSlack,
+})
+
+var UnlinkSlack = declare[None, api.SlackLink](Spec{
+	Route:      "DELETE /slack-link",
+	ID:         "unlinkSlack",
+	Summary:    "Unlink your Slack account",
+	Permission: mayLinkSlack,
+	Returns:    "The account that was linked, if any",
+})
+
 var GetOnCall = declare[None, api.OnCall](Spec{
 	Route:      "GET /on-call",
 	ID:         "onCall",

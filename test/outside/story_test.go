@@ -31,6 +31,7 @@ var stories = []story{
 	{"a gateway is frozen during a stop", (*scene).playFrozenGateway},
 	{"a backup from before a stop is restored", (*scene).playRestoredBackup},
 	{"a hundred cases open at once", (*scene).playAlertFlood},
+	{"an agent is stopped from Slack", (*scene).playSlackStop},
 }
 
 // A scene is the installation of a story: two gateways with a proxy and agent hooks, one model and one API key.

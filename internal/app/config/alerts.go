@@ -14,12 +14,14 @@ func (c *Control) Endpoints() []controlconfig.AlertEndpoint {
 	var out []controlconfig.AlertEndpoint
 	for _, a := range c.Alerts {
 		out = append(out, controlconfig.AlertEndpoint{
-			Name:    a.Name,
-			Kind:    api.AlertKind(a.Kind),
-			URL:     a.URL,
-			Secret:  a.Secret,
-			Events:  a.Events,
-			Details: a.Details,
+			Name:     a.Name,
+			Kind:     api.AlertKind(a.Kind),
+			URL:      a.URL,
+			Secret:   a.Secret,
+			Events:   a.Events,
+			Details:  a.Details,
+			AppToken: a.AppToken,
+			Channel:  a.Channel,
 		})
 	}
 	return out
@@ -34,7 +36,7 @@ func (k *checker) alerts() {
 
 // alertSecret reports whether the value at a path is the secret of an alert endpoint.
 func alertSecret(path string) bool {
-	return strings.HasPrefix(path, "control.alerts[") && strings.HasSuffix(path, ".secret")
+	return strings.HasPrefix(path, "control.alerts[") && (strings.HasSuffix(path, ".secret") || strings.HasSuffix(path, ".app_token"))
 }
 
 // isAlertURL reports whether the value at a path is the URL of an alert destination.

@@ -19,6 +19,7 @@ func (c *Config) trim() {
 	for i := range c.Control.Alerts {
 		c.Control.Alerts[i].Secret = strings.TrimSpace(c.Control.Alerts[i].Secret)
 		c.Control.Alerts[i].URL = strings.TrimSpace(c.Control.Alerts[i].URL)
+		c.Control.Alerts[i].AppToken = strings.TrimSpace(c.Control.Alerts[i].AppToken)
 	}
 	for _, secrets := range c.Control.Webhooks.byProvider() {
 		for i := range secrets {

@@ -16,7 +16,8 @@ import (
 
 func (c *command) alertsCmd() *cobra.Command {
 	cmd := term.Noun(nil, "alerts", "Alert your team in Slack, PagerDuty, Teams or a webhook",
-		c.alertsListCmd(), c.alertsCreateCmd(), c.alertsTestCmd(), c.alertsDeleteCmd())
+		c.alertsListCmd(), c.alertsCreateCmd(), c.alertsTestCmd(), c.alertsDeleteCmd(),
+		c.alertsManifestCmd(), c.alertsLinkCmd(), c.alertsUnlinkCmd())
 	cmd.Long = `Manage the destinations where Andon alerts your team, for example about an outage or a destructive
 agent. The control.alerts setting can have further destinations.
 
@@ -106,6 +107,7 @@ func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 		}
 		note += ": " + e.Error
 	}
+	note = cmp.Or(note, e.AppTrouble)
 	if e.Configured {
 		note = cmp.Or(note, "set in control.alerts")
 	}

@@ -24,7 +24,7 @@ import (
 
 func (c *command) alertsCreateCmd() *cobra.Command {
 	var destination api.NewAlertEndpoint
-	var secretFile string
+	var secretFile, appTokenFile string
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Send alerts to Slack, PagerDuty, Teams or a webhook", Args: checkDestinationName,
 		Long: `Add a destination for alerts. Andon sends it a test, and adds it only if it accepts the test. You need
@@ -33,6 +33,7 @@ the administrator role, but no plan and no restart.
 What --secret-file contains depends on --kind:
 
   slack      The URL of an incoming webhook.
+  slack-app  The bot token of an app with buttons. Also give --app-token-file and --channel.
   teams      The URL of a workflow that posts to a channel.
   pagerduty  The routing key of an Events API v2 integration.
   webhook    The signing secret: whsec_ and the output of "openssl rand -base64 32". Also give --url.
@@ -44,7 +45,7 @@ secret again. It stores secrets like its signing keys, so its data and its backu
   andon alerts create siem --kind webhook --url https://siem.example.com/in --secret-file secret.txt`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			destination.Name = args[0]
-			return c.createDestination(cmd, destination, secretFile)
+			return c.createDestination(cmd, destination, secretFile, appTokenFile)
 		},
 	}
 	f := cmd.Flags()
@@ -53,6 +54,8 @@ secret again. It stores secrets like its signing keys, so its data and its backu
 	f.StringVar(&secretFile, "secret-file", "", "`file` with the secret, at most 4 KiB; - reads standard input")
 	term.AddListFlag(f, &destination.Events, "events", "`events` to send, such as case,incident (default: those that suit the kind)")
 	f.BoolVar(&destination.Details, "details", false, "name organizations, users and titles in alerts about cases")
+	f.StringVar(&appTokenFile, "app-token-file", "", "`file` with a Slack app's app-level token; - reads standard input")
+	f.StringVar(&destination.Channel, "channel", "", "name or ID of the `channel` in which a Slack app posts")
 	term.MustNotBeEmpty(cmd, "url", "secret-file", "events")
 	return cmd
 }
@@ -69,25 +72,38 @@ func checkDestinationName(cmd *cobra.Command, args []string) error {
 	return term.Exactly(1)(cmd, args)
 }
 
-func (c *command) createDestination(cmd *cobra.Command, destination api.NewAlertEndpoint, secretFile string) error {
+func (c *command) createDestination(cmd *cobra.Command, destination api.NewAlertEndpoint, secretFile, appTokenFile string) error {
 	destination.Kind = api.AlertKind(strings.ToLower(string(destination.Kind)))
 	destination.URL = strings.TrimSpace(destination.URL)
 	if !slices.Contains(api.AlertKinds, destination.Kind) {
 		return term.Misusef(cmd, "Set --kind to %s.", listAlertKinds())
 	}
+	if destination.Kind == api.AlertSlackApp && (secretFile == "" || appTokenFile == "" || destination.Channel == "") {
+		return term.Misusef(cmd, "A Slack app needs --secret-file with its bot token, --app-token-file and --channel.")
+	}
 	if secretFile == "" && destination.URL == "" {
 		return term.Misusef(cmd, "The destination needs its URL or key. Give it with --secret-file FILE, or paste it with --secret-file -.")
 	}
 	if secretFile != "" {
-		secret, err := c.readSecretFile(secretFile)
+		secret, err := c.readSecretFile(secretFile, "URL or key: ")
 		if err != nil {
 			return err
 		}
 		destination.Secret = secret
 	}
+	if appTokenFile != "" {
+		token, err := c.readSecretFile(appTokenFile, "App-level token: ")
+		if err != nil {
+			return fmt.Errorf("--app-token-file: %w", err)
+		}
+		destination.AppToken = token
+	}
 	return term.Run(c.Command, cmd, ops.Send(ops.CreateAlert, destination), func(change *api.AlertEndpointChange) error {
 		c.Printf("Added destination %s (%s).\n", change.Endpoint.Name, change.Endpoint.Kind)
 		c.printAcceptedTest(&change.Message)
+		if destination.Kind == api.AlertSlackApp {
+			c.Printf("To use the buttons, each operator links their Slack account: %s\n", words.ListAlerts.With("link", "--help"))
+		}
 		c.printChangeWarnings(change)
 		c.PrintUndo(words.ListAlerts.With("delete", change.Endpoint.Name))
 		return nil
@@ -95,9 +111,9 @@ func (c *command) createDestination(cmd *cobra.Command, destination api.NewAlert
 }
 
 // readSecretFile returns the secret in a file. The name - stands for standard input, which a terminal does not echo.
-func (c *command) readSecretFile(name string) (string, error) {
+func (c *command) readSecretFile(name, prompt string) (string, error) {
 	if name == "-" && c.Interactive {
-		typed, err := c.Secrets("URL or key: ")
+		typed, err := c.Secrets(prompt)
 		if err != nil {
 			return "", err
 		}
@@ -140,7 +156,7 @@ func describeUnreadSecret(err error) error {
 	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathError.Err
 	}
-	return fmt.Errorf("cannot read the file given with --secret-file: %v", err)
+	return fmt.Errorf("cannot read the secret file: %v", err)
 }
 
 func (c *command) alertsDeleteCmd() *cobra.Command {

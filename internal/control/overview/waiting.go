@@ -330,7 +330,10 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		case "disabled":
 			t.Says = "Alerts to destination " + e.Name + " are disabled, because it responded with status 410 (Gone)"
 		default:
-			continue
+			if e.AppTrouble == "" {
+				continue
+			}
+			t.Says = "Slack app " + e.Name + " " + e.AppTrouble
 		}
 		out = append(out, t)
 	}

@@ -48,6 +48,7 @@ func (s *State) replaceToken(id, token string, e ledger.Entry, change func(*Oper
 		op.Token = hash
 		op.Verifier, op.PasswordAt, op.Proved = "", time.Time{}, time.Time{}
 		s.deletePasskeysOf(&op, e.At.UTC())
+		delete(s.People.Slack, op.ID)
 		change(&op)
 		delete(s.Tokens, old.Token)
 		s.Operators[op.ID], s.Tokens[hash] = &op, &op
@@ -147,6 +148,7 @@ func grows(had, roles authority.Set) bool {
 
 // peopleEvents are about operators and their credentials.
 var peopleEvents = []declared{
+	slackLinked, slackUnlinked,
 	&Event[entry.OperatorBody]{Type: entry.TypeOperator, Fold: foldOperator, Text: func(b entry.OperatorBody) string {
 		return "operator " + b.ID + " (" + b.Name + ") was created as " + strings.Join(b.Names(), ", ")
 	}},
@@ -271,6 +273,7 @@ func foldOpRemoved(s *State, e ledger.Entry, b entry.RemovedOperatorBody, _ *ord
 		op.Removed = e.At.UTC()
 		op.Tenures = op.Tenures.Begin(0, e.At.UTC())
 		delete(s.Tokens, op.Token)
+		delete(s.People.Slack, op.ID)
 		s.deletePasskeysOf(op, e.At.UTC())
 		for _, k := range s.People.ByID {
 			if k.Owner == op.ID && k.Ended.IsZero() {
@@ -365,7 +368,12 @@ func foldSession(s *State, e ledger.Entry, b entry.SessionBody, _ *order.Order) 
 		return nil, fmt.Errorf("login session %q has no expiry: %w", b.ID, api.ErrInconsistent)
 	}
 	k := &Credential{ID: b.ID, Kind: entry.KindSession, Owner: b.Operator, Roles: authority.All, Method: b.Method, Made: e.At.UTC(), Expires: b.ExpiresAt.UTC(), Proved: b.ProvedAt.UTC()}
-	return s.foldCredential(k, b.Token, func() { s.People.NSessions = max(s.People.NSessions, Number(k.ID, "s-")) })
+	return s.foldCredential(k, b.Token, func() {
+		s.People.NSessions = max(s.People.NSessions, Number(k.ID, "s-"))
+		if k.Method == entry.MethodIssuer {
+			s.renewSlackLink(k.Owner, k.Made)
+		}
+	})
 }
 
 func (s *State) foldCredential(k *Credential, hash string, then func()) (func(), error) {

@@ -89,11 +89,22 @@ func (s *State) concealModels(alerts []Alert) []Alert {
 		for _, id := range []string{a.Correction, a.About, a.Key} {
 			records = append(records, s.listSubjects(id)...)
 		}
+		a.Marked = slices.ContainsFunc(records, s.isOfMarkedIncident)
 		if s.RestrictedIncidents(records...) != nil {
+			a.Marked = true
 			a.Text = internalmodel.Hide(s.Plan.Current, a.Text)
 		}
 	}
 	return alerts
+}
+
+// isOfMarkedIncident reports whether an ID is that of a marked incident, or of one of its corrections.
+func (s *State) isOfMarkedIncident(id string) bool {
+	in := s.Book().Root(id)
+	if in == nil {
+		in = s.Book().Root(s.Book().IncidentOf(id))
+	}
+	return in != nil && in.Marking != nil
 }
 
 // listSubjects returns what an approval request, a review or a case is about. Any other ID stands for itself.

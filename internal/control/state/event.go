@@ -63,6 +63,7 @@ type Alert struct {
 
 	Failover entry.FailoverBody // with alertevent.Failover
 
+	Marked     bool // it is about an incident with a marking
 	OnlyGrowth bool // a known problem has grown, which a chat need not be told again
 
 	Alarm  bool   // a person has to look at it, and the log does not say so yet

@@ -25,6 +25,7 @@ type peopleState struct {
 	TokenList []string                          // API tokens in the order of creation
 	Subjects  map[string]string                 // hash of issuer and subject → operator
 	Passkeys  map[string]*Passkey               // by id
+	Slack     map[string]entry.SlackLinkBody    // by operator
 
 	NTokens, NSessions int
 }

@@ -263,6 +263,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Restored.Reserved, s.Restored.Why = e.At.UTC(), b.Reason
 		s.Restored.Newer = false
 		s.Restored.Dismissed = false
+		s.People.Slack = nil // A lost entry may have ended a link.
 		for _, n := range []*int{&s.NCorrections, &s.NKeys, &s.NOperators, &s.NAcknowledged, &s.People.NTokens, &s.People.NSessions} {
 			*n = incident.NextFull(*n) - 1
 		}

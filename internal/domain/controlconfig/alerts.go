@@ -29,6 +29,10 @@ type AlertEndpoint struct {
 	Events  []string      `json:"events,omitempty"` // of package alertevent; none: the default of the kind
 	Details bool          `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
 
+	// Of a Slack app, whose Secret is its bot token.
+	AppToken string `json:"app_token,omitempty"`
+	Channel  string `json:"channel,omitempty"`
+
 	// ID is that of the entry in the audit log. It is "" for a destination in the configuration file.
 	ID string `json:"id"`
 }
@@ -51,14 +55,21 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 }
 
 // IsChat reports whether people read the destination's messages in a chat.
-func (e *AlertEndpoint) IsChat() bool { return e.Kind == api.AlertSlack || e.Kind == api.AlertTeams }
+func (e *AlertEndpoint) IsChat() bool { return e.HasSecretURL() || e.Kind == api.AlertSlackApp }
+
+// HasSecretURL reports whether the URL is the destination's only secret.
+func (e *AlertEndpoint) HasSecretURL() bool {
+	return e.Kind == api.AlertSlack || e.Kind == api.AlertTeams
+}
 
 // IsConfigured reports whether the destination comes from the configuration file.
 func (e *AlertEndpoint) IsConfigured() bool { return e.ID == "" }
 
 func (e *AlertEndpoint) findURL() string {
 	switch {
-	case e.IsChat():
+	case e.Kind == api.AlertSlackApp:
+		return cmp.Or(e.URL, channel.SlackAPIURL)
+	case e.HasSecretURL():
 		return cmp.Or(e.URL, e.Secret)
 	case e.Kind == api.AlertPagerDuty:
 		return cmp.Or(e.URL, channel.PagerDutyURL)
@@ -104,7 +115,12 @@ var routingKey = regexp.MustCompile(`^[\w-]+$`)
 // checkSecret returns what is wrong with the secret, without repeating it.
 func (e *AlertEndpoint) checkSecret() error {
 	switch {
-	case e.IsChat():
+	case e.Kind == api.AlertSlackApp:
+		if !isToken(e.Secret, "xoxb-") {
+			return errors.New("use the Slack app's bot token, which begins with xoxb-")
+		}
+		return nil
+	case e.HasSecretURL():
 		if e.Secret != "" && e.Secret != e.findURL() {
 			return errors.New("must be left out if url is set, because a chat's only secret is its URL")
 		}
@@ -119,13 +135,32 @@ func (e *AlertEndpoint) checkSecret() error {
 	return err
 }
 
+// checkAppSettings returns what is wrong with the settings that only a Slack app has.
+func (e *AlertEndpoint) checkAppSettings() (field, detail string) {
+	const maxChannel = 255
+	isApp := e.Kind == api.AlertSlackApp
+	switch {
+	case !isApp && (e.AppToken != "" || e.Channel != ""):
+		return "kind", "only the kind slack-app takes an app token and a channel"
+	case isApp && !isToken(e.AppToken, "xapp-"):
+		return "app_token", "use an app-level token with the scope connections:write, which begins with xapp-"
+	case isApp && (e.Channel == "" || len(e.Channel) > maxChannel):
+		return "channel", "use the name or ID of the channel that gets the alerts, such as on-call"
+	}
+	return "", ""
+}
+
+func isToken(text, prefix string) bool {
+	return strings.HasPrefix(text, prefix) && len(text) <= api.MaxAlertSecret && !strings.ContainsFunc(text, isInvisible)
+}
+
 // MaxAlerts is the largest number of endpoints.
 const MaxAlerts = 16
 
 // AlertFault is an error in the configuration of an endpoint.
 type AlertFault struct {
 	Index   int
-	Field   string // kind, url, secret, events, name
+	Field   string // kind, url, secret, app_token, channel, events, name
 	Detail  string // never contains the secret
 	Allowed []string
 }
@@ -151,6 +186,9 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		}
 		if err := endpoint.checkSecret(); err != nil {
 			fail("secret", err.Error())
+		}
+		if field, detail := endpoint.checkAppSettings(); field != "" {
+			fail(field, detail)
 		}
 		for _, event := range endpoint.Events {
 			if !slices.Contains(knownEvents, event) {

@@ -66,6 +66,8 @@ type Sink struct {
 	AnyNotice bool          // accept notices that are signed with another secret: each contact has its own
 	Got       func(Request) // is called for each message; optional
 
+	Slack SlackApp // imitates Slack for an app with buttons
+
 	key []byte
 	now func() time.Time
 
@@ -111,6 +113,10 @@ func New(secret string, now func() time.Time) (*Sink, error) {
 // ServeHTTP accepts messages at every path except those below /_sink/.
 func (s *Sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
+	case strings.HasPrefix(r.URL.Path, SlackAPIPath):
+		s.Slack.serveAPI(w, r)
+	case strings.HasPrefix(r.URL.Path, SlackChannelPath):
+		s.Slack.serveChannel(w, r)
 	case r.URL.Path == "/_sink/requests" && r.Method == http.MethodGet:
 		write(w, http.StatusOK, map[string]any{"requests": s.Requests(), "counts": s.Counts()})
 	case r.URL.Path == "/_sink/answer" && r.Method == http.MethodPost:

@@ -57,6 +57,7 @@ func (c *Service) viewEndpoint(e *destination) api.AlertEndpoint {
 	v.Kind = e.Kind
 	v.Details = e.Details
 	v.Configured = e.IsConfigured()
+	v.AppTrouble = e.describeAppTrouble()
 	v.Untested = !progress.accepted
 	switch {
 	case isOff:

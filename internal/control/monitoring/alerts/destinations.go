@@ -160,7 +160,7 @@ func (c *Service) updateDestinationsLocked() {
 			e.running.Wait()
 		}
 		if !hasName(wanted, e.Name) {
-			e.open.discard()
+			c.discardStateFiles(e.Name)
 		}
 	}
 	c.cursors.keep(func(name string) bool { return hasName(wanted, strings.TrimSuffix(name, storageCursor)) })
@@ -195,6 +195,8 @@ func (c *Service) openDestination(settings controlconfig.AlertEndpoint) *destina
 	c.restoreHealth(e)
 	if e.hasLostSecret() {
 		e.recordFailedTest(c.Cfg.Now().UTC().Round(0), errSecretLost.Error())
+	} else if e.app != nil {
+		e.board = c.loadBoard(e)
 	}
 	return e
 }
@@ -212,6 +214,10 @@ func (c *Service) startDestinationsLocked() {
 		e.stop = stop
 		e.running.Go(func() { c.Guard.Keep(ctx.Done(), "alerts", func() { c.deliver(ctx, e) }) })
 		e.running.Go(func() { c.Guard.Keep(ctx.Done(), "alerts about the disk", func() { c.watchStorage(ctx, e) }) })
+		if e.board != nil {
+			e.running.Go(func() { c.Guard.Keep(ctx.Done(), "messages in Slack", func() { c.keepMessagesCurrent(ctx, e) }) })
+			e.running.Go(func() { c.Guard.Keep(ctx.Done(), "clicks in Slack", func() { c.receiveClicks(ctx, e) }) })
+		}
 	}
 }
 

@@ -68,6 +68,9 @@ func (c *Service) summarizeQueue(e *destination) {
 	for q := c.prepare(e, 1); q != nil; q = c.prepare(e, 1) {
 		e.queue[0].summary.add(e.queue[1], q)
 		e.recordOpen(q)
+		if e.hasCaseMessage(q) {
+			e.board.noteAlert(q.caseID, "")
+		}
 		e.queue = slices.Delete(e.queue, 1, 2)
 	}
 }

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -35,6 +36,9 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 		detail := "Alert destination " + settings.Name + " was not added, because its test failed: " + change.Message.Error
 		problem := api.NewProblem("alert_test_failed", words.EndSentence(detail))
 		problem.Hint = "Check the kind, the URL and the secret, and try again."
+		if tested.app != nil {
+			problem.Hint = "Check both tokens and the channel, and invite the app to that channel."
+		}
 		return change, problem
 	}
 	e, err := c.addDestination(cl, settings, tested.host)
@@ -55,18 +59,20 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	return change, nil
 }
 
-var fieldNames = map[string]string{"name": "name", "kind": "kind", "url": "URL", "secret": "secret", "events": "list of events"}
+var fieldNames = map[string]string{"url": "URL", "app_token": "app token", "events": "list of events"}
 
 // readNewDestination checks a request. Its errors repeat neither the URL nor the secret.
 func readNewDestination(x *api.NewAlertEndpoint) (controlconfig.AlertEndpoint, error) {
 	settings := controlconfig.AlertEndpoint{
-		ID:      rand.Text(),
-		Name:    x.Name,
-		Kind:    x.Kind,
-		URL:     strings.TrimSpace(x.URL),
-		Secret:  strings.TrimSpace(x.Secret),
-		Events:  slicesx.SortUnique(x.Events),
-		Details: x.Details,
+		ID:       rand.Text(),
+		Name:     x.Name,
+		Kind:     x.Kind,
+		URL:      strings.TrimSpace(x.URL),
+		Secret:   strings.TrimSpace(x.Secret),
+		Events:   slicesx.SortUnique(x.Events),
+		Details:  x.Details,
+		AppToken: strings.TrimSpace(x.AppToken),
+		Channel:  strings.TrimSpace(x.Channel),
 	}
 	switch {
 	case x.Name == "":
@@ -83,7 +89,7 @@ func readNewDestination(x *api.NewAlertEndpoint) (controlconfig.AlertEndpoint, e
 		return settings, nil
 	}
 	fault := faults[0]
-	detail := "The destination's " + fieldNames[fault.Field] + " is not valid: " + fault.Detail
+	detail := "The destination's " + cmp.Or(fieldNames[fault.Field], fault.Field) + " is not valid: " + fault.Detail
 	if fault.Field == "secret" && settings.Secret == "" {
 		detail = "The destination needs a secret: " + fault.Detail
 	}

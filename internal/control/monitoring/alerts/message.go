@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -81,6 +82,7 @@ type queued struct {
 	caseID     string // the case that the alert is about, if any
 	canEnd     bool   // a later alert with the same key will end this one
 	onlyGrowth bool
+	isMarked   bool
 	isUpdate   bool          // the text has news about a case that its headline lacks
 	text       string        // what the entry says, without additions
 	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
@@ -155,7 +157,7 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 
 // composeAlert returns an alert without its ID, and without what describeCase adds.
 func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
-	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, text: a.Text}
+	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, isMarked: a.Marked, text: a.Text}
 	data := alertData{
 		Entry:      new(x.Seq),
 		Key:        keyOf(a, x.Seq),
@@ -215,13 +217,10 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	if !found {
 		return &q
 	}
+	q.isMarked = summary.Marked
 	data := &q.what.Data
 	data.Severity = cmp.Or(summary.Severity, data.Severity)
-	hasDetails := e.Details && !summary.Marked
-	q.headline = summary.AnonymousHeadline
-	if hasDetails {
-		q.headline = summary.Headline
-	}
+	q.headline = e.chooseHeadline(&summary)
 	if data.Over {
 		q.isHandled = data.By != core.System && summary.Step != nil
 		if q.isHandled {
@@ -244,8 +243,17 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	}
 	q.linkLabel = summary.Label
 	data.Action = summary.Step.Action
-	if !hasDetails {
+	if !e.getsDetails(&summary) {
 		data.Action = data.Action.Verb.With()
 	}
 	return &q
+}
+
+func (r *receiver) getsDetails(summary *triage.Summary) bool { return r.Details && !summary.Marked }
+
+func (r *receiver) chooseHeadline(summary *triage.Summary) string {
+	if r.getsDetails(summary) {
+		return summary.Headline
+	}
+	return summary.AnonymousHeadline
 }

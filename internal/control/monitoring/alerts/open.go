@@ -22,8 +22,12 @@ type openAlerts struct {
 	file  string
 }
 
+func nameStateFile(destination, suffix string) string {
+	return "open-alerts/" + blob.Digest([]byte(destination))[:16] + suffix + ".json"
+}
+
 func loadOpenAlerts(files store.Store, destination string) *openAlerts {
-	open := &openAlerts{files: files, file: "open-alerts/" + blob.Digest([]byte(destination))[:16] + ".json"}
+	open := &openAlerts{files: files, file: nameStateFile(destination, "")}
 	err := store.ReadJSON(files, open.file, open)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		open.Incomplete = true
@@ -52,10 +56,13 @@ func (e *destination) recordOpen(q *queued) {
 	}
 }
 
-// discard removes the file of a destination that no longer exists.
-func (o *openAlerts) discard() {
-	if o.files != nil {
-		_ = o.files.Remove(o.file) // A file that stays only causes some needless ends under the same name.
+// discardStateFiles removes the files of a destination that no longer exists.
+func (c *Service) discardStateFiles(destination string) {
+	if c.Cfg.Store == nil {
+		return
+	}
+	for _, suffix := range []string{"", boardSuffix} {
+		_ = c.Cfg.Store.Remove(nameStateFile(destination, suffix)) // A file that stays only causes some needless messages under the same name.
 	}
 }
 

@@ -42,6 +42,7 @@ type destination struct {
 
 	open  *openAlerts
 	flood floodLimit
+	board *board // nil unless it is a Slack app
 
 	stop    context.CancelFunc // ends its goroutines; nil until they start
 	running sync.WaitGroup
@@ -136,7 +137,13 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 
 // sendQueued makes one attempt with an alert of the queue, and remembers what the destination has accepted.
 func (c *Service) sendQueued(ctx context.Context, e *destination, q *queued) error {
-	if _, err := e.send(ctx, q); err != nil {
+	var err error
+	if e.hasCaseMessage(q) {
+		err = c.postCase(ctx, e, q)
+	} else {
+		_, err = e.send(ctx, q)
+	}
+	if err != nil {
 		return err
 	}
 	if e.IsChat() {
@@ -154,7 +161,10 @@ func (c *Service) prepare(e *destination, place int) *queued {
 			return c.describeSummary(e, e.queue[place])
 		}
 		q := c.describeCase(e, e.queue[place])
-		if c.wants(e, q) {
+		if e.hasCaseMessage(q) && q.what.Data.Over { // The case's own message shows this.
+			e.board.noteAlert(q.caseID, q.text)
+			c.rememberAccepted(e, q)
+		} else if c.wants(e, q) {
 			return q
 		}
 		e.queue = slices.Delete(e.queue, place, place+1)
@@ -241,7 +251,7 @@ func (c *Service) Failing() (n int) {
 	for _, e := range c.listDestinations() {
 		off := c.alertOff(e)
 		e.note(func(p *alertProgress) {
-			if off || !p.failing.IsZero() {
+			if off || !p.failing.IsZero() || e.describeAppTrouble() != "" {
 				n++
 			}
 		})

@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"net/netip"
 	"reflect"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/domain/execution/delivery/slackapp"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
@@ -25,6 +27,7 @@ type receiver struct {
 	host   string // the only part of the URL that is shown
 	digest string // changes if alerts go to another place
 	sender channel.Sender
+	app    *slackapp.Client // nil unless it is a Slack app
 }
 
 func newReceiver(settings controlconfig.AlertEndpoint, private []netip.Prefix, now func() time.Time) *receiver {
@@ -36,6 +39,10 @@ func newReceiver(settings controlconfig.AlertEndpoint, private []netip.Prefix, n
 	}
 	if settings.Kind == api.AlertPagerDuty {
 		r.digest = blob.Digest([]byte(settings.URL + " " + settings.Secret))
+	}
+	if settings.Kind == api.AlertSlackApp {
+		r.digest = blob.Digest([]byte(settings.URL + " " + settings.Secret + " " + settings.Channel))
+		r.app = slackapp.New(&settings, r.sender.HTTP, policy)
 	}
 	if address, err := settings.Address(); err == nil {
 		r.host = address.Scheme + "://" + address.Host
@@ -52,16 +59,40 @@ func (r *receiver) close() { r.sender.HTTP.CloseIdleConnections() }
 // errSecretLost is the failure of a destination that is in the audit log, but not in DestinationsFile.
 var errSecretLost = channel.Unusable("the destination's secret is missing from %s, so delete the destination and add it again", DestinationsFile)
 
-func (r *receiver) hasLostSecret() bool { return r.host == "" || !r.IsChat() && r.Secret == "" }
+func (r *receiver) hasLostSecret() bool { return r.host == "" || !r.HasSecretURL() && r.Secret == "" }
 
 // send makes one attempt. A response other than 2xx is a *channel.Failure.
 func (r *receiver) send(ctx context.Context, q *queued) (status int, err error) {
 	if r.hasLostSecret() {
 		return 0, errSecretLost
 	}
+	if r.app != nil {
+		return r.sendToApp(ctx, q)
+	}
 	target := channel.Target{Kind: string(r.Kind), Address: r.URL, Secret: r.Secret}
 	return r.sender.SendCard(ctx, target, r.makeCard(q))
 }
+
+// sendToApp posts a message without buttons. A test also checks the token with which the app receives clicks.
+func (r *receiver) sendToApp(ctx context.Context, q *queued) (status int, err error) {
+	if q.what.Type == typeTest {
+		err = r.app.CheckAppToken(ctx)
+	}
+	if err == nil {
+		_, err = r.app.Post(ctx, r.makeCard(q))
+	}
+	if err != nil {
+		return channel.AsFailure(err).Status, err
+	}
+	return http.StatusOK, nil
+}
+
+const generalLinkLabel = "Open in Andon"
+
+// confidentialTitle is all that a Slack app says about a marked incident, besides the link.
+const confidentialTitle = "There is confidential news in Andon."
+
+func (r *receiver) showsOnlyLink(q *queued) bool { return q.isMarked && r.app != nil }
 
 var urgencies = map[incident.Severity]channel.Urgency{
 	incident.Sev1: channel.Critical,
@@ -72,6 +103,9 @@ var urgencies = map[incident.Severity]channel.Urgency{
 // formatTitle returns the first line that people read. PagerDuty shows the severity by itself, and the text about an
 // incident already has it.
 func (r *receiver) formatTitle(q *queued) string {
+	if r.showsOnlyLink(q) {
+		return confidentialTitle
+	}
 	data := &q.what.Data
 	title := cmp.Or(q.headline, data.Says)
 	if r.IsChat() && !data.Over && q.event != alertevent.Incident {
@@ -82,6 +116,9 @@ func (r *receiver) formatTitle(q *queued) string {
 
 func (r *receiver) makeCard(q *queued) *channel.Card {
 	data := &q.what.Data
+	if r.showsOnlyLink(q) {
+		return &channel.Card{Title: confidentialTitle, Link: data.Link, LinkLabel: generalLinkLabel}
+	}
 	return &channel.Card{
 		ID:        q.id,
 		At:        q.what.Timestamp,
@@ -93,7 +130,7 @@ func (r *receiver) makeCard(q *queued) *channel.Card {
 		Title:     channel.Defuse(r.formatTitle(q)),
 		Text:      channel.Defuse(q.remark),
 		Link:      data.Link,
-		LinkLabel: channel.Defuse(cmp.Or(q.linkLabel, "Open in Andon")),
+		LinkLabel: channel.Defuse(cmp.Or(q.linkLabel, generalLinkLabel)),
 	}
 }
 

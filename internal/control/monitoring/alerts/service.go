@@ -7,6 +7,7 @@ package alerts
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,6 +37,11 @@ type Service struct {
 	stored     []controlconfig.AlertEndpoint
 	delivering context.Context // nil until the control plane starts
 
+	clicking sync.Mutex // held while a click is carried out, so that the next one sees its result
+
+	// API serves the requests that clicks in Slack make. It is set before the control plane starts.
+	API http.Handler
+
 	// SummarizeCase returns what all outputs say about a case. It is set before the control plane starts, and called
 	// without locks.
 	SummarizeCase func(id string) (triage.Summary, bool)
@@ -56,7 +62,7 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Serv
 // Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Routes: slices.Concat(c.endpointRoutes(), c.rosterRoutes(), c.shiftRoutes()),
+		Routes: slices.Concat(c.endpointRoutes(), c.slackLinkRoutes(), c.rosterRoutes(), c.shiftRoutes()),
 		Clock:  c.alertClock,
 		Jobs:   []core.Job{{Name: "alerts", Run: c.deliverAll}},
 	}

@@ -26,6 +26,10 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 		return triage.Summary{}, false
 	}
 	summary := triage.Summary{Headline: v.Title, Severity: v.Severity, Step: v.Step, Label: triage.ViewLabel, Open: v.IsOpen()}
+	summary.New = v.Status == incident.CaseNew
+	if v.Outage != nil {
+		summary.Stop = v.Outage.Stop
+	}
 	var agentSignal string
 	c.View(func(s *state.State) {
 		b := s.Book()

@@ -31,6 +31,9 @@ const (
 // Authenticate returns the operator who sends a request, by a bearer token or a session
 // cookie. A cookie only counts for requests from its own site.
 func (c *Service) Authenticate(r *http.Request) (*state.Operator, error) {
+	if IsSlackClick(r.Context()) {
+		return c.authenticateClick(r.Context())
+	}
 	if values := r.Header.Values("Authorization"); len(values) > 0 {
 		if len(values) > 1 {
 			return nil, api.NewProblem("unauthenticated", "The request has more than one Authorization header. Send only one.")
@@ -108,6 +111,11 @@ func (c *Service) ResolveToken(s *state.State, hash [sha256.Size]byte) *state.Op
 	if subtle.ConstantTimeCompare(k.Hash[:], hash[:]) != 1 || !op.Active() || !k.Ended.IsZero() || c.over(k, c.LatestNow()) != "" {
 		return nil
 	}
+	return c.applyCredential(op, k)
+}
+
+// applyCredential returns an operator with the roles and the limits of a valid credential.
+func (c *Service) applyCredential(op *state.Operator, k *state.Credential) *state.Operator {
 	as := *op
 	as.Roles &= k.Roles
 	as.Roles |= k.Lent & op.Lends()
@@ -132,6 +140,9 @@ func (c *Service) StillMay(ctx context.Context, s *state.State, actor string) er
 		return nil
 	}
 	op := c.ResolveToken(s, via.Cred.Hash)
+	if IsSlackClick(ctx) {
+		op = c.resolveClick(ctx, s)
+	}
 	if op == nil || op.ID != via.Cred.Owner {
 		return api.NewProblem("unauthenticated", "Your token expired or was revoked while the command was waiting, so nothing was changed. Log in and try again.")
 	}

@@ -24,6 +24,8 @@ type Summary struct {
 	Label    string            // Label is the action as the words of a button. It says nothing about callers.
 	Marked   bool              // The case or its incident has a marking.
 	Open     bool              // The case is neither closed nor part of an incident.
+	New      bool              // Nobody has assessed the case.
+	Stop     string            // Stop is the ID of the correction that has stopped the model of an outage, if any.
 }
 
 // ViewLabel is the label of the action that Andon recommends if it knows of no better one.

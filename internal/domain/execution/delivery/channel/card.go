@@ -29,6 +29,16 @@ type Card struct {
 	Link      string // to one of Andon's own pages; optional
 	LinkLabel string
 	Notice    string // the ID, if this is a notice
+
+	Buttons []Button // only a Slack app has them
+}
+
+// Button is an action that a click in Slack takes.
+type Button struct {
+	Name        string // unique within the card
+	Label       string
+	ID          string // what a click reports
+	IsDangerous bool
 }
 
 // SendCard makes one attempt over HTTP. It returns the status of the response, or 0 if there was none.
@@ -38,7 +48,7 @@ func (s *Sender) SendCard(ctx context.Context, to Target, card *Card) (status in
 	case Chat:
 		return post(ctx, s.HTTP, to.URL(), formatChat(card), nil, hidden, findChatRefusal)
 	case Slack:
-		return post(ctx, s.HTTP, to.URL(), formatSlack(card), nil, hidden, findSlackRefusal)
+		return post(ctx, s.HTTP, to.URL(), FormatSlack(card), nil, hidden, findSlackRefusal)
 	case Teams:
 		return post(ctx, s.HTTP, to.URL(), formatTeams(card), nil, hidden, findWebPage)
 	case PagerDuty:

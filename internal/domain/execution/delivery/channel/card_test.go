@@ -26,7 +26,7 @@ func TestDefuse(t *testing.T) {
 func TestFormatSlack_OnlyAndonsLinkIsMarkup(t *testing.T) {
 	t.Parallel()
 	hostile := strings.Repeat("<!channel><x|Stop>", 1000)
-	message := formatSlack(&Card{Title: hostile, Text: hostile, Link: "http://127.0.0.1/triage/t-1", LinkLabel: hostile})
+	message := FormatSlack(&Card{Title: hostile, Text: hostile, Link: "http://127.0.0.1/triage/t-1", LinkLabel: hostile})
 	if strings.ContainsAny(message.Text, "<>") || len(message.Text) > 4000 {
 		t.Errorf("the notification has markup, or is too long with %d bytes", len(message.Text))
 	}

@@ -100,7 +100,7 @@ type Target struct {
 // temporary.
 type Failure struct {
 	Cause     string        // in Andon's words
-	Reply     string        // the receiver's own text, from excerpt; it is shown to operators, and never enters the ledger
+	Reply     string        // the receiver's own text, from Excerpt; it is shown to operators, and never enters the ledger
 	Status    int           // of an HTTP response; 0: there was none
 	Permanent bool          // another attempt with this message will fail as well
 	After     time.Duration // the receiver asks to wait so long

@@ -18,9 +18,9 @@ const (
 	secretPiece = 12   // so many bytes of a secret are recognized, even if the rest is cut off or escaped
 )
 
-// excerpt returns the beginning of a receiver's text as one line. Receivers often repeat a part of the request, so
+// Excerpt returns the beginning of a receiver's text as one line. Receivers often repeat a part of the request, so
 // the hidden texts and their pieces are replaced. The result has no curly quotes, which mark it as a quotation.
-func excerpt(text string, hidden []string) string {
+func Excerpt(text string, hidden []string) string {
 	text = flatten(text)
 	text = text[:min(len(text), maxSearched)]
 	covered := make([]bool, len(text))

@@ -49,7 +49,7 @@ func FuzzExcerpt(f *testing.F) {
 	f.Add([]byte("<!DOCTYPE html><title>Denied</title><script>x</script><p>Bad key&#10;"), []byte("</p>"))
 	f.Add([]byte("\x1b[2J{\"error\":\"\xff "), []byte("\u202e\r\n"+strings.Repeat("é", maxExcerpt)))
 	f.Fuzz(func(t *testing.T, before, after []byte) {
-		got := excerpt(readableText([]byte(string(before)+secret+string(after))), []string{secret})
+		got := Excerpt(readableText([]byte(string(before)+secret+string(after))), []string{secret})
 		if len(got) > maxExcerpt+len("…") || !utf8.ValidString(got) || strings.Contains(got, secret[:secretPiece]) ||
 			strings.ContainsFunc(got, func(r rune) bool { return r < ' ' || words.Misleads(r) }) {
 			t.Errorf("the excerpt is %q", got)

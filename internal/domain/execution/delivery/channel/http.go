@@ -107,11 +107,11 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 			return resp.StatusCode, nil
 		}
 		return resp.StatusCode, &Failure{Cause: fmt.Sprintf("the endpoint returned status %d but rejected the message", resp.StatusCode),
-			Reply: excerpt(text, hidden), Status: resp.StatusCode, Permanent: true}
+			Reply: Excerpt(text, hidden), Status: resp.StatusCode, Permanent: true}
 	}
 	f := refusal(resp)
 	if resp.StatusCode >= 400 { // the body of a redirect has another address, which can be a secret too
-		f.Reply = excerpt(readableText(body), hidden)
+		f.Reply = Excerpt(readableText(body), hidden)
 	}
 	return resp.StatusCode, f
 }

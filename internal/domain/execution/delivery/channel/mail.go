@@ -134,7 +134,7 @@ func ReadBounce(text string) (id, cause string, err error) {
 	cause = "the email bounced"
 	for _, field := range []*regexp.Regexp{diagnostic, statusField} {
 		if m := field.FindStringSubmatch(text); m != nil {
-			return returned[1], (&Failure{Cause: cause, Reply: excerpt(m[1], nil)}).Error(), nil
+			return returned[1], (&Failure{Cause: cause, Reply: Excerpt(m[1], nil)}).Error(), nil
 		}
 	}
 	return returned[1], cause, nil

@@ -94,7 +94,7 @@ func (c *tokenCache) refusal(e *oauth2.RetrieveError) *Failure {
 	}
 	o := &c.settings
 	hidden := []string{o.ClientSecret, o.RefreshToken, url.QueryEscape(o.ClientSecret), url.QueryEscape(o.RefreshToken)}
-	return &Failure{Cause: fmt.Sprintf("the OAuth token endpoint for the mail server returned status %d", e.Response.StatusCode), Reply: excerpt(text, hidden)}
+	return &Failure{Cause: fmt.Sprintf("the OAuth token endpoint for the mail server returned status %d", e.Response.StatusCode), Reply: Excerpt(text, hidden)}
 }
 
 func (c *tokenCache) forget() {

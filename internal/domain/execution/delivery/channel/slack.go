@@ -6,14 +6,19 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
+// SlackAPIURL is the address of Slack's Web API.
+const SlackAPIURL = "https://slack.com/api/"
+
 // These limits, in bytes after escaping, keep a section below Slack's 3,000 characters and a whole text below 4,000.
 const (
-	maxSlackTitle = 1200
-	maxSlackText  = 2000
-	maxSlackLabel = 200
+	maxSlackTitle  = 1200
+	maxSlackText   = 2000
+	maxSlackLabel  = 200
+	maxSlackButton = 70
 )
 
 // slackEscapes escapes what Slack would read as a mention or a link, such as <!channel>.
@@ -29,17 +34,36 @@ func formatChat(card *Card) chatMessage {
 	return chatMessage{Text: slackEscapes.Replace("*" + card.Title + "*\n" + card.Text + "\n\n" + card.LinkLabel + ": " + card.Link)}
 }
 
-type slackMessage struct {
-	Text        string         `json:"text"` // for notifications
-	Blocks      []slackSection `json:"blocks"`
-	Markdown    bool           `json:"mrkdwn"`
-	UnfurlLinks bool           `json:"unfurl_links"`
-	UnfurlMedia bool           `json:"unfurl_media"`
+// SlackMessage is the body of a message with blocks.
+type SlackMessage struct {
+	Text        string       `json:"text"` // for notifications
+	Blocks      []slackBlock `json:"blocks"`
+	Markdown    bool         `json:"mrkdwn"`
+	UnfurlLinks bool         `json:"unfurl_links"`
+	UnfurlMedia bool         `json:"unfurl_media"`
 }
 
-type slackSection struct {
-	Type string    `json:"type"`
-	Text slackText `json:"text"`
+type slackBlock struct {
+	Type     string        `json:"type"`
+	Text     slackText     `json:"text,omitzero"`
+	Elements []slackButton `json:"elements,omitempty"`
+}
+
+type slackButton struct {
+	Type     string    `json:"type"`
+	Text     slackText `json:"text"`
+	ActionID string    `json:"action_id"`
+	Value    string    `json:"value"`
+	Style    string    `json:"style,omitempty"`
+}
+
+func formatButton(b Button) slackButton {
+	label := slackText{Type: "plain_text", Text: escapeSlack(b.Label, maxSlackButton)}
+	button := slackButton{Type: "button", Text: label, ActionID: b.Name, Value: b.ID}
+	if b.IsDangerous {
+		button.Style = "danger"
+	}
+	return button
 }
 
 type slackText struct {
@@ -48,17 +72,20 @@ type slackText struct {
 	Verbatim bool   `json:"verbatim,omitzero"`
 }
 
-// formatSlack returns a card as blocks. The link is not a button, because a webhook cannot acknowledge a click.
-func formatSlack(card *Card) slackMessage {
-	var message slackMessage
+// FormatSlack returns a card as blocks. The link is not a button, because a webhook cannot acknowledge a click.
+func FormatSlack(card *Card) SlackMessage {
+	var message SlackMessage
 	addSection := func(text slackText, fallback string) {
-		message.Blocks = append(message.Blocks, slackSection{Type: "section", Text: text})
+		message.Blocks = append(message.Blocks, slackBlock{Type: "section", Text: text})
 		message.Text = words.Join("\n", message.Text, fallback)
 	}
 	for _, text := range []string{escapeSlack(card.Title, maxSlackTitle), escapeSlack(card.Text, maxSlackText)} {
 		if text != "" {
 			addSection(slackText{Type: "plain_text", Text: text}, text)
 		}
+	}
+	if len(card.Buttons) > 0 {
+		message.Blocks = append(message.Blocks, slackBlock{Type: "actions", Elements: slicesx.Map(card.Buttons, formatButton)})
 	}
 	if card.Link != "" {
 		link := slackEscapes.Replace(card.Link)

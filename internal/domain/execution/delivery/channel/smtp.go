@@ -151,10 +151,10 @@ func (x *session) transfer(to string, m *Message) {
 func (x *session) failure(ctx context.Context, aboutMessage bool) error {
 	if reply, ok := errors.AsType[*textproto.Error](x.err); ok {
 		return &Failure{Cause: fmt.Sprintf("the mail server replied %d to %s", reply.Code, x.step),
-			Reply: excerpt(reply.Msg, x.hidden), Permanent: aboutMessage && reply.Code >= 500}
+			Reply: Excerpt(reply.Msg, x.hidden), Permanent: aboutMessage && reply.Code >= 500}
 	}
 	if garbled, ok := errors.AsType[textproto.ProtocolError](x.err); ok {
-		return &Failure{Cause: "the mail server's reply to " + x.step + " is not SMTP", Reply: excerpt(string(garbled), x.hidden)}
+		return &Failure{Cause: "the mail server's reply to " + x.step + " is not SMTP", Reply: Excerpt(string(garbled), x.hidden)}
 	}
 	if errors.Is(x.err, os.ErrDeadlineExceeded) {
 		return &Failure{Cause: "the mail server timed out before replying to " + x.step}

@@ -120,8 +120,7 @@ func (p *Policy) allowed(ctx context.Context, host string, plain bool) (out []ne
 	return out, nil
 }
 
-// Client returns a client whose requests end after timeout. A refusal wraps *Refused.
-func (p Policy) Client(timeout time.Duration) *http.Client {
+func (p *Policy) setDefaults() {
 	if p.Lookup == nil {
 		p.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
@@ -138,6 +137,11 @@ func (p Policy) Client(timeout time.Duration) *http.Client {
 	if p.TLS == nil {
 		p.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
+}
+
+// Client returns a client whose requests end after timeout. A refusal wraps *Refused.
+func (p Policy) Client(timeout time.Duration) *http.Client {
+	p.setDefaults()
 	return &http.Client{Transport: &router{&p, p.direct(true), p.direct(false)}, Timeout: timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }

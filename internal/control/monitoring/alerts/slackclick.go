@@ -1,0 +1,116 @@
+package alerts
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/internal/control/platform/operators"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/delivery/slackapp"
+	"andon/internal/lib/inprocess"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+const maxWaitingClicks = 64
+
+var errStaleButton = errors.New("the button is out of date")
+
+// receiveClicks carries out a Slack app's clicks until ctx ends. Only a leader runs it, because Slack gives each click
+// to any one of the app's connections.
+func (c *Service) receiveClicks(ctx context.Context, e *destination) {
+	clicks := make(chan slackapp.Click, maxWaitingClicks)
+	defer close(clicks)
+	e.running.Go(func() {
+		for click := range clicks {
+			c.Guard.Do("a click in Slack", func() { c.answerClick(ctx, e, click) })
+		}
+	})
+	e.app.Listen(ctx, clicks, e.board.reportConnection)
+}
+
+// answerClick carries out a click, and tells the person if it has failed. The case's message shows a success.
+func (c *Service) answerClick(ctx context.Context, e *destination, click slackapp.Click) {
+	caseID, err := c.applyClick(operators.WithSlackClick(ctx, click.Workspace, click.User), click)
+	if err == nil {
+		return
+	}
+	c.Log.Info("a click in Slack was not carried out", "endpoint", e.Name, "slack_user", click.User, "error", err)
+	card := &channel.Card{Title: channel.Defuse(explainClickError(err)), Link: c.Page(caseID), LinkLabel: generalLinkLabel}
+	if err := e.app.Answer(ctx, click, card); err != nil && ctx.Err() == nil {
+		c.Log.Warn("cannot tell a Slack user why their click was not carried out", "endpoint", e.Name, "error", err)
+	}
+}
+
+func explainClickError(err error) string {
+	if errors.Is(err, errStaleButton) {
+		return "Nothing was changed, because this button is out of date. Someone has already acted, or the recommendation has changed."
+	}
+	if waiting, ok := errors.AsType[*client.Waiting](err); ok {
+		return "Nothing has changed yet, because approval request " + waiting.Approval.ID + " needs another operator's approval in the console."
+	}
+	if problem, ok := errors.AsType[*client.Problem](err); ok && problem.Status < http.StatusInternalServerError {
+		return words.Join(" ", "Nothing was changed.", problem.Detail, problem.Hint)
+	}
+	return "Andon could not confirm the action, so check the case. " + err.Error()
+}
+
+// findButton looks in every destination, because two of them can share one app.
+func (c *Service) findButton(id string) (*board, caseMessage) {
+	for _, e := range c.listDestinations() {
+		if e.board == nil {
+			continue
+		}
+		if m, found := e.board.findButton(id); found {
+			return e.board, m
+		}
+	}
+	return nil, caseMessage{}
+}
+
+// applyClick sends the requests that the console would send, so the API decides what the operator may do.
+func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID string, err error) {
+	c.clicking.Lock()
+	defer c.clicking.Unlock()
+	board, m := c.findButton(click.Button)
+	if board == nil {
+		return "", errStaleButton
+	}
+	operator := &client.Client{Base: "http://slack", From: "Slack", HTTP: &http.Client{Transport: inprocess.Transport{Handler: c.API}}}
+	if _, err := ops.Do(ctx, operator, ops.Call(ops.GetTriageCase, m.Case)); err != nil { // They must be able to see it.
+		return m.Case, err
+	}
+	summary, _ := c.SummarizeCase(m.Case)
+	m = board.change(m.Case, func(m *caseMessage) { m.renewButtons(&summary) })
+	origin := "from Slack by " + click.User
+	assess := func(text string) error {
+		_, err := ops.Do(ctx, operator, ops.Send(ops.AssessCase, api.TriageAssessment{Text: text}, m.Case))
+		return err
+	}
+	if click.Button == m.AcknowledgeButton {
+		return m.Case, assess("Acknowledged " + origin + ".")
+	}
+	if click.Button != m.ApplyButton {
+		return m.Case, errStaleButton
+	}
+
+	n, _ := findClickable(&summary)
+	n.Reason = words.Join(" ", n.Reason, "("+origin+")")
+	made, err := ops.Do(ctx, operator, ops.Send(ops.CreateCorrection, n))
+	if _, isWaiting := errors.AsType[*client.Waiting](err); err == nil || isWaiting {
+		board.change(m.Case, func(m *caseMessage) {
+			m.ApplyButton = ""
+			m.Correction = made.ID
+		})
+	}
+	if err != nil || !summary.Open {
+		return m.Case, err
+	}
+	if err := assess("Applied " + made.ID + " " + origin + "."); err != nil {
+		c.Log.Info("could not record a correction on its case", "case", m.Case, "correction", made.ID, "error", err)
+	}
+	return m.Case, nil
+}

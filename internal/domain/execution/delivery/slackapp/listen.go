@@ -1,0 +1,106 @@
+package slackapp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/gorilla/websocket"
+	"github.com/slack-go/slack"
+	"github.com/slack-go/slack/socketmode"
+
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/lib/timex"
+)
+
+const (
+	firstRetry = 250 * time.Millisecond
+	maxRetry   = 30 * time.Second
+	maxFrame   = 1 << 20 // bytes
+)
+
+// Click is a press of a button. Slack can lose a click, or deliver it twice.
+type Click struct {
+	Workspace string // of the user, who may be a guest from another one
+	User      string
+	Channel   string
+	Button    string // the ID of the channel.Button
+}
+
+// Listen passes clicks on until ctx ends, and connects again whenever the connection is lost. It calls report with nil
+// when it is connected, and with the cause when it is not. If clicks is full, Slack shows the user an error.
+func (c *Client) Listen(ctx context.Context, clicks chan<- Click, report func(error)) {
+	for wait := firstRetry; ; wait = min(2*wait, maxRetry) {
+		began := time.Now()
+		err := c.explain("the app token", c.listenOnce(ctx, clicks, report))
+		if ctx.Err() != nil {
+			return
+		}
+		report(err)
+		if time.Since(began) > maxRetry {
+			wait = firstRetry
+		}
+		if timex.Sleep(ctx, max(wait, channel.AsFailure(err).After)) != nil {
+			return
+		}
+	}
+}
+
+// listenOnce serves one connection, and returns why it has ended. The library's own retries are not used, because
+// they wait for up to five minutes, and end after a refused token.
+func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report func(error)) error {
+	route := c.policy.NewSocketDialer()
+	dialer := &websocket.Dialer{Proxy: route.ChooseProxy, NetDialContext: route.Dial, HandshakeTimeout: channel.Timeout}
+	socket := socketmode.New(c.api, socketmode.OptionDialer(dialer), socketmode.OptionReadLimit(maxFrame))
+
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	running.Go(func() { end(socket.RunContext(ctx)) })
+	for {
+		var event socketmode.Event
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case event = <-socket.Events:
+		}
+		if event.Type == socketmode.EventTypeHello {
+			report(nil)
+		}
+		switch data := event.Data.(type) {
+		case *slack.ConnectionErrorEvent:
+			return data.ErrorObj
+		case *slack.ConnectingEvent:
+			if data.ConnectionCount > 0 {
+				return errors.New("it was closed")
+			}
+		case slack.InteractionCallback:
+			if offerClick(clicks, &data) {
+				_ = socket.AckCtx(ctx, event.Request.EnvelopeID, nil) // It fails only if ctx has ended.
+			}
+		}
+	}
+}
+
+// offerClick reports whether an interaction is a click, and there was room for it.
+func offerClick(clicks chan<- Click, interaction *slack.InteractionCallback) bool {
+	actions := interaction.ActionCallback.BlockActions
+	if interaction.Type != slack.InteractionTypeBlockActions || len(actions) != 1 || actions[0] == nil {
+		return false
+	}
+	click := Click{
+		Workspace: interaction.User.TeamID,
+		User:      interaction.User.ID,
+		Channel:   cmp.Or(interaction.Container.ChannelID, interaction.Channel.ID),
+		Button:    actions[0].Value,
+	}
+	select {
+	case clicks <- click:
+		return true
+	default:
+		return false
+	}
+}
