@@ -89,6 +89,8 @@ func TestSlackApp_OneClickStopsAnAgentOnce(t *testing.T) {
 	w.expectRefusal(sink.SlackWorkspace, sink.SlackUser, button, "out of date")
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"checked"}`, nil)
 	w.expectRefusal(sink.SlackWorkspace, sink.SlackUser, button, "out of date")
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["run-17"],"orgs":["acme"]},"reason":"not from Slack"}`)
+	w.awaitText("applied stop c-2")
 	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
 	if final := w.awaitText("Resolved: "); final.Timestamp != message.Timestamp || strings.Contains(string(final.Blocks), `"button"`) {
 		t.Errorf("the closed case has the message %s", final.Blocks)
@@ -100,7 +102,7 @@ func TestSlackApp_OneClickFailsOver(t *testing.T) {
 	w := newSlackWorld(t)
 	w.reportFailures("gw-1", 1, "sim-large", 24, unavailable)
 	w.click(sink.SlackWorkspace, sink.SlackUser, w.awaitButton("Fail over to sim-small"))
-	w.awaitText("applied failover c-1. Verdict: ")
+	w.awaitText("applied failover c-1 to sim-small. Verdict: ")
 	if made := w.get("c-1"); !made.IsFailover() || made.Fallback != "sim-small" {
 		t.Errorf("the click applied %s", jsonText(made))
 	}

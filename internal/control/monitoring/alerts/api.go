@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -89,6 +90,9 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 	e.note(func(p *alertProgress) { p.recordAcceptedTest(now) })
 	c.saveHealth()
 	e.again.Store(true)
+	if trouble := e.describeAppTrouble(); trouble != "" {
+		v.Caveat = words.EndSentence("However, the app " + trouble)
+	}
 	if c.alertOff(e) {
 		_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			if s.Alert.Off[e.Name] != e.digest {

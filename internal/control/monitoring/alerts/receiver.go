@@ -76,7 +76,7 @@ func (r *receiver) send(ctx context.Context, q *queued) (status int, err error) 
 // sendToApp posts a message without buttons. A test also checks the token with which the app receives clicks.
 func (r *receiver) sendToApp(ctx context.Context, q *queued) (status int, err error) {
 	if q.what.Type == typeTest {
-		err = r.app.CheckAppToken(ctx)
+		err = r.app.CheckTokens(ctx)
 	}
 	if err == nil {
 		_, err = r.app.Post(ctx, r.makeCard(q))

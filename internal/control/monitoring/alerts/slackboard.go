@@ -166,7 +166,7 @@ func (e *destination) describeAppTrouble() string {
 	defer e.board.troubleMu.Unlock()
 	switch {
 	case e.board.disconnected != nil:
-		return "receives no clicks until Andon has connected, because " + e.board.disconnected.Error()
+		return "cannot receive clicks, because " + e.board.disconnected.Error() + ". Andon keeps trying to connect"
 	case e.board.unedited != nil:
 		return "cannot keep its messages current, because " + e.board.unedited.Error()
 	}

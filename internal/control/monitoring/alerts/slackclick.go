@@ -47,7 +47,7 @@ func (c *Service) answerClick(ctx context.Context, e *destination, click slackap
 
 func explainClickError(err error) string {
 	if errors.Is(err, errStaleButton) {
-		return "Nothing was changed, because this button is out of date. Someone has already acted, or the recommendation has changed."
+		return "This click changed nothing, because the button is out of date. You or someone else has already acted, or the recommendation has changed. The case's message shows what applies now."
 	}
 	if waiting, ok := errors.AsType[*client.Waiting](err); ok {
 		return "Nothing has changed yet, because approval request " + waiting.Approval.ID + " needs another operator's approval in the console."
@@ -80,7 +80,12 @@ func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID 
 		return "", errStaleButton
 	}
 	operator := &client.Client{Base: "http://slack", From: "Slack", HTTP: &http.Client{Transport: inprocess.Transport{Handler: c.API}}}
-	if _, err := ops.Do(ctx, operator, ops.Call(ops.GetTriageCase, m.Case)); err != nil { // They must be able to see it.
+	_, err = ops.Do(ctx, operator, ops.Call(ops.GetTriageCase, m.Case)) // They must be able to see it.
+	if problem, ok := errors.AsType[*client.Problem](err); ok && problem.Status == http.StatusForbidden {
+		// The roles that may only read a case would not help.
+		problem.Detail = "This button requires the role " + words.Either(ops.AssessCase.Spec.Permission.Holders().Names()) + "."
+	}
+	if err != nil {
 		return m.Case, err
 	}
 	summary, _ := c.SummarizeCase(m.Case)

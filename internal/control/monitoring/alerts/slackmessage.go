@@ -165,11 +165,10 @@ func (c *Service) describeApplied(id string) string {
 		if r == nil || s.RestrictedIncidents(id) != nil {
 			return ""
 		}
-		act := "stop"
+		text := s.NameOf(r.CreatedBy) + " applied stop " + id
 		if r.IsFailover() {
-			act = "failover"
+			text = s.NameOf(r.CreatedBy) + " applied failover " + words.Join(" to ", id, r.Fallback)
 		}
-		text := s.NameOf(r.CreatedBy) + " applied " + act + " " + id
 		if r.Status(c.EarliestNow()).Ended() {
 			return text + ", which has ended."
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
@@ -129,4 +130,17 @@ func (c *Service) setAgentStop(op *state.Operator, v *api.IncidentRow) {
 		setStep(v, step)
 		v.Agent = agent
 	}
+}
+
+// findAgentStop returns the ID of the newest stop that names a stopped agent's session. It returns "" if a wider
+// correction has stopped the agent.
+func findAgentStop(s *state.State, agent *api.CaseAgent) (id string) {
+	covers := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
+	for _, r := range s.Unended {
+		isOwn := slices.Contains(r.Scope.Sessions, agent.ID) && covers(r.Scope.Orgs, agent.Org) && covers(r.Scope.Keys, agent.Key)
+		if r.Kind == correction.Stop && isOwn && state.Number(r.ID, "c-") > state.Number(id, "c-") {
+			id = r.ID
+		}
+	}
+	return id
 }

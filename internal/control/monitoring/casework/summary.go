@@ -34,6 +34,9 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 	c.View(func(s *state.State) {
 		b := s.Book()
 		k := b.Case(id)
+		if len(v.Agents) == 1 && v.Agents[0].Stopped {
+			summary.Stop = findAgentStop(s, &v.Agents[0])
+		}
 		summary.Marked = triage.IsMarked(b, k)
 		summary.AnonymousHeadline = triage.DescribeAnonymously(b, k)
 		signal := b.FindMainSignal(k)

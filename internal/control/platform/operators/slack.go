@@ -41,8 +41,7 @@ func (c *Service) authenticateClick(ctx context.Context) (*state.Operator, error
 		return op, nil
 	}
 	account := ctx.Value(slackAccountKey{}).(slackAccount)
-	problem := api.NewProblem("unauthenticated", "Your Slack account is not linked to an operator of Andon. "+
-		"A link ends with its operator, after a restored backup, and 30 days after the last single sign-on.")
+	problem := api.NewProblem("unauthenticated", "Your Slack account is not linked to an operator of Andon, or its link has ended.")
 	problem.Hint = "Link it in the console's settings, or run: " + words.ListAlerts.With("link", account.user).Command()
 	return nil, problem
 }

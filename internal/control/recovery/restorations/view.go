@@ -380,7 +380,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Correction(id).Correction) + ")"
 		}
-		out = append(out, "This restoration does not lift "+words.Few(ids, shownNames)+". The affected callers stay refused or on a fallback model, so their requests cannot help a stage pass.")
+		out = append(out, "This restoration does not lift "+words.Few(ids, shownNames)+". The affected callers stay refused or on a fallback model, so their requests may not count toward a stage.")
 	}
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
 		out = append(out, "No stage covers all callers. When the last stage passes, the remaining callers get access all at once, with no further checks.")

@@ -25,7 +25,7 @@ type Summary struct {
 	Marked   bool              // The case or its incident has a marking.
 	Open     bool              // The case is neither closed nor part of an incident.
 	New      bool              // Nobody has assessed the case.
-	Stop     string            // Stop is the ID of the correction that has stopped the model of an outage, if any.
+	Stop     string            // Stop is the ID of the correction that has stopped the case's model or agent, if any.
 }
 
 // ViewLabel is the label of the action that Andon recommends if it knows of no better one.

@@ -52,8 +52,11 @@ func (c *Client) FindWorkspace(ctx context.Context) (string, error) {
 	return identity.TeamID, nil
 }
 
-// CheckAppToken returns an error unless Slack would let the app receive clicks. It opens no connection.
-func (c *Client) CheckAppToken(ctx context.Context) error {
+// CheckTokens returns an error that names the token that Slack refuses. It opens no connection.
+func (c *Client) CheckTokens(ctx context.Context) error {
+	if _, err := c.FindWorkspace(ctx); err != nil {
+		return err
+	}
 	_, _, err := c.api.StartSocketModeContext(ctx)
 	return c.explain("the app token", err)
 }
