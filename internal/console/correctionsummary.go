@@ -46,15 +46,12 @@ func (s *correctionSummary) GoodFaith() string {
 	return authority.GoodFaith
 }
 
-// Button returns the label of the final button. It names the decision for a failover, for a stop of an agent, and for a
+// Button returns the label of the final button. It names the decision for a stop of an agent, and for a
 // filter that blocks a prompt with common text.
 func (s *correctionSummary) Button() string {
 	c := s.asCorrection()
 	if c.StopsAgents() && !s.Shadow() {
 		return "Stop " + c.NameAgents()
-	}
-	if c.IsFailover() && !s.Shadow() {
-		return "Fail over"
 	}
 	p := s.Preview.Prompt
 	if p.OffersCommon() && p.Exact && s.Params.Filter.Action == "block" && !s.Shadow() {
@@ -181,6 +178,13 @@ func (s *correctionSummary) Consequences() (all []string) {
 func (s *correctionSummary) Command() string {
 	p, scope := &s.Params, s.Scope
 	args := append([]string{s.asCorrection().Command()}, p.ListDisabled()...)
+	level := p.Level
+	fallbackFlag := "fallback"
+	if s.asCorrection().IsFailover() {
+		args = []string{"failover"}
+		level = ""
+		fallbackFlag = "to"
+	}
 	flag := func(name string, values ...string) {
 		for _, value := range values {
 			if value != "" {
@@ -266,7 +270,7 @@ func (s *correctionSummary) Command() string {
 	span("for", s.For)
 	for _, pair := range [][2]string{
 		{"metric", p.Metric}, {"instead-of", s.InsteadOf}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
-		{"level", p.Level}, {"when", scope.When}, {"fallback", s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
+		{"level", level}, {"when", scope.When}, {fallbackFlag, s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
 		{"public-reason", s.PublicReason}, {"reason", cmp.Or(s.Reason, "TEXT")},
 	} {
 		flag(pair[0], pair[1])
