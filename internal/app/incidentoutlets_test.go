@@ -43,6 +43,7 @@ const (
 // outsideIncidents says why a kind of record cannot belong to an incident.
 var outsideIncidents = map[*kinds.Kind]string{
 	kinds.GatewaySignal:   "It stays in the signal log. A case can only get a copy, which is an ordinary signal.",
+	kinds.Change:          "It happens in an application or at a provider. An incident keeps only its rollback, and the count of its requests.",
 	kinds.Mute:            "It matches signals by their type and source, whichever case they end up in.",
 	kinds.CustomerContact: "It belongs to an organization. Only the notices that it gets belong to an incident.",
 	kinds.LegalOrder:      "It comes from outside. Only the corrections that comply with it can be added to an incident.",

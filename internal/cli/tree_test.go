@@ -90,8 +90,8 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
 		}
 	}
-	if topLevel > 46 {
-		t.Errorf("there are %d visible top-level commands, want at most 46", topLevel)
+	if topLevel > 48 {
+		t.Errorf("there are %d visible top-level commands, want at most 48", topLevel)
 	}
 	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {
@@ -163,7 +163,7 @@ func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 // helpVerbs are the words with which a help text can begin. Add any other verb that you need.
 const helpVerbs = `Abort Accept Activate Add Allow Apply Approve Assign Attach Back Block Buy Cap Change Check Choose Close Compare
 Comply Confirm Continue Convert Copy Count Create Declare Decline Delete Disable Disconnect Dismiss Download Draft End Erase
-Exempt Export Find Follow Go Hand Hide Inspect Install Keep Let Lift Limit List Load Lock Log Make Manage Mark Measure Merge
+Exempt Export Find Follow Go Hand Hide Inspect Install Keep Let Lift Limit Link List Load Lock Log Make Manage Mark Measure Merge
 Move Mute Notify Open Pause Permanently Place Postpone Practice Preserve Print Propose Raise Read Record Refuse Register
 Reject Release Remove Reopen Replace Report Request Restore Restrict Resume Retry Return Review Revoke Roll Run Save See
 Send Serve Set Show Sign Skip Start Stop Suggest Summarize Take Tell Test Track Treat Triage Undo Verify Warn Watch
@@ -188,7 +188,7 @@ func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	for typed, want := range map[string]string{
-		"rollback sim-large": "andon pin MODEL previous", "rollback --help": "andon pin MODEL previous",
+		"roll-back sim-large": "andon rollback", "roll-back --help": "andon rollback",
 		"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
 		"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests --like ID", "audit": "andon ledger log",
 		"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",

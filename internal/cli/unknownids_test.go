@@ -30,7 +30,7 @@ var idFlags = map[string]*kinds.Kind{
 
 // takesAnyValue lists the flags whose help mentions an ID that Andon cannot look up.
 var takesAnyValue = []string{
-	"trace", "request", "run", "from", "file", "done", "evidence", "attachment", "seal", // It is not the ID of a kind of record.
+	"trace", "request", "run", "from", "file", "done", "evidence", "attachment", "seal", "channel", // It is not the ID of a kind of record.
 	"after",                                      // A cursor only needs to be in order, and its record may have expired.
 	"key", "key-id", "session", "user", "except", // A scope can name callers that a proxy identifies. The command warns instead.
 }

@@ -117,7 +117,7 @@ func TestDestinations_DetailsAreAChoice(t *testing.T) {
 		}
 	}
 
-	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"globex is affected","marking":{"tlp":"amber"}}`, nil)
+	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"globex is affected","marking":{"tlp":"AMBER"}}`, nil)
 	if marked := detailed.awaitMessage(t, 3).Payload; strings.Contains(string(marked), "globex") {
 		t.Errorf("a marked case has details: %s", marked)
 	}
@@ -144,7 +144,7 @@ func TestDestinations_AChatIsNotToldThatAnOpenCaseIsResolved(t *testing.T) {
 	chat := w.addDestination(api.AlertSlack, false)
 	w.receiveSignals(1, dropSignal("run-17"))
 	chat.awaitMessage(t, 2)
-	w.ok(200, "POST", "/cases/t-1/assess", `{}`, nil)
+	w.ok(200, "POST", "/cases/t-1/assess", `{"text":"I am looking."}`, nil)
 	chat.expectMessage(t, 3, "Being handled: An agent called DROP TABLE")
 	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
 	chat.expectMessage(t, 4, "Resolved: An agent called DROP TABLE")

@@ -309,7 +309,7 @@ func TestWhoMayComeIn(t *testing.T) {
 
 // ofOneself lists the commands that every operator may give, since they only concern their
 // own account. The tests of each command check that.
-var ofOneself = map[string]bool{"operator.password": true, "operator.step_up": true, "operator.enrol": true, "token.create": true, "token.revoke": true, "session.close": true, "session.link": true, "session.revoke": true,
+var ofOneself = map[string]bool{"alert.link": true, "operator.password": true, "operator.step_up": true, "operator.enrol": true, "token.create": true, "token.revoke": true, "session.close": true, "session.link": true, "session.revoke": true,
 	"passkey.create": true, "passkey.delete": true}
 
 // sample returns a body that the route can decode.

@@ -207,6 +207,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/appeals":               `{"total":1,"appeals":[{"id":"ap-1","remedies":[{"correction":"c-1","do":"except","says":"spare acme","action":{"verb":"correction.except","id":"c-1","args":["org=acme"]}}]}]}`,
 		"/after-actions":         `{"reviews":[{"id":"i-1","due":"2026-11-27T12:00:00Z","disclosure_due":"2026-11-19T12:00:00Z"}]}`,
 		"/after-actions/actions": `{"actions":[{"id":"ac-1","review":"i-1","text":"x","owner":"bea","due":"2026-11-19T12:00:00Z"}]}`,
+		"/changes":               `{"changes":[{"id":"ch-1","kind":"` + string(api.ChangePrompt) + `","says":"s","at":"2026-11-20T11:00:00Z"}]}`,
 		"/concerns":              `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
 		"/agents":                `{"agents":[{"id":"run-17","org":"acme","patterns":["cloud"]}]}`,
 		"/restorations":          `{"restorations":[{"id":"rs-1","state":"tightened","cause":"breach","why":"finds >= 5"},{"id":"rs-2","state":"running"}]}`,

@@ -172,7 +172,7 @@ func TestSlackApp_AMarkedCaseIsOnlyALink(t *testing.T) {
 	w := newSlackWorld(t)
 	w.receiveSignals(1, dropSignal("run-17"))
 	button := w.awaitButton("Stop this agent")
-	w.open(`{"title":"Data was lost","severity":"SEV-1","cases":["t-1"],"marking":{"tlp":"amber"}}`)
+	w.open(`{"title":"Data was lost","severity":"SEV-1","cases":["t-1"],"marking":{"tlp":"AMBER"}}`)
 	w.expectRefusal(sink.SlackWorkspace, sink.SlackUser, button, "out of date")
 	soon(t, "the case and the incident are only links", func() bool {
 		return slicesx.Count(w.app.Slack.Messages(), func(m sink.SlackMessage) bool { return strings.Contains(m.Text, "confidential") }) >= 2

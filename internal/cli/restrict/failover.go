@@ -15,7 +15,7 @@ import (
 func failoverVerb() *verb {
 	return &verb{
 		use: "failover MODEL", kind: correction.Stop, bare: "model",
-		commonFlags:   "to preview reason for incident",
+		commonFlags:   "to preview reason for incident yes",
 		defaultReason: api.FailoverReason,
 		short:         "Send a model's traffic to its fallback during an outage",
 		long: `Send the requests for a model to another model, because its provider is failing. Running requests

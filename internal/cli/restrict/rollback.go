@@ -27,7 +27,7 @@ func (c *command) rollbackCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollback CHANGE|MODEL",
 		Short: "Undo a change of a model's version or a system prompt",
-		Long: `Undo a change that andon changes lists. With a model, undo that model's latest change.
+		Long: `Undo a changed system prompt or model version. With a model, undo that model's latest change.
 
 For a version, Andon tests that the provider still serves the earlier one, and pins the model to it.
 

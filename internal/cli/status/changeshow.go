@@ -11,12 +11,13 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 )
 
 const shownCustomers = 10
 
 func (c *command) showChangeCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show a change, and who got it", Args: cobra.ExactArgs(1),
 		Long: `Show a change. For a system prompt or a model version, Andon counts the requests, users and
 customers that got it, across all models. Requests that a rollback has repaired do not count.`,
@@ -25,6 +26,8 @@ customers that got it, across all models. Requests that a rollback has repaired 
 			return term.Run(c.Command, cmd, ops.Call(ops.GetChange, args[0]), c.printChange)
 		},
 	}
+	term.SetKind(cmd, kinds.Change)
+	return cmd
 }
 
 func (c *command) printChange(v *api.ChangeDetail) error {

@@ -93,7 +93,7 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 		cmd.MarkFlagsMutuallyExclusive("version", other)
 	}
 	term.MarkNoun(cmd, nil)
-	term.SetCommonFlags(cmd, "since model org outcome correction change like search make-list limit")
+	term.SetCommonFlags(cmd, "since model org outcome correction change like search make-list")
 	return cmd
 }
 

@@ -52,6 +52,8 @@ func laterEntries() []string {
 		`failover.ended {"model":"a","fallback":"b","cause":"failing"}`,
 		`outage.began {"model":"a","provider":"b","case":"t-1","resumes":true}`,
 		`outage.ended {"model":"a","provider":"b","case":"t-1","recovered":true}`,
+		`outage.checked {"correction":"c-1","model":"a","provider":"b","case":"t-1","back":true}`,
+		`alert.deleted {"name":"team","id":"MARKER","kind":"slack","host":"MARKER"}`,
 		`usage_source.failing {"usage_source":"own","error":"MARKER"}`,
 		`usage_source.recovered {"usage_source":"own"}`,
 		`usage_source.blind {"usage_source":"own","models":["a"]}`,

@@ -72,6 +72,7 @@ const aboutNone = `
 terms.accepted key.created key.reinstated app.registered app.removed point.joined point.described point.removed point.left point.mode_changed point.recording_changed
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
 operator.proved operator.enrolled operator.readmitted operator.renamed passkey.registered passkey.used passkey.deleted
+operator.slack_linked operator.slack_unlinked alert.added alert.deleted
 change.recorded actuator.interrupted actuator.resumed
 failover.began failover.ended failover.retried outage.began outage.checked outage.ended
 usage_source.failing usage_source.recovered usage_source.coverage usage_source.blind usage_source.counting

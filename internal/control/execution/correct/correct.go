@@ -144,7 +144,7 @@ func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) erro
 
 func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
 	if (cor.RollsBack != "" || cor.Params.Observed) && !how.IsRollback {
-		return "", nil, api.BadField("rolls_back", "Only a rollback can set rolls_back and params.observed. Remove them, or run: andon rollback MODEL")
+		return "", nil, api.BadField("rolls_back", "Only a rollback can set rolls_back and params.observed. Remove them, or see: andon rollback --help")
 	}
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
