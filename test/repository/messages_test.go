@@ -32,6 +32,9 @@ var allowedSearches = map[string][]string{
 		"internal/lib/detect/parameters.go lengthError",
 		"trigger/when.go compileWhen",
 	},
+	"it compares an action's argument with the constant from which it was made": {
+		"internal/domain/monitoring/triage/summary.go LabelAction",
+	},
 	"it only avoids saying the same words twice": {
 		"internal/control/monitoring/alerts/message.go describeCase",
 	},

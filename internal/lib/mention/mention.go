@@ -39,7 +39,7 @@ func joinWords(text string) string {
 
 var (
 	token      = regexp.MustCompile(`[\pL\pN~-]+`)
-	internalID = regexp.MustCompile(`^(([acdefghikmnrstvx]|ac|ap|cc|dr|ev|gw|jt|lo|op|rp|rs|case|leak)-\d+|~[0-9a-f]{16})$`)
+	internalID = regexp.MustCompile(`^(([acdefghikmnrstvx]|ac|ap|cc|ch|dr|ev|gw|jt|lo|op|rp|rs|case|leak)-\d+|~[0-9a-f]{16})$`)
 )
 
 // FindInternal returns what a text has of the IDs of records such as c-5, of pseudonyms and of the given names. The
