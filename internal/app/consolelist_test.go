@@ -83,7 +83,7 @@ func TestModelChangeCaseInTheBrowser(t *testing.T) {
 	s.awaitText("/cases", "changed to version v2")
 	b := person(t, s.a.ControlURL(), s.a.control.LocalLink("first", false))
 	b.open("/triage/t-1")
-	b.reads("list the earlier version")
+	b.reads("roll it back if it is bad")
 	if strings.Contains(b.says(), "Related callers") {
 		t.Error("the case of a model change shows a search for callers")
 	}

@@ -207,3 +207,15 @@ func TestDestinations_ALostSecretIsVisible(t *testing.T) {
 	w.ok(200, "DELETE", "/alerts/"+chat.Name, "", nil)
 	w.addDestination(api.AlertSlack, false)
 }
+
+func TestDestinations_WithARosterPagerDutyGetsThePage(t *testing.T) {
+	t.Parallel()
+	w := alerted(t)
+	w.applyPlan(examplePlan(t, nil), 0)
+	pager := w.addDestination(api.AlertPagerDuty, false)
+	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"Wrong refunds","severity":"SEV-1"}`, nil)
+	pager.expectMessage(t, 3, `"dedup_key":"page:t-1/1","event_action":"trigger"`)
+	pager.expectMessage(t, 3, `"severity":"critical"`)
+	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
+	pager.expectMessage(t, 4, `"dedup_key":"page:t-1/1","event_action":"resolve"`)
+}
