@@ -167,7 +167,7 @@ func (c *Service) describeApplied(id string) string {
 		}
 		text := s.NameOf(r.CreatedBy) + " applied stop " + id
 		if r.IsFailover() {
-			text = s.NameOf(r.CreatedBy) + " applied failover " + words.Join(" to ", id, r.Fallback)
+			text = s.NameOf(r.CreatedBy) + " applied failover " + id
 		}
 		if r.Status(c.EarliestNow()).Ended() {
 			return text + ", which has ended."
