@@ -45,7 +45,7 @@ type samplePart struct {
 
 // Detector notices lasting changes of system prompts and tool definitions. It samples one request a second from
 // each source, and reports only keyed hashes and the names of tools. It also keeps each source's recent prompts in
-// memory, to say who else has made a change, and which lines have changed. A nil Detector does nothing.
+// memory, to say which other API keys have made a change, and which lines have changed. A nil Detector does nothing.
 type Detector struct {
 	seed    maphash.Seed
 	second  atomic.Uint32

@@ -44,8 +44,8 @@ func (c *choices) add(x choice) {
 	c.all = append(c.all[max(0, len(c.all)+1-maxChoices):], x)
 }
 
-// take removes a choice and returns it, unless it has expired.
-func (c *choices) take(key choiceKey, now time.Time) (found choice, ok bool) {
+// removeUnexpired removes a choice and returns it, unless it has expired.
+func (c *choices) removeUnexpired(key choiceKey, now time.Time) (found choice, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isExpired := func(x choice) bool { return now.Sub(x.at).Abs() >= choiceLifetime }
@@ -69,7 +69,7 @@ func (p *promptFilter) chooseOnce(cl *core.Call) error {
 		exact:    p.query.Correction.Params.Filter.Exact,
 	}
 	aboutSource := p.found.Warnings
-	x, isPreviewed := p.previewed.take(key, p.Cfg.Now())
+	x, isPreviewed := p.previewed.removeUnexpired(key, p.Cfg.Now())
 	if !isPreviewed || p.query.IsPreview && !p.query.AsPreviewed {
 		p.found.Warnings = nil
 		if err := p.chooseFingerprint(); err != nil {
