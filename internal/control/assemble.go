@@ -48,6 +48,7 @@ import (
 	"andon/internal/control/recovery/evaluations"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/recovery/restorations"
+	"andon/internal/domain/monitoring/triage"
 )
 
 // assemble creates the services of a control plane, before the ledger is read. Each gets
@@ -120,7 +121,10 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.fleet, c.preview)
-	c.alerts.SummarizeCase = c.casework.SummarizeCase
+	c.alerts.SummarizeCase = func(id string) (triage.Summary, bool) {
+		c.triggers.AwaitFiring(id)
+		return c.casework.SummarizeCase(id)
+	}
 	c.alerts.ListUnreachable = c.notices.ListUnreachable
 	c.readiness.ObservePaging = c.alerts.ObservePaging
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL

@@ -154,6 +154,8 @@ func needsNewIncident(s *state.State, r *trigger.Record, f *pendingFiring) bool 
 // recordFiring opens or joins the incident of a new firing, and writes the firing to the ledger. It also applies the
 // containment, if the trigger may.
 func (c *Service) recordFiring(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *pendingFiring, fired trigger.Fired) (err error) {
+	finish := c.beginFiring(ctx)
+	defer finish()
 	fired.Incident, err = c.openIncident(ctx, p, t, &fired, f.Signal)
 	if err != nil {
 		return err

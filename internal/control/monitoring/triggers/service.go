@@ -17,6 +17,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/internal/control/core"
@@ -52,6 +53,8 @@ type Service struct {
 	mu       sync.Mutex
 	live     *liveCount // live is nil while the counts are being rebuilt.
 	progress checkpoint
+
+	firingDone atomic.Pointer[<-chan struct{}] // It is closed once alerts need not wait for the latest firing.
 }
 
 // New returns the service.
