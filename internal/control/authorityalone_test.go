@@ -350,7 +350,7 @@ func TestWhatIsSetBackIsAskedForAsItIs(t *testing.T) {
 	w := newWorld(t, nil)
 	w.rules(house, nil)
 	w.create(strings.Replace(stopLarge, "L3", "L1", 1))
-	w.c.View(func(s *state.State) {
+	w.changeState(func(s *state.State) {
 		r := s.Correction("c-1")
 		was := r.Correction
 		r.Params.Level = "L4" // raised in the meantime

@@ -84,7 +84,7 @@ func BenchmarkClockTick(b *testing.B) {
 	must(b, err)
 	cor, err = w.c.preview.Check(cor, time.Now())
 	must(b, err)
-	w.c.Update(func(s *state.State) {
+	w.changeState(func(s *state.State) {
 		add := func(kind string, v any) {
 			_, err := s.Fold(ledger.Entry{Seq: s.Size, At: time.Now(), Type: kind, Actor: "op-1", Body: core.Body(v)})
 			must(b, err)

@@ -17,6 +17,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/trust"
+	"andon/internal/control/state"
 	"andon/internal/lib/credential"
 )
 
@@ -322,7 +323,9 @@ func TestWhatEndsIsToldAhead(t *testing.T) {
 	w := newCAWorld(t)
 	w.gateway("gw-1")
 	ends := w.clock.Now().Add(40 * 24 * time.Hour)
-	w.c.Cfg.Joining.Files = func() map[string]time.Time { return map[string]time.Time{"control.tls": ends} }
+	w.changeState(func(*state.State) {
+		w.c.Cfg.Joining.Files = func() map[string]time.Time { return map[string]time.Time{"control.tls": ends} }
+	})
 	told := func() (n int) {
 		return strings.Count(w.logs.String(), "expires on")
 	}
@@ -341,7 +344,9 @@ func TestWhatEndsIsToldAhead(t *testing.T) {
 		n := told()
 		w.clock.advance(step.after)
 		if step.want != "The TLS certificate of control.tls expires on" {
-			w.c.Cfg.Joining.Files = nil
+			w.changeState(func(*state.State) {
+				w.c.Cfg.Joining.Files = nil
+			})
 		}
 		w.c.recordOnce(t.Context())
 		w.c.recordOnce(t.Context())

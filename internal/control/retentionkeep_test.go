@@ -326,10 +326,10 @@ func TestFoldsRefuseErasuresThatCannotBe(t *testing.T) {
 		"no hold":          {Kind: entry.TypeRetentionReleased, Body: entry.ReleasedBody{ID: "lh-1"}},
 	} {
 		entry := d.Entry()
-		err := core.UpdateValue(w.c.Core, func(s *state.State) error {
+		var err error
+		w.changeState(func(s *state.State) {
 			entry.Seq, entry.At, entry.Actor = s.Size, w.clock.Now(), core.System
-			_, err := s.Fold(entry)
-			return err
+			_, err = s.Fold(entry)
 		})
 		if err == nil {
 			t.Fatal(name, "was taken")

@@ -72,7 +72,7 @@ func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
 	}
 	for since, explains := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
 		w.eventually(func() bool { // A background job may record a restore of its own between these steps.
-			w.c.Update(func(s *state.State) {
+			w.changeState(func(s *state.State) {
 				s.Restored.Reserved = time.Now().Add(since)
 			})
 			hasTime := strings.Contains(jsonText(w.witnesses()), "restored_at")
