@@ -4,6 +4,7 @@ package app
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -112,9 +113,7 @@ func (b *browser) do(steps ...chromedp.Action[chromedp.Void]) {
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
 	if err := chromedp.Do(ctx, steps...); err != nil {
-		at, _ := chromedp.Run(b.ctx, chromedp.Location())
-		text, _ := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("body")))
-		b.t.Fatalf("%v; the page at %s says: %.1500s", err, at, text)
+		b.t.Fatalf("%v; %s", err, b.describePage())
 	}
 }
 
@@ -139,8 +138,7 @@ func tries[T any](b *browser, what, script string) (out []T) {
 			return out
 		}
 		if time.Now().After(deadline) {
-			at, _ := chromedp.Run(b.ctx, chromedp.Location())
-			b.t.Fatalf("%s: %v; the page at %s says: %.1500s", what, err, at, b.says())
+			b.t.Fatalf("%s: %v; %s", what, err, b.describePage())
 		}
 	}
 }
@@ -207,9 +205,17 @@ func (b *browser) operates(selector, text string) {
 	}
 }
 
+// types enters text into the field that matches a selector, once the page has loaded. It finds the field with a script,
+// because the node IDs of chromedp's queries become invalid while a page loads.
 func (b *browser) types(into, text string) {
 	b.t.Helper()
-	b.do(chromedp.SendKeys(chromedp.CSS(into), text, chromedp.NodeVisible))
+	tries[bool](b, "cannot type into "+into, `(() => {
+		const e = [...document.querySelectorAll(`+quoted(into)+`)].find((e) => e.checkVisibility());
+		if (!e || document.readyState !== "complete") return [];
+		e.focus();
+		return e === document.activeElement ? [true] : [];
+	})()`)
+	b.do(chromedp.KeyEvent(text))
 }
 
 // selects picks an option of a select.
@@ -225,11 +231,16 @@ func (b *browser) selects(in, value string) {
 // says returns what the page says.
 func (b *browser) says() string {
 	b.t.Helper()
-	text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("body")))
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	return text
+	return tries[string](b, "the page has not loaded", `document.readyState === "loading" ? [] : [document.body.innerText]`)[0]
+}
+
+// describePage returns the address and the text of the page for the message of a failure, as far as the page responds.
+func (b *browser) describePage() string {
+	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	defer cancel()
+	at, _ := chromedp.Run(ctx, chromedp.Location())
+	text, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.body.innerText"))
+	return fmt.Sprintf("the page at %s says %.1500q", at, text)
 }
 
 // evaluate runs a script on the page, as the developer tools do.

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"andon/api"
 )
 
@@ -63,7 +61,7 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	b.clicks("Mark as done")
 	b.reads("Step 6 of 6")
 	b.types(".run [aria-current=step] input[name=reason]", "they know already")
-	b.do(chromedp.Click(chromedp.CSS("button[value=skip]"))) // not "Skip to content"
+	b.operates("button[value=skip]", "") // not "Skip to content"
 	b.reads("Skipped by lead-1 at")
 	b.reads(". they know already")
 

@@ -34,7 +34,7 @@ func TestRequestsInTheBrowser(t *testing.T) {
 	b.do(chromedp.WaitVisible(chromedp.CSS("#traffic .chart-plot > svg")))
 	b.open("/requests?outcome=not_served")
 	b.reads("Showing 1 of 1")
-	b.do(chromedp.Click(chromedp.CSS("#rows a"), chromedp.NodeVisible))
+	b.operates("#rows a", "")
 	b.reads("status 503")
 	b.reads("Find related callers")
 	b.clicks("Restrict this API key")
