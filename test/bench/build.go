@@ -21,6 +21,7 @@ import (
 type build struct {
 	name  string
 	roles string // its benchmark program, which runs its gateways and control planes
+	isOld bool
 }
 
 //go:embed secure.go
@@ -49,7 +50,7 @@ func (b *bench) buildOld(commit string) (*build, error) {
 	if err != nil {
 		return nil, fmt.Errorf("this repository has no commit %q: `git log` lists its commits; if the clone is shallow, run `git fetch --unshallow`", commit)
 	}
-	old, source := &build{name: hash, roles: filepath.Join(b.dir, "old")}, filepath.Join(b.dir, "source")
+	old, source := &build{name: hash, roles: filepath.Join(b.dir, "old"), isOld: true}, filepath.Join(b.dir, "source")
 	archive := source + ".zip"
 	if out, err := b.output(".", "git", "archive", "--format=zip", "-o", archive, hash); err != nil {
 		return nil, fmt.Errorf("get the files of %s from git: %w: %s", hash, err, out)

@@ -102,6 +102,28 @@ func values(runs []*result, i int) []float64 {
 	return slicesx.Map(runs, func(r *result) float64 { return r.figures[i].of[andon] })
 }
 
+// listRatios returns the ratio to the peer of the figure with index i in each run, or nil if a run has none.
+func listRatios(runs []*result, i int) []float64 {
+	var ratios []float64
+	for _, r := range runs {
+		ratio, ok := r.figures[i].ratio(andon)
+		if !ok {
+			return nil
+		}
+		ratios = append(ratios, ratio)
+	}
+	return ratios
+}
+
+// formatDifference returns the cells that compare the values of two builds.
+func formatDifference(row, what string, format unit, was, is []float64, verdict string) []string {
+	before := median(was)
+	spread := func(vs []float64) string {
+		return relative(slices.Min(vs), before) + "–" + relative(slices.Max(vs), before)
+	}
+	return []string{row, what, fmt.Sprint(len(was)), format(before), format(median(is)), relative(median(is), before), spread(was), spread(is), verdict}
+}
+
 // comparisonReport formats the results of compare.
 func (b *bench) comparisonReport(cs []*comparison, old string, took time.Duration) string {
 	lines := [][]string{{"row", "figure", "runs", old, "this build", "new/old", "old spread", "new spread", "verdict"}}
@@ -126,11 +148,13 @@ func (b *bench) comparisonReport(cs []*comparison, old string, took time.Duratio
 					break
 				}
 			}
-			before := median(was)
-			spread := func(vs []float64) string {
-				return relative(slices.Min(vs), before) + "–" + relative(slices.Max(vs), before)
+			lines = append(lines, formatDifference(c.row.name, f.what, f.unit, was, is, verdict))
+			oldRatios := listRatios(c.old, i)
+			newRatios := listRatios(c.new, i)
+			if oldRatios != nil && newRatios != nil {
+				verdict, _ = judgeDifference(oldRatios, newRatios, f.more)
+				lines = append(lines, formatDifference(c.row.name, "ratio to "+f.peer, digits, oldRatios, newRatios, verdict))
 			}
-			lines = append(lines, []string{c.row.name, f.what, fmt.Sprint(len(was)), f.unit(before), f.unit(median(is)), relative(median(is), before), spread(was), spread(is), verdict})
 		}
 	}
 	if len(again) > 0 {

@@ -116,7 +116,7 @@ func TestBuildsTakeTurns(t *testing.T) {
 		blaming bool
 	}{
 		"both work": {runs: 8, want: []string{"| small | time | 8 | 104 ns | 204 ns | 1.96 | 0.97–1.03 | 1.93–1.99 | **worse** |", "`make bench AGAINST=0ld ONLY=small`",
-			"In a run of `small` with this build: 3 streams had no typed end."}},
+			"| small | ratio to nginx | 8 | 2.08 | 4.08 |", "In a run of `small` with this build: 3 streams had no typed end."}},
 		"the old one fails": {fails: "0ld", runs: 2, want: []string{"not compared: 0ld: no port"}},
 		"this one fails":    {fails: "this build", runs: 2, want: []string{"not compared: this build: no port"}, blaming: true},
 	} {
@@ -131,7 +131,7 @@ func TestBuildsTakeTurns(t *testing.T) {
 					return nil, errors.New("no port")
 				}
 				r := &result{}
-				r.add(figure{what: "time", unit: nanoseconds, of: map[string]float64{andon: base[b.with] + runs[b.with] - 0.25}}).
+				r.add(figure{what: "time", unit: nanoseconds, of: map[string]float64{andon: base[b.with] + runs[b.with] - 0.25, nginx: 50}, peer: nginx}).
 					require(runs[this] != 5, "%d streams had no typed end", 3)
 				return r, nil
 			}}}

@@ -26,6 +26,7 @@ type target struct {
 	addr      string
 	child     *child
 	admin     string            // HAProxy's socket, or a gateway's admin listener
+	bus       string            // the URL of a gateway's bus
 	key       string            // the caller's
 	headers   map[string]string // by path: more lines for the head of each request, each with its line end
 	plaintext bool              // It cannot listen with TLS.
@@ -74,10 +75,10 @@ func (b *bench) provider(role string) (*target, error) {
 type starter func(provider string) (*target, error)
 
 // contenders starts a provider by its role, and Andon and the installed proxies in front of it. A
-// comparison of two builds has no other proxies.
-func (b *bench) contenders(role string) (*field, error) {
+// comparison of two builds has only those in compared.
+func (b *bench) contenders(role string, compared ...starter) (*field, error) {
 	if b.against != "" {
-		return b.field(role)
+		return b.field(role, compared...)
 	}
 	return b.field(role, b.nginx, b.haproxy, b.envoy)
 }
@@ -111,13 +112,19 @@ func (b *bench) field(role string, others ...starter) (*field, error) {
 }
 
 // rounds calls measure for every target in up to n rounds. The order changes from round to round.
-func (b *bench) rounds(profile string, n int, ts []*target, measure func(*target) error) error {
+// If prepare is not nil, it runs right before each measurement, and outside the profile.
+func (b *bench) rounds(profile string, n int, ts []*target, prepare, measure func(*target) error) error {
 	for r := range b.upTo(n) {
 		for i := range ts {
 			if b.ctx.Err() != nil {
 				return b.ctx.Err()
 			}
 			t := ts[(i+r)%len(ts)]
+			if prepare != nil {
+				if err := prepare(t); err != nil {
+					return t.explain(err)
+				}
+			}
 			turn := func() error { return measure(t) }
 			if t.name == andon {
 				turn = func() error { return b.profiled(profile, func() error { return measure(t) }, t.child) }

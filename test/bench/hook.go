@@ -56,7 +56,7 @@ func hookRow(b *bench) (*result, error) {
 	}
 	check := request(hookPath, p.key(), hookBody)
 	p50, p99 := samples{}, samples{}
-	err = b.rounds("hook", pick(b, 9, 3, 3), []*target{gateway, bare}, func(t *target) error {
+	err = b.rounds("hook", pick(b, 9, 3, 3), []*target{gateway, bare}, nil, func(t *target) error {
 		took, err := timeChecks(t.addr, check, pick(b, 500, 300, 300))
 		p50.add(t.name, float64(median(took)))
 		p99.add(t.name, float64(quantile(took, 0.99)))

@@ -56,7 +56,7 @@ func pacedRow(b *bench) (*result, error) {
 	}
 	const lasting = agentEvents * pacedPause * time.Millisecond
 	first, delay, cost := samples{}, samples{}, samples{}
-	err = b.rounds("agent-paced", pick(b, 5, 2, 1), ts, func(t *target) error {
+	err = b.rounds("agent-paced", pick(b, 5, 2, 1), ts, nil, func(t *target) error {
 		paces, before := make([]pace, pacedStreams), t.spent()
 		err := together(senders[t], func(i int, s *sender) error {
 			time.Sleep(lasting * time.Duration(i) / pacedStreams)

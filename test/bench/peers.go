@@ -28,7 +28,7 @@ const (
 )
 
 // peersRow measures Andon beside other LLM gateways. It has no target, and a section of its own.
-var peersRow = row{name: "peers", run: measurePeers, full: 90, quick: 65}
+var peersRow = row{name: "peers", run: measurePeers, full: 120, quick: 80}
 
 // installPeers installs the LLM gateways, unless they are installed at the pinned versions. No code
 // of their packages runs meanwhile.

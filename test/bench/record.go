@@ -1,12 +1,6 @@
 package main
 
-import (
-	"errors"
-	"io"
-	"net/http"
-	"strconv"
-	"strings"
-)
+import "errors"
 
 // recordRow compares the agent traffic that Andon serves with and without recording transcripts.
 func recordRow(b *bench) (*result, error) {
@@ -47,26 +41,12 @@ func recordRow(b *bench) (*result, error) {
 
 // countDrops returns how many records a gateway has dropped. It fails if the gateway has recorded nothing.
 func countDrops(t *target) (dropped float64, err error) {
-	resp, err := http.Get("http://" + t.admin + "/metrics")
+	metrics, err := fetchMetrics(t)
 	if err != nil {
 		return 0, err
 	}
-	defer resp.Body.Close()
-	metrics, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return 0, err
-	}
-	sum := func(name string) (total float64) {
-		for line := range strings.Lines(string(metrics)) {
-			if strings.HasPrefix(line, name) {
-				value, _ := strconv.ParseFloat(strings.Fields(line)[1], 64) // The gateway writes only numbers there.
-				total += value
-			}
-		}
-		return total
-	}
-	if sum("andon_transcript_bytes") == 0 {
+	if sumMetric(metrics, "andon_transcript_bytes", "") == 0 {
 		return 0, errors.New("the gateway has recorded no transcripts")
 	}
-	return sum("andon_transcript_dropped_total"), nil
+	return sumMetric(metrics, "andon_transcript_dropped_total", ""), nil
 }

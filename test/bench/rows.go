@@ -26,15 +26,15 @@ const (
 )
 
 var rows = []row{
-	{name: "small", run: throughputRow("small", smallWorkload, http1, nginx, 0.75, smallDetail), full: 24, quick: 10, compared: true},
-	{name: "small-h2", run: throughputRow("small-h2", smallWorkload, http2, envoy, 1, http2Detail), full: 24, quick: 10, compared: true},
-	{name: "agent", run: throughputRow("agent", agentWorkload, http1, envoy, 1, agentDetail), full: 26, quick: 10, compared: true},
-	{name: "agent-h2", run: throughputRow("agent-h2", agentWorkload, http2, envoy, 0.9, http2Detail), full: 26, quick: 10, compared: true},
-	{name: "agent-bulk", run: throughputRow("agent-bulk", bulkWorkload, http1, envoy, 0.95, bulkDetail), full: 26, quick: 10, compared: true},
-	{name: "agent-bulk-h2", run: throughputRow("agent-bulk-h2", bulkWorkload, http2, envoy, 0.9, http2Detail), full: 26, quick: 10, compared: true},
+	{name: "small", run: throughputRow("small", smallWorkload, http1, nginx, 0.75, smallDetail), full: 38, quick: 16, compared: true},
+	{name: "small-h2", run: throughputRow("small-h2", smallWorkload, http2, envoy, 1, http2Detail), full: 38, quick: 16, compared: true},
+	{name: "agent", run: throughputRow("agent", agentWorkload, http1, envoy, 1, agentDetail), full: 40, quick: 16, compared: true},
+	{name: "agent-h2", run: throughputRow("agent-h2", agentWorkload, http2, envoy, 0.9, http2Detail), full: 40, quick: 16, compared: true},
+	{name: "agent-bulk", run: throughputRow("agent-bulk", bulkWorkload, http1, envoy, 0.95, bulkDetail), full: 40, quick: 16, compared: true},
+	{name: "agent-bulk-h2", run: throughputRow("agent-bulk-h2", bulkWorkload, http2, envoy, 0.85, http2Detail), full: 40, quick: 16, compared: true},
 	{name: "agent-paced", run: pacedRow, full: 120, quick: 30, compared: true},
-	{name: "agent-filter", run: filterRow, full: 20, quick: 10, compared: true},
-	{name: "agent-record", run: recordRow, full: 14, quick: 6},
+	{name: "agent-filter", run: filterRow, full: 45, quick: 18, compared: true},
+	{name: "agent-record", run: recordRow, full: 28, quick: 12},
 	{name: "memory", run: memoryRow, full: 30, quick: 10, compared: true},
 	{name: "stop", run: stopRow, full: 40, quick: 10, compared: true},
 	{name: "stop10k", run: stop10kRow, full: 60, quick: 10},

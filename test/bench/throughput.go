@@ -60,24 +60,31 @@ func (b *bench) usualFlooding(profile string, load func(*target) workload, p pro
 
 func sameLoad(w workload) func(*target) workload { return func(*target) workload { return w } }
 
-// rates floods the targets in turns, after a turn that warms them up. It returns their requests per second, and their
+// rates floods the targets in turns, each right after a warm-up. It returns their requests per second, and their
 // nanoseconds of CPU time per request. The latter is taken over all rounds, because the kernel counts in ticks.
 func (b *bench) rates(ts []*target, f flooding) (rate, cost map[string]float64, err error) {
 	senders, rates, requests, spent := map[*target][]*sender{}, samples{}, map[string]int64{}, map[string]time.Duration{}
+	budgets := map[*target][]budget{}
 	for _, t := range ts {
-		if senders[t], err = b.connect(t, f.load(t), f.protocol, callers); err == nil {
-			_, err = flood(senders[t], f.lasting)
+		senders[t], err = b.connect(t, f.load(t), f.protocol, callers)
+		if err == nil {
+			budgets[t], err = b.findLimitingBudgets(t, senders[t])
 		}
 		if err != nil {
 			return nil, nil, t.explain(err)
 		}
 	}
-	err = b.rounds(f.profile, f.rounds, ts, func(t *target) (err error) {
+	prepare := func(t *target) (err error) {
 		if f.reconnect {
-			if senders[t], err = b.connect(t, f.load(t), f.protocol, callers); err != nil {
+			senders[t], err = b.connect(t, f.load(t), f.protocol, callers)
+			if err != nil {
 				return err
 			}
 		}
+		_, err = warmUp(senders[t], budgets[t])
+		return err
+	}
+	err = b.rounds(f.profile, f.rounds, ts, prepare, func(t *target) error {
 		before, began := t.spent(), time.Now()
 		n, err := flood(senders[t], f.lasting)
 		rates.add(t.name, float64(n)/time.Since(began).Seconds())
@@ -95,7 +102,8 @@ func (b *bench) rates(ts []*target, f flooding) (rate, cost map[string]float64, 
 // throughputRow returns the function of a row that floods all proxies with a workload.
 func throughputRow(name string, w func() workload, p protocol, peer string, bound float64, detail string) func(*bench) (*result, error) {
 	return func(b *bench) (*result, error) {
-		f, err := b.contenders("provider")
+		starters := map[string]starter{nginx: b.nginx, envoy: b.envoy}
+		f, err := b.contenders("provider", starters[peer])
 		if err != nil {
 			return nil, err
 		}
