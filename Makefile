@@ -109,7 +109,7 @@ lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, test-race, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
-bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx, HAProxy and Envoy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)
+bench: ## measures Andon next to nginx, HAProxy and Envoy, and rewrites the published tables (see test/bench/README.md); options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 

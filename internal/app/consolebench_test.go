@@ -19,7 +19,7 @@ import (
 	"andon/internal/console/consoletest"
 )
 
-// docs/reference/benchmarks.md has the command for these benchmarks, and their figures.
+// test/bench/README.md has the command for these benchmarks, and their figures.
 
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 

@@ -6,7 +6,7 @@
 //
 // A page is a handler with its route in the feature's file, a template in pages/, and a line in
 // consoletest/pages.go. By that list, tests open it in Chromium with axe-core, with hostile text and
-// at the width of a phone, and a benchmark measures it (docs/reference/benchmarks.md). To save a picture
+// at the width of a phone, and a benchmark measures it (test/bench/README.md). To save a picture
 // of each page and state in shots/, run "make screenshots PAGES=1". routes.go only joins the features.
 //
 // # Add a button

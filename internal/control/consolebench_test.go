@@ -26,7 +26,7 @@ import (
 	"andon/order"
 )
 
-// docs/reference/benchmarks.md has the command for these benchmarks, and their figures.
+// test/bench/README.md has the command for these benchmarks, and their figures.
 
 // withConsole serves the console, too, and logs little.
 func withConsole(c *core.Config) {

@@ -54,7 +54,7 @@ func blockRow(b *bench) (*result, error) {
 	}
 	b.blockTime = median(last)
 	r := &result{detail: "From the command that blocks a user until a client at each gateway has read its first refusal."}
-	r.add(figure{what: "a block on 8 gateways, p50", unit: nanoseconds, of: map[string]float64{andon: float64(b.blockTime)}})
+	r.add(figure{what: blockDelay, unit: nanoseconds, of: map[string]float64{andon: float64(b.blockTime)}})
 	return r, nil
 }
 

@@ -68,8 +68,8 @@ func hookRow(b *bench) (*result, error) {
 	r := &result{detail: fmt.Sprintf("One caller sends Claude Code's check of a tool call to an idle gateway, over an open connection. "+
 		"A handler of Go's `net/http` that only answers `{}` takes %s at p50 and %s at p99, and Andon may add %s to that.",
 		nanoseconds(median(p50[direct])), nanoseconds(median(p99[direct])), span(maxAddedDelay))}
-	r.add(figure{what: "time that a check adds, p50", unit: nanoseconds, of: p50.added().medians()})
-	r.add(figure{what: "time that a check adds, p99", unit: nanoseconds, of: p99.added().medians(), most: float64(maxAddedDelay)})
+	r.add(figure{what: hookMedian, unit: nanoseconds, of: p50.added().medians()})
+	r.add(figure{what: hookTail, unit: nanoseconds, of: p99.added().medians(), most: float64(maxAddedDelay)})
 	return r, nil
 }
 

@@ -213,8 +213,8 @@ func listRow(b *bench) (*result, error) {
 	each := (float64(loaded.Heap) - float64(idle.Heap)) / float64(n)
 	r := &result{detail: "One caller sends small requests while a blocked list of " + words.Number(int64(n)) + " users is replaced."}
 	const quiet = "the latency before"
-	r.add(figure{what: "latency meanwhile, p99", unit: nanoseconds, of: beside(quantile(fetching, 0.99), quiet, quantile(before, 0.99)), peer: quiet, bound: 1.5})
-	r.add(figure{what: "from upload to enforcement", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
-	r.add(figure{what: "memory per user", unit: size, of: map[string]float64{andon: each}})
+	r.add(figure{what: listLatency, unit: nanoseconds, of: beside(quantile(fetching, 0.99), quiet, quantile(before, 0.99)), peer: quiet, bound: 1.5})
+	r.add(figure{what: listDelay, unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
+	r.add(figure{what: listMemory, unit: size, of: map[string]float64{andon: each}})
 	return r, nil
 }

@@ -1,12 +1,13 @@
-// Command bench measures Andon against its performance targets and writes docs/reference/benchmarks.md.
+// Command bench measures Andon against its performance targets and rewrites the measured tables of
+// docs/reference/benchmarks.md, the README and test/bench/README.md.
 // Every target is a ratio to a figure of the same run, and all requests use TLS on both sides of the proxy.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
-// every process that it started, however it ends. After compiling, it takes eight minutes on two
-// cores, or three with -quick.
+// every process that it started, however it ends. After compiling, it takes about ten minutes on two
+// cores, or four with -quick.
 //
-// With -against, it compares this build with that of an earlier commit. That takes eight minutes
-// and does not change docs/reference/benchmarks.md.
+// With -against, it compares this build with that of an earlier commit. That takes at least eight
+// minutes, and changes no page.
 //
 // Proxies, gateways, control plane and provider run as separate processes. The load generator
 // runs in this process and shares the machine's cores with them, so compare the numbers with
@@ -72,8 +73,8 @@ func main() {
 	}
 	var o options
 	flag.StringVar(&o.only, "only", "", "rows to measure, by name, separated by commas: "+names(rows))
-	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: three minutes instead of eight")
-	flag.StringVar(&o.out, "o", "", "file for the result, besides stdout (default: "+manual+" if every row is measured in full)")
+	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: about four minutes instead of ten")
+	flag.StringVar(&o.out, "o", "", "file for the result, besides stdout; without it, a full run rewrites the tables of "+manualPage)
 	flag.StringVar(&o.profile, "cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
 	flag.StringVar(&o.against, "against", "", "compare with the build of this commit; the default rows are "+names(comparedRows()))
 	flag.BoolVar(&o.peers, "peers", false, "also install LiteLLM and Portkey into "+peersFolder+" and measure them, as the row "+peersRow.name)
@@ -117,9 +118,6 @@ func run(o options) error {
 		return failed
 	}
 	fmt.Println(report)
-	if o.out == "" && o.only == "" && o.against == "" && o.profile == "" && !o.quick && len(b.notRun) == 0 {
-		o.out = manual
-	}
 	if o.out != "" {
 		if err := writeReport(o.out, report); err != nil {
 			return fmt.Errorf("write result: %w", err)
@@ -179,7 +177,17 @@ func (b *bench) measure(chosen []row) (string, error) {
 			failed = append(failed, fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
-	return b.report(outcomes, time.Since(began)), errors.Join(failed...)
+	took := time.Since(began)
+	report := b.report(outcomes, took) // This comes first, because rewritten pages would count as changes to the commit.
+	if b.shouldPublish() {
+		failed = append(failed, writeSections(".", buildSections(outcomes, b.machine(took))))
+	}
+	return report, errors.Join(failed...)
+}
+
+// shouldPublish reports whether the run was complete and undisturbed, and has no other file for its results.
+func (b *bench) shouldPublish() bool {
+	return b.out == "" && b.only == "" && b.profile == "" && !b.quick && len(b.notRun) == 0
 }
 
 // timeLeft estimates how long the rows from the given one on take: as planned, corrected by how the

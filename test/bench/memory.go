@@ -37,7 +37,7 @@ func memoryRow(b *bench) (*result, error) {
 		b.tick()
 	}
 	r.detail = fmt.Sprintf("The growth of resident memory with %s streams, without the kernel's socket buffers.", words.Number(int64(n))) + r.detail
-	r.add(figure{what: "memory per open stream", unit: size, of: each, peer: envoy, bound: 0.75})
+	r.add(figure{what: streamMemory, unit: size, of: each, peer: envoy, bound: 0.75})
 	return r, nil
 }
 

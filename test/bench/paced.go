@@ -80,11 +80,11 @@ func pacedRow(b *bench) (*result, error) {
 	r := &result{detail: fmt.Sprintf("%d such requests at once, with an event every %d ms. Without a proxy, the first event takes %s.",
 		pacedStreams, pacedPause, nanoseconds(median(first[direct])))}
 	if b.against == "" {
-		r.add(figure{what: "added time to the first event, p50", unit: nanoseconds, of: first.added().medians(), peer: envoy, bound: 1.3})
+		r.add(figure{what: firstEvent, unit: nanoseconds, of: first.added().medians(), peer: envoy, bound: 1.3})
 	} else {
 		r.add(figure{what: "time to the first event, p50", unit: nanoseconds, of: first.medians()})
 	}
-	r.add(figure{what: "CPU per request", unit: nanoseconds, of: cost.medians(), peer: envoy, bound: 0.95})
-	r.add(figure{what: "delay of an event, p99", unit: nanoseconds, of: delay.medians()})
+	r.add(figure{what: requestCPU, unit: nanoseconds, of: cost.medians(), peer: envoy, bound: 0.95})
+	r.add(figure{what: eventDelay, unit: nanoseconds, of: delay.medians()})
 	return r, nil
 }

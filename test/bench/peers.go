@@ -106,7 +106,8 @@ func measurePeers(b *bench) (*result, error) {
 		return nil, err
 	}
 	settings, err := peerSettings()
-	return &result{detail: figures + "\n" + strings.TrimSpace(settings+" "+where)}, err
+	setup := fmt.Sprintf("Measured on %s at commit %s, %s.", describeProcessor(), commit(), time.Now().UTC().Format(time.DateOnly))
+	return &result{detail: figures + "\n" + strings.TrimSpace(setup+" "+settings+" "+where)}, err
 }
 
 // peerSettings describes the installed versions and how they run.
@@ -167,16 +168,16 @@ func peersRole(cfg jsontext.Value) (any, func(), error) {
 // peerFigures returns the table of the rows small and agent, with rounds that are long enough for slow gateways.
 func (b *bench) peerFigures(f *field) (string, error) {
 	names := []string{andon, litellm, portkey}
-	lines := [][]string{append([]string{"Row", "Measure"}, names...)}
+	lines := [][]string{append([]string{"Workload", "Measure"}, names...)}
 	for _, row := range []struct {
 		name string
 		load workload
-	}{{"`small`", smallLoad}, {"`agent`", agentWorkload()}} {
+	}{{smallLabel, smallLoad}, {agentLabel, agentWorkload()}} {
 		rate, cost, err := b.rates(f.proxies, flooding{load: sameLoad(row.load), rounds: pick(b, 3, 1, 0), lasting: 1500 * time.Millisecond, reconnect: true})
 		if err != nil {
 			return "", err
 		}
-		for _, f := range []figure{{what: "requests per second", unit: digits, of: rate}, {what: "CPU per request", unit: nanoseconds, of: cost}} {
+		for _, f := range []figure{{what: requestRate, unit: digits, of: rate}, {what: requestCPU, unit: milliseconds, of: cost}} {
 			lines = append(lines, append([]string{row.name, f.what}, f.cells(names)...))
 		}
 	}

@@ -32,10 +32,10 @@ func recordRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	r := &result{detail: "As `agent`, with transcripts recorded."}
-	throughput := figure{what: "requests per second", unit: digits, more: true, of: beside(rate[andon], unrecorded, rate[unrecorded]), peer: unrecorded, bound: 0.85}
+	throughput := figure{what: requestRate, unit: digits, more: true, of: beside(rate[andon], unrecorded, rate[unrecorded]), peer: unrecorded, bound: 0.85}
 	throughput.require(dropped == 0, "%.0f records were dropped", dropped)
 	r.add(throughput)
-	r.add(figure{what: "CPU per request", unit: nanoseconds, of: map[string]float64{andon: cost[andon]}})
+	r.add(figure{what: requestCPU, unit: nanoseconds, of: map[string]float64{andon: cost[andon]}})
 	return r, nil
 }
 

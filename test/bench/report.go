@@ -14,21 +14,10 @@ import (
 	"andon/test/programs"
 )
 
-// manual is the page that a full run writes.
-const manual = "docs/reference/benchmarks.md"
-
-// measuredElsewhere begins the part of the page that has figures of Go benchmarks. A run keeps it,
-// and all that follows.
-const measuredElsewhere = "\n## The console\n"
-
-// writeReport writes a report to a file, and keeps the file's hand-written sections.
+// writeReport writes a report to a file, and creates its folder if necessary.
 func writeReport(file, report string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
-	}
-	old, _ := os.ReadFile(file) // a new file has nothing to keep
-	if _, kept, ok := strings.Cut(string(old), measuredElsewhere); ok {
-		report = strings.TrimRight(report, "\n") + "\n" + measuredElsewhere + kept
 	}
 	return os.WriteFile(file, []byte(report), 0o644)
 }
@@ -66,10 +55,10 @@ func (b *bench) oneLine(err error) string {
 	return strings.NewReplacer(b.dir, "…", "|", "/").Replace(line)
 }
 
-// report returns the generated part of the manual's page. Each number is in it once.
+// report returns all results of a run, as it prints them. Each number is in it once.
 func (b *bench) report(outcomes []outcome, took time.Duration) string {
 	results := [][]string{slices.Concat([]string{"Row", "Measure"}, columns, []string{"Ratio", "Target", "Verdict"})}
-	var details, peers string
+	var peers string
 	for _, o := range outcomes {
 		name := "`" + o.row + "`"
 		switch {
@@ -78,30 +67,12 @@ func (b *bench) report(outcomes []outcome, took time.Duration) string {
 		case o.row == peersRow.name:
 			peers = "\n## LLM gateways\n\n" + o.detail + "\n"
 		default:
-			details += fmt.Sprintf("- %s: %s\n", name, o.detail)
 			for _, f := range o.figures {
 				results = append(results, slices.Concat([]string{name, f.what}, f.cells(columns), f.summary()))
 			}
 		}
 	}
-	return introduction + table(results) + "\n## Method\n\n" + method + "\n" + details + "\n" + b.machine(took) + peers + "\n## Running the benchmarks\n\n" + table(commands)
-}
-
-const introduction = "# Benchmarks\n\n" +
-	"Each target compares Andon with a figure of the same run, because absolute figures mostly measure the machine. On a shared machine, a ratio can differ by 25% between runs.\n\n"
-
-const method = `Each proxy uses TLS 1.3 on both sides, and HTTP/1.1 to a mock provider. All processes share the cores with the load generator, and connect over loopback. The proxies take turns in short rounds, and a figure is the median.
-
-Andon runs with its default settings and detectors, identifies callers by API key, and has 100 corrections that do not apply to the load. The other proxies only forward requests, with a worker for each core. None writes an access log.
-`
-
-var commands = [][]string{
-	{"Command", "Purpose"},
-	{"`make bench`", "Measures every row in about 8 minutes, and rewrites this page up to \"The console\""},
-	{"`make bench QUICK=1 ONLY=small,stop`", "Runs fewer rounds of some rows"},
-	{"`make bench PROFILE=DIR`", "Also writes CPU profiles of Andon"},
-	{"`make bench PEERS=1`", "Also installs and measures LiteLLM and Portkey"},
-	{"`make bench AGAINST=COMMIT`", "Runs that commit and this one in turns, and tests each difference for significance"},
+	return table(results) + "\n" + describeRows(outcomes) + "\n" + b.machine(took) + peers
 }
 
 // machine returns a table of the machine, the software and the run.
@@ -116,11 +87,15 @@ func (b *bench) machine(took time.Duration) string {
 	}
 	return table([][]string{
 		{"Setup", ""},
-		{"Hardware", fmt.Sprintf("%s, cores: %d, memory: %s", first("/proc/cpuinfo", "model name"), runtime.NumCPU(), memory)},
+		{"Hardware", describeProcessor() + ", memory: " + memory},
 		{"Software", fmt.Sprintf("%s, %s %s/%s, %s, %s, Envoy %s", kernel(), runtime.Version(), runtime.GOOS, runtime.GOARCH,
 			version("nginx", "-v"), version("haproxy", "-v"), programs.EnvoyVersion)},
 		{"Run", run},
 	})
+}
+
+func describeProcessor() string {
+	return fmt.Sprintf("%d cores of %s", runtime.NumCPU(), first("/proc/cpuinfo", "model name"))
 }
 
 // load returns the load average of the last minute, or "" if it is unknown.

@@ -4,8 +4,6 @@ package main
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -43,24 +41,6 @@ func TestReportHasEachNumberOnce(t *testing.T) {
 		if n := strings.Count(got, want); n != 1 {
 			t.Errorf("%d times %q in\n%s", n, want, got)
 		}
-	}
-}
-
-func TestHandWrittenSectionsAreKept(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", manual))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, kept, ok := strings.Cut(string(page), measuredElsewhere)
-	if !ok {
-		t.Fatalf("%s has no heading %q, so a run would overwrite all of it", manual, measuredElsewhere)
-	}
-	file := filepath.Join(t.TempDir(), "page.md")
-	if err := errors.Join(os.WriteFile(file, page, 0o600), writeReport(file, "first\n"), writeReport(file, "second\n\n")); err != nil {
-		t.Fatal(err)
-	}
-	if got, _ := os.ReadFile(file); string(got) != "second\n"+measuredElsewhere+kept {
-		t.Errorf("the page is now %.100q", got)
 	}
 }
 

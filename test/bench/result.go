@@ -22,6 +22,9 @@ func nanoseconds(v float64) string {
 	return digits(v) + " ns"
 }
 
+// milliseconds formats a time in nanoseconds as milliseconds, so that the cells of a table are easy to compare.
+func milliseconds(v float64) string { return digits(v/1e6) + " ms" }
+
 func span(d time.Duration) string { return nanoseconds(float64(d)) }
 
 // size formats a number of bytes; 1 KB is 1,000 bytes.

@@ -120,9 +120,9 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	if gateways > 1 {
 		r.detail = fmt.Sprintf("The same on %d gateways or HAProxy processes, with an event every %s.", gateways, interval)
 	}
-	r.add(figure{what: words.Number(int64(n)) + " streams ended, p99", unit: nanoseconds, of: read, peer: haproxy, bound: bound}).
+	r.add(figure{what: words.Number(int64(n)) + streamsEnded, unit: nanoseconds, of: read, peer: haproxy, bound: bound}).
 		require(own.untyped == 0, "%d streams had no typed end", own.untyped)
-	r.add(figure{what: "all closed at the provider", unit: nanoseconds, of: closed})
+	r.add(figure{what: providerClosed, unit: nanoseconds, of: closed})
 	return r, nil
 }
 

@@ -112,8 +112,8 @@ func throughputRow(name string, w func() workload, p protocol, peer string, boun
 			return nil, err
 		}
 		r := &result{detail: detail}
-		r.add(figure{what: "requests per second", unit: digits, more: true, of: rate, peer: peer, bound: bound})
-		r.add(figure{what: "CPU per request", unit: nanoseconds, of: cost})
+		r.add(figure{what: requestRate, unit: digits, more: true, of: rate, peer: peer, bound: bound})
+		r.add(figure{what: requestCPU, unit: nanoseconds, of: cost})
 		return r, nil
 	}
 }
@@ -165,8 +165,8 @@ func filterRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	r := &result{detail: "As `agent`, with a filter of 100 phrases and 3 regular expressions on prompts."}
-	r.add(figure{what: "CPU per request", unit: nanoseconds, of: beside(cost[andon], unfiltered, cost[unfiltered]), peer: unfiltered, bound: 1.25})
-	r.add(figure{what: "CPU per request if every message is new", unit: nanoseconds, of: beside(cost[unseen], unfiltered, cost[unfiltered]), peer: unfiltered, bound: 2})
+	r.add(figure{what: requestCPU, unit: nanoseconds, of: beside(cost[andon], unfiltered, cost[unfiltered]), peer: unfiltered, bound: 1.25})
+	r.add(figure{what: unseenCPU, unit: nanoseconds, of: beside(cost[unseen], unfiltered, cost[unfiltered]), peer: unfiltered, bound: 2})
 	return r, nil
 }
 

@@ -37,7 +37,7 @@ func triggerRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	r := &result{detail: fmt.Sprintf("An API key matches a filter on two gateways, and a trigger blocks it. At the median, the deciding signal waits %s at its gateway.", span(median(took[0])))}
-	r.add(figure{what: "from a signal to enforcement, slowest", unit: nanoseconds, of: beside(worst(took[4]), "`block`", b.blockTime),
+	r.add(figure{what: triggerDelay, unit: nanoseconds, of: beside(worst(took[4]), "`block`", b.blockTime),
 		most: float64(100 * time.Millisecond), peer: "`block`", bound: 8})
 	return r, nil
 }
