@@ -95,16 +95,16 @@ func (s *State) CatchUp(ctx context.Context, log ledger.Log) error {
 }
 
 func (s *State) foldUntil(ctx context.Context, log ledger.Log, size uint64) error {
-	return s.foldEach(ctx, log, size, func() error { return nil })
+	return s.foldEach(ctx, log, size, func(ledger.Entry) error { return nil })
 }
 
 // foldEach folds up to a size, and calls afterFold after each entry.
-func (s *State) foldEach(ctx context.Context, log ledger.Log, size uint64, afterFold func() error) error {
+func (s *State) foldEach(ctx context.Context, log ledger.Log, size uint64, afterFold func(ledger.Entry) error) error {
 	err := readAhead(ctx, log, s.Size, size, func(e decodedEntry) error {
 		if _, err := s.foldDecoded(e); err != nil {
 			return fmt.Errorf("cannot read audit log entry %d (%s): %w", e.Seq, e.Type, err)
 		}
-		return afterFold()
+		return afterFold(e.Entry)
 	})
 	if err == nil && s.Size < size {
 		return fmt.Errorf("the audit log has %d entries, but %d were expected", s.Size, size)

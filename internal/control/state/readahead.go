@@ -6,8 +6,11 @@ import (
 	"andon/ledger"
 )
 
-// readAheadBatch is how many entries readAhead hands over at once.
-const readAheadBatch = 128
+// readAhead hands over a batch as soon as it reaches one of these limits.
+const (
+	readAheadBatch = 128       // entries
+	readAheadBytes = 256 << 10 // of their bodies
+)
 
 // decodedEntry is an entry whose body may have been decoded in advance.
 type decodedEntry struct {
@@ -56,13 +59,16 @@ func readAhead(ctx context.Context, log ledger.Log, from, to uint64, fold func(d
 // sendBatches sends all entries that it can read, also those before an error.
 func sendBatches(ctx context.Context, log ledger.Log, from, to uint64, batches chan<- []decodedEntry) error {
 	batch := make([]decodedEntry, 0, readAheadBatch)
+	batchBytes := 0
 	err := log.Read(ctx, from, to, func(e ledger.Entry) error {
 		batch = append(batch, decodeEntry(e))
-		if len(batch) < readAheadBatch {
+		batchBytes += len(e.Body)
+		if len(batch) < readAheadBatch && batchBytes < readAheadBytes {
 			return nil
 		}
 		batches <- batch
 		batch = make([]decodedEntry, 0, readAheadBatch)
+		batchBytes = 0
 		return ctx.Err()
 	})
 	batches <- batch

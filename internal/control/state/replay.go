@@ -37,8 +37,11 @@ type write struct {
 	done  chan error
 }
 
-// intervalsPerBatch bounds the memory of a long replay, which saves after this many intervals.
-const intervalsPerBatch = 5
+// A long replay bounds its memory by saving as soon as the entries since its last save reach one of these limits.
+const (
+	intervalsPerBatch = 5
+	bytesPerBatch     = 4 << 20 // of their bodies
+)
 
 var errUnsaved = errors.New("the file cannot be written")
 
@@ -109,12 +112,17 @@ func (r *replay) advance(ctx context.Context, size uint64) error {
 	if err := r.checkRoom(); err != nil {
 		return err
 	}
-	batch := intervalsPerBatch * r.cache.Interval
-	first := r.state.Size
-	err := r.state.foldEach(ctx, r.log, size, func() error {
-		if r.state.Size < size && (r.state.Size-first)%batch != 0 {
+	var batchEntries uint64
+	var batchBytes int
+	err := r.state.foldEach(ctx, r.log, size, func(e ledger.Entry) error {
+		batchEntries++
+		batchBytes += len(e.Body)
+		isFull := batchEntries >= intervalsPerBatch*r.cache.Interval || batchBytes >= bytesPerBatch
+		if !isFull && r.state.Size < size {
 			return nil
 		}
+		batchEntries = 0
+		batchBytes = 0
 		return r.beginSave(ctx)
 	})
 	writeErr := r.finishSave()

@@ -2,9 +2,12 @@ package state
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
+	"andon/internal/control/entry"
 	"andon/ledger"
 )
 
@@ -58,4 +61,68 @@ func TestReplay_FailedWriteLosesNothing(t *testing.T) {
 	}
 	check(t, r.state.foldUntil(t.Context(), log, log.Size()))
 	expectReplayOf(t, log, r.state)
+}
+
+const longReasonBytes = 64 << 10
+
+// newLongReasonLog is newBlockLog with a long reason for each lift.
+func newLongReasonLog(blocks uint64) *fakeLog {
+	log := newBlockLog("acme", 4*blocks)
+	shortEntryAt := log.entryAt
+	reason := strings.Repeat("a", longReasonBytes)
+	log.entryAt = func(seq uint64) ledger.Entry {
+		e := shortEntryAt(seq)
+		if e.Type == entry.TypeLifted {
+			e.Body = fmt.Appendf(nil, `{"id":"c-%d","reason":"%s"}`, seq/4+1, reason)
+		}
+		return e
+	}
+	return log
+}
+
+func TestReplay_KeepsLittleHistoryInMemory(t *testing.T) {
+	t.Parallel()
+	log := newLongReasonLog(200) // 13 MB, in fewer entries than one interval
+	c := &cache{CacheOptions: newOptions(t, 1000)}
+	c.log.Store(new(ledger.Log(log)))
+	r := c.newReplay(c.Path)
+	defer r.close()
+	// Asking for a missing entry interrupts the replay before its final save.
+	err := r.advance(t.Context(), log.Size()+1)
+	if err == nil || r.state.Size != log.Size() {
+		t.Fatalf("%d of %d entries were folded, and the error is %v", r.state.Size, log.Size(), err)
+	}
+
+	inMemory, err := r.state.pager.Save(r.state.Size)
+	check(t, err)
+	held := len(inMemory.Snapshot)
+	for _, row := range inMemory.Rows {
+		held += len(row)
+	}
+	if held < longReasonBytes || held > 5<<20 {
+		t.Errorf("the replay holds %d bytes, want at least the last reason and at most 5 MiB", held)
+	}
+	expectReplayOf(t, log, openState(t, log, c.CacheOptions))
+}
+
+func TestReadAhead_LargeEntriesMakeShortBatches(t *testing.T) {
+	t.Parallel()
+	log := newLongReasonLog(40)
+	batches := make(chan []decodedEntry, log.Size()+1)
+	check(t, sendBatches(t.Context(), log, 0, log.Size(), batches))
+	close(batches)
+	var sent uint64
+	for batch := range batches {
+		held := 0
+		for _, e := range batch {
+			held += len(e.Body)
+			sent++
+		}
+		if held > 512<<10 {
+			t.Errorf("a batch has %d bytes, want at most 512 KiB", held)
+		}
+	}
+	if sent != log.Size() {
+		t.Errorf("%d of %d entries were sent", sent, log.Size())
+	}
 }
