@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/goccy/go-yaml"
+
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/control/entry"
@@ -29,7 +31,8 @@ var (
 
 // BenchmarkHistory measures a real process with a long history. One kind of history has 1,000 timed blocks a day,
 // which have all ended. The other has finished approval requests, notices, evidence snapshots, restorations and
-// postmortems. The first start has to read every entry. Run it with -benchtime 1x.
+// postmortems. The first start has to read every entry, and the benchmark fails if that takes more memory than the
+// Helm chart requests. Run it with -benchtime 1x.
 func BenchmarkHistory(b *testing.B) {
 	for size := range strings.SplitSeq(*endedBlocks, ",") {
 		b.Run(size, func(b *testing.B) {
@@ -62,6 +65,33 @@ func checkGrowth(b *testing.B, name string, ratio float64) {
 	}
 }
 
+// checkFirstPeak reports the peak memory of the first start, and fails if it exceeds the Helm chart's request.
+func checkFirstPeak(b *testing.B, peakMB, requestMB float64) {
+	b.ReportMetric(peakMB, "first-peak-MB")
+	b.ReportMetric(peakMB/requestMB, "first-peak/request")
+	if peakMB > requestMB {
+		b.Errorf("the first start peaked at %.0f MB, but the Helm chart requests only %.0f MB", peakMB, requestMB)
+	}
+}
+
+// readMemoryRequest returns the memory that the Helm chart requests for a control plane, in MB.
+func (c *crashes) readMemoryRequest() float64 {
+	text, err := os.ReadFile("../../packaging/helm/andon/values.yaml")
+	c.require(err)
+	var values struct {
+		Control struct {
+			Resources struct{ Requests struct{ Memory string } }
+		}
+	}
+	c.require(yaml.Unmarshal(text, &values))
+	request := values.Control.Resources.Requests.Memory
+	var mib int
+	if _, err := fmt.Sscanf(request, "%dMi", &mib); err != nil {
+		c.Fatalf("the Helm chart's memory request is %q, want a number of Mi: %v", request, err)
+	}
+	return float64(mib<<20) / 1e6
+}
+
 // measureHistory runs the program on a ledger that write fills with a number of corrections, which end in lastState.
 func measureHistory(b *testing.B, size, lastState string, write func(c *crashes, corrections int) (entries uint64)) historyCost {
 	c := &crashes{TB: b, dir: b.TempDir(), blocked: map[string]string{}}
@@ -69,7 +99,7 @@ func measureHistory(b *testing.B, size, lastState string, write func(c *crashes,
 	c.require(err)
 	b.ReportMetric(float64(write(c, corrections)), "entries")
 	b.ReportMetric(c.timeStart().Seconds(), "first-start-s")
-	b.ReportMetric(c.readMemory("VmHWM"), "first-peak-MB")
+	checkFirstPeak(b, c.readMemory("VmHWM"), c.readMemoryRequest())
 	var starts, startCPU, commands, scrapes []time.Duration
 	for range 5 {
 		c.stop()

@@ -18,10 +18,13 @@ import (
 )
 
 const (
-	limitedGrowth = 32 << 20  // bytes by which the heap may grow between collections after Limit
-	relaxedGrowth = 128 << 20 // the same during Relax
+	limitedGrowth = 32 << 20 // bytes by which the heap may grow between collections after Limit
 
-	leastPercent, usualPercent, mostPercent = 35, 100, 800 // the bounds of that growth, relative to the live size
+	// relaxedHeap is the size in bytes that the heap may reach during Relax, including its live part. Together with
+	// the program's code, it must fit into the control plane's memory request in the Helm chart.
+	relaxedHeap = 80 << 20
+
+	leastPercent, usualPercent, mostPercent = 35, 100, 800 // the bounds of the heap's growth, relative to the live size
 )
 
 var (
@@ -55,8 +58,8 @@ func percentFor(live uint64) int {
 	if isLimited.Load() {
 		percent = min(max(toPercent(limitedGrowth), leastPercent), usualPercent)
 	}
-	if relaxing.Load() > 0 {
-		percent = max(percent, toPercent(relaxedGrowth))
+	if relaxing.Load() > 0 && live < relaxedHeap {
+		percent = max(percent, toPercent(relaxedHeap-live))
 	}
 	return percent
 }

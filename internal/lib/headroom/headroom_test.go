@@ -24,9 +24,22 @@ func TestLimit_FollowsTheLiveSize(t *testing.T) {
 	large := make([]byte, 200<<20)
 	await(leastPercent)
 	end := Relax()
-	await(60) // 128 MB of 200 MB
 	runtime.KeepAlive(large)
 	await(mostPercent)
 	end()
 	await(usualPercent)
+}
+
+func TestRelax_BoundsTheWholeHeap(t *testing.T) {
+	const boundMiB = 80 // Run BenchmarkHistory in cmd/andon before you raise this.
+	for liveMiB := uint64(1); liveMiB <= 300; liveMiB++ {
+		usual := percentFor(liveMiB << 20)
+		relaxing.Add(1)
+		relaxed := percentFor(liveMiB << 20)
+		relaxing.Add(-1)
+		heapMiB := liveMiB * uint64(100+relaxed) / 100
+		if relaxed != usual && heapMiB > boundMiB {
+			t.Fatalf("with %d MiB live, Relax lets the heap reach %d MiB, want at most %d", liveMiB, heapMiB, boundMiB)
+		}
+	}
 }
