@@ -25,6 +25,13 @@ func (t *Trouble) Refuse(categories ...string) {
 	}
 }
 
+// HasString reports whether data contains a JSON string, which is given with its quotes. A search stops wherever its
+// first byte occurs, and JSON is full of quotes. So it first looks for the end of the string alone.
+func HasString(data []byte, quoted string) bool {
+	end := quoted[len(quoted)-len(`ab"`):]
+	return bytes.Contains(data, []byte(end)) && bytes.Contains(data, []byte(quoted))
+}
+
 // Unusual reports whether data has end, the end of a JSON string, at a place where none of the usual
 // values follows. It does not parse, and is fastest if end begins with a rare letter.
 func Unusual(data []byte, end string, usual ...string) bool {

@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"bytes"
 	"slices"
 
 	"andon/correction"
@@ -31,7 +30,7 @@ type toolCall struct {
 
 // MayCall reports whether an event, framing included, may have the name of a tool that the answer
 // calls. It is cheap, and false for nearly all events.
-func MayCall(event []byte) bool { return bytes.Contains(event, []byte(`"name"`)) }
+func MayCall(event []byte) bool { return wire.HasString(event, `"name"`) }
 
 // With returns the calls with those in the pieces of the next event. It returns c itself if
 // there is nothing new.

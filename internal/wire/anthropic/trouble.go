@@ -7,7 +7,7 @@ import (
 
 // Troubled looks for the stop reason refusal, and for an error.
 func (api) Troubled(data []byte) bool {
-	return wire.Unusual(data, `fusal"`) || wire.Unusual(data, `"error"`)
+	return wire.Unusual(data, `fusal"`) || wire.HasString(data, `"error"`)
 }
 
 // Trouble reads a message, an event of one, or an error.
