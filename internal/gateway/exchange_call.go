@@ -55,7 +55,7 @@ type call struct {
 
 	userAgent string // of the client, which decides how a stream is ended
 
-	releasedBody weak.Pointer[[]byte] // see releaseBody; only the call's goroutine uses it
+	releasedBody weak.Pointer[parsedBody] // see releaseBody; only the call's goroutine uses it
 
 	state  atomic.Int32
 	why    atomic.Pointer[reason]

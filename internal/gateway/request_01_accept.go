@@ -96,8 +96,9 @@ func (x *exchange) end() {
 	if s := x.signals.sample; s != nil {
 		s.End()
 	}
-	if body := c.releasedBody.Value(); body != nil {
-		x.body = *body
+	if released := c.releasedBody.Value(); released != nil {
+		x.body = released.body
+		x.env = released.env
 	}
 	x.free()
 }

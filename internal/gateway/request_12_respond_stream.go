@@ -386,10 +386,16 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 	x.rewrite.body, x.head, resp.Header = nil, nil, nil
 }
 
+// parsedBody is the memory of a request's body and of what was read from it.
+type parsedBody struct {
+	body []byte
+	env  wire.Envelope
+}
+
 // releaseBody lets the garbage collector free the request's body. If the stream ends first, a later request reuses
-// the buffer. It must not be reused earlier, because strings of this request may still point into it.
+// the memory. It must not be reused earlier, because strings of this request may still point into it.
 func (x *exchange) releaseBody(c *call) {
-	c.releasedBody = weak.Make(new(x.body))
+	c.releasedBody = weak.Make(&parsedBody{body: x.body, env: x.env})
 	x.body = nil
 	// env refers to the body. Only what the end of the request reads is kept.
 	x.env = wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts, StrictTools: x.env.StrictTools}
