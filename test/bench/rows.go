@@ -20,7 +20,7 @@ type row struct {
 
 const (
 	smallDetail = "32 callers send short chat requests, which get a fixed response."
-	agentDetail = "32 callers send a coding agent's conversation of 148 KB in Anthropic's API, whose last turn is new each time. The response has 300 events, each in its own TLS record."
+	agentDetail = "32 callers send a coding agent's conversation of 148 KB in Anthropic's API, whose last two turns change each time. The response has 300 events, each in its own TLS record."
 	bulkDetail  = "As `agent`, but the events arrive at once in TLS records of 16 KB, as they do from a fast server behind a proxy."
 	http2Detail = "The same over HTTP/2, with 8 callers on each connection."
 )

@@ -60,7 +60,8 @@ var sourceText = sync.OnceValue(func() string {
 // agentLoad returns the conversation of a coding agent in Anthropic's API: a system prompt, tools, and turns in which
 // the agent reads source code. Its response has an event every pause milliseconds.
 //
-// An agent sends its history again with every request, so only the last turn is new. Every earlier text has historyMark.
+// An agent sends its history again with every request, so only the last turn is new. The turn before it changes too,
+// as it does when an agent moves cache_control. Every earlier text has historyMark.
 func agentLoad(pause int, historyMark string) workload {
 	const prose = "Read the code before you change it, and follow the conventions of the project. Say \"done\" only after the tests have passed.\n"
 	quote := func(text string) []byte {
@@ -79,7 +80,7 @@ func agentLoad(pause int, historyMark string) workload {
 	const fileBytes = 2400
 	code := strings.Repeat(sourceText(), 2)
 	for i, mark := 0, historyMark; s.Len() < agentBytes; i++ {
-		if s.Len() > agentBytes-fileBytes-1000 {
+		if s.Len() > agentBytes-2*(fileBytes+700) {
 			mark = requestMark
 		}
 		fmt.Fprintf(&s, `,{"role":"assistant","content":[{"type":"text","text":"Step %[1]s: I will read the next file, because the last one did not explain the delay."},`+
