@@ -285,21 +285,21 @@ func (ss *signalStage) noteTraits(c *call, r *record.Call) {
 	ss.x.g.traits.Add(t, ss.promptBody(c))
 }
 
-// promptBody returns the body of a call if it has a prompt for the store of traits; else nil.
-func (ss *signalStage) promptBody(c *call) []byte {
+// promptBody returns the body of a call if it has a prompt for the store of traits, and otherwise an empty one.
+func (ss *signalStage) promptBody(c *call) trait.Body {
 	x := ss.x
 	if x.probe != nil || !c.req.Generates || x.env.Form || x.rt.Op == wire.OpBatch {
-		return nil
+		return trait.Body{}
 	}
 	if s := x.hook; s != nil && (len(s.check.Prompts) == 0 || s.channel.Precheck) { // After a precheck, the proxy sees the prompt.
-		return nil
+		return trait.Body{}
 	}
-	return x.body
+	return trait.Body{JSON: x.body, Outline: x.env.Outline}
 }
 
 // notePrompt passes the prompt to the store of traits before the call ends, since its body is freed.
 func (ss *signalStage) notePrompt(c *call) {
-	if body := ss.promptBody(c); body != nil {
+	if body := ss.promptBody(c); body.JSON != nil {
 		ss.mu.Lock()
 		flagged := len(ss.matched) > 0
 		ss.mu.Unlock()

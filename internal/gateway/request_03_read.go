@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/clean"
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/sysprompt"
@@ -157,7 +158,7 @@ func (x *exchange) understand() *wire.Problem {
 			x.env.Reset()
 			return tooManyValues(err)
 		}
-		err = x.wr.Read(x.rt, x.body, &x.env)
+		err = x.parseJSON()
 	}
 	if err != nil {
 		var p *wire.Problem
@@ -170,6 +171,19 @@ func (x *exchange) understand() *wire.Problem {
 		x.env.Model = x.rt.Model
 	}
 	return nil
+}
+
+// parsedHistories remembers the parts of conversations that each API key has sent before.
+var parsedHistories = clean.NewCache()
+
+// parseJSON parses a JSON body into x.env, and skips the messages that an agent only repeats.
+func (x *exchange) parseJSON() error {
+	if from := x.call.caller; from != nil && x.rt.Op == wire.OpGenerate {
+		x.env.History = parsedHistories.OpenHistory(clean.Caller{Org: from.Org, Key: from.Key}, &x.rt, len(x.body))
+	}
+	err := x.wr.Read(x.rt, x.body, &x.env)
+	x.env.History = nil
+	return err
 }
 
 // chooseVendor sets the vendor whose reader gets the body. The model's entry decides, because the path may hold an

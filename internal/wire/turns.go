@@ -5,40 +5,76 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire/scan"
+	"andon/internal/wire/turns"
 )
 
 // ReadTurns reads an array of messages: their number, their roles, and the raw bytes of the
 // first. names are the expected members of a message, including "role"; model is the role of
 // the model's messages. member reads the other members that decisions need, and returns false
 // for a name that is not one of them. If the value is not an array, the scanner reports an
-// error.
+// error. The rules of ReadMessages apply to member.
 func (e *Envelope) ReadTurns(s *scan.Scanner, names *scan.Names, model string, member func(name []byte) bool) {
+	e.ReadMessages(s, func() (role string, isSystem bool) {
+		for name, ok := s.Member(); ok; name, ok = s.Member() {
+			if string(name) == "role" {
+				role, _, _ = s.Text()
+				isSystem = e.Turn(strings.ToLower(role), model) // Ollama ignores the case of a role.
+			} else if !member(name) {
+				s.Other(name, names)
+			}
+		}
+		return role, isSystem
+	})
+}
+
+// ReadMessages reads an array of messages. readMembers reads the members of one message, and returns its role and
+// whether it is a system message.
+//
+// readMembers must keep all that it learns in e, and must not edit what earlier messages have added to a slice there.
+// That is because messages which have changed nothing in e are skipped in later requests. See History.
+func (e *Envelope) ReadMessages(s *scan.Scanner, readMembers func() (role string, isSystem bool)) {
 	if !s.Array() {
 		return
 	}
-	for n := 0; s.Element(); n++ {
-		e.Messages++
+	passages := e.beginPassages()
+	for isFirst := true; s.Element(); isFirst = false {
 		s.Kind()
-		from, system := s.Offset(), false
+		start := s.Offset()
+		var role string
+		var isSystem bool
 		if s.Object() {
-			for name, ok := s.Member(); ok; name, ok = s.Member() {
-				if string(name) == "role" {
-					role, _, _ := s.Text()
-					system = e.Turn(strings.ToLower(role), model) // Ollama ignores the case of a role.
-				} else if !member(name) {
-					s.Other(name, names)
-				}
-			}
+			role, isSystem = readMembers()
 		}
-		if system {
-			e.Instructed(Region{Start: from, End: s.Offset()})
-		} else if e.Opening == nil && s.Err() == nil {
-			e.Opening = s.Bytes(scan.Span{Start: from, End: s.Offset()})
+		if s.Err() != nil {
+			return
 		}
-		if n == 0 && s.Err() == nil {
-			e.First = s.Bytes(scan.Span{Start: from, End: s.Offset()})
+		at := Region{Start: start, End: s.Offset()}
+		e.addMessage(at, role)
+		if isSystem {
+			e.Instructed(at)
+		} else if e.Opening == nil {
+			e.Opening = s.Bytes(at)
+		}
+		if isFirst {
+			e.First = s.Bytes(at)
+		}
+		if passages != nil {
+			passages.endMessage(s, e)
 		}
 	}
+}
+
+// maxOutline is the largest number of messages whose positions an envelope has.
+const maxOutline = 4096
+
+// addMessage counts a message, and adds it to the outline. role may be empty.
+func (e *Envelope) addMessage(at Region, role string) {
+	e.Messages++
+	if e.Messages > maxOutline {
+		e.Outline = e.Outline[:0]
+		return
+	}
+	e.Outline = append(e.Outline, turns.NewMessage(at, role))
 }
 
 // Turn records the role of a message. It reports whether it is a system message.
@@ -52,6 +88,18 @@ func (e *Envelope) Turn(role, model string) bool {
 	}
 	return false
 }
+
+// TurnBlocks says which kinds of blocks a message has.
+type TurnBlocks struct{ BeginsWithReasoning, HasCalls, HasResults bool }
+
+// EndTurn records the blocks of a message.
+func (e *Envelope) EndTurn(blocks TurnBlocks) {
+	e.Unthought = e.lastTurn.HasCalls && !e.lastTurn.BeginsWithReasoning && blocks.HasResults
+	e.lastTurn = blocks
+}
+
+// EndPlainTurn records a message that has a text instead of blocks.
+func (e *Envelope) EndPlainTurn() { e.lastTurn = TurnBlocks{} }
 
 // MaxSystem is the largest number of system texts whose positions an envelope has.
 const MaxSystem = 8

@@ -16,6 +16,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire/scan"
+	"andon/internal/wire/turns"
 )
 
 // Op is what a route does, as far as it matters for corrections.
@@ -190,6 +191,14 @@ type Envelope struct {
 	Opening   []byte   // raw bytes of the first message that is no system message; nil if the API has none of those
 	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
+	Outline []turns.Message // every message; empty if there is no list of them, or it has more than maxOutline
+
+	// History is an input of Read, which Reset keeps. It makes reading faster, and changes no result. It may be nil.
+	History History
+
+	UsedTools bool       // a message of Bedrock's Converse API has a tool call or its result
+	lastTurn  TurnBlocks // see EndTurn
+
 	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
 	StrictTools bool // a function of Chat Completions requires arguments that match its schema
 	Unreadable  bool // the body has a format that Andon does not know, so it may use anything
@@ -238,6 +247,9 @@ func (e *Envelope) Reset() {
 	e.Choices, e.Temperature = 1, -1
 	e.First = nil
 	e.Opening = nil
+	e.UsedTools = false
+	e.lastTurn = TurnBlocks{}
+	e.Outline = e.Outline[:0]
 	e.StrictTools = false
 	e.ModelAt, e.MaxNull, e.FileAt = Region{}, Region{}, Region{}
 	e.Tools, e.Users, e.Others, e.System = e.Tools[:0], e.Users[:0], e.Others[:0], e.System[:0]

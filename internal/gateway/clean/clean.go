@@ -1,10 +1,12 @@
 // Package clean remembers the messages in which a check has found nothing. An agent sends its whole history with
-// every request, and a check then has to read only the new turn.
+// every request, and a check then has to read only the new turn. In the same way, it remembers the passages that told
+// the parser nothing new; see wire.History.
 //
 // Guarantees:
 //   - A message is left out only if the same check has passed the same bytes, from the same caller, on the same route.
+//   - A passage is left out only if the same caller has sent the same body up to its end, on the same route.
 //   - No text is stored, and one caller cannot learn what another has sent.
-//   - All checks share 4 MiB of memory, and take no lock.
+//   - All checks share 4 MiB of memory, and passages take at most 16 MiB. Neither takes a lock.
 package clean
 
 import (
@@ -72,15 +74,24 @@ func (d digest) markClean() {
 	slot[1].Store(d[1])
 }
 
+// A hasher computes the digests of one request. Equal bytes have the same digest only under the same nonce.
+type hasher struct {
+	cache *Cache
+	nonce [12]byte
+	tag   [aes.BlockSize]byte
+}
+
+func (h *hasher) computeDigest(value []byte) digest {
+	h.cache.outer.Encrypt(h.tag[:], h.cache.mac.Seal(h.tag[:0], h.nonce[:], nil, value))
+	return digest{binary.LittleEndian.Uint64(h.tag[:]), binary.LittleEndian.Uint64(h.tag[8:])}
+}
+
 // Request is the use of a cache for one request. It implements wire.Seen.
 type Request struct {
-	cache *Cache
+	hasher
 	scope [sha256.Size]byte // of the caller and the route
 	last  digest
 	read  []digest
-
-	nonce [12]byte
-	tag   [aes.BlockSize]byte
 }
 
 // Caller says who has sent a request.
@@ -92,7 +103,7 @@ func (c *Cache) Begin(from Caller, rt *wire.Route, size int) *Request {
 	if c == nil || size < leastCachedBody {
 		return nil
 	}
-	r := &Request{cache: c, scope: sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %q", rt.API, rt.Op, rt.Servers, rt.Vendor, from))}
+	r := &Request{hasher: hasher{cache: c}, scope: sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %q", rt.API, rt.Op, rt.Servers, rt.Vendor, from))}
 	rt.Seen = r
 	return r
 }
@@ -111,8 +122,7 @@ func (r *Request) Has(place uint32, value []byte) bool {
 	le := binary.LittleEndian
 	copy(r.nonce[:], r.scope[:])
 	le.PutUint32(r.nonce[:], le.Uint32(r.nonce[:])^place)
-	r.cache.outer.Encrypt(r.tag[:], r.cache.mac.Seal(r.tag[:0], r.nonce[:], nil, value))
-	r.last = digest{le.Uint64(r.tag[:]), le.Uint64(r.tag[8:])}
+	r.last = r.computeDigest(value)
 	return r.last.isClean()
 }
 

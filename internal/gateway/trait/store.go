@@ -30,6 +30,7 @@ import (
 	"andon/internal/gateway/queue"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/mark"
+	"andon/internal/wire/turns"
 	"andon/order"
 )
 
@@ -76,16 +77,22 @@ type Call struct {
 // isFlagged reports whether a filter or the provider has objected to the request.
 func (c *Call) isFlagged() bool { return len(c.Filters) > 0 || c.Category != "" }
 
+// Body is the JSON of a request. The zero value is for a request without a prompt.
+type Body struct {
+	JSON    []byte
+	Outline []turns.Message // Outline has the positions of the messages, if the request's reader has listed them.
+}
+
 // queuedCall is a request in the queue.
 type queuedCall struct {
 	Call
-	body *[]byte // body is nil if there is no body to read.
+	body *Body // body is nil if there is no body to read.
 }
 
 // Prompt is what remains of a body that was read before its request ended. Store.drainMu guards its fields.
 type Prompt struct {
-	body   *[]byte // body is nil once the body has been read.
-	key    string  // key is the ID of the key of the marks, or "" if the body was skipped.
+	body   *Body  // body is nil once the body has been read.
+	key    string // key is the ID of the key of the marks, or "" if the body was skipped.
 	marks  []mark.Mark
 	called []string // called holds the tools that were called last.
 }
@@ -122,7 +129,7 @@ const (
 	maxBodyBytes    = 4 << 20  // Larger bodies are not read.
 )
 
-// estimateCost returns how much of the budget it takes to read a body of this size.
+// estimateCost returns how much of the budget it takes at most to read a body of this size.
 func estimateCost(body int) int64 { return int64(400 + min(body, mark.MaxText) + body/4) }
 
 // New creates a store. The store reads its files when it is first used.
@@ -139,13 +146,13 @@ func New(cfg Config) *Store {
 // bodyBuffers holds buffers for copies of bodies, by the logarithm of their size.
 var bodyBuffers [32]sync.Pool
 
-// Add stores a request. body is its JSON, which Add copies, or nil if the request has no prompt. Add never blocks.
-func (s *Store) Add(c Call, body []byte) {
+// Add stores a request, and copies its body. Add never blocks.
+func (s *Store) Add(c Call, body Body) {
 	if s == nil {
 		return
 	}
 	call := queuedCall{Call: c}
-	if len(body) > 0 && s.cfg.KeepPrompts > 0 {
+	if len(body.JSON) > 0 && s.cfg.KeepPrompts > 0 {
 		call.body = s.copyBody(body, c.isFlagged())
 		if call.body == nil {
 			s.countSkipped(c.End)
@@ -158,7 +165,7 @@ func (s *Store) Add(c Call, body []byte) {
 
 // Ahead takes the body of a request that is still running, so that a long stream does not have to keep it. Put the
 // result in the Call that you pass to Add at the end. flagged means that a filter has matched. Ahead never blocks.
-func (s *Store) Ahead(body []byte, flagged bool) *Prompt {
+func (s *Store) Ahead(body Body, flagged bool) *Prompt {
 	if s == nil || s.cfg.KeepPrompts == 0 {
 		return nil
 	}
@@ -168,19 +175,19 @@ func (s *Store) Ahead(body []byte, flagged bool) *Prompt {
 }
 
 // copyBody returns a copy of a body, or nil if the budget does not allow reading it.
-func (s *Store) copyBody(body []byte, flagged bool) *[]byte {
-	need := estimateCost(len(body))
-	if left := s.budget.Load() - need; left < 0 || left < flaggedReserve && !flagged || len(body) > maxBodyBytes {
+func (s *Store) copyBody(body Body, flagged bool) *Body {
+	need := estimateCost(len(body.JSON))
+	if left := s.budget.Load() - need; left < 0 || left < flaggedReserve && !flagged || len(body.JSON) > maxBodyBytes {
 		return nil
 	}
 	s.budget.Add(-need)
-	size := bits.Len(uint(len(body)))
-	b, _ := bodyBuffers[size].Get().(*[]byte)
+	size := bits.Len(uint(len(body.JSON)))
+	b, _ := bodyBuffers[size].Get().(*Body)
 	if b == nil {
-		b = new([]byte)
-		*b = make([]byte, 0, 1<<size)
+		b = &Body{JSON: make([]byte, 0, 1<<size)}
 	}
-	*b = append((*b)[:0], body...)
+	b.JSON = append(b.JSON[:0], body.JSON...)
+	b.Outline = append(b.Outline[:0], body.Outline...)
 	return b
 }
 

@@ -48,8 +48,8 @@ func (b *bench) restart() {
 	b.Store = New(b.cfg)
 }
 
-func body(text string) []byte {
-	return fmt.Appendf(nil, `{"model":"m","messages":[{"role":"user","content":%q}]}`, text)
+func body(text string) Body {
+	return Body{JSON: fmt.Appendf(nil, `{"model":"m","messages":[{"role":"user","content":%q}]}`, text)}
 }
 
 func (b *bench) call(user, text string, change ...func(*Call)) {
@@ -269,7 +269,7 @@ func TestAPromptThatWasReadAheadCountsAtTheEndOfItsCall(t *testing.T) {
 	b := newBench(t, 1<<14)
 	early, late := b.Ahead(body(template), false), b.Ahead(body(template), false)
 	end := func(user string, p *Prompt) {
-		b.Add(Call{Request: &correction.Request{Org: "acme", Users: []string{user}}, End: b.now, Prompt: p}, nil)
+		b.Add(Call{Request: &correction.Request{Org: "acme", Users: []string{user}}, End: b.now, Prompt: p}, Body{})
 	}
 	end("early", early)
 	if b.expect(t, order.LikeAsk{Text: template}, "early"); late.body != nil {
@@ -322,7 +322,7 @@ func TestAKnownCallerCostsNoAllocation(t *testing.T) {
 	c := Call{Request: &correction.Request{Org: "acme", Key: "k-1", Users: []string{"ann"}, IP: netip.MustParseAddr("203.0.113.5"), Tools: []string{"b", "a"}}, Model: "m", End: b.now}
 	b.Add(c, body(template))
 	b.drainQueue()
-	if n := testx.AllocsPerRun(t, 1000, func() { b.Add(c, nil) }); n > 0 {
+	if n := testx.AllocsPerRun(t, 1000, func() { b.Add(c, Body{}) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
 }
@@ -334,7 +334,7 @@ func BenchmarkCall(b *testing.B) {
 			s, data := newBench(b, record.DefaultRequests), body(prose(rand.New(rand.NewPCG(4, 4)), size))
 			c := Call{Request: &correction.Request{Org: "acme", Key: "k-1", Users: []string{"ann"}, IP: netip.MustParseAddr("203.0.113.5")}, Model: "m", End: s.now}
 			if size == 0 { // as when prompts are skipped
-				data = nil
+				data = Body{}
 			}
 			b.ReportAllocs()
 			for b.Loop() {

@@ -206,10 +206,10 @@ func (s *Store) fingerprintBody(p *Prompt) {
 		return
 	}
 	r := &s.scratch
-	r.conversation.Read(*p.body)
+	r.conversation.ReadOutlined(p.body.JSON, p.body.Outline, maxCalledTools)
 	p.key = ""
 	p.called = p.called[:0]
-	for _, name := range r.conversation.Called[max(len(r.conversation.Called)-maxCalledTools, 0):] {
+	for _, name := range r.conversation.Called {
 		// The name points into the body, whose buffer another request will soon reuse.
 		p.called = append(p.called, strings.Clone(name[:min(len(name), maxNameBytes)]))
 	}
@@ -218,7 +218,7 @@ func (s *Store) fingerprintBody(p *Prompt) {
 		p.key = key.ID()
 		p.marks = key.Append(p.marks[:0], r.texts...)
 	}
-	bodyBuffers[bits.Len(uint(len(*p.body)))].Put(p.body)
+	bodyBuffers[bits.Len(uint(len(p.body.JSON)))].Put(p.body)
 	p.body = nil
 }
 

@@ -21,15 +21,13 @@ func (r *reader) message(name []byte) bool {
 	return true
 }
 
-// turn describes the blocks of a message.
-type turn struct{ thinks, calls, answers bool }
-
 // turn reads the content of a message.
 func (r *reader) turn() {
-	s, before := r.s, r.said
-	r.said = turn{}
+	s := r.s
+	var has wire.TurnBlocks
 	if s.Kind() != '[' {
 		r.block(nil)
+		r.e.EndPlainTurn()
 		return
 	}
 	s.Array()
@@ -37,15 +35,15 @@ func (r *reader) turn() {
 	for ; s.Element(); in.n++ {
 		switch r.block(&in) {
 		case "thinking", "redacted_thinking":
-			r.said.thinks = r.said.thinks || in.n == 0
+			has.BeginsWithReasoning = has.BeginsWithReasoning || in.n == 0
 		case "tool_use":
-			r.said.calls = true
+			has.HasCalls = true
 		case "tool_result":
-			r.said.answers = true
+			has.HasResults = true
 		}
 	}
 	r.whole(&in)
-	r.e.Unthought = before.calls && !before.thinks && r.said.answers
+	r.e.EndTurn(has)
 }
 
 // system reads the system prompt: a text, or a list of blocks.

@@ -41,7 +41,6 @@ type reader struct {
 	none     bool // no tool may be called
 	odd      bool // the choice of tools has an unknown form that cannot be changed
 
-	said      turn // blocks of the last message
 	compacted bool // inside the tools that a compaction keeps
 	defined   int  // the last tool that a conversation defines
 }

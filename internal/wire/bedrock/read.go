@@ -26,15 +26,11 @@ type converseReader struct {
 	rt     wire.Route
 	vendor anthropic.Fields
 
-	inference   wire.Into // where settings are inserted; zero if the request has no inferenceConfig
-	bounded     bool      // maxTokens is there, even if it is null
-	usedTools   bool      // an earlier turn has a tool call or its result
-	vendorTools bool      // additionalModelRequestFields offers tools
-	turn        turn      // the message that was read last
+	inference   wire.Into       // where settings are inserted; zero if the request has no inferenceConfig
+	bounded     bool            // maxTokens is there, even if it is null
+	vendorTools bool            // additionalModelRequestFields offers tools
+	turn        wire.TurnBlocks // of the message that is being read
 }
-
-// turn describes the blocks of a message.
-type turn struct{ beginsWithReasoning, calls, results bool }
 
 func newConverseReader(rt wire.Route, s *scan.Scanner, e *wire.Envelope) converseReader {
 	return converseReader{s: s, e: e, rt: rt, vendor: anthropic.NewFields(s, e)}
@@ -69,7 +65,7 @@ func (r *converseReader) finish() {
 	if e.Parallel = (wire.Fix{}); e.HasTools && !r.vendor.ForbidsParallelCalls() {
 		e.Features |= correction.ParallelToolCalls // Converse has no member that forbids them.
 	}
-	if r.usedTools { // AWS rejects such a conversation without a toolConfig, even if the vendor's fields offer other tools.
+	if r.e.UsedTools { // AWS rejects such a conversation without a toolConfig, even if the vendor's fields offer other tools.
 		e.Need()
 		if r.vendorTools {
 			e.Force(e.AddPointer(0, -1, 0, wire.ListDeclarations))
@@ -239,10 +235,9 @@ func (r *converseReader) readMessageMember(name []byte) bool {
 	if string(name) != "content" {
 		return false
 	}
-	before := r.turn
-	r.turn = turn{}
+	r.turn = wire.TurnBlocks{}
 	r.readBlocks()
-	r.e.Unthought = before.calls && !before.beginsWithReasoning && r.turn.results
+	r.e.EndTurn(r.turn)
 	return true
 }
 
@@ -264,7 +259,7 @@ func (r *converseReader) readBlock(kind []byte, index int) {
 	case "text", "json", "cachePoint", "citationsContent", "searchResult":
 		s.Skip()
 	case "reasoningContent":
-		r.turn.beginsWithReasoning = r.turn.beginsWithReasoning || index == 0
+		r.turn.BeginsWithReasoning = r.turn.BeginsWithReasoning || index == 0
 		s.Skip()
 	case "image":
 		r.readMedium(wire.Picture, correction.ImageInput)
@@ -277,10 +272,12 @@ func (r *converseReader) readBlock(kind []byte, index int) {
 	case "guardContent":
 		readMembers(s, func(kind []byte) { r.readBlock(kind, index) })
 	case "toolUse":
-		r.usedTools, r.turn.calls = true, true
+		r.e.UsedTools = true
+		r.turn.HasCalls = true
 		s.Skip()
 	case "toolResult":
-		r.usedTools, r.turn.results = true, true
+		r.e.UsedTools = true
+		r.turn.HasResults = true
 		s.StrictField("content", resultNames, func() { r.readBlocks() })
 	case "toolAddition", "toolRemoval": // AWS rejects such a block if the tool that it names is gone.
 		e.Keep()

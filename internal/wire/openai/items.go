@@ -112,30 +112,12 @@ func (r *reader) input() {
 
 // items reads the input items of a response: messages, earlier output of a model, references
 // to stored items, and tools that are added during the conversation.
-func (r *reader) items() {
-	s, e := r.s, r.e
-	if !s.Array() {
-		return
-	}
-	for n := 0; s.Element(); n++ {
-		e.Messages++
-		s.Kind()
-		from := s.Offset()
-		if s.Object() && r.item() {
-			e.Instructed(scan.Span{Start: from, End: s.Offset()})
-		} else if e.Opening == nil {
-			e.Opening = r.raw(scan.Span{Start: from, End: s.Offset()})
-		}
-		if n == 0 {
-			e.First = r.raw(scan.Span{Start: from, End: s.Offset()})
-		}
-	}
-}
+func (r *reader) items() { r.e.ReadMessages(r.s, r.item) }
 
-// item reads one item. It reports whether it is a system message.
-func (r *reader) item() bool {
+// item reads one item. It returns its role, and whether it is a system message.
+func (r *reader) item() (role string, isSystem bool) {
 	s, e := r.s, r.e
-	var role, typ, id, label string
+	var typ, id, label string
 	var media, output correction.Features
 	var made wire.Given // a picture that the model has generated
 	before, tools := r.offered(), -1
@@ -182,7 +164,7 @@ func (r *reader) item() bool {
 	case typ == "tool_search_output":
 		e.Found(tools)
 	}
-	system := e.Turn(role, "assistant")
+	isSystem = e.Turn(role, "assistant")
 	switch {
 	case typ == "item_reference", typ == "" && role == "" && id != "":
 		// The type of a reference may be missing.
@@ -192,7 +174,7 @@ func (r *reader) item() bool {
 		e.Prior = true
 	}
 	e.Use(media | brings(typ, output))
-	return system
+	return role, isSystem
 }
 
 // offered is a snapshot of the data about offered tools.

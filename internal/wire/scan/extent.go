@@ -47,3 +47,13 @@ func findClosingQuote(b []byte, open int) int {
 // SkipKnown skips the value that Extent has just returned, without validating it. Use it only if a Scanner has
 // accepted exactly these bytes as a value before.
 func (s *Scanner) SkipKnown(at Span) { s.i = at.End }
+
+// Rest returns the bytes that have not been read yet.
+func (s *Scanner) Rest() []byte { return s.b[s.i:] }
+
+// SkipKnownElements skips the next count elements of the current array, which have size bytes with the commas before
+// them. Use it only if a Scanner has accepted exactly these bytes at the same place before.
+func (s *Scanner) SkipKnownElements(count, size int) {
+	s.frames[len(s.frames)-1].n += count
+	s.i += size
+}

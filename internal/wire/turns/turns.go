@@ -32,8 +32,12 @@ func (c *Conversation) Read(body []byte) { c.read(body, false) }
 // ReadAll is like Read, but keeps the texts of all the user's turns.
 func (c *Conversation) ReadAll(body []byte) { c.read(body, true) }
 
-func (c *Conversation) read(body []byte, all bool) {
+func (c *Conversation) reset(all bool) {
 	*c = Conversation{all: all, Texts: c.Texts[:0], Called: c.Called[:0], quoted: c.quoted[:0], plain: c.plain[:0]}
+}
+
+func (c *Conversation) read(body []byte, all bool) {
+	c.reset(all)
 	s := scan.New(body)
 	defer s.Free()
 	s.Loose()
@@ -49,6 +53,10 @@ func (c *Conversation) read(body []byte, all bool) {
 			s.Skip()
 		}
 	}
+	c.decodeTexts()
+}
+
+func (c *Conversation) decodeTexts() {
 	for _, q := range c.quoted {
 		from := len(c.plain)
 		c.plain = scan.AppendText(c.plain, q)
@@ -108,7 +116,7 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 	if call || role != "" && role != "user" || strings.HasSuffix(kind, "_result") || kind == "reasoning" {
 		c.quoted = c.quoted[:from]
 	}
-	if !c.all && (role == "assistant" || role == "model") { // the user's turn is over
+	if !c.all && findAuthor(role) == modelAuthor { // the user's turn is over
 		if c.first == 0 {
 			c.first = len(c.quoted)
 		}
