@@ -67,7 +67,8 @@ func (r *passageReader) endMessage(s *scan.Scanner, e *Envelope) {
 	messages := e.Messages - r.before.Messages
 	isComplete := messages >= maxPassageMessages || messages >= minPassageMessages && len(read) >= passageBytes
 	hasOutline := int64(len(e.Outline)) == e.Messages
-	if !isComplete || !hasOutline || r.added == maxNewPassages {
+	isNewest := len(s.Rest()) < passageBytes/2 // The last messages often change, because cache_control moves.
+	if !isComplete || isNewest || !hasOutline || r.added == maxNewPassages {
 		return
 	}
 	skippable := r.describePassage(e, len(read))

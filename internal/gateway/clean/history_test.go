@@ -139,7 +139,7 @@ func TestHistory_OnlyTheEndsAreParsedWhileCacheControlMoves(t *testing.T) {
 	for turns := 1; turns <= 60; turns++ {
 		body := writeAgentRequest(turns)
 		parsed := len(body) - messagesAPI.readBothWays(t, cache, acme, body)
-		if parsed > 24<<10 {
+		if parsed > 28<<10 {
 			t.Fatalf("in turn %d, %d of %d bytes were parsed", turns, parsed, len(body))
 		}
 	}
@@ -220,7 +220,7 @@ func FuzzHistory(f *testing.F) {
 	cache := NewCache()
 	f.Fuzz(func(t *testing.T, form uint8, message string) {
 		api := apiForms[int(form)%len(apiForms)]
-		usual := slices.Repeat(api.usual, 5)
+		usual := slices.Repeat(api.usual, 7)
 		body := api.writeBody(slices.Concat(usual, []string{message}, usual))
 		api.readBothWays(t, cache, acme, body)
 		api.readBothWays(t, cache, acme, body)
