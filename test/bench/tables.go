@@ -80,8 +80,7 @@ var publishedTables = []publishedTable{
 		{"Time to stop 1,000 running streams (p99)", "stop", "1,000" + streamsEnded, milliseconds},
 		{"Memory per open stream", "memory", streamMemory, size},
 		{"Requests per second from coding agents (higher is better)", "agent", requestRate, digits},
-		{"The same if responses arrive in bulk", "agent-bulk", requestRate, digits},
-		{"The same in bulk over HTTP/2", "agent-bulk-h2", requestRate, digits},
+		{"Agents' requests per second if all events arrive at once (higher is better)", "agent-bulk", requestRate, digits},
 		{"Short chat requests per second (higher is better)", "small", requestRate, digits},
 	}},
 }
