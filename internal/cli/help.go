@@ -21,6 +21,10 @@ const (
 
 // printHelp prints the help of a command, followed by the global flags.
 func printHelp(cmd *cobra.Command, _ []string) {
+	if !cmd.HasParent() && cmd.Flags().Changed("help") {
+		fmt.Fprint(cmd.OutOrStdout(), formatEverydayHelp(cmd))
+		return
+	}
 	text := helpText(cmd) + flagSection("Global flags:", visibleFlags(cmd.Root().PersistentFlags()))
 	if cmd.Flags().Changed("help") && len(term.CommonFlags(cmd)) > 0 && strings.Count(text, "\n") > maxHelpLines {
 		text = briefHelpText(cmd)

@@ -102,5 +102,5 @@ func TestConfigPrint(t *testing.T) {
 	runWith(t, term.Env{Args: []string{"serve"}, Lookup: env}).wantGolden(t, 2)
 	runWith(t, term.Env{Args: []string{"version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
 	runWith(t, term.Env{Args: []string{"--version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
-	runWith(t, term.Env{Args: []string{"--help"}}).want(t, 0, "Restrict:", "stop", "emergency")
+	runWith(t, term.Env{Args: []string{"help", "--all"}}).want(t, 0, "Restrict:", "stop", "emergency")
 }

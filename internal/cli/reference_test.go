@@ -17,7 +17,7 @@ func TestReference_Commands(t *testing.T) {
 	t.Parallel()
 	var page strings.Builder
 	fmt.Fprintf(&page, "# Commands\n\n%s\n\nThis page has the help of every command. For exit codes, times and JSON output, see "+
-		"[Using the command line](command-line.md).\n\n```text\n%s```\n", generatedNote, runWith(t, term.Env{Args: []string{"--help"}}).out)
+		"[Using the command line](command-line.md).\n\n```text\n%s```\n", generatedNote, runWith(t, term.Env{Args: []string{"help", "--all"}}).out)
 	for _, cmd := range visibleCommands(root(&term.Command{})) {
 		level := strings.Repeat("#", len(strings.Fields(cmd.CommandPath())))
 		fmt.Fprintf(&page, "\n%s %s\n\n```text\n%s```\n", level, cmd.CommandPath(), helpText(cmd))

@@ -93,7 +93,7 @@ func (c *command) buildTree() *cobra.Command {
 	return andon
 }
 
-// addHelpGroup adds top-level commands, which andon --help lists under a title.
+// addHelpGroup adds top-level commands, which andon help --all lists under a title.
 func addHelpGroup(andon *cobra.Command, title string, cmds ...*cobra.Command) {
 	andon.AddGroup(&cobra.Group{ID: title, Title: title})
 	for _, cmd := range cmds {

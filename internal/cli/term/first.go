@@ -27,7 +27,8 @@ Work with your team:
   andon approvals approve a-3                             Approve a colleague's change
 
 To see any record, give its ID: andon c-12
-To list all commands, run: andon --help
+To list the everyday commands, run: andon --help
+To list all commands, run: andon help --all
 `
 
 // rootExamples are the examples in andon --help.

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// everydayCommands are those that andon --help lists, in the order in which a newcomer needs them.
+var everydayCommands = []struct {
+	title string
+	names []string
+}{
+	{"Set up:", []string{"dev", "config", "serve", "auth", "keys", "alerts"}},
+	{"See what is happening:", []string{"status", "cases", "requests", "agents", "changes", "explain"}},
+	{"Apply a correction:", []string{"stop", "failover", "rollback", "block", "limit", "filter"}},
+	{"Follow up:", []string{"corrections", "incidents", "lift"}},
+}
+
+// formatEverydayHelp returns what andon --help prints.
+func formatEverydayHelp(andon *cobra.Command) string {
+	text := andon.Short + ".\n"
+	text += section("Usage:", "  "+andon.Name()+" COMMAND [flags]")
+	text += section("Examples:", andon.Example)
+	for _, group := range everydayCommands {
+		var lines strings.Builder
+		for _, name := range group.names {
+			fmt.Fprintf(&lines, "  %-12s %s\n", name, commandAt(andon, name).Short)
+		}
+		text += section(group.title, lines.String())
+	}
+	text += fmt.Sprintf("\nFor the examples and flags of a command, run: %s COMMAND --help\n", andon.Name())
+	text += fmt.Sprintf("To list all commands and the global flags, run: %s help --all\n", andon.Name())
+	return text
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"andon/internal/cli/term"
+)
+
+func TestHelp_ListsEverydayCommandsAndNamesTheRest(t *testing.T) {
+	t.Parallel()
+	everyday := runWith(t, term.Env{Args: []string{"--help"}})
+	everyday.want(t, 0, "andon help --all")
+	all := runWith(t, term.Env{Args: []string{"help", "--all"}})
+
+	andon := root(&term.Command{})
+	listed := 0
+	for _, cmd := range andon.Commands() {
+		if !cmd.IsAvailableCommand() {
+			continue
+		}
+		line := "\n  " + cmd.Name() + " "
+		if strings.Contains(everyday.out, line) {
+			listed++
+		}
+		if !strings.Contains(all.out, line) {
+			t.Errorf("andon help --all lacks %s", cmd.Name())
+		}
+	}
+	if listed < 18 || listed > 22 {
+		t.Errorf("andon --help lists %d commands, want about twenty", listed)
+	}
+	for _, group := range everydayCommands {
+		for _, name := range group.names {
+			if cmd := commandAt(andon, name); cmd.Name() != name || cmd.Hidden {
+				t.Errorf("andon --help lists %s, which is not a current command", name)
+			}
+		}
+	}
+}
