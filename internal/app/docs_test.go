@@ -18,7 +18,10 @@ const root = "../.."
 // manual returns the text of each page for contributors and under docs/ by file name.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
-	names := []string{"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "internal/README.md", "internal/wire/README.md", "test/bench/README.md"}
+	names := []string{
+		"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "internal/README.md", "internal/wire/README.md",
+		"test/bench/README.md", "test/bench/soak/README.md", "test/realtest/README.md",
+	}
 	err := filepath.WalkDir(filepath.Join(root, "docs"), func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(name, ".md") {
 			name, err = filepath.Rel(root, name)

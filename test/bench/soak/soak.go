@@ -1,5 +1,5 @@
 // Package soak keeps a control plane and two gateways under mixed load, and checks that their
-// memory, goroutines, file descriptors and disk stay flat. docs/reference/soak.md states the load and the rules.
+// memory, goroutines, file descriptors and disk stay flat. README.md states the load and the rules.
 //
 // They are processes of the real program, on loopback. Each load checks the effect of what it does, so a
 // run cannot pass by doing nothing. No rule is about speed: on a busy machine rounds are left out, and

@@ -1,4 +1,4 @@
-// Command run runs the soak test of package soak. docs/reference/soak.md describes it.
+// Command run runs the soak test of package soak. ../README.md describes it.
 package main
 
 import (
