@@ -276,7 +276,7 @@ func TestAPromptThatWasReadAheadCountsAtTheEndOfItsCall(t *testing.T) {
 		t.Error("a call that goes on still has its body")
 	}
 	end("late", late)
-	end("too large", b.Ahead(make([]byte, maxBodyBytes+1), false))
+	end("too large", b.Ahead(Body{JSON: make([]byte, maxBodyBytes+1)}, false))
 	if a := b.expect(t, order.LikeAsk{Text: template}, "early", "late"); a.Unmarked != 1 {
 		t.Errorf("%d prompts count as skipped", a.Unmarked)
 	}
