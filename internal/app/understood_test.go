@@ -20,6 +20,6 @@ func understood(t *testing.T, args []string) (string, bool) {
 		Args: append(args, "--help"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out,
 		Lookup: func(string) (string, bool) { return "", false }, Now: time.Now,
 	})
-	name := cmp.Or(map[string]string{"--config": "serve"}[args[0]], args[0]) // help names the command, not its alias
+	name := cmp.Or(map[string]string{"--config": "serve", "--help": "help"}[args[0]], args[0]) // help names the command, not its alias
 	return out.String(), code == 0 && strings.Contains(out.String(), "andon "+name)
 }
