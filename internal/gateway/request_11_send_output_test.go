@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,7 +65,8 @@ func TestOutputTotals_CountEveryAttempt(t *testing.T) {
 	before := awaitOutput(t, g, "sim-small", 2, 0).Estimated
 
 	active(t, provider, 0)
-	unseen := openStream(t, g, path, chat("sim-small", "sim: stall=0", `,"stream":true,"max_tokens":100`))
+	padding := strings.Repeat(" ", 2*bufferSize) // A stream releases a large body, but must keep its maximum.
+	unseen := openStream(t, g, path, chat("sim-small", "sim: stall=0", `,"stream":true,"max_tokens":100`+padding))
 	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"test"}`)
 	unseen.rest(t)
 	expect("a stream that is cut before its first token", "sim-small", 3, 5, [2]int64{before + 100, before + 100})

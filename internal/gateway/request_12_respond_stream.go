@@ -398,7 +398,13 @@ func (x *exchange) releaseBody(c *call) {
 	c.releasedBody = weak.Make(&parsedBody{body: x.body, env: x.env})
 	x.body = nil
 	// env refers to the body. Only what the end of the request reads is kept.
-	x.env = wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts, StrictTools: x.env.StrictTools}
+	x.env = wire.Envelope{
+		Stream:      x.env.Stream,
+		Choices:     x.env.Choices,
+		Prompts:     x.env.Prompts,
+		MaxTokens:   x.env.MaxTokens,
+		StrictTools: x.env.StrictTools,
+	}
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,
