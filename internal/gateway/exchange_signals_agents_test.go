@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -77,6 +78,23 @@ func TestAgentSignals_EveryAPI(t *testing.T) {
 	c.send(says(dropUsers), respond)
 	c.text()
 	signals.expect(append(want, ": DROP TABLE")...)
+}
+
+// A stream releases a large body early, but must remember that it was not the first turn of its conversation.
+func TestAgentSignals_LoopInLargeStreamedRequests(t *testing.T) {
+	t.Parallel()
+	const call = `{"choices":[{"index":0,"delta":{"tool_calls":[{"index":0,"id":"c","function":{"name":"run_sql","arguments":"{}"}}]},"finish_reason":"tool_calls"}]}`
+	provider := newProvider(t, func(w http.ResponseWriter, _ *http.Request) { sendEvents(w, call, "[DONE]") })
+	p := newPlane(t)
+	signals := collectAgentSignals(p)
+	g := p.start(startSim(t), toProvider(provider, "provider-key"))
+
+	messages := `{"role":"user","content":"Fix the report."}`
+	for range 10 {
+		send(t, g, chatPath, `{"model":"sim-large","stream":true,"messages":[`+messages+`]`+offersSQL+`}`)
+		messages += `,{"role":"assistant","content":"Again."},{"role":"tool","content":"` + strings.Repeat("row ", bufferSize) + `"}`
+	}
+	signals.expect("auto: 1")
 }
 
 func TestAgentSignals_BehindEnvoy(t *testing.T) {

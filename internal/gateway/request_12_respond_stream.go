@@ -404,6 +404,10 @@ func (x *exchange) releaseBody(c *call) {
 		Prompts:     x.env.Prompts,
 		MaxTokens:   x.env.MaxTokens,
 		StrictTools: x.env.StrictTools,
+		Prior:       x.env.Prior,
+		Continues:   x.env.Continues,
+		Stored:      x.env.Stored,
+		Session:     x.env.Session, // These IDs are copies.
 	}
 }
 
