@@ -93,14 +93,15 @@ golden: ## rewrite the golden files, which hold the wording that tests expect; r
 docs: ## rewrite the generated pages in docs/reference
 	@$(GO) test -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./internal/domain/execution/ready ./internal/ops ./plan -update
 
-screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images; PAGES=1 instead saves every page of the console in shots/
+screenshots: ## follow the tutorial and the guides, and update their output and the pictures in docs/images; PAGES=1 instead saves every page of the console in shots/
 	@sh .ci/want.sh $(BROWSER)
 ifdef PAGES
 	@rm -rf shots && mkdir shots
 	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -tags slow -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
 else
-	@$(GO) test -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
+	@$(GO) test -tags slow -count=1 -timeout 20m -run '^Test(Tutorial|Readme|Guide)_' -skip InTheConsole ./internal/app -update
+	@$(GO) test -count=1 -run '^TestRecording_' ./test/manual -update
 endif
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time

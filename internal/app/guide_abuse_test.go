@@ -111,12 +111,16 @@ func (a *abuseSite) expectRestored() {
 func TestGuide_InvestigateAbuse(t *testing.T) {
 	t.Parallel()
 	a := beginAbuse(t)
+	users := regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)
 	a.followGuide(guideWalk{
 		page:        "docs/guides/investigate-abuse.md",
 		maxCommands: 15,
 		unverified:  map[string]string{"andon filter --like": "andon incidents status"}, // No probe can test that filter.
 		ownFlags:    []string{"--soak", "--samples", "--owner"},
-		values:      map[string]*regexp.Regexp{"USERS": regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)},
+		values:      map[string]*regexp.Regexp{"USERS": users},
+		present:     func(output string) string { return users.ReplaceAllString(output, "USERS") },
+		// Fingerprints have a random key, and awaitFingerprints sends as many requests as it needs.
+		varying: regexp.MustCompile(`\d+ of 32|of 1\d\d recent requests( \([\d.]+%\))?|[\d.]+% of recent`),
 		before: map[string]func(){
 			"andon incidents status i-1 contained": a.expectContained,
 			"andon restore":                        a.keepBlockedUsersSending,

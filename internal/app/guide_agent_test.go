@@ -57,12 +57,12 @@ func (g *guideSite) expectNoArgumentOnDisk() {
 func TestGuide_StopARunawayAgent(t *testing.T) {
 	t.Parallel()
 	g, runaway, other := beginRunaway(t, "run-17", "run-18")
+	g.awaitOutput("andon status", "terraform destroy")
 	var held <-chan guideResponse
 	g.followGuide(guideWalk{
 		page:        "docs/guides/stop-a-runaway-agent.md",
 		maxCommands: 7,
 		unhinted:    []string{"andon cases show"},
-		varying:     regexp.MustCompile(`\b[hr]-[0-9a-z]{6,}[\w-]*|just now|(\d+ ?(s|min|m|h) ?)+ago|in (\d+ ?(s|min|m) ?)+`),
 		before: map[string]func(){"andon approvals held": func() {
 			g.expectStatus(http.StatusServiceUnavailable, runaway)
 			held = g.sendUntilHeld(other)

@@ -13,15 +13,14 @@ import (
 var quickChecksConfig = strings.Replace(guideConfig, "gateway:\n", "gateway:\n  recovery_checks: 200ms\n", 1)
 
 // beginOutage starts an installation whose callers use chat-large until its provider fails.
-func beginOutage(t *testing.T) (*guideSite, guideRequest) {
-	g := serveForGuide(t, quickChecksConfig)
-	request := guideRequest{key: g.createKey("--org acme --app shop"), model: "chat-large"}
+func beginOutage(t *testing.T) (g *guideSite, request guideRequest, stopSending func()) {
+	g = serveForGuide(t, quickChecksConfig)
+	request = guideRequest{key: g.createKey("--org acme --app shop"), model: "chat-large"}
 	g.expectStatus(http.StatusOK, request)
 	g.provider.setReply("chat-large", mockReply{failure: mockOutage})
 	streamed := request
 	streamed.stream = true
-	g.keepSending(request, streamed)
-	return g, request
+	return g, request, g.keepSending(request, streamed)
 }
 
 func (g *guideSite) expectServedBy(model string, r guideRequest) {
@@ -38,16 +37,21 @@ func (g *guideSite) expectServedBy(model string, r guideRequest) {
 
 func TestGuide_SurviveAProviderOutage(t *testing.T) {
 	t.Parallel()
-	g, request := beginOutage(t)
+	g, request, stopSending := beginOutage(t)
+	g.awaitOutput("andon status", "andon failover")
 	hasFailedOver := false
 	g.followGuide(guideWalk{
 		page:        "docs/guides/survive-a-provider-outage.md",
 		maxCommands: 4,
-		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests|every \w+`),
+		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests|\b\d[\d,]*, |\d+ test requests`), // counts of requests and hits
+		present:     strings.NewReplacer("every 200ms", "every 15s").Replace,                        // the default of recovery_checks
+		before:      map[string]func(){"andon failover": stopSending},                               // The result would mention a running request.
 		prepare: func(command string) string {
 			if hasFailedOver && command == "andon status" {
 				g.expectServedBy("chat-small", request)
+				g.keepSending(request)
 				g.provider.setReply("chat-large", mockReply{})
+				g.awaitOutput("andon status", "andon lift")
 			}
 			hasFailedOver = hasFailedOver || strings.HasPrefix(command, "andon failover")
 			return command
@@ -61,7 +65,7 @@ func TestGuide_SurviveAProviderOutage(t *testing.T) {
 
 func TestGuide_SurviveAProviderOutageInTheConsole(t *testing.T) {
 	t.Parallel()
-	g, request := beginOutage(t)
+	g, request, _ := beginOutage(t)
 	w := g.openConsole()
 	w.reads("chat-large is failing")
 	w.reads("primary returned status 503")

@@ -198,7 +198,9 @@ func TestGuide_RollBackAPrompt(t *testing.T) {
 		maxCommands: 4,
 		ownFlags:    []string{"--yes"},
 		prepare:     func(command string) string { return changeInStatus.ReplaceAllString(command, id) },
-		varying:     regexp.MustCompile(`\d+`),
+		present:     func(output string) string { return changeInStatus.ReplaceAllString(output, "ch-12") },
+		// The number of rounds varies, and so does the order of two customers with the same count or time.
+		varying: regexp.MustCompile(`\d+ requests|(acme|globex) (k-)?\d+`),
 		before: map[string]func(){"andon rollback": func() {
 			s.expectExactList("andon requests --change " + id)
 			s.expectRefusal("andon rollback "+id, goodLine)

@@ -236,7 +236,8 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 		page:        withdrawalPage,
 		maxCommands: 51,
 		prepare:     f.prepareCommand,
-		unhinted:    []string{"andon "}, // Five operators take turns, so hints go to others than those who need them.
+		varying:     regexp.MustCompile(`\(SEV-1[^)]*\)`), // The lead depends on who is on call at this hour.
+		unhinted:    []string{"andon "},                   // Five operators take turns, so hints go to others than those who need them.
 		unverified: map[string]string{
 			"andon playbooks runs confirm": "andon incidents task",    // The derivative and the partner are real gaps.
 			"andon approvals approve a-4":  "andon restorations show", // Each short stage needs new probes.

@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/app/running"
+	manualtext "andon/test/manual"
 )
 
 // buildProgramOnce builds andon for all tests that run it in a shell, and returns its folder.
@@ -271,16 +272,15 @@ type guideWalk struct {
 	// values finds what the page writes in capitals, because it differs between runs. The value is the first group of the
 	// pattern in the hints so far.
 	values map[string]*regexp.Regexp
-	// varying matches output that differs between runs, apart from what the tutorial masks.
+	// varying matches output that differs between runs, apart from times and random IDs. See manualtext.Comparison.
 	varying *regexp.Regexp
+	// present replaces what is special about the test's installation in the output. It may be nil.
+	present func(output string) string
 }
 
 var (
-	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```")
-	// repeatableCommand matches commands that change nothing, and so can be repeated until the gateway has reported.
-	repeatableCommand = regexp.MustCompile(`^andon (status$|changes|explain |requests( |$)|agents|[\w ]+ (show|list|check)\b|.* --preview)`)
-	printedHint       = regexp.MustCompile(`(?m)^ *(?:next|hint|undo): (?:.*?: )?andon (.*)$`)
-	hintPlaceholder   = regexp.MustCompile(`^[A-Z][A-Z_]+$`)
+	printedHint     = regexp.MustCompile(`(?m)^ *(?:next|hint|undo): (?:.*?: )?andon (.*)$`)
+	hintPlaceholder = regexp.MustCompile(`^[A-Z][A-Z_]+$`)
 )
 
 // followGuide runs the commands in a guide's console blocks. Each one must print what the page shows, and must have
@@ -291,34 +291,37 @@ func (g *guideSite) followGuide(walk guideWalk) {
 	ranHooks := map[string]bool{}
 	count := 0
 	unverifiedUntil := ""
-	for _, block := range consoleBlock.FindAllStringSubmatch(manual(g.t)[walk.page], -1) {
-		for _, entry := range strings.Split("\n"+strings.ReplaceAll(block[1], "\\\n", ""), "\n$ ")[1:] {
-			command, want, _ := strings.Cut(entry, "\n")
-			for name, pattern := range walk.values {
-				if found := pattern.FindStringSubmatch(strings.Join(hints, "\n")); found != nil {
-					command = strings.ReplaceAll(command, name, found[1])
-				}
+	page := openPageCheck(g.t, walk.page)
+	page.Varying = walk.varying
+	if walk.present != nil {
+		page.present = walk.present
+	}
+	for _, example := range manualtext.ListExamples(page.text) {
+		command := example.Command
+		for name, pattern := range walk.values {
+			if found := pattern.FindStringSubmatch(strings.Join(hints, "\n")); found != nil {
+				command = strings.ReplaceAll(command, name, found[1])
 			}
-			for start, hook := range walk.before {
-				if !ranHooks[start] && strings.HasPrefix(command, start) {
-					ranHooks[start] = true
-					hook()
-				}
+		}
+		for start, hook := range walk.before {
+			if !ranHooks[start] && strings.HasPrefix(command, start) {
+				ranHooks[start] = true
+				hook()
 			}
-			unverifiedUntil = walk.findUnverifiedEnd(command, unverifiedUntil)
-			if walk.prepare != nil {
-				command = walk.prepare(command)
-			}
-			if count > 0 && !walk.isAllowed(command, hints) {
-				g.t.Errorf("%s was not suggested. The hints were:\n%s", command, strings.Join(hints, "\n"))
-			}
-			count++
-			for _, hint := range printedHint.FindAllStringSubmatch(g.checkCommand(walk, command, want), -1) {
-				hints = append(hints, hint[1])
-			}
-			if unverifiedUntil == "" {
-				g.shell.expectNoDoubts(command)
-			}
+		}
+		unverifiedUntil = walk.findUnverifiedEnd(command, unverifiedUntil)
+		if walk.prepare != nil {
+			command = walk.prepare(command)
+		}
+		if count > 0 && !walk.isAllowed(command, hints) {
+			page.failLater("%s was not suggested. The hints were:\n%s", command, strings.Join(hints, "\n"))
+		}
+		count++
+		for _, hint := range printedHint.FindAllStringSubmatch(page.runExample(g.shell, command, example), -1) {
+			hints = append(hints, hint[1])
+		}
+		if unverifiedUntil == "" {
+			g.shell.expectNoDoubts(command)
 		}
 	}
 	g.t.Logf("%s takes %d commands", walk.page, count)
@@ -344,26 +347,6 @@ func (walk guideWalk) findUnverifiedEnd(command, until string) string {
 		return ""
 	}
 	return until
-}
-
-// checkCommand runs one command of a guide, compares its output with the page, and returns the output.
-func (g *guideSite) checkCommand(walk guideWalk, command, want string) (got string) {
-	g.t.Helper()
-	matches := func() bool {
-		if walk.varying == nil {
-			return matchesPage(want, got)
-		}
-		return matchesPage(walk.varying.ReplaceAllString(want, "*"), walk.varying.ReplaceAllString(got, "*"))
-	}
-	isRepeatable := repeatableCommand.MatchString(command) && !strings.Contains(command, "--make-list")
-	retryUntil(g.t, func() bool {
-		got = g.shell.run(command)
-		return !isRepeatable || matches()
-	})
-	if !matches() {
-		g.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
-	}
-	return got
 }
 
 // isAllowed reports whether an operator could know a command without the guide.

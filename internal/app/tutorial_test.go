@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"andon/internal/lib/golden"
+	manualtext "andon/test/manual"
 )
 
 const tutorialPage = "docs/tutorial.md"
@@ -35,25 +36,20 @@ var tutorialScreens = map[string]string{
 	"audit-log":   "/ledger",
 }
 
-var (
-	tutorialStep = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```|\\]\\(images/([a-z-]+)\\.png\\)")
-	// readOnlyCommand matches commands that are safe to repeat until the gateway has reported its traffic.
-	readOnlyCommand = regexp.MustCompile(`^andon (status$|\w+ show |requests --like t-1$|.* --preview)`)
-	// varyingValue matches ports, random IDs, times and measured durations.
-	varyingValue = regexp.MustCompile(`127\.0\.0\.1:\d+|~[0-9a-f]{16}|\br-[0-9a-f]{8}-\w+|\brp-\w+|\w{4}(-\w{4}){5}|` +
-		`((\d{4}-)?\d\d-\d\d )?\d\d:\d\d:\d\d|\b[\d.]+ (µs|ms|s)\b|\b(\d+[hms] ?)+ ago|\bnow\b`)
-	repeatedSpaces = regexp.MustCompile(` +`)
-)
+var tutorialStep = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```|\\]\\(images/([a-z-]+)\\.png\\)")
 
 // TestTutorial_WorksAsWritten follows the tutorial with the real program. An sh block must succeed, and each command
-// of a console block must print what the page shows. With -update (make screenshots), it retakes the pictures.
+// of a console block must print what the page shows. With -update (make screenshots), it rewrites outdated
+// output, and retakes the pictures.
 func TestTutorial_WorksAsWritten(t *testing.T) {
 	bin := findProgram(t)
 	dir := t.TempDir()
 	shell := openShell(t, bin, dir)
 	var console *browser
 	pictures := 0
-	for _, step := range tutorialStep.FindAllStringSubmatch(manual(t)[tutorialPage], -1) {
+	page := openPageCheck(t, tutorialPage)
+	examples := manualtext.ListExamples(page.text)
+	for _, step := range tutorialStep.FindAllStringSubmatch(page.text, -1) {
 		switch kind, text, picture := step[1], step[2], step[3]; {
 		case picture != "":
 			pictures++
@@ -65,9 +61,14 @@ func TestTutorial_WorksAsWritten(t *testing.T) {
 				t.Errorf("%s\nprinted output that the page does not show:\n%s", text, out)
 			}
 		case strings.HasPrefix(text, "$ andon dev\n"):
-			console = openShell(t, bin, dir).startDev(strings.TrimPrefix(text, "$ andon dev\n"))
+			greeting := openShell(t, bin, dir).startDev()
+			page.compareOutput(examples[0], presentGreeting(greeting))
+			examples = examples[1:]
+			console = openDevConsole(t, greeting)
 		default:
-			shell.checkBlock(text)
+			count := len(manualtext.ListExamples(step[0]))
+			shell.checkExamples(page, examples[:count])
+			examples = examples[count:]
 		}
 	}
 	if pictures != len(tutorialScreens) {
@@ -78,35 +79,29 @@ func TestTutorial_WorksAsWritten(t *testing.T) {
 	}
 }
 
-func maskVaryingValues(text string) string {
-	return repeatedSpaces.ReplaceAllString(varyingValue.ReplaceAllString(strings.TrimSpace(text), "*"), " ") + "\n"
-}
-
-// matchesPage reports whether a command printed what the page shows. On the page, "…" stands for the rest of a word,
-// or for omitted lines if it is alone on its line.
-func matchesPage(page, output string) bool {
-	pattern := "^"
-	for line := range strings.Lines(regexp.QuoteMeta(maskVaryingValues(page))) {
-		if line == "…\n" {
-			line = `(.*\n)*`
-		}
-		pattern += strings.ReplaceAll(line, "…", `\S+`)
+func TestReadme_QuickStartWorksAsWritten(t *testing.T) {
+	t.Parallel()
+	bin := findProgram(t)
+	dir := t.TempDir()
+	gateway := devGateway.FindStringSubmatch(openShell(t, bin, dir).startDev())[2]
+	request, err := manualtext.ReadBlock(filepath.Join(root, "README.md"), "request", defaultGatewayURL, gateway)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return regexp.MustCompile(pattern + "$").MatchString(maskVaryingValues(output))
-}
-
-func TestTutorial_NoticesChangedOutput(t *testing.T) {
-	const page = "Blocked 3 users (c-1) in 2 ms.\n…\nKey ak_…\n"
-	for output, want := range map[string]bool{
-		"Blocked 3 users (c-1) in 1.5 s.\nmore\nKey ak_x\n":   true,
-		"Blocked 4 users (c-1) in 2 ms.\nKey ak_x\n":          false,
-		"Blocked 3 users (c-2) in 2 ms.\nKey ak_x\n":          false,
-		"Blocked 3 users (c-1) in 2 ms.\nKey ak_x\nwarning\n": false,
-	} {
-		if matchesPage(page, output) != want {
-			t.Errorf("%q: want a match: %t", output, want)
+	shell := openShell(t, bin, dir)
+	expectResponse := func(text string) {
+		t.Helper()
+		if response := shell.run(request); !strings.Contains(response, text) {
+			t.Errorf("the response lacks %q:\n%s", text, response)
 		}
 	}
+	page := openPageCheck(t, "README.md")
+	examples := manualtext.ListExamples(page.text)
+	expectResponse("choices")
+	shell.checkExamples(page, examples[:1])
+	expectResponse("a short test")
+	shell.checkExamples(page, examples[1:])
+	expectResponse("choices")
 }
 
 // readerShell is one of the reader's terminals.
@@ -169,39 +164,57 @@ func (s *readerShell) run(command string) string {
 	return s.runUntil("{ "+command+"\n} </dev/null; echo END-OF-OUTPUT", "END-OF-OUTPUT")
 }
 
-// startDev starts andon dev and opens its console link. It returns nil if Chromium is not installed.
-func (s *readerShell) startDev(want string) *browser {
+const (
+	defaultControlURL = "http://127.0.0.1:7070"
+	defaultGatewayURL = "http://127.0.0.1:8080"
+)
+
+var (
+	devConsoleLink = regexp.MustCompile(`(http://\S+)/login\S+`)
+	devGateway     = regexp.MustCompile(`(Gateway +)(http://\S+)`)
+	devSecret      = regexp.MustCompile(`\b(ak|ol|op)_[\w-]+`)
+)
+
+// startDev starts andon dev, and returns its greeting.
+func (s *readerShell) startDev() string {
 	s.t.Helper()
 	out := s.runUntil("andon dev &", "Ctrl-C")
-	link := regexp.MustCompile(`(http://\S+)/login\S+`).FindStringSubmatch(out)
-	if link == nil || !matchesPage("…\n"+want, out) { // A slow machine may log a warning first.
-		s.t.Fatalf("andon dev printed:\n%s\nThe page shows:\n%s", out, want)
+	start := strings.Index(out, "Andon is running") // A slow machine may log a warning first.
+	if start < 0 || !devConsoleLink.MatchString(out) || !devGateway.MatchString(out) {
+		s.t.Fatalf("andon dev printed:\n%s", out)
 	}
+	return out[start:]
+}
+
+// presentGreeting returns the greeting of andon dev with the default ports, and without its secrets.
+func presentGreeting(greeting string) string {
+	greeting = strings.ReplaceAll(greeting, devConsoleLink.FindStringSubmatch(greeting)[1], defaultControlURL)
+	greeting = devGateway.ReplaceAllString(greeting, "${1}"+defaultGatewayURL)
+	return devSecret.ReplaceAllString(greeting, "${1}_…")
+}
+
+// openDevConsole opens the link in the greeting of andon dev. It returns nil if Chromium is not installed.
+func openDevConsole(t *testing.T, greeting string) *browser {
+	t.Helper()
 	if _, err := exec.LookPath("chromium"); err != nil {
 		return nil
 	}
-	return person(s.t, link[1], link[0])
+	link := devConsoleLink.FindStringSubmatch(greeting)
+	return person(t, link[1], link[0])
 }
 
-// checkBlock runs the commands of a console block, and compares their output with the block.
-func (s *readerShell) checkBlock(block string) {
+// checkExamples runs commands of a page. After each one, it waits until all corrections are verified.
+func (s *readerShell) checkExamples(page *pageCheck, examples []manualtext.Example) {
 	s.t.Helper()
-	for _, entry := range strings.Split("\n"+strings.ReplaceAll(block, "\\\n", ""), "\n$ ")[1:] {
-		command, want, _ := strings.Cut(entry, "\n")
-		var got string
-		if !retryUntil(s.t, func() bool {
-			got = s.run(command)
-			return !readOnlyCommand.MatchString(command) || matchesPage(want, got)
-		}) || !matchesPage(want, got) {
-			s.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
-		}
-		s.expectNoDoubts(command)
+	for _, example := range examples {
+		page.runExample(s, example.Command, example)
+		s.expectNoDoubts(example.Command)
 	}
 }
 
 // retryUntil reports whether done became true in time. After the first failure of a test, it does not wait.
 func retryUntil(t testing.TB, done func() bool) bool {
-	for deadline := time.Now().Add(patience / 2); !done(); time.Sleep(250 * time.Millisecond) {
+	for deadline := time.Now().Add(2 * patience); !done(); time.Sleep(250 * time.Millisecond) {
 		if t.Failed() || time.Now().After(deadline) {
 			return false
 		}
@@ -217,7 +230,7 @@ func (b *browser) readLabels(address string) string {
 		[...document.querySelectorAll("h1, h2, h3, button, a.button")].filter((e) => e.checkVisibility())
 			.map((e) => (e.matches("h1, h2, h3") ? "heading: " : "button: ") + e.innerText.replace(/\s+/g, " "))`)
 	for i := range labels {
-		labels[i] = maskVaryingValues(labels[i])
+		labels[i] = manualtext.Comparison{}.Mask(labels[i])
 	}
 	slices.Sort(labels)
 	return strings.Join(slices.Compact(labels), "")
