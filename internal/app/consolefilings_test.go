@@ -26,12 +26,12 @@ func TestConsoleFilings_WithoutAPlan(t *testing.T) {
 	in.says(in.printed("filings", "--incident", "i-1"), "No harm is recorded", "Did it expose personal data?")
 	v.opens("/incidents/i-1/filings").reads("Must you tell an authority?").presses("Record harm and show laws", "harm", "personal_data")
 	v.reads("The GDPR", "72 hours after you became aware of the incident")
-	in.says(in.printed("incidents", "show", "i-1"), "may have to be reported under the GDPR by", "next: andon filings create i-1 eu-gdpr")
+	in.says(in.printed("incidents", "show", "i-1"), "may have to be reported under the GDPR by", "Run: andon filings create i-1 eu-gdpr")
 	v.opens("/incidents/i-1").reads("Check the reporting duties")
 	v.opens("/incidents/i-1/filings").presses("Draft report").reads("Filing f-1")
 	v.opens("/incidents/i-1").reads("Submit filing f-1")
 	in.says(in.printed("filings", "create", "i-1", "eu-gdpr"), "next: andon filings show f-1")
-	in.says(in.printed("incidents", "severity", "i-1", "--harm", "cyber_breach:suspected"), "NIS2", "next: andon filings list --incident i-1")
+	in.says(in.printed("incidents", "severity", "i-1", "--harm", "cyber_breach:suspected"), "NIS2", "Run: andon filings list --incident i-1")
 }
 
 func TestSeverity_SaysWhichDeadlineItStarted(t *testing.T) {
@@ -39,5 +39,5 @@ func TestSeverity_SaysWhichDeadlineItStarted(t *testing.T) {
 	in := install(t)
 	in.team(nil, map[string]string{})
 	in.post("/incidents", `{"title":"Names leak","severity":"SEV-3"}`)
-	in.says(in.printed("incidents", "severity", "i-1", "--harm", "personal_data:suspected"), "reported under the GDPR by", "next: andon filings show f-1")
+	in.says(in.printed("incidents", "severity", "i-1", "--harm", "personal_data:suspected"), "reported under the GDPR by", "Run: andon filings show f-1")
 }

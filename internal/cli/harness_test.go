@@ -197,6 +197,7 @@ func runWith(t *testing.T, env term.Env) result {
 		env.Now = noonNow
 	}
 	code := Main(context.Background(), env)
+	checkFooter(t, env.Args, out.String())
 	return result{code, out.String(), errs.String(), env.Args}
 }
 

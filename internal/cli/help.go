@@ -43,7 +43,7 @@ func helpText(cmd *cobra.Command) string {
 }
 
 // maxHelpLines is the longest help that --help prints in full. "andon help COMMAND" always prints everything.
-const maxHelpLines = 115
+const maxHelpLines = 60
 
 // briefHelpText explains only the common flags of a command, and names the others.
 func briefHelpText(cmd *cobra.Command) string {

@@ -60,7 +60,7 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		}
 	}
 	look(root(&term.Command{}))
-	if r := f.run(t, "block", "--help"); strings.Contains(r.out, "[]") {
+	if r := f.run(t, "help", "block"); strings.Contains(r.out, "[]") {
 		t.Errorf("help shows empty defaults:\n%s", r.out)
 	}
 }

@@ -67,7 +67,7 @@ func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) e
 		c.Printf("Created operator %s (%s) with the role %s.\n%s\nThe token is not shown again. Send it to the operator privately.\n", op.Name, op.ID, op.Role, op.Token)
 		c.Printf("Because you have seen the token, approvals by %s count only after they replace it with the next command.\n", op.Name)
 		c.PrintUndo(deleteOperator.On(op.ID))
-		c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s %s\n", op.Token, term.EnrollOperator.With())
+		c.PrintNextFor(term.Others, term.Textf("ANDON_TOKEN=%s %s", op.Token, term.EnrollOperator.With()))
 		return nil
 	})
 }
@@ -106,7 +106,7 @@ func (c *command) printEnrolled(op *api.NamedOperator, needsPasskey bool) {
 		next = createPasskey.With()
 	}
 	c.Printf("Enrolled operator %s (%s) with the role %s.\n%s\nThis is your new token. It is not shown again. Next, %s so that you can log in.\n", op.Name, op.ID, op.Role, op.Token, step)
-	c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s %s\n", op.Token, next) // with this token, not that of a data folder
+	c.PrintNextFor(term.Others, term.Textf("ANDON_TOKEN=%s %s", op.Token, next)) // with this token, not that of a data folder
 }
 
 func (c *command) operatorsListCmd() *cobra.Command {

@@ -165,7 +165,7 @@ func (c *command) abortCheck(ctx context.Context, id string, cause error) error 
 func (c *command) printCheckResult(r *api.ConformanceResult, listen string) {
 	if r.Level == nil {
 		c.Printf("%s has no level, because the test %s failed. Nothing was stopped or recorded.\n%s\n", r.URL, r.Tests[0].Name, r.Tests[0].Detail)
-		c.Printf("hint: Check the URL and --api-key, and that the model %s leads to the provider at %s.\n", conformance.Model, listen)
+		c.PrintHint("Check the URL and --api-key, and that the model %s leads to the provider at %s.", conformance.Model, listen)
 		return
 	}
 	c.Printf("%s reached level %d of %d (%s).\n%s\n\n", r.URL, *r.Level, conformance.MaxLevel, r.Drill, levelMeanings[min(*r.Level, conformance.MaxLevel)])

@@ -65,7 +65,7 @@ func (c *command) print(v *api.Drill, all bool) {
 		c.Printf("The drill's corrections raised the policy's revision number, but affected only its own test caller.\n")
 	}
 	if !all && len(v.Gateways) > 0 {
-		c.Printf("hint: To see the times for each API, run: %s\n", words.ShowDrill.On(v.ID))
+		c.PrintHint("To see the times for each API, run: %s", words.ShowDrill.On(v.ID))
 	}
 }
 

@@ -40,13 +40,13 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 	case v.Holds == evaluation.Yes:
 		c.Next(ctx, v.Incident)
 	case v.Unblock != nil:
-		c.Printf("hint: A stop at L4 allows no exceptions. Lower it to L3 before you run the eval. Callers stay stopped.\n")
+		c.Printf("A stop at L4 allows no exceptions. Lower it to L3 before you run the eval. Callers stay stopped.\n")
 		c.PrintNext(v.Unblock)
 	case v.Holds == evaluation.No: // Another run would end the same way, and the verdict says what to do.
 	default:
 		step := c.FetchStep(ctx, v.Incident)
 		if step != nil && step.Action.Is(words.AddCorrection) {
-			c.Printf("hint: An eval gates only its incident's corrections. If this one belongs to %s, add it: %s\n", v.Incident, step.Action)
+			c.PrintHint("The eval applies only to the corrections of %s. To add one that is missing: %s", v.Incident, step.Action)
 		}
 		if step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
 			c.PrintStep(step, "")

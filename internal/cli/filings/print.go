@@ -122,11 +122,11 @@ func (c *command) printDraftState(v *api.Filing) {
 	case v.Applicability == filing.Undecided:
 		incidentID := cmp.Or(v.Incident, filing.NoIncident)
 		c.Printf("First decide whether %s applies.\n", filing.NameLaw(v.Regime))
-		c.Printf("hint: If it does not: %s\n", decideRegime.On(incidentID, v.Regime, filing.No, "--reason", "TEXT"))
+		c.PrintHint("If the law does not apply: %s", decideRegime.On(incidentID, v.Regime, filing.No, "--reason", "TEXT"))
 		c.PrintNext(decideRegime.On(incidentID, v.Regime, filing.Yes, "--reason", "TEXT"))
 	case len(empty) > 0:
 		if !slices.ContainsFunc(v.Fields, func(f api.FilingField) bool { return f.Required && f.Text == "" }) {
-			c.Printf("hint: To report the empty fields as \"Not yet known\": %s\n", finalizeFiling.On(v.ID))
+			c.PrintHint("To report the empty fields as \"Not yet known\": %s", finalizeFiling.On(v.ID))
 		}
 		c.PrintNext(words.WriteFilingField.On(v.ID, empty[0], "TEXT"))
 	default:

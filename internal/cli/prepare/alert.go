@@ -79,7 +79,7 @@ func (c *command) listAlertEndpoints(cmd *cobra.Command) error {
 	return term.List(c.Command, cmd, ops.Call(ops.ListAlerts), term.Listing[api.AlertList, api.AlertEndpoint]{
 		Items:  func(list *api.AlertList) *[]api.AlertEndpoint { return &list.Alerts },
 		Empty:  term.Textf("Andon is not sending alerts, because it has no destinations. To add one, run: %s", words.ListAlerts.With("create", "--help")),
-		Head:   []string{"NAME", "KIND", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"},
+		Head:   []string{"NAME", "KIND", "STATE", "QUEUED", "LAST DELIVERY", "SUBSCRIBED TO", "NOTE"},
 		Row:    c.formatAlertEndpointRow,
 		Colors: []term.ColoredColumn{term.StatusColumn("STATE")},
 	})
@@ -88,13 +88,13 @@ func (c *command) listAlertEndpoints(cmd *cobra.Command) error {
 func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 	last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
 	if e.Last != nil {
-		last = fmt.Sprintf("entry %d, %s", e.Last.Entry, words.Until(e.Last.At, c.Now()))
+		last = words.Until(e.Last.At, c.Now())
 	}
 	if e.More {
 		waiting += "+"
 	}
 	if len(e.Events) > 5 {
-		events = words.Plural(int64(len(e.Events)), "event")
+		events = words.Plural(int64(len(e.Events)), "event type")
 	}
 	note := e.Error
 	if e.State == "ready" && e.Untested {

@@ -120,7 +120,7 @@ func (c *command) printOnCall(o *api.OnCall) error {
 		c.Printf("%s (%s) %s\n", p.Name, where, term.Prose(p.Trouble))
 	}
 	if len(o.Gaps) > 0 {
-		c.Printf("hint: To close a gap in on-call coverage, add a shift to the plan's rosters and apply the plan.\n")
+		c.PrintHint("To close a gap in on-call coverage, add a shift to the plan's rosters and apply the plan.")
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (c *command) writeExamplePlan(dir, example string) error {
 		c.Printf("  %s\n", filepath.Join(dir, name))
 	}
 	c.Printf("The plan is not ready until you adapt it and test its contacts and fallbacks.\n")
-	c.Printf("hint: For a small plan with your real models and operators, use --from-installation.\n")
+	c.PrintHint("For a small plan with your real models and operators, use --from-installation.")
 	c.PrintNext(term.DiffPlan.With(dir))
 	return nil
 }

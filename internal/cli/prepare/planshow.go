@@ -69,7 +69,7 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 	}
 	c.printChanges(v.Changes, v.Replaces, false)
 	if !v.Outdated {
-		c.Printf("hint: To reject this plan, run: %s\n", declineApproval.On(v.Approval))
+		c.PrintHint("To reject this plan, run: %s", declineApproval.On(v.Approval))
 		c.PrintNext(words.Approve.On(v.Approval))
 	}
 	return nil

@@ -50,10 +50,12 @@ func (c *command) listCases(cmd *cobra.Command, o caseListOptions) error {
 	}
 	request := ops.Call(ops.ListCases).WithQuery(query).WithFlag("overdue", o.overdue)
 	return term.List(c.Command, cmd, request, term.Listing[api.TriageCaseList, api.TriageCase]{
-		Items:  func(list *api.TriageCaseList) *[]api.TriageCase { return &list.Cases },
-		Head:   []string{"ID", "STATUS", "SEVERITY", "TITLE", "GROUP", "SIGNALS", "DEADLINE", "PRECISION", "OWNER", "OUTCOME", "OPENED"},
-		Row:    c.formatCaseRow,
-		Colors: []term.ColoredColumn{term.SeverityColumn("SEVERITY"), term.StatusColumn("DEADLINE")},
+		Items:    func(list *api.TriageCaseList) *[]api.TriageCase { return &list.Cases },
+		Head:     []string{"ID", "STATUS", "SEVERITY", "TITLE", "GROUP", "SIGNALS", "DEADLINE", "PRECISION", "OWNER", "OUTCOME", "OPENED"},
+		Optional: []string{"DEADLINE", "PRECISION", "OWNER", "OUTCOME"},
+		Empty:    term.TextOf("No cases found."),
+		Row:      c.formatCaseRow,
+		Colors:   []term.ColoredColumn{term.SeverityColumn("SEVERITY"), term.StatusColumn("DEADLINE")},
 	})
 }
 
@@ -107,7 +109,7 @@ func (c *command) showCase(cmd *cobra.Command, id string) error {
 		c.printCaseTimeline(v)
 		c.printContainment(cmd.Context(), v.Incident)
 		if len(v.Agents) > 0 {
-			c.Printf("hint: To see what the agent did: %s\n", v.Agents[0].Session().ShowAction())
+			c.PrintHint("To see what the agent did: %s", v.Agents[0].Session().ShowAction())
 		}
 		c.printIncidentHint(v)
 		c.caseNext(v)
@@ -147,10 +149,10 @@ func (c *command) printIncidentHint(k *api.TriageCase) {
 	}
 	open := words.OpenIncident.With("--case", k.ID)
 	if k.Outage != nil {
-		c.Printf("hint: To notify customers or write a postmortem, open an incident: %s\n", open)
+		c.PrintHint("To notify customers or write a postmortem, open an incident: %s", open)
 		return
 	}
-	c.Printf("hint: If this is a real problem, open an incident: %s\n", open)
+	c.PrintHint("If this is a real problem, open an incident: %s", open)
 }
 
 // printedSignals is how many signals of a case are printed.
@@ -259,9 +261,9 @@ func (c *command) caseNext(v *api.TriageCase) {
 		c.PrintHints(v.Outage.Hints)
 	case isOpen:
 		if awaitsEndOfBypass(v) {
-			c.Printf("hint: When the bypass has ended, close the case: %s\n", words.CloseCase.On(v.ID, "true_positive"))
+			c.PrintHint("When the bypass has ended, close the case: %s", words.CloseCase.On(v.ID, "true_positive"))
 		}
-		c.Printf("hint: If this is a false alarm, close the case: %s\n", words.CloseCase.On(v.ID, "false_positive"))
+		c.PrintHint("If this is a false alarm, close the case: %s", words.CloseCase.On(v.ID, "false_positive"))
 	}
 	if isOpen && v.Step != nil && v.Step.Action.Is(words.ShowCase) { // The reader has just looked at it.
 		c.PrintStep(&api.Step{Action: incident.OpenFromCase(v.ID, v.Exercise)}, "")

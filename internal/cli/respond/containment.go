@@ -32,7 +32,7 @@ func (c *command) printContainment(ctx context.Context, incidentID string) {
 // printBlockHints offers to block the callers whom an incident's corrections only limit.
 func (c *command) printBlockHints(v *api.Incident) {
 	for i, block := range blockCommands(v) {
-		c.Printf("hint: %s: %s\n", []string{"To block the callers completely", "To block the remaining callers"}[min(i, 1)], block)
+		c.PrintHint("%s: %s", []string{"To block the callers completely", "To block the remaining callers"}[min(i, 1)], block)
 	}
 }
 

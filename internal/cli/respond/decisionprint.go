@@ -98,11 +98,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 		}
 	}
 	if d.Incident != "" {
-		text := d.Incident + ", TLP:" + string(d.TLP)
-		if d.Restricted {
-			text += ", need to know"
-		}
-		row("Incident", text)
+		row("Incident", words.Join(", ", d.Incident, describeMarking(d.TLP, d.Restricted)))
 	}
 	if d.Step != "" {
 		row("Playbook run", d.Run+", step "+d.Step)

@@ -297,8 +297,5 @@ func (c *command) printSteps(v *api.Incident) {
 	for i := range others {
 		c.PrintStep(&others[i], "")
 	}
-	if len(others) > 0 && v.Step != nil && v.Step.Says == "" && v.Step.Again == "" {
-		c.Printf("To continue with the incident:\n")
-	}
 	c.PrintStep(v.Step, v.NextStep)
 }

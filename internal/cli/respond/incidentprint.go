@@ -168,11 +168,11 @@ func (p incidentPage) facts() {
 		p.row("Subject", strings.Join(v.Subject.All(), ", "))
 		p.row("Cases", strings.Join(v.Cases, ", "))
 	}
-	if v.Restricted {
-		p.row("Visibility", "TLP:"+string(v.TLP)+", need to know")
-	} else if p.all || v.TLP != "AMBER" {
-		p.row("Visibility", "TLP:"+string(v.TLP))
+	marking := describeMarking(v.TLP, v.Restricted)
+	if p.all {
+		marking = cmp.Or(marking, "TLP:"+string(v.TLP))
 	}
+	p.row("Visibility", marking)
 	if v.InternalUse {
 		p.row("Internal use", "yes")
 	}
@@ -182,6 +182,17 @@ func (p incidentPage) facts() {
 	p.row("Merged from", strings.Join(v.Merged, ", "))
 	p.row("Split into", strings.Join(v.Splits, ", "))
 	p.row("Split from", v.SplitFrom)
+}
+
+// describeMarking says who may see a record. It returns "" for the default marking.
+func describeMarking(tlp incident.TLP, isRestricted bool) string {
+	switch {
+	case isRestricted:
+		return "TLP:" + string(tlp) + ", need to know"
+	case tlp == "AMBER":
+		return ""
+	}
+	return "TLP:" + string(tlp)
 }
 
 // work prints what responders have added: hypotheses, tasks and files.

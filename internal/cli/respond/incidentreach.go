@@ -66,12 +66,12 @@ func (c *command) printReachAndTold(v *api.Incident) {
 	}
 	for _, r := range v.Told {
 		if r.Urgent && r.Action != nil {
-			c.Printf("hint: To tell the safety-critical customer %s: %s\n", r.Name, r.Action)
+			c.Printf("To tell the safety-critical customer %s: %s\n", r.Name, r.Action)
 		}
 	}
 	for _, step := range v.OtherSteps {
 		if isLookBack(step) {
-			c.Printf("hint: To %s: %s\n", step.Says, step.Action)
+			c.PrintHint("To %s: %s", step.Says, step.Action)
 		}
 	}
 }

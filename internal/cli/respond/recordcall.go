@@ -348,8 +348,6 @@ func (c *command) printIncidentChange(v *api.Incident, undo term.Text) {
 	postmortem := words.ShowPostmortem.On(v.ID)
 	if v.ReviewCompletedBy != "" {
 		c.PrintWarning("%s has already completed this incident's postmortem. To see what has changed since: %s", api.LabelInSentences(v.ReviewCompletedBy), postmortem)
-	} else if v.Status == incident.StatusContained && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
-		c.Printf("hint: A draft of the postmortem is ready: %s\n", postmortem)
 	}
 	if !undo.IsEmpty() {
 		c.Printf("undo: %s\n", term.Emphasize(undo))

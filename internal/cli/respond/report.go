@@ -108,7 +108,7 @@ func (c *command) printCaseReports(cmd *cobra.Command, k *api.TriageCase) (names
 		namesRequest = namesRequest || api.IsRequestID(v.Request)
 	}
 	if list.Total > len(list.Reports) {
-		c.Printf("hint: To list all %d reports in this case: %s\n", list.Total, listReports.With("--case", k.ID))
+		c.PrintHint("To list all %d reports in this case: %s", list.Total, listReports.With("--case", k.ID))
 	}
 	return namesRequest
 }

@@ -204,7 +204,7 @@ func (c *command) printSignal(v *api.Signal) error {
 	row("Received", words.Plural(int64(v.Count), "time")+", most recently "+words.Until(v.LastAt, c.Now()))
 	row("Sender", c.Person(v.By))
 	row("Case", v.Case)
-	row("Visibility", "TLP:"+string(v.TLP))
+	row("Visibility", describeMarking(v.TLP, false))
 	end := words.Until(v.EndedAt, c.Now()) + " (" + v.EndedAt.UTC().Format(time.RFC3339) + ")"
 	if c.hasEnded(v) {
 		row("Ended", end)

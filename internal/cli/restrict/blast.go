@@ -33,7 +33,7 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 		d.Params["filter"] = filter
 	}
 	c.Printf("Preview: %s. Nothing has changed.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
-	c.printImpact(&p, d.Scope.Has(correction.DimUsers|correction.DimKeys|correction.DimLists), c.Now())
+	c.printImpact(&p, &d.Scope, c.Now())
 	if p.Prompt != nil {
 		c.Printf("%s\n", systemPromptLimit)
 	}
@@ -52,8 +52,8 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 }
 
 // printImpact prints a preview: the impact first, then who is affected, and what is unknown. If the scope names
-// single callers and only one API key is affected, the callers are not listed again.
-func (c *command) printImpact(p *api.Preview, namesCallers bool, now time.Time) {
+// single callers and only one API key is affected, the callers are not counted.
+func (c *command) printImpact(p *api.Preview, scope *correction.Scope, now time.Time) {
 	if matches := p.Prompt.CountedMatches(); matches != nil { // The other figures cannot show what a filter matches.
 		c.Printf("%s\n", matches.Describe())
 		c.printCoverage(&p.Coverage)
@@ -64,12 +64,12 @@ func (c *command) printImpact(p *api.Preview, namesCallers bool, now time.Time) 
 		return
 	}
 	column := c.printImpactSummary(p)
-	c.printShares("ORG", column, p.ByOrg)
-	if len(p.ByModel) > 1 || !namesCallers {
+	c.printCustomers(p, column)
+	namesCallers := scope.Has(correction.DimUsers | correction.DimKeys | correction.DimLists)
+	if len(p.ByModel) > 1 || !namesCallers && len(scope.Models) != 1 {
 		c.printShares("MODEL", column, p.ByModel)
 	}
-	if !namesCallers || len(p.Dependants) > 1 || slices.ContainsFunc(p.Dependants, func(d api.Dependant) bool { return d.Criticality != "unknown" }) {
-		c.printDependants(p.Dependants)
+	if !namesCallers || len(p.Dependants) > 1 || slices.ContainsFunc(p.Dependants, hasCriticality) {
 		c.printCallerCounts(p)
 		c.printPeriod(&p.Coverage, now)
 	}
@@ -238,13 +238,25 @@ func called(name string) string {
 	return term.Tidy(name)
 }
 
-// printDependants names who loses service: those whose criticality is known, then the
-// busiest.
-func (c *command) printDependants(list []api.Dependant) {
-	c.printFirstRows([]string{"  API KEY", "ORG", "AFFECTED", "SHARE", "CRITICALITY"}, slicesx.Map(list, func(d api.Dependant) []string {
-		return []string{"  " + c.Cut(called(d.Key), 24), c.Cut(called(d.Org), 24), words.Number(d.Requests), term.Percent(d.Share), d.Criticality}
-	}))
+// printCustomers prints one table of who is affected: the organizations, or the API keys of the only organization. It
+// then names the callers that have a criticality, because the table may leave them out.
+func (c *command) printCustomers(p *api.Preview, column string) {
+	if len(p.ByOrg) > 1 || len(p.Dependants) <= len(p.ByOrg) {
+		c.printShares("ORG", column, p.ByOrg)
+	} else {
+		c.printFirstRows([]string{"  API KEY", "ORG", column, "SHARE"}, slicesx.Map(p.Dependants, func(d api.Dependant) []string {
+			return []string{"  " + c.Cut(called(d.Key), 24), c.Cut(called(d.Org), 24), words.Number(d.Requests), term.Percent(d.Share)}
+		}))
+	}
+	critical := slicesx.Map(slicesx.Filter(p.Dependants, hasCriticality), func(d api.Dependant) string {
+		return term.Tidy(words.Join(" of ", d.Key, d.Org) + " (" + d.Criticality + ")")
+	})
+	if len(critical) > 0 {
+		c.Printf("  Criticality: %s\n", words.Few(critical, 8))
+	}
 }
+
+func hasCriticality(d api.Dependant) bool { return d.Criticality != "unknown" }
 
 // drawBar draws a share of one.
 func drawBar(share float64) term.Text {

@@ -28,7 +28,7 @@ func (c *command) printTrial(t *api.Trial) bool {
 	case t.Outcome == "refused":
 		c.PrintWarning("Andon would refuse this command. %s", term.Prose(term.Tidy(t.Problem.Detail)))
 		if t.Problem.Hint != "" {
-			c.Printf("hint: %s\n", term.Prose(term.Tidy(t.Problem.Hint)))
+			c.PrintHint("%s", term.Prose(term.Tidy(t.Problem.Hint)))
 		}
 		return false
 	case t.Outcome == "unchanged":
@@ -175,8 +175,7 @@ func (c *command) printChangeImpact(p *api.ChangePreview, do string, now time.Ti
 			}
 		}
 		c.printCountRows(r, row)
-		c.printShares("ORG", "AFFECTED", r.ByOrg)
-		c.printDependants(r.Dependants)
+		c.printCustomers(r, "AFFECTED")
 	case do == "extend":
 		c.Printf("The correction currently ends %s.\n", endsAt(&p.Now, now))
 		if p.Command == nil || p.Command.Outcome != "refused" {

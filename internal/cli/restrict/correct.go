@@ -69,7 +69,7 @@ func (c *command) correct(v *verb) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			err := c.runVerb(cmd, v, &o, args)
 			if cmd.Name() == "failover" {
-				return explainFailoverError(err)
+				return c.explainFailoverError(cmd.Context(), err, o.scope.reached().Models)
 			}
 			return c.suggestTool(cmd, args, err)
 		},
@@ -301,14 +301,14 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 			c.Printf("Agent sessions: %s\n", sessions)
 		}
 		for _, f := range fallbacks {
-			if v.IsFailover() {
-				c.Printf("Callers of %s.\n", f)
-			} else {
+			if !v.IsFailover() {
 				c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
+			} else if !isPlainFailover(&v) {
+				c.Printf("Callers of %s.\n", f)
 			}
 		}
 		if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow {
-			c.Printf("hint: To allow or reject what it holds: %s\n", term.ListHeld.With())
+			c.PrintHint("To allow or reject what it holds: %s", term.ListHeld.With())
 		}
 		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
 		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.
@@ -345,7 +345,7 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	if v.CurrentStatus.Scheduled() {
 		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
 	}
-	if f := v.Params.Filter; f.ReviewsSessions() && f.Action == "hold" && v.Mode != correction.Shadow { // Nothing is paused yet.
+	if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow { // Nothing is held or paused yet.
 		return fmt.Sprintf("Andon will %s (%s).", wording.Imperative, v.ID)
 	}
 	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"

@@ -1,7 +1,9 @@
 package restrict
 
 import (
+	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 func failoverVerb() *verb {
@@ -47,7 +50,7 @@ because a stopped model gets no such requests.`,
 }
 
 // explainFailoverError rewords the errors that name fields for which andon failover has no flag of the same name.
-func explainFailoverError(err error) error {
+func (c *command) explainFailoverError(ctx context.Context, err error, failing []string) error {
 	problem, ok := errors.AsType[*term.Problem](err)
 	if !ok {
 		return err
@@ -59,8 +62,33 @@ func explainFailoverError(err error) error {
 	case "fallback":
 		problem.Field = "to"
 		if problem.Hint == "" {
-			problem.Hint = "Choose the model with --to."
+			problem.Hint = words.Join(" ", "Choose the model with --to.", c.describeOtherModels(ctx, failing))
 		}
 	}
 	return err
+}
+
+// describeOtherModels names the other models that have no outage. It returns "" if there are none, or if they cannot
+// be read.
+func (c *command) describeOtherModels(ctx context.Context, failing []string) string {
+	list, _ := term.Fetch(ctx, c.Command, ops.Call(ops.ListModels))
+	var names []string
+	for _, model := range list.Models {
+		if model.Outage == nil && !slices.Contains(failing, model.Name) {
+			names = append(names, model.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "Other models: " + words.Few(names, 8) + "."
+}
+
+// isPlainFailover reports whether all callers get the fallback that the failover's title already names.
+func isPlainFailover(v *api.Correction) bool {
+	if len(v.Instead) != 1 {
+		return false
+	}
+	instead := v.Instead[0]
+	return instead.By == v.Fallback && instead.But == "" && len(instead.APIs) == 0 && len(instead.Versions) == 0
 }

@@ -34,7 +34,7 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 		in := &open.Incidents[i]
 		sharesUser := shared(slicesx.Map(in.Subject.Users, correction.FoldUser), slicesx.Map(scope.Users, correction.FoldUser))
 		if sharesUser || shared(in.Subject.Keys, scope.Keys) {
-			c.Printf("hint: If this correction is for incident %s (%q), add it to the incident: %s\n",
+			c.PrintHint("If this correction is for incident %s (%q), add it to the incident: %s",
 				in.ID, c.Cut(in.Title, 60), words.AddCorrection.On(in.ID, "--correction", v.ID))
 			return
 		}
@@ -56,10 +56,10 @@ func (c *command) offerIncidentForStop(ctx context.Context, cl *term.Client, id 
 	}
 	if len(open.Incidents) > 0 {
 		in := &open.Incidents[0]
-		c.Printf("hint: If this stop is for incident %s (%q), add it to the incident: %s\n",
+		c.PrintHint("If this stop is for incident %s (%q), add it to the incident: %s",
 			in.ID, c.Cut(in.Title, 60), words.AddCorrection.On(in.ID, "--correction", id))
 	}
 	title := "Agent session " + words.Shorten(term.Tidy(stop.Scope.Sessions[0]), 60)
-	c.Printf("hint: To track %s in an incident: %s\n",
+	c.PrintHint("To track %s in an incident: %s",
 		id, words.OpenIncident.With(title, "--correction", id))
 }

@@ -113,7 +113,7 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 		c.Printf("With variants of that text: %s\n", p.CommonMatches.Describe())
 	}
 	if !p.Common.Suggested {
-		c.Printf("hint: To block variants anyway: %s\n", c.addCommonFlag(cmd))
+		c.PrintHint("To block variants anyway: %s", c.addCommonFlag(cmd))
 		c.suggestApplying(cmd)
 		return
 	}
@@ -121,9 +121,8 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 	if p.Exact {
 		narrow = "To block identical prompts only"
 	}
-	c.Printf("hint: %s: %s\n", narrow, term.RepeatCommand(cmd, c.Args, nil, "preview"))
-	c.Printf("Block variants anyway, if these requests are abusive.\n")
-	c.PrintNext(c.addCommonFlag(cmd))
+	c.PrintHint("%s: %s", narrow, term.RepeatCommand(cmd, c.Args, nil, "preview"))
+	c.PrintStep(&api.Step{Says: "Block variants anyway, if these requests are abusive", Action: c.addCommonFlag(cmd)}, "")
 }
 
 // suggestPromptFilter follows a new correction with the filter that would complete it, if there is one. withCommon is
@@ -133,7 +132,7 @@ func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *a
 		c.Printf("%s\n", systemPromptLimit)
 	}
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
-		c.Printf("hint: To block variants anyway: %s\n", withCommon)
+		c.PrintHint("To block variants anyway: %s", withCommon)
 	}
 	blocksUsers := v.BlocksUsers()
 	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
@@ -141,11 +140,10 @@ func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *a
 	}
 	filter := term.FilterContent.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
 	if len(v.Scope.Users) < 2 {
-		c.Printf("hint: To block the prompt for other users too: %s\n", filter)
+		c.PrintHint("To block the prompt for other users too: %s", filter)
 		return
 	}
-	c.Printf("Block the prompt too, so that other users cannot send it.\n")
-	c.PrintNext(filter)
+	c.PrintStep(&api.Step{Says: "Block the prompt too, so that other users cannot send it", Action: filter}, "")
 }
 
 // canFilterPrompt reports whether an incident has no filter yet, and names a request whose prompt this operator can filter.

@@ -222,7 +222,7 @@ func (c *command) listProposals(ctx context.Context, cl *term.Client, s *situati
 		c.Printf("The plan has a playbook for this threat: %s\n", showPlaybook.On(name))
 	}
 	c.Printf("Nothing has changed.\n")
-	c.Printf("hint: For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).\n")
+	c.PrintHint("For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).")
 	c.recommendProposal(l.Proposals)
 	return nil
 }

@@ -221,6 +221,9 @@ func (c *command) sendRestoration(ctx context.Context, request restorationReques
 			c.PrintGaps(v.Effect)
 			c.PrintUnconfirmed(v.Effect, limit)
 		}
+		if v.Live() && request.Message.Spec.ID == ops.StartRestoration.Spec.ID {
+			c.PrintUndo(words.AbortRestoration.On(v.ID))
+		}
 	} else if err := c.JSON(&v); err != nil {
 		return err
 	}
@@ -287,6 +290,10 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if v.Why != "" {
 		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), term.Prose(v.Why))
 	}
+	pending, _ := term.Pending(v.Effect)
+	if !full && v.Live() && v.Step > 0 && len(pending) == 0 {
+		c.Printf("Enforced on %d of %d gateways.\n", v.Effect.Enforcing, v.Effect.Desired)
+	}
 	c.printStages(v)
 	if v.Live() {
 		c.printJudgesAndDependents(v)
@@ -312,10 +319,10 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 		return
 	}
 	if v.Step > 0 {
-		c.Printf("To restrict access again: %s\n", tightenRestoration.On(v.ID))
+		c.PrintHint("To restrict access again: %s", tightenRestoration.On(v.ID))
 	}
 	if suggestEvalCommand(v) != nil {
-		c.Printf("If the eval is irrelevant, you can override it: %s\n", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
+		c.PrintHint("If the eval is irrelevant, you can override it: %s", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
 	}
 	if v.Next.Command != "" {
 		c.PrintNextText(term.TextOf(term.Prose(v.Next.Command)))

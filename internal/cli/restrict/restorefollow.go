@@ -76,7 +76,7 @@ func (c *command) printAwaitedTraffic(v *api.Restoration) {
 	}
 	c.Printf("%s.\n", words.Capital(v.AwaitsTraffic))
 	if isStarved(v) && v.Next.Command == "" {
-		c.Printf("hint: To continue without these requests: %s\n", advanceRestoration.On(v.ID))
+		c.Printf("To continue without these requests: %s\n", advanceRestoration.On(v.ID))
 	}
 }
 

@@ -33,7 +33,7 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 	term.Table(c.Stdout, rows)
 	c.printGates(v)
 	c.printJudgesAndDependents(v)
-	c.Printf("Until it passes, a stage also restricts access again after %s without gateway data or the control plane.\n", v.Unwatched)
+	c.Printf("If Andon cannot watch an unfinished stage for %s, its callers are restricted again.\n", v.Unwatched)
 	c.Printf("The stages come from %s.\n", v.Source)
 	for _, t := range v.Traffic {
 		c.Printf("%s\n", term.Prose(t.Says))
@@ -143,18 +143,19 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 		step.Who = words.Any(p.Allowed)
 	}
 	hasOwnStages := slices.ContainsFunc([]string{"stages", "soak", "file"}, flags.Changed)
-	if !hasOwnStages && canFinishSooner(v) {
-		c.Printf("hint: To finish sooner, preview fewer or shorter stages, for example with --stages 100%% --soak 1m.\n")
+	wouldStall := slices.ContainsFunc(v.Steps, isExpectedToStall)
+	if !hasOwnStages && !wouldStall && canFinishSooner(v) {
+		c.PrintHint("To finish sooner, preview fewer or shorter stages, for example with --stages 100%% --soak 1m.")
 	}
 	args, omit := slices.Clone(ids), []string{"preview", "follow"}
-	if slices.ContainsFunc(v.Steps, isExpectedToStall) {
+	if wouldStall {
 		shares, soak := fitStagesToTraffic(v.Steps)
 		if shares == nil {
 			c.Printf("A stage cannot pass until it gets the requests that it needs, and recent traffic is too low for these stages.\n")
-			c.Printf("hint: Choose other stages with --stages or --file. If you will send the requests yourself, repeat this command without --preview.\n")
+			c.PrintHint("Choose other stages with --stages or --file. If you will send the requests yourself, repeat this command without --preview.")
 			return
 		}
-		c.Printf("A stage without enough traffic cannot pass, so the next command uses %s of %s, with the same gates.\n",
+		c.Printf("Recent traffic is too low for these stages, so the next command uses %s of %s.\n",
 			words.Plural(int64(len(shares)), "stage"), soak)
 		args, omit = append(args, "--stages", strings.Join(shares, ","), "--soak", soak.String()), append(omit, "stages", "soak")
 	}

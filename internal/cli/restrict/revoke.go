@@ -16,9 +16,9 @@ func (c *command) offerRevocation(v *api.Correction) {
 	if v.Incident != "" {
 		args = append(args, "--incident", v.Incident)
 	}
-	format := "hint: The API key works again when %s ends. If it was leaked or abused, revoke it permanently: %s\n"
+	format := "The API key works again when %s ends. If it was leaked or abused, revoke it permanently: %s"
 	if len(v.RevocableKeys) > 1 {
-		format = "hint: The API keys work again when %s ends. If they were leaked or abused, revoke them permanently: %s\n"
+		format = "The API keys work again when %s ends. If they were leaked or abused, revoke them permanently: %s"
 	}
-	c.Printf(format, v.ID, term.RevokeKey.With(args...))
+	c.PrintHint(format, v.ID, term.RevokeKey.With(args...))
 }

@@ -40,6 +40,7 @@ func (c *Command) Confirm(question string) bool {
 // ask returns the line that answers a question. It reads no further, since another question may
 // follow.
 func (c *Command) ask(question string) string {
+	c.printCollectedHints() // They may change the answer.
 	fmt.Fprint(Clean(c.Stderr), question)
 	var line []byte
 	for b := make([]byte, 1); len(line) < maxLine; line = append(line, b[0]) {

@@ -80,6 +80,7 @@ type Command struct {
 	running                    *cobra.Command      // nil until the arguments are known to be valid
 	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
 	offeredStops               map[string]bool     // the commands that PrintPausedSessions has printed last
+	footer                     footer
 }
 
 // SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.

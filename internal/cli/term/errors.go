@@ -116,13 +116,14 @@ func ExitCode(err error) int {
 	return ExitFailed
 }
 
-// end prints the error of a command, if any, and returns its exit code.
+// end prints the suggestions of a command and its error, if any, and returns its exit code.
 func (c *Command) end(err error) int {
-	if err == nil {
-		return ExitDone
-	}
 	if w := (*apiclient.Waiting)(nil); errors.As(err, &w) {
 		err = c.Waited(w)
+	}
+	c.printFooter()
+	if err == nil {
+		return ExitDone
 	}
 	if u := (*UsageError)(nil); !c.started && !isReported(err) && !errors.As(err, &u) {
 		err = Usagef(CommandLine("--help"), "%v", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -19,22 +20,25 @@ type Listing[Page, Item any] struct {
 	Head   []string
 	Row    func(*Item) []string
 	Colors []ColoredColumn
+
+	Optional []string // the headings of the columns that are left out if all their cells are "-"
 }
 
 // List reads all pages of a list, and prints a table with a row for each item. With -o json it prints the items
 // unchanged.
 func List[Page, Item any](c *Command, cmd *cobra.Command, r ops.Request[Page], l Listing[Page, Item]) error {
 	page := new(Page)
-	layout := listLayout{member: findJSONName(page, l.Items(page)), empty: l.Empty, head: l.Head, colors: l.Colors}
+	layout := listLayout{member: findJSONName(page, l.Items(page)), empty: l.Empty, head: l.Head, colors: l.Colors, optional: l.Optional}
 	return c.printList(cmd.Context(), r.Message, layout, decodeRow(l.Row))
 }
 
 // listLayout is a Listing without its types.
 type listLayout struct {
-	member string // the JSON name of the field that has the items
-	empty  Text
-	head   []string
-	colors []ColoredColumn
+	member   string // the JSON name of the field that has the items
+	empty    Text
+	head     []string
+	colors   []ColoredColumn
+	optional []string
 }
 
 // findJSONName returns the JSON name of a struct's field. Both arguments are pointers.
@@ -78,13 +82,16 @@ func (c *Command) printList(ctx context.Context, request *ops.Message, layout li
 		c.Printf("%s\n", layout.empty)
 		return nil
 	}
-	rows := [][]string{layout.head}
+	rows := [][]string{slices.Clone(layout.head)}
 	for _, item := range items {
 		cells, err := row(item)
 		if err != nil {
 			return err
 		}
 		rows = append(rows, cells)
+	}
+	for _, heading := range layout.optional {
+		deleteColumnIfUnused(rows, heading)
 	}
 	Table(c.Stdout, rows, layout.colors...)
 	if end.After != "" && end.AtLeast {
@@ -93,6 +100,16 @@ func (c *Command) printList(ctx context.Context, request *ops.Message, layout li
 		c.Printf("Showing %d of %d. For more results, add --after %s\n", len(items), end.Total, end.After)
 	}
 	return nil
+}
+
+func deleteColumnIfUnused(rows [][]string, heading string) {
+	column := slices.Index(rows[0], heading)
+	if slices.ContainsFunc(rows[1:], func(row []string) bool { return row[column] != "-" }) {
+		return
+	}
+	for i, row := range rows {
+		rows[i] = slices.Delete(row, column, column+1)
+	}
 }
 
 // fetchItems returns the items in one member of all pages.

@@ -30,7 +30,7 @@ func (c *Command) Next(ctx context.Context, incidents ...string) {
 		return
 	}
 	for _, v := range open[1:] {
-		c.Printf("hint: Incident %s is also affected. To see its next step: %s\n", v.ID, words.ShowIncident.On(v.ID))
+		c.PrintHint("Incident %s is also affected. To see its next step: %s", v.ID, words.ShowIncident.On(v.ID))
 	}
 	c.PrintStep(open[0].Step, open[0].NextStep)
 }
@@ -65,28 +65,29 @@ func (c *Command) PrintStep(step *api.Step, text string) {
 		c.PrintNextText(TextOf(Prose(text)))
 		return
 	}
+	next := nextStep{who: step.Who, runner: Runner(step.Who != ""), command: TextOf(step.Action)}
 	for _, clause := range []string{step.Again, cmp.Or(step.TerminalSays, step.Says)} {
 		if clause != "" {
-			c.Printf("%s.\n", Prose(words.Capital(clause)))
+			next.reasons = append(next.reasons, Textf("%s.", Prose(words.Capital(clause))))
 		}
 	}
 	if step.Action.Is(words.CreateEval) {
-		c.Printf("hint: To see an example of an eval file: %s\n", ShowEvalExample.With())
-		c.Printf("hint: To restore access without an eval: %s\n", words.Restore.On(step.Action.ID, "--preview"))
+		c.PrintHint("To see an example of an eval file: %s", ShowEvalExample.With())
+		c.PrintHint("To restore access without an eval: %s", words.Restore.On(step.Action.ID, "--preview"))
 	}
-	if step.Who != "" {
-		c.Printf("The next step must be taken by %s.\n", step.Who)
-	}
-	c.PrintfFor(Runner(step.Who != ""), "next: %s\n", Emphasize(TextOf(step.Action)))
+	c.addStep(next)
 }
 
-// PrintNext prints the command to run next, unless it is nil.
+// PrintNext prints the command to run next, unless it is nil. Like every step, it is printed when the command ends.
 func (c *Command) PrintNext(action *words.Action) { c.PrintNextText(TextOf(action)) }
 
 // PrintNextText is PrintNext for a text, such as that of ActionOr.
-func (c *Command) PrintNextText(text Text) {
+func (c *Command) PrintNextText(text Text) { c.PrintNextFor(You, text) }
+
+// PrintNextFor is PrintNextText for a command that another person may run.
+func (c *Command) PrintNextFor(who Runner, text Text) {
 	if !text.IsEmpty() {
-		c.Printf("next: %s\n", Emphasize(text))
+		c.addStep(nextStep{runner: who, command: text})
 	}
 }
 

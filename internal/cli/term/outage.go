@@ -12,9 +12,9 @@ import (
 func (c *Command) PrintHints(hints []api.Step) {
 	for _, hint := range hints {
 		if hint.Action.Command() == "" {
-			c.Printf("hint: %s.\n", words.Capital(hint.Says))
+			c.PrintHint("%s.", words.Capital(hint.Says))
 		} else {
-			c.Printf("hint: %s: %s\n", words.Capital(hint.Says), hint.Action)
+			c.PrintHint("%s: %s", words.Capital(hint.Says), hint.Action)
 		}
 	}
 }

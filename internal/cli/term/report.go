@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+	"github.com/spf13/pflag"
 
 	"andon/internal/lib/words"
 	"andon/order"
@@ -116,6 +117,14 @@ func (c *Command) describeProblem(p *Problem, err error) Text {
 	if field != "" && (strings.HasPrefix(detail, "is ") || strings.HasPrefix(detail, "has ")) {
 		detail = field + " " + detail // The field is the subject of the sentence.
 	}
+	var flagHint string
+	predicate, lacksSubject := strings.CutPrefix(detail, "This field ")
+	if flag := c.findFlagOfField(field); flag != nil && lacksSubject {
+		field = flag.Name
+		detail = "The flag --" + flag.Name + " " + predicate
+		_, usage := pflag.UnquoteUsage(flag)
+		flagHint = fmt.Sprintf("Set --%s (%s).", flag.Name, strings.TrimSuffix(usage, " (required)"))
+	}
 	marked := Prose(markLines(detail)) // The detail may quote a caller or a provider.
 	lines := []Text{errorLine(c.Render(TextOf(marked)))}
 	isStateWrong := p.Code == "out_of_order" && field == "reason"
@@ -126,12 +135,20 @@ func (c *Command) describeProblem(p *Problem, err error) Text {
 	if len(p.Allowed) > 0 {
 		lines = append(lines, Textf("%s: %s\n", labelAllowed(p), Lines(WrapWords(p.Allowed))))
 	}
-	hint := ActionOr(p.Action, markLines(cmp.Or(p.Hint, p.Near)))
+	hint := ActionOr(p.Action, markLines(cmp.Or(p.Hint, p.Near, flagHint)))
 	if p.Code == "not_recovered" && p.Action.CommandOr(p.Hint) == "" {
 		// A similar ID is another restriction, which may need the opposite command.
 		hint = Textf("To list the corrections that are left to review, run: %s", words.Adopt.With())
 	}
 	return JoinTexts("", append(lines, c.hintLine(hint))...)
+}
+
+// findFlagOfField returns the running command's flag with the name of an API field, or nil.
+func (c *Command) findFlagOfField(field string) *pflag.Flag {
+	if c.running == nil {
+		return nil
+	}
+	return c.running.LocalFlags().Lookup(strings.ReplaceAll(field, "_", "-"))
 }
 
 // labelAllowed says what the field Allowed of a problem lists.

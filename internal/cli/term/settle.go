@@ -182,10 +182,10 @@ func (c *Command) printOtherDoubts(v *api.Correction) {
 			c.PrintNext(doubt.Action)
 		}
 		if doubt.Code.IsAboutReach() && doubt.Action != nil {
-			c.Printf("hint: To resolve this doubt, start with: %s\n", doubt.Action)
+			c.PrintHint("To look into the warning: %s", doubt.Action)
 		}
 		if doubt.Action.Is(words.PrintHooks) {
-			c.Printf("hint: To print the hook settings for your gateway's address, run: %s\n", doubt.Action)
+			c.PrintHint("To print the hook settings for your gateway's address, run: %s", doubt.Action)
 		}
 	}
 }

@@ -28,6 +28,6 @@ func (c *Command) PrintOffers(v *api.Unreached) {
 		return
 	}
 	for _, offer := range v.Offers {
-		c.Printf("hint: %s: %s\n", offer.Says, offer.Action)
+		c.PrintHint("%s: %s", offer.Says, offer.Action)
 	}
 }
