@@ -69,7 +69,7 @@ func (c *command) checkConfig(cmd *cobra.Command, s *settings, part string) erro
 	c.Printf("The configuration is valid for %s.\n", mode.title)
 	switch {
 	case len(conf.Layout().AllRunning()) > 0:
-		c.Printf("To apply your changes, restart Andon. For providers, models, prices, detectors and certificates, a reload is enough.\n")
+		c.Printf("If you have changed it, restart Andon. For providers, models, prices, detectors and certificates, a reload is enough.\n")
 	case s.file != "":
 		c.PrintNext(serve.With(append(mode.args, "--config", s.file)...))
 	default:

@@ -74,3 +74,13 @@ func TestErrors_NameTheMissingFlag(t *testing.T) {
 	r.as("ann", "signals", "send", "odd", "--type", "drift").want(t, 2, "The flag --source is required.", "person or system")
 	r.as("ann", "failover", "sim-large").want(t, 2, "--to. Other models: sim-small.")
 }
+
+func TestIncidentChanges_SayWhatWasSaved(t *testing.T) {
+	t.Parallel()
+	r := newReal(t)
+	r.as("ann", "incidents", "create", "leak").want(t, 0)
+	r.as("ann", "incidents", "task", "i-1", "call acme").want(t, 0, "Task k-1 is open: call acme")
+	r.as("ann", "incidents", "task", "i-1", "call globex").want(t, 0, "Task k-2 is open: call globex")
+	r.as("ann", "incidents", "task", "i-1", "--change", "k-1", "--status", "done").want(t, 0, "Task k-1 is done")
+	r.as("ann", "incidents", "time", "i-1", "started_at", "2024-03", "--reason", "r").want(t, 0, "Recorded started_at as 2024-03")
+}

@@ -87,5 +87,5 @@ func TestHolds_AnEndedFilterSaysThatItsSessionsMayBeRunning(t *testing.T) {
 func TestHolds_ACheckWithoutAModel(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","model":"(unknown)","tool":"Bash"}]}`)
-	f.run(t, "approvals", "held").want(t, 0, "a request to an unknown model")
+	f.run(t, "approvals", "held").want(t, 0, "a tool call by an unknown model")
 }

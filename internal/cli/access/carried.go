@@ -34,6 +34,9 @@ func (c *command) sendAnswer(ctx context.Context, id string, how answer, reason,
 	if c.Output == "json" {
 		err = c.JSON(raw)
 	} else {
+		if how.verb == approve.verb && a.State == "open" {
+			a.YourWord = "Your approval is recorded." // The control plane explains why you cannot approve again.
+		}
 		c.PrintAct(a)
 		if how.verb == approve.verb { // Otherwise, the next step would be the change that was just turned down.
 			c.Next(ctx, a.Incidents...)

@@ -74,7 +74,8 @@ func (c *command) createKey(cmd *cobra.Command, o keyOptions) error {
 	if err != nil {
 		return err
 	}
-	if made.Effect != nil && len(made.Effect.Points) == 0 {
+	lacksGateways := made.Effect != nil && len(made.Effect.Points) == 0
+	if lacksGateways {
 		limit = 0
 	}
 	pending, hope, err := c.awaitKey(cmd.Context(), cl, &made, sent.Add(limit))
@@ -83,7 +84,9 @@ func (c *command) createKey(cmd *cobra.Command, o keyOptions) error {
 	}
 	c.Printf("Created API key %s for %s.\n%s\nCopy the secret now. It is not shown again.\n", made.ID, holder(&made), made.Secret)
 	c.warnOfUnknownUses(o.key.UseCases)
-	if len(pending) > 0 {
+	if lacksGateways {
+		c.Printf("The key will work once a gateway connects.\n")
+	} else if len(pending) > 0 {
 		c.Missing(pending, hope, limit)
 	}
 	c.PrintUndo(term.RevokeKey.On(made.ID))

@@ -151,6 +151,12 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 			r.c.Printf("Marked %s as TLP:%s.\n", v.ID, v.TLP)
 			r.c.WarnOfExclusion(v.Excluded)
 		}
+	case ops.SetTask.Spec:
+		id, _ := body["id"].(string)
+		r.c.printSavedTask(v.Tasks, id)
+	case ops.SetTime.Spec:
+		name, _ := body["name"].(string)
+		r.c.printSavedTime(v.Times, name)
 	case ops.SetSeverity.Spec:
 		given, _ := body["harm"].([]incident.Fact)
 		r.c.printRecordedHarm(v, given)
@@ -160,6 +166,31 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 		}
 	}
 	r.c.printIncidentChange(v, term.TextOf(undo))
+}
+
+// printSavedTask prints the task with an ID, or the newest task if id is empty.
+func (c *command) printSavedTask(tasks []incident.Task, id string) {
+	for _, task := range slices.Backward(tasks) {
+		if id == "" || task.ID == id {
+			c.Printf("Task %s is %s: %s\n", task.ID, task.Status, task.Text)
+			return
+		}
+	}
+}
+
+// printSavedTime prints the value that one of an incident's times now has.
+func (c *command) printSavedTime(times []incident.TimeHeld, name string) {
+	for _, t := range times {
+		if t.Name != name || len(t.History) == 0 {
+			continue
+		}
+		value := "unknown"
+		latest := t.History[len(t.History)-1]
+		if !latest.Value.IsZero() {
+			value = timeText(latest)
+		}
+		c.Printf("Recorded %s as %s.\n", name, value)
+	}
 }
 
 // printRecordedHarm prints the status that each of the given harms now has.

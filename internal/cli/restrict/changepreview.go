@@ -157,10 +157,12 @@ func (c *command) printChangeImpact(p *api.ChangePreview, do string, now time.Ti
 	}
 	switch {
 	case p.Next == nil:
-		c.Printf("%s\n", term.Heading("Recent requests under this correction:"))
+		c.Printf("%s\n", term.Heading("Recent requests in this correction's scope:"))
 		row("Affected", r.Requests, "")
 		if r.Known(r.Requests) {
-			row("  Still restricted", r.Already, "other corrections refuse them or send them to a fallback model")
+			if r.Already == nil || *r.Already > 0 || r.Partial() {
+				row("  Still restricted", r.Already, "other corrections refuse them or send them to a fallback model")
+			}
 			switch {
 			case r.Already == nil:
 			case r.Maybe == nil:

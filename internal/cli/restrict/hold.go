@@ -2,6 +2,7 @@ package restrict
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -73,11 +74,13 @@ func (c *command) printHold(h *order.Hold) {
 		return
 	}
 	ending := "The request will be refused"
+	held := fmt.Sprintf("the %s of a request to", h.Direction)
 	if h.Tool != "" { // The hold of a tool call can outlast its request.
 		ending = "The hold expires"
+		held = "a tool call by"
 	}
-	c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). %s %s.\n",
-		h.ID, h.Correction, h.Direction, h.DescribeModel(), term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
+	c.Printf("%s  Filter %s is holding %s %s (org %s). %s %s.\n",
+		h.ID, h.Correction, held, h.DescribeModel(), term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
 	if h.Hidden {
 		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
 		return

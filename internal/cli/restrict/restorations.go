@@ -319,7 +319,7 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 		return
 	}
 	if v.Step > 0 {
-		c.PrintHint("To restrict access again: %s", tightenRestoration.On(v.ID))
+		c.PrintHint("To go back one stage: %s", tightenRestoration.On(v.ID))
 	}
 	if suggestEvalCommand(v) != nil {
 		c.PrintHint("If the eval is irrelevant, you can override it: %s", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
