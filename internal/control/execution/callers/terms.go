@@ -39,7 +39,7 @@ func (c *Service) policyRoutes() []core.Route {
 // they get none.
 func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
-	for _, h := range preview.HoldDown(s, cor) {
+	for _, h := range preview.ForecastHoldDown(names.Catalog, s, cor) {
 		text := fmt.Sprintf("The dependent system %s (%s) switches to the fallback model %s first", h.Name, h.Criticality, h.Model)
 		switch {
 		case unheld:

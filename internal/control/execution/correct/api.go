@@ -296,6 +296,7 @@ func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 		v.Instead = c.preview.Instead(&cor)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&cor)...)
+		v.Warnings = append(v.Warnings, c.preview.WarnOfDeniedFallback(v.ID)...)
 	}
 	c.fleet.ConcealWarnings(cl.Op, &v)
 	return v, nil

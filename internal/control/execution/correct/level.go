@@ -278,8 +278,13 @@ func (c *Service) listLevelWarnings(s *state.State, id, level string) (warnings 
 	if len(r.Returned) > 0 && level != "L4" {
 		warn("A restoration has lifted this stop for some callers, and they keep their access.")
 	}
-	dependants := slicesx.Map(MadeWith(s, r, c.EarliestNow()), func(one *state.Record) string { return one.ID })
-	if level == "L4" && len(dependants) > 0 && r.Fallback == correction.NoFallback {
+	var dependants []string
+	for _, own := range MadeWith(s, r, c.EarliestNow()) {
+		if len(preview.ListModelsWithoutFallback(c.fleet.ModelNamesLocked().Catalog, &raised, &own.Correction)) > 0 {
+			dependants = append(dependants, own.ID)
+		}
+	}
+	if level == "L4" && len(dependants) > 0 {
 		warn("At L4, this stop's lack of a fallback also applies to dependent systems, so the callers of " + words.And(dependants) + " are refused.")
 	}
 	return warnings

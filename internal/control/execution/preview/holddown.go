@@ -80,7 +80,7 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 	var held []api.HeldDependant
 	var unsplit bool
 	c.View(func(s *state.State) {
-		held = HoldDown(s, cor)
+		held = ForecastHoldDown(c.fleet.ModelNamesLocked().Catalog, s, cor)
 		made := s.Correction(cor.ID)
 		unsplit = made != nil && len(made.Held) == 0
 	})
