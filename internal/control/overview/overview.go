@@ -29,6 +29,8 @@ type maker struct {
 
 	standing func(id string) *correction.Correction // finds one that is in force or scheduled; nil: out lists them all
 
+	hasDraft func(run, step string) bool // whether a notice of a playbook step needs approval; nil: unknown
+
 	faults []core.Fault
 
 	duty    api.OnCall

@@ -7,12 +7,14 @@ package overview
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/ops"
 )
 
@@ -52,6 +54,7 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 		brief:    brief,
 		faults:   c.ListFaults(),
 		standing: func(id string) *correction.Correction { return c.standing(cl.Op, id) },
+		hasDraft: c.hasDraft,
 	}
 	q := cl.Query()
 	onlyCounts := q.Get("counts") == "true"
@@ -115,4 +118,11 @@ func (c *Service) query(cl *core.Call, request *ops.Message) (any, error) {
 		c.Log.Error("cannot read part of the status overview", "path", route.Path(), "error", err)
 	}
 	return result, err
+}
+
+// hasDraft reports whether a notice of a playbook step needs approval.
+func (c *Service) hasDraft(run, step string) bool {
+	return core.Read(c.Core, func(s *state.State) bool {
+		return slices.ContainsFunc(s.Notices.OfStep(run, step), (*notice.Notice).Waits)
+	})
 }

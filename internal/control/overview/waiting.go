@@ -201,6 +201,9 @@ func (m *maker) runs() (out []api.WaitingItem, err error) {
 		if p.Approval != "" { // The approval request has an item of its own.
 			continue
 		}
+		if p.Do == "done" && m.hasDraft != nil && m.hasDraft(p.Run, p.Step) { // So has the draft, and sending it completes the step.
+			continue
+		}
 		says := "Playbook run " + p.Run + ", step " + p.Step + ": " + p.What
 		if p.Step == "" {
 			says = "Playbook run " + p.Run + ": " + p.What
