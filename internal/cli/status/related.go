@@ -27,30 +27,35 @@ type likeFlags struct {
 func (l *likeFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&l.Like.Like, "like", "", "find callers related to this request, signal, case, incident, correction, API key or pseudonym")
-	f.StringVar(&l.textFile, "text-file", "", "find callers who sent a prompt similar to this file (- for standard input); needs --incident")
-	f.StringSliceVar(&l.By, "by", nil, "with --like: traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
-	f.BoolVar(&l.Common, "common", false, "with --like: like --common-text if the prompt has such text; otherwise, or with --by, include all widespread traits")
-	f.BoolVar(&l.CommonText, "common-text", false, "with --like: include callers who sent text that is common for the API key, and nobody else")
+	f.StringVar(&l.textFile, "text-file", "", "start from the prompt in this file (- for standard input); needs --incident")
+	f.StringSliceVar(&l.By, "by", nil, "traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
+	f.BoolVar(&l.Common, "common", false, "like --common-text if the prompt has such text; otherwise, or with --by, include all widespread traits")
+	f.BoolVar(&l.CommonText, "common-text", false, "include callers who sent text that is common for the API key, and nobody else")
 	f.StringVar(&l.Incident, "incident", "", "ID of the open incident that the search belongs to, which keeps its result")
 	f.StringVar(&l.list, "make-list", "", "save the callers found as a list with this `name`; the list alone restricts nobody")
 	f.StringVar(&l.reason, "reason", "", "reason for creating the list or searching transcripts, for the audit log")
 }
 
+// searchOnlyFlags mean nothing in a list or an export of requests.
+var searchOnlyFlags = []string{"by", "common", "common-text", "incident", "make-list", "reason", "detector", "preview"}
+
 // asked reports whether the command searches for related callers, and refuses flags that do not
 // fit.
 func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 	like := l.Like.Like != "" || l.textFile != ""
-	wrong, why := []string{"by", "common", "common-text", "incident", "make-list", "reason"}, "applies only to a search for related callers. Add --like or --text-file."
+	wrong := searchOnlyFlags
+	why := "applies only to a search for related callers."
 	if like {
-		wrong, why = []string{"model", "answered", "outcome", "correction", "trace", "oldest"}, "filters requests, so you cannot use it in a search for related callers (--like or --text-file)."
+		wrong = []string{"model", "answered", "outcome", "correction", "trace", "oldest", "key", "user"}
+		why = "filters requests, so you cannot use it in a search for related callers."
 	}
 	for _, name := range wrong {
 		if cmd.Flags().Changed(name) {
-			return like, term.Usagef("", "--%s %s", name, why)
+			return like, term.Usagef(words.FindRelated.With("--help"), "--%s %s", name, why)
 		}
 	}
 	if like && (len(args) > 0 || l.Like.Like != "" && l.textFile != "") {
-		return like, term.Usagef("", "A search can start from only one thing. Pass a caller or request as the argument, or --like, or --text-file.")
+		return like, term.Usagef("", "A search can start from only one thing. Pass one ID, or --text-file.")
 	}
 	return like, nil
 }

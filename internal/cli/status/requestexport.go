@@ -20,7 +20,7 @@ import (
 	"andon/internal/ops"
 )
 
-// exportResult is what andon requests --export reports.
+// exportResult is what andon requests export reports.
 type exportResult struct {
 	File     string              `json:"file"`
 	Requests int64               `json:"requests"`

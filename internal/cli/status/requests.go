@@ -22,81 +22,6 @@ import (
 
 const maxListedRequests = order.MaxRecordedRequests - 1
 
-// requestsOptions are the flags of andon requests.
-type requestsOptions struct {
-	model, org, outcome, correction, trace, since, until, export string
-	change, version                                              string
-	oldest, callers, answered                                    bool
-	like                                                         likeFlags
-	limit                                                        int
-	search                                                       api.TranscriptSearch
-}
-
-func (c *command) requestsCmd() *cobra.Command {
-	var o requestsOptions
-	cmd := &cobra.Command{
-		Use: "requests [WHO]", Short: "List recent requests, find related callers, or search transcripts",
-		Long: `List finished requests, newest first. These records have no prompts or responses, and user names are replaced
-with pseudonyms. WHO is an API key ID, a user's name or pseudonym, or a request ID. You can also
-write key=k-17, user=u-17, org=acme or model=sim-large. A lookup by name is recorded in the audit log.
-
-With --like, list the callers who share a trait with a request, signal, case or incident: a filter
-match, parts of a prompt, tools, a network, an account attribute or a use case. For a public report,
-the search starts from the request that the reporter named. Add --make-list to save the callers as a
-list that you can block with one command.
-
-With --search or --ask, search the transcripts that gateways record, for an open incident. --search
-ignores case. --ask has a chat detector read each session, and a score of 0.5 is a match. A match names
-the last request that the detector read, so look in the transcript for the step itself. --since
-selects the sessions that were active since then, and the default is as long as gateways keep them. The
-result first says how many sessions were searched, and in which period. With any gap in that period,
-such as a silent gateway or a lost disk, the command exits with 1.
-
-With --export, write every matching request to a file as JSON Lines, with the provider's response ID.
-If a gateway's records are missing, the command names the gap and exits with 1.`,
-		Example: `  andon requests k-17 --outcome not_served
-  andon requests --correction c-1 --callers
-  andon requests --export requests.jsonl --since 18h --until 2h model=sim-large
-  andon requests --like i-7 --by prompt,network --since 24h
-  andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"
-  andon requests --search files.globex.example --since 2d --incident i-1 --reason "find other agents"
-  andon requests --ask "Did the agent delete data?" --detector reviewer --incident i-1 --reason "find other agents"`,
-		Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return c.listRequests(cmd, args, &o) },
-	}
-	f := cmd.Flags()
-	f.StringVar(&o.model, "model", "", "show only requests for this model")
-	f.BoolVar(&o.answered, "answered", false, "with --model: match the model that served the request, including fallbacks and fine-tunes")
-	f.StringVar(&o.org, "org", "", "show only requests from this organization")
-	f.StringVar(&o.outcome, "outcome", "", "show only requests with this outcome: "+words.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
-	f.StringVar(&o.correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
-	f.StringVar(&o.change, "change", "", "show only requests that got this change of a prompt or version (up to 500 by default)")
-	f.StringVar(&o.version, "version", "", "show only requests with this model version, as configured or as named in the response")
-	term.MustNotBeEmpty(cmd, "change")
-	term.MustNotBeEmpty(cmd, "version")
-	f.StringVar(&o.trace, "trace", "", "show only requests with this trace ID or traceparent header")
-	f.StringVar(&o.since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
-	f.BoolVar(&o.oldest, "oldest", false, "list the oldest requests first")
-	f.BoolVar(&o.callers, "callers", false, "list the callers instead of their requests")
-	f.IntVar(&o.limit, "limit", 50, "maximum number of results, up to 500; a search of transcripts stops at 500 unless you pass up to 10000")
-	f.StringVar(&o.until, "until", "", "end of the period, such as 1h (default: now)")
-	f.StringVar(&o.export, "export", "", "write every matching request to this new `FILE`")
-	term.MustNotBeEmpty(cmd, "export")
-	o.like.add(cmd)
-	addSearchFlags(cmd, &o.search)
-	for _, other := range []string{"like", "callers", "limit", "oldest"} {
-		cmd.MarkFlagsMutuallyExclusive("export", other)
-	}
-	cmd.MarkFlagsMutuallyExclusive("until", "like")
-	for _, other := range []string{"like", "search", "ask"} {
-		cmd.MarkFlagsMutuallyExclusive("change", other)
-		cmd.MarkFlagsMutuallyExclusive("version", other)
-	}
-	term.MarkNoun(cmd, nil)
-	term.SetCommonFlags(cmd, "since model org outcome correction change like search make-list")
-	return cmd
-}
-
 // listRequests takes the address of the options, because arguments such as org=acme set flags.
 func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOptions) error {
 	isSearch, err := checkSearchFlags(cmd, args, o)
@@ -106,7 +31,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	if isSearch {
 		return c.searchTranscripts(cmd, o)
 	}
-	args, err = whoAmong(cmd, args)
+	args, err = whoAmong(cmd, args, o)
 	if err != nil {
 		return err
 	}
@@ -140,6 +65,9 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 			}
 		}
 		c.printRequestList(l, who, o)
+		if len(l.Requests) == 0 && who == cmd.Name() {
+			c.Printf("hint: Andon looked for a caller named %q. If you meant the command, see %s\n", who, term.ActionOf(cmd, "--help"))
+		}
 		if o.change != "" {
 			c.suggestRollback(cmd, o.change)
 		}
@@ -190,11 +118,12 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 		c.Printf("%s\n", change.UpperBoundNote)
 	}
 	areVictims := o.change != "" || o.version != ""
-	switch {
-	case isEmpty || areVictims:
-	case o.callers:
+	// A list by model or correction has everyone who was affected, and its busiest caller is just a large customer.
+	seeksCulprit := who != "" || o.callers && o.model == "" && o.correction == ""
+	if !isEmpty && !areVictims && seeksCulprit {
 		c.blockBusiest(l)
-	default:
+	}
+	if !isEmpty && !areVictims && !o.callers {
 		c.suggestInvestigation(l)
 	}
 	if isEmpty && !l.Since.IsZero() {
@@ -211,15 +140,22 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 	}
 }
 
+// isFilter reports whether an argument is a filter such as org=acme. The name of a user can have an equals sign too.
+func isFilter(arg string) bool {
+	name, _, isPair := strings.Cut(arg, "=")
+	return isPair && (term.IsDimension(name) || name == "outcome" || name == "correction")
+}
+
 // whoAmong reads arguments that are written as for corrections: org=acme and model=sim-large set
-// their flags, and key=k-2 and user=u-17 are WHO. It returns WHO, if that is given.
-func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
+// their flags, and key=k-2 and user=u-17 are WHO, like --key and --user. It returns WHO, if that is given.
+func whoAmong(cmd *cobra.Command, args []string, o *requestsOptions) (who []string, err error) {
+	who = slicesx.Filter([]string{o.key, o.user}, func(value string) bool { return value != "" })
 	for _, arg := range args {
-		name, value, isPair := strings.Cut(arg, "=")
-		if !isPair || !term.IsDimension(name) && name != "outcome" && name != "correction" { // the name of a user can have this sign
+		if !isFilter(arg) {
 			who = append(who, arg)
 			continue
 		}
+		name, value, _ := strings.Cut(arg, "=")
 		name = strings.TrimSuffix(strings.ToLower(name), "s")
 		values, err := term.Values(arg, value)
 		if err != nil || len(values) != 1 {
@@ -259,7 +195,7 @@ func (c *command) printRequests(l *api.RequestList) {
 	addOptionalColumn(rows, "TRACE", l.Requests, func(r order.RecordedRequest) string { return r.TraceID })
 	term.Table(c.Stdout, rows, term.StatusColumn("OUTCOME"))
 	if l.Next != "" && len(l.Requests) == maxListedRequests {
-		c.Printf("Showing %d of %s requests. Use --export FILE to get all of them.\n", len(l.Requests), words.Number(l.Total))
+		c.Printf("Showing %d of %s requests. To get all of them, use the same filters with %s\n", len(l.Requests), words.Number(l.Total), exportRequests.With("FILE"))
 	} else if l.Next != "" {
 		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), words.Number(l.Total))
 	}
@@ -275,7 +211,6 @@ func (c *command) suggestInvestigation(l *api.RequestList) {
 	} else if example.Hook == "" { // Gateways keep no traits of checks.
 		c.Printf("hint: To find related callers: %s\n", words.FindRelated.With("--like", example.ID))
 	}
-	c.blockBusiest(l)
 	c.PrintNext(words.ExplainRequest.On(example.ID))
 }
 

@@ -20,9 +20,9 @@ import (
 func addSearchFlags(cmd *cobra.Command, search *api.TranscriptSearch) {
 	f := cmd.Flags()
 	f.StringVar(&search.Pattern, "search", "", "find the recorded sessions that contain this `TEXT`; needs --incident and --reason")
-	f.StringVar(&search.Question, "ask", "", "have a detector answer this `QUESTION` about each recorded session; needs --detector, --incident and --reason")
+	f.StringVar(&search.Question, "ask", "", "instead of TEXT: a `QUESTION` about each session; needs --detector")
 	f.StringVar(&search.Detector, "detector", "", "with --ask: the `NAME` of a chat detector")
-	f.BoolVar(&search.Preview, "preview", false, "with --search or --ask: only count the sessions and estimate the tokens")
+	f.BoolVar(&search.Preview, "preview", false, "only count the sessions and estimate the tokens")
 	term.MustNotBeEmpty(cmd, "search")
 	term.MustNotBeEmpty(cmd, "ask")
 }
@@ -32,24 +32,24 @@ func checkSearchFlags(cmd *cobra.Command, args []string, o *requestsOptions) (is
 	search := &o.search
 	switch {
 	case search.Pattern != "" && search.Question != "":
-		return true, term.Usagef("", "Pass either --search or --ask, but not both.")
+		return true, term.Usagef("", "Pass either a text to search for or --ask, but not both.")
 	case search.Question == "" && search.Detector != "":
 		return true, term.Usagef("", "--detector applies only to a question. Add --ask.")
 	case search.Pattern == "" && search.Question == "" && search.Preview:
-		return true, term.Usagef("", "--preview applies only to a search of transcripts. Add --search or --ask.")
+		return true, term.Usagef(searchRequests.With("--help"), "--preview applies only to a search of transcripts.")
 	case search.Pattern == "" && search.Question == "":
 		return false, nil
 	case search.Question != "" && search.Detector == "":
 		return true, term.Usagef("--detector reviewer", "--ask needs --detector, with the name of a chat detector in your gateways' configuration.")
 	case len(args) > 0:
-		return true, term.Usagef("", "A search of transcripts covers all callers, so it takes no argument. If your text has spaces, put it in quotes.")
+		return true, term.Usagef("", "A search of transcripts covers all callers, and takes only one text. If your text has spaces, put it in quotes.")
 	case search.Preview && o.like.list != "":
 		return true, term.Usagef("", "A preview finds no callers, so you cannot use it with --make-list.")
 	}
-	others := []string{"model", "answered", "org", "outcome", "correction", "trace", "until", "oldest", "callers", "export", "like", "text-file", "by", "common", "common-text"}
+	others := []string{"model", "answered", "org", "key", "user", "outcome", "correction", "trace", "until", "oldest", "callers", "export", "like", "text-file", "by", "common", "common-text"}
 	for _, name := range others {
 		if cmd.Flags().Changed(name) {
-			return true, term.Usagef("", "You cannot use --%s in a search of transcripts (--search or --ask).", name)
+			return true, term.Usagef("", "You cannot use --%s in a search of transcripts.", name)
 		}
 	}
 	return true, nil
@@ -140,7 +140,7 @@ func repeatSearch(o *requestsOptions) *words.Action {
 		limit = strconv.Itoa(o.search.Limit)
 	}
 	flags := [][2]string{
-		{"--search", o.search.Pattern}, {"--ask", o.search.Question}, {"--detector", o.search.Detector}, {"--since", o.since},
+		{"--ask", o.search.Question}, {"--detector", o.search.Detector}, {"--since", o.since},
 		{"--limit", limit}, {"--make-list", o.like.list}, {"--incident", o.search.Incident}, {"--reason", o.search.Reason},
 	}
 	var args []string
@@ -152,7 +152,10 @@ func repeatSearch(o *requestsOptions) *words.Action {
 	if o.search.Preview {
 		args = append(args, "--preview")
 	}
-	return words.ListRequests.With(args...)
+	if o.search.Pattern != "" {
+		args = words.Operands([]string{o.search.Pattern}, args...)
+	}
+	return searchRequests.With(args...)
 }
 
 func (c *command) printSearchPreview(result *api.TranscriptMatches, o *requestsOptions) {

@@ -33,10 +33,20 @@ func (a *Action) CommandOr(text string) string {
 	if a == nil || Commands[a.Verb] == nil {
 		return text
 	}
-	if a.ID == "" {
-		return Command(slices.Concat(Commands[a.Verb], a.Args)...)
+	return Command(a.ListWords()...)
+}
+
+// ListWords returns the words of an action's command line that follow "andon".
+func (a *Action) ListWords() []string {
+	args := a.Args
+	if a.ID != "" {
+		args = slices.Concat([]string{a.ID}, args)
 	}
-	return Command(slices.Concat(Commands[a.Verb], []string{a.ID}, a.Args)...)
+	// The API keeps sending --like, because the CLIs of earlier releases need it. Today its value is an argument.
+	if a.Is(FindRelated) && len(args) > 1 && args[0] == "--like" && !looksLikeFlag(args[1]) {
+		args = args[1:]
+	}
+	return slices.Concat(Commands[a.Verb], args)
 }
 
 // Step is an action with its purpose.
