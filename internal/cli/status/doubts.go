@@ -35,31 +35,44 @@ func describeVerdict(v *api.Correction) string {
 	return string(a.Verdict)
 }
 
-// printDoubts lists the doubts about the corrections that have not ended. A doubt that several share, such as one about
-// a gateway, is printed once.
-func (c *command) printDoubts(w io.Writer, corrections []api.Correction) {
-	var texts []string
-	ids := map[string][]string{}
+// printedDoubt is a doubt as the reader sees it. It may have no command.
+type printedDoubt struct{ text, command string }
+
+// groupDoubts returns the doubts about the corrections that have not ended, each after the IDs of its corrections. A doubt
+// that several share, such as one about a gateway, is returned once. Those of failed corrections come first.
+func (c *command) groupDoubts(corrections []api.Correction) (doubts []printedDoubt) {
+	corrections = slices.Clone(corrections)
+	slices.SortStableFunc(corrections, compareVerdicts)
+	ids := map[printedDoubt][]string{}
 	for i := range corrections {
 		v := &corrections[i]
 		if v.CurrentStatus.Ended() {
 			continue
 		}
-		for _, doubt := range findAssessment(v).ListDoubts() {
-			text := c.Render(term.DescribeDoubt(doubt))
-			if ids[text] == nil {
-				texts = append(texts, text)
+		for _, d := range findAssessment(v).ListDoubts() {
+			doubt := printedDoubt{c.Render(term.TextOf(term.Prose(term.Tidy(d.Text)))), c.Render(term.TextOf(d.Action))}
+			if ids[doubt] == nil {
+				doubts = append(doubts, doubt)
 			}
-			if !slices.Contains(ids[text], v.ID) {
-				ids[text] = append(ids[text], v.ID)
+			if !slices.Contains(ids[doubt], v.ID) {
+				ids[doubt] = append(ids[doubt], v.ID)
 			}
 		}
 	}
-	if len(texts) == 0 {
-		return
+	for i, doubt := range doubts {
+		doubts[i].text = strings.Join(words.FewItems(ids[doubt], maxIDsPerDoubt), ", ") + ": " + doubt.text
 	}
-	c.Fprintf(w, "\nDoubts:\n")
-	for _, text := range texts {
-		c.Fprintf(w, "  %s: %s\n", strings.Join(words.FewItems(ids[text], maxIDsPerDoubt), ", "), text)
+	return doubts
+}
+
+func (c *command) printDoubts(w io.Writer, corrections []api.Correction) {
+	for i, doubt := range c.groupDoubts(corrections) {
+		if i == 0 {
+			c.Fprintf(w, "\nDoubts:\n")
+		}
+		c.Fprintf(w, "  %s\n", doubt.text)
+		if doubt.command != "" {
+			c.Fprintf(w, "%s%s\n", commandIndent, doubt.command)
+		}
 	}
 }

@@ -79,7 +79,7 @@ func (c *command) printChecklist(ctx context.Context, cl *term.Client, alerts ch
 		return
 	}
 	c.Printf("\nSetup checklist\n")
-	c.Printf("  %s\n    %s To begin, run: %s\n", alerts.State, alerts.Advice, alerts.Action)
+	c.Printf("  %s\n    %s\n%s%s\n", alerts.State, alerts.Advice, commandIndent, alerts.Action)
 	for _, item := range []checklist.Item{checklist.CheckPrices(models.Models), checklist.CheckTranscripts(gateways)} {
 		if !item.Done {
 			c.Printf("  %s\n    %s\n", item.State, item.Advice)

@@ -51,25 +51,30 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 }
 
 func (c *command) statusCmd() *cobra.Command {
-	var watch, listChores bool
+	var watch, showAll bool
 	var from string
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show what needs attention and which corrections are active", Args: cobra.NoArgs,
 		Long: `Show what needs attention, who is on call, which corrections are active, and whether all gateways
 are up to date. A "!" marks items that are overdue or failing. If you cannot handle an item yourself,
-it names who can. Gateways are listed individually only if one of them has a problem.`,
-		Example: "  andon status\n  andon status --watch",
+it names who can. Gateways are listed individually only if one of them has a problem.
+
+The status fits a terminal of 30 rows and 100 columns. It lists the most urgent items first, and
+corrections that have failed or are unverified before the others. If it has to omit something, it
+says how much. In a script, use --all or -o json, which omit nothing and wrap no lines.`,
+		Example: "  andon status\n  andon status --all\n  andon status --watch",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return c.showStatus(cmd.Context(), watch, listChores, from)
+			return c.showStatus(cmd.Context(), watch, showAll, from)
 		},
 	}
 	cmd.Flags().BoolVar(&watch, "watch", false, "follow events live until you press Ctrl-C")
-	cmd.Flags().BoolVar(&listChores, "chores", false, "list chores instead of folding them into one line")
+	cmd.Flags().BoolVar(&showAll, "all", false, "show everything, even if it does not fit one screen")
+	cmd.Flags().BoolVar(&showAll, "chores", false, "list chores instead of folding them into one line; implies --all")
 	cmd.Flags().StringVar(&from, "from", "", "with --watch: resume after the event with this `ID`")
 	return cmd
 }
 
-func (c *command) showStatus(ctx context.Context, watch, listChores bool, from string) error {
+func (c *command) showStatus(ctx context.Context, watch, showAll bool, from string) error {
 	if from != "" && !watch {
 		return term.Usagef(term.ShowStatus.With("--watch", "--from", from), "--from resumes a stream of events, so it needs --watch.")
 	}
@@ -87,49 +92,44 @@ func (c *command) showStatus(ctx context.Context, watch, listChores bool, from s
 	if c.Output == "json" {
 		return c.JSON(s)
 	}
-	var chores string
-	if !listChores {
-		s.Waiting, chores = foldChores(s.Waiting)
-	}
-	next := chooseNext(s.Waiting)
-	nextCommand := term.ActionOr(next.Action, next.Do)
-	c.printLook(s, chores, nextCommand)
-	c.printOverview(c.Stdout, &s.overview)
-	for _, o := range s.Outages {
-		if next.Kind == "outage" && next.ID == o.Model {
-			c.PrintHints(o.Hints)
-		}
-	}
-	if next.Step != nil && next.Step.Action.Command() != "" {
-		c.PrintStep(next.Step, "")
-	} else {
-		c.PrintNextText(nextCommand)
-	}
-	if len(s.Waiting) == 0 && chores == "" && len(s.Restorations) == 0 {
-		c.printProductionSteps(ctx, cl, &s.overview)
-	}
+	c.printStatus(s, showAll, func() { c.printProductionSteps(ctx, cl, &s.overview) })
 	return nil
 }
 
+func tabulateNodes(cluster *api.Cluster) [][]string {
+	rows := [][]string{{"CONTROL PLANE", "ROLE", "VERSION", "ENTRIES"}}
+	for _, n := range cluster.Nodes {
+		rows = append(rows, []string{n.Name, n.Role, term.Dash(n.Version), strconv.FormatUint(n.LedgerSize, 10)})
+	}
+	return rows
+}
+
+// printOverview prints the control planes, gateways and corrections with all their columns.
 func (c *command) printOverview(w io.Writer, o *overview) {
 	if len(o.Cluster.Nodes) > 0 {
-		rows := [][]string{{"CONTROL PLANE", "ROLE", "VERSION", "ENTRIES"}}
-		for _, n := range o.Cluster.Nodes {
-			rows = append(rows, []string{n.Name, n.Role, term.Dash(n.Version), strconv.FormatUint(n.LedgerSize, 10)})
-		}
-		term.Table(w, rows)
+		term.Table(w, tabulateNodes(&o.Cluster))
 		c.Fprintf(w, "\n")
 	}
 	if slices.ContainsFunc(o.Points, hasProblem) {
-		c.printPoints(w, o.Points, o.Revision)
+		term.Table(w, c.tabulateGateways(o.Points, o.Revision))
 		c.warnOfUnrecordedOrders(w, o.Points)
 		c.Fprintf(w, "\n")
 	}
-	if len(o.Corrections) == 0 {
-		c.Fprintf(w, "%s ", noneInForce(o.Points))
-	} else {
+	if len(o.Corrections) > 0 {
 		c.printCorrections(w, o.Corrections)
 		c.Fprintf(w, "\n")
+	}
+	c.printEnforcement(w, o)
+}
+
+// printEnforcement says whether all gateways enforce the latest policy.
+func (c *command) printEnforcement(w io.Writer, o *overview) {
+	switch {
+	case len(o.Corrections) > 0:
+	case slices.ContainsFunc(o.Points, func(p api.Point) bool { return p.Foreign }):
+		c.Fprintf(w, "%s\n", noneInForce(o.Points))
+	default:
+		c.Fprintf(w, "%s ", noneInForce(o.Points))
 	}
 	switch synced := slicesx.Count(o.Points, func(p api.Point) bool { return p.State == "synced" }); {
 	case len(o.Points) == 0:
@@ -143,6 +143,9 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 		c.Fprintf(w, "1 of 1 gateways is up to date.\n")
 	default:
 		c.Fprintf(w, "%d of %d gateways are up to date.\n", synced, synced)
+	}
+	if older := slicesx.Count(o.Points, term.Older); older > 0 {
+		c.Fprintf(w, "An older release of Andon still runs on %s.\n", words.Plural(int64(older), "gateway"))
 	}
 	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.LimitsWarning() != "" }); limited > 0 {
 		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
@@ -187,7 +190,7 @@ func noneInForce(ps []api.Point) string {
 	return "The control plane has no active corrections, but these gateways may enforce corrections that it has no record of: " + strings.Join(names, ", ") + "."
 }
 
-func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
+func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 	now := c.Now()
 	rows := [][]string{{"GATEWAY", "STATE", "LATEST", "RECEIVED", "LEASE", "REQUESTS", "CREDENTIAL", "VERSION", "NOTE"}}
 	for _, p := range ps {
@@ -209,7 +212,7 @@ func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 			words.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, version, c.Cut(note, 200),
 		})
 	}
-	term.Table(w, rows)
+	return rows
 }
 
 // warnOfUnrecordedOrders names the emergency orders that gateways obey and the control plane
@@ -263,10 +266,18 @@ func hits(v *api.Correction, now time.Time) string {
 }
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
+	term.Table(w, c.tabulateCorrections(vs), term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
+	c.warnOfUnspared(w, vs)
+	c.printDoubts(w, vs)
+}
+
+const endsWhenLifted = "when lifted"
+
+func (c *command) tabulateCorrections(vs []api.Correction) [][]string {
 	now := c.Now()
 	rows := [][]string{{"ID", "STATE", "CORRECTION", "ENFORCED", "VERDICT", "HITS", "OPERATOR", "ENDS", "REASON"}}
 	for _, v := range vs {
-		ends := "when lifted"
+		ends := endsWhenLifted
 		if !v.DecideBy.IsZero() {
 			ends = "when decided (due " + words.Until(v.DecideBy, now) + ")"
 		} else if !v.ExpiresAt.IsZero() {
@@ -296,13 +307,16 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		}
 		rows = append(rows, []string{v.ID, state, c.Cut(v.Title(), 80), enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
-	term.Table(w, rows, term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
+	return rows
+}
+
+// warnOfUnspared warns of exceptions that exempt nobody.
+func (c *command) warnOfUnspared(w io.Writer, vs []api.Correction) {
 	for _, v := range vs {
 		for _, text := range v.Unspared() {
 			c.Fprintf(w, "%s Correction %s: %s\n", term.Warning, v.ID, term.Prose(term.Tidy(text)))
 		}
 	}
-	c.printDoubts(w, vs)
 }
 
 func (c *command) gatewaysCmd() *cobra.Command {
@@ -311,7 +325,7 @@ func (c *command) gatewaysCmd() *cobra.Command {
 		Long: "List the gateways and check that they are up to date. LATEST is the newest revision of the policy,\nand RECEIVED is the revision that the gateway has. REQUESTS counts its running requests.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.ListPoints), func(ps *api.PointList) error {
-				c.printPoints(c.Stdout, ps.Points, ps.Revision)
+				term.Table(c.Stdout, c.tabulateGateways(ps.Points, ps.Revision))
 				c.warnOfUnrecordedOrders(c.Stdout, ps.Points)
 				c.printRecording(c.Stdout, ps.Points)
 				c.suggestDeletingStale(ps.Points)

@@ -15,7 +15,6 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -23,8 +22,8 @@ import (
 	"andon/plan"
 )
 
-// shownTodos is how many of a kind are printed.
-const shownTodos = 5
+// maxSimilarItems is how many items of one kind the status lists, unless each is a separate harm.
+const maxSimilarItems = 5
 
 // outlook is what waits for people, and who they are.
 type outlook struct {
@@ -67,7 +66,7 @@ func (s *status) describeOnCall() string {
 
 // describeOlderControl says what is unread if the control plane has no overview. The text is part of the JSON output.
 func describeOlderControl() string {
-	return "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use: " +
+	return "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use " +
 		words.Join(", ", allOf["approval"].Command(), allOf["incident"].Command(), allOf["on-call"].Command())
 }
 
@@ -95,9 +94,7 @@ func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) 
 // chooseNext returns the most urgent item that the reader can act on, with the command to suggest for it. The result
 // is empty if there is no such item.
 func chooseNext(all []api.WaitingItem) api.WaitingItem {
-	i := slices.IndexFunc(all, func(t api.WaitingItem) bool {
-		return (t.Yours || t.For == "") && t.Kind != "mute" && t.Action.CommandOr(t.Do) != ""
-	})
+	i := slices.IndexFunc(all, canActOn)
 	if i < 0 {
 		return api.WaitingItem{}
 	}
@@ -111,12 +108,93 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 	return t
 }
 
-// printItem prints an item that needs attention. It leaves out the command next, which ends the output.
-func (c *command) printItem(t *api.WaitingItem, next term.Text) {
+func canActOn(t api.WaitingItem) bool {
+	return (t.Yours || t.For == "") && t.Kind != "mute" && t.Action.CommandOr(t.Do) != ""
+}
+
+// itemNouns says what omitted items count as, by their kind.
+var itemNouns = map[string]string{
+	"approval": "approval request", "filing": "filing", "hold": "held request", "incident": "incident",
+	"legal-order": "legal order", "outage": "outage", "triage": "case", "agent": "agent session",
+}
+
+// addItems adds what needs attention, which the control plane has sorted by urgency. chores is the line for the folded
+// chores, if any.
+func (s *screen) addItems(items []api.WaitingItem, chores string) {
+	part := s.addSection(section{heading: []term.Text{term.Textf("%s", term.Caution("Needs your attention"))}, weight: 16})
+	next := chooseNext(items)
+	nextAt := slices.IndexFunc(items, canActOn)
+	seen := map[string]int{}
+	for i := range items {
+		t := &items[i]
+		b := s.formatItem(t, term.ActionOr(next.Action, next.Do))
+		seen[t.Kind]++
+		isHarm := t.Severity != "" || t.Kind == "outage" || t.Kind == "agent"
+		b.isRepeat = seen[t.Kind] > 1 && !isHarm // A queue of held requests must not push an outage off the screen.
+		switch {
+		case i == 0 || i == nextAt:
+			b.noun = ""
+		case b.isRepeat && seen[t.Kind] > maxSimilarItems && !s.showsAll:
+			s.countOmitted(b.noun)
+			continue
+		}
+		s.addBlock(part, b)
+	}
+	if chores != "" {
+		s.addBlock(part, s.newTextBlock("", "  ", chores+". To list them, add --chores."))
+	}
+}
+
+// formatItem returns an item with its commands. It leaves out the command next, which ends the output.
+func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 	mark := "  "
 	if t.Late && !t.Chore {
 		mark = "! "
 	}
+	b := s.newTextBlock(cmp.Or(itemNouns[t.Kind], "other item"), mark, s.describeItem(t))
+	paintWord(&b, incident.Severity(t.Severity))
+	if details := findDetails(t); details != "" {
+		b.lines = append(b.lines, s.wrapLines(textIndent, details+".", screenRows)...)
+	}
+	if t.Kind == "hold" && allOf[t.Kind].Command() != next.Plain() {
+		b.appendCommand(s.Render(term.TextOf(allOf[t.Kind]))) // Read it before you decide.
+	}
+	action := term.ActionOr(t.Action, t.Do)
+	opposite := term.ActionOr(t.OrAction, t.Or)
+	if action.Plain() != next.Plain() || !opposite.IsEmpty() {
+		b.appendCommand(s.Render(action))
+	}
+	if !opposite.IsEmpty() {
+		b.appendCommand("or " + s.Render(opposite))
+	}
+	return b
+}
+
+// findDetails returns the sentence below the title of a case or an outage, if there is one.
+func findDetails(t *api.WaitingItem) string {
+	cause, repeatsTitle := strings.CutPrefix(t.Details, t.Title+": ")
+	switch {
+	case t.Kind == "outage" && repeatsTitle:
+		return words.Capital(cause)
+	case t.Kind == "triage" && t.Case != "":
+		return t.Details
+	}
+	return ""
+}
+
+// formatTitle returns the text that follows an item's ID and severity.
+func formatTitle(t *api.WaitingItem) string {
+	switch {
+	case t.Kind == "outage" && findDetails(t) == "": // Its details say more than its title.
+		return t.Details
+	case t.Case != "" && t.Action.Is(words.ShowCase): // No check of Andon has opened it, so it may have someone else's words.
+		return strconv.Quote(t.Title)
+	}
+	return t.Title
+}
+
+// describeItem says what needs attention, from whom, and by when.
+func (c *command) describeItem(t *api.WaitingItem) string {
 	details := whom(t)
 	switch {
 	case t.Due.IsZero():
@@ -125,97 +203,17 @@ func (c *command) printItem(t *api.WaitingItem, next term.Text) {
 	default:
 		details += ", due " + words.Until(t.Due, c.Now())
 	}
-	ending := term.TextOf(details)
-	commands := term.JoinTexts(", or ", term.ActionOr(t.Action, t.Do), term.ActionOr(t.OrAction, t.Or))
-	if !commands.IsEmpty() && commands.Plain() != next.Plain() {
-		ending = term.Textf("%s: %s", details, commands)
-	}
-	c.Printf("%s%s%s\n", mark, c.describeItem(t, !ending.IsEmpty()), ending)
-	if t.Kind == "triage" && t.Case != "" && t.Details != "" {
-		c.Printf("    %s.\n", c.Cut(t.Details, 250))
-	}
-}
-
-// formatTitle returns the text that follows an item's ID and severity.
-func (c *command) formatTitle(t *api.WaitingItem) string {
-	switch {
-	case t.Kind == "outage": // Its details are the headline with the provider's errors.
-		return c.Cut(t.Details, 250)
-	case t.Case != "" && t.Action.Is(words.ShowCase): // No check of Andon has opened it, so it may have someone else's words.
-		return c.Cut(strconv.Quote(t.Title), 150)
-	}
-	return c.Cut(t.Title, 150)
-}
-
-// describeItem returns the beginning of an item's line. If the line continues, the text loses its final period.
-func (c *command) describeItem(t *api.WaitingItem, continues bool) term.Text {
 	if t.Title != "" {
-		return term.JoinTexts("  ",
-			term.TextOf(cmp.Or(t.Case, t.ID)),
-			term.TextOf(incident.Severity(t.Severity)),
-			term.TextOf(c.formatTitle(t)),
-			term.TextOf(words.Until(t.Since, c.Now())),
-		)
+		return words.Join("  ", cmp.Or(t.Case, t.ID), t.Severity, formatTitle(t), words.Until(t.Since, c.Now())) + details
 	}
-	says := c.Cut(t.Says, 250)
-	if continues {
+	says := term.Tidy(t.Says)
+	if t.Kind == "hold" { // The long form only adds a command.
+		says = cmp.Or(term.Tidy(t.Summary), says)
+	}
+	if details != "" {
 		says = strings.TrimRight(says, ".")
 	}
-	return term.TextOf(term.Prose(says))
-}
-
-// printLook prints it, and nothing where there is nothing. chores is the line for the folded chores, if any.
-func (c *command) printLook(s *status, chores string, next term.Text) {
-	o := &s.outlook
-	count := map[string]int{}
-	printed := len(o.Waiting) > 0 || chores != ""
-	if printed {
-		c.Printf("%s\n", term.Caution("Needs your attention"))
-	}
-	for _, t := range o.Waiting {
-		count[t.Kind]++
-	}
-	shown := map[string]int{}
-	for _, t := range o.Waiting {
-		if shown[t.Kind]++; shown[t.Kind] <= shownTodos {
-			c.printItem(&t, next)
-		} else if shown[t.Kind] == shownTodos+1 {
-			more := term.Textf("… and %d more of this kind", count[t.Kind]-shownTodos)
-			c.Printf("  %s\n", term.JoinTexts(": ", more, term.TextOf(allOf[t.Kind])))
-		}
-	}
-	if chores != "" {
-		c.Printf("  %s. To list them: %s\n", chores, term.ShowStatus.With("--chores"))
-	}
-	for _, a := range o.Actuators {
-		c.Printf("%s\n", actuator.Describe(&a))
-		printed = true
-	}
-	for _, r := range o.Restorations {
-		if r.State == "running" || r.State == "waiting" { // the others are among what waits
-			c.Printf("Restoration %s is %s: %s.\n  %s.\n", r.ID, r.State, c.Cut(r.Says, 150), term.Prose(words.Capital(c.Cut(r.Next.Says, 150))))
-			printed = true
-		}
-	}
-	if len(o.OnCall) > 0 {
-		c.Printf("On call: %s\n", s.describeOnCall())
-		printed = true
-	}
-	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
-		c.Printf("Halt drill: %s\n", term.Prose(c.Cut(o.Drills[0].Text(), 150)))
-		printed = true
-	}
-	if len(o.Hidden) > 0 {
-		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, words.NameOverviewPart), ", "))
-		printed = true
-	}
-	for _, u := range o.Unread {
-		c.PrintWarning("Could not read %s", term.Prose(c.Cut(u, 250)))
-		printed = true
-	}
-	if printed {
-		c.Printf("\n")
-	}
+	return c.Render(term.TextOf(term.Prose(says))) + details
 }
 
 // whom says whom an item waits for, unless its text does, and how to reach them.
