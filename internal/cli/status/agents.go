@@ -264,7 +264,7 @@ func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold) {
 	}
 	spend := formatSpend(s.Spend)
 	if s.Unpriced > 0 {
-		spend += " (without " + words.Plural(s.Unpriced, "step") + " whose cost is unknown)"
+		spend += ", plus the unknown cost of " + words.Plural(s.Unpriced, "step")
 	}
 	term.Row(c.Command, "Spend", spend)
 	if s.Unpriced > 0 && s.Tokens > 0 {
@@ -277,8 +277,13 @@ func (c *command) printRuleTotals(s *api.Agent) {
 		return
 	}
 	c.Printf("\n")
+	_, unnamed := s.CountCalls()
 	for _, rule := range s.Rules {
 		c.Printf("The agent %s.\n", term.Tidy(rule.Describe()))
+		unnamed -= rule.Calls
+	}
+	if unnamed > 0 { // Older gateways record no rules.
+		c.Printf("These counts omit at least %s whose rule was not recorded.\n", words.Plural(unnamed, "matching call"))
 	}
 	if s.HasPassedCalls() {
 		c.Printf("Andon cannot know whether the calls that it let pass have run.\n")

@@ -96,7 +96,7 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 		rows = append(rows, []string{term.Dash(v.ID), v.At.UTC().Format(time.DateTime),
 			countBetween(&t, v.At, until, order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback, order.OutcomeClientGone),
 			countBetween(&t, v.At, until, order.OutcomeRefused, order.OutcomeCut), countBetween(&t, v.At, until, order.OutcomeFailed),
-			term.Dash(v.Kind), term.Dash(c.Cut(v.By, 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL, describeUndoing(v))})
+			term.Dash(v.Kind), term.Dash(c.Cut(c.Person(v.By), 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL, describeUndoing(v))})
 	}
 	term.Table(c.Stdout, rows)
 	if err != nil {

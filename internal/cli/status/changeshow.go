@@ -33,7 +33,7 @@ customers that got it, across all models. Requests that a rollback has repaired 
 func (c *command) printChange(v *api.ChangeDetail) error {
 	c.Printf("%s  %s\n", v.ID, c.Cut(v.Says, 1000))
 	term.Row(c.Command, "Time", v.At.UTC().Format(time.DateTime)+" UTC ("+words.Until(v.At, c.Now())+")")
-	term.Row(c.Command, "By", v.By)
+	term.Row(c.Command, "By", c.Person(v.By))
 	term.Row(c.Command, "Details", v.URL)
 	term.Row(c.Command, "Correction", v.Correction)
 	term.Row(c.Command, "API keys", words.Few(v.Keys, 20))

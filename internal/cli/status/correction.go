@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
@@ -69,6 +70,9 @@ func suggestLookup(arg string) term.Text {
 	return term.Textf("To list the corrections that contain this value, run: %s", term.ListCorrections.With("--search", value))
 }
 
+// defaultStopLevel is the level of a stop for which nobody has chosen one.
+const defaultStopLevel = 3
+
 // correctionPage prints one correction in full, a fact in each row.
 type correctionPage struct {
 	*term.Command
@@ -91,7 +95,11 @@ func (p correctionPage) terms() {
 	if v.Exercise {
 		p.row("exercise", "This correction is part of an exercise and does not affect callers.")
 	}
-	p.row("Action", v.Does())
+	action := v.Does()
+	if v.Level() == defaultStopLevel {
+		action = strings.Replace(action, " L"+strconv.Itoa(defaultStopLevel), "", 1)
+	}
+	p.row("Action", action)
 	if f := v.Params.Filter; f != nil {
 		p.row("Prompt from", f.Like)
 		if f.ByName {
@@ -299,8 +307,8 @@ func (p correctionPage) effect() {
 }
 
 func (p correctionPage) assessment() {
-	if verdict := describeVerdict(p.v); verdict != "-" {
-		p.textRow("Verdict", term.TextOf(term.Status(verdict)))
+	if text := describeVerdict(p.v); text != "-" {
+		p.textRow("Verdict", term.TextOf(term.Status(text)))
 	}
 	for _, doubt := range findAssessment(p.v).ListDoubts() {
 		if p.v.CurrentStatus.Ended() {
@@ -318,6 +326,10 @@ func (p correctionPage) probes() {
 	found := p.v.Verified
 	if found == nil {
 		return
+	}
+	assessment := findAssessment(p.v)
+	if assessment != nil && assessment.Verdict == api.VerdictVerified && found.State == verdict.Effective && found.Warning == "" {
+		return // The verdict has said it.
 	}
 	name := "probe"
 	if p.v.CurrentStatus.Ended() { // the verdict is the last one from before its end

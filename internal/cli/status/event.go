@@ -40,7 +40,7 @@ func (v *watchView) line(e apiclient.Event) string {
 		}
 	default:
 		if text = t.Text; t.Actor != "" {
-			text = strings.TrimSuffix(t.Actor+": "+text, ": ")
+			text = strings.TrimSuffix(v.c.Person(t.Actor)+": "+text, ": ")
 		}
 	}
 	parts := []string{name}

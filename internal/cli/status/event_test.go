@@ -28,7 +28,7 @@ func TestWatchLeavesOutWhatSaysNothingNew(t *testing.T) {
 }
 
 func TestWatchTellsOfWorks(t *testing.T) {
-	v := &watchView{}
+	v := &watchView{c: &command{&term.Command{}}}
 	line := v.line(apiclient.Event{Name: "works", Data: []byte(`{"at":"2026-11-20T12:00:00Z","type":"works","gateway":"gw-1","works":[{"id":"b-1","kind":"batch","stop":"cancelled","correction":"c-1"},{"id":"b-2","kind":"batch"}]}`)})
 	if !strings.Contains(line, "gw-1: batch b-1 canceled by c-1") || strings.Contains(line, "b-2") {
 		t.Error(line)

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -22,7 +23,7 @@ import (
 func (c *command) showGatewayCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a gateway and what it can enforce", Args: term.Exactly(1),
-		Long:    "Show a gateway's mode, the capabilities of each of its endpoints, and its last conformance check, probe\nand halt drill.",
+		Long:    "Show a gateway's mode, the capabilities of each of its endpoints, and its last conformance check and halt\ndrill. If a probe has not verified an active correction there, the newest such probe is shown too.",
 		Example: "  andon gateways show gw-1",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.showGateway(cmd.Context(), args[0]) },
 	}
@@ -83,7 +84,7 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 		check = fmt.Sprintf("Level %d of 3 through %s, %s", p.Check.Level, p.Check.URL, words.Until(p.Check.At, c.Now()))
 	}
 	add("Last check", check)
-	add("Last probe", c.describeLastProbe(ctx, cl, p.Name))
+	add("Probe", c.describeUnverifiedProbe(ctx, cl, p.Name))
 	add("Last halt drill", c.describeLastHaltDrill(ctx, cl, p.Name))
 	add("Models", strings.Join(p.Models, ", "))
 	add("Substitutes", strings.Join(p.StandIns, ", "))
@@ -98,17 +99,18 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 	term.Table(c.Stdout, rows)
 }
 
-// describeLastProbe returns the result of the newest probe of an active correction at a gateway.
-func (c *command) describeLastProbe(ctx context.Context, cl *term.Client, gateway string) string {
+// describeUnverifiedProbe returns the newest probe at a gateway that has not shown an active correction to work, if any.
+func (c *command) describeUnverifiedProbe(ctx context.Context, cl *term.Client, gateway string) string {
 	list, err := cl.Corrections(ctx, false, "")
 	if err != nil {
 		return "Unknown: " + err.Error()
 	}
-	text, newest := "None for the active corrections", time.Time{}
+	var text string
+	var newest time.Time
 	for i := range list.Corrections {
 		v := &list.Corrections[i]
 		for _, p := range cmp.Or(v.Verified, &api.Verified{}).Points {
-			if p.Name == gateway && !p.At.Before(newest) {
+			if p.Name == gateway && p.State != verdict.Effective && !p.At.Before(newest) {
 				if text, newest = v.ID+" "+term.ProbeResult(p.State), p.At; !p.At.IsZero() {
 					text += ", " + words.Until(p.At, c.Now())
 				}

@@ -38,7 +38,11 @@ func (c *command) logCmd() *cobra.Command {
 
 func (c *command) showLog(cmd *cobra.Command, o logOptions) error {
 	if err := c.Operator(cmd.Context(), "--by", o.by); err != nil {
-		return err
+		const firstOperator = "op-1" // The log shows this operator's title instead of the account's name.
+		if !strings.EqualFold(o.by, c.Person(firstOperator)) {
+			return err
+		}
+		o.by = firstOperator
 	}
 	request := ops.Call(ops.GetLog).With("actor", o.by).With("type", o.kind).With("q", o.search).With("limit", strconv.Itoa(o.limit))
 	if o.since != "" {
@@ -61,7 +65,7 @@ func (c *command) printLog(l *api.Log) error {
 		event := cmp.Or(e.Text, e.Type+" (you do not have permission to see the details)")
 		rows = append(rows, []string{
 			strconv.FormatUint(e.Seq, 10), e.At.In(c.Now().Location()).Format(time.DateTime),
-			cmp.Or(e.Name, e.Actor), term.Dash(strings.Join(e.Incidents, " ")), c.Cut(event, 160),
+			cmp.Or(api.NameInSentences(e.Actor, e.Name), e.Actor), term.Dash(strings.Join(e.Incidents, " ")), c.Cut(event, 160),
 		})
 	}
 	term.Table(c.Stdout, rows)

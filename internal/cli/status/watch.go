@@ -61,7 +61,9 @@ func (v *watchView) show(ctx context.Context, e apiclient.Event) error {
 		_, err := fmt.Fprintf(v.c.Stdout, "%s\n", term.EscapeJSON(bytes.ReplaceAll(e.Data, []byte("\n"), []byte(" "))))
 		return err
 	}
+	v.mu.Lock() // Both line and draw load the names of operators.
 	line := v.line(e)
+	v.mu.Unlock()
 	if line == "" {
 		return nil
 	}
