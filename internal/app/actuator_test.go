@@ -33,7 +33,7 @@ func TestActuators_AComebackStaysVisibleUntilEnabled(t *testing.T) {
 	}
 	in.awaitText("/actuators", `"confirmed":true,"comebacks":1`)
 	in.says(in.printed("actuators"), "came back once")
-	in.says(in.printed("status"), "came back once")
+	in.says(in.printed("status", "--all"), "came back once")
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").reads("came back once")
 	if out := in.printed("actuators", "enable", "lab", "--reason", "fixed"); strings.Contains(out, "came back") {
 		t.Error(out)

@@ -92,11 +92,11 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	for _, wrong := range []string{`{"users":["nobody"]}`, `{"users":["ann"],"orgs":["acme"]}`, `{}`, `{"users":["ann","bob","cem","dan"]}`} {
 		ask("c-1", wrong, 422)
 	}
-	in.says(in.printed("status"), "--from-scope")
+	in.says(in.printed("status", "--all"), "--from-scope")
 	ask("c-1", `{"users":["`+a.Call.User+`"]}`, 202)
 	ask("c-1", `{"users":["`+b.Call.User+`"]}`, 202)
 	ask("c-1", `{"users":["bob"]}`, 409)
-	if out := in.printed("status"); strings.Contains(out, "--from-scope") {
+	if out := in.printed("status", "--all"); strings.Contains(out, "--from-scope") {
 		t.Errorf("what waits is proposed again: %s", out)
 	}
 	in.callAs("ann", 403)
@@ -165,9 +165,9 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 	in.printed("list", "remove", "unrelated", a.Call.User, "--reason", "r")
 
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-	in.says(in.printed("status"), "andon callers lists remove second")
+	in.says(in.printed("status", "--all"), "andon callers lists remove second")
 	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/second/remove", tokens["lead-1"], `{"entries":["dora"],"reason":"appeal `+a.ID+`"}`)
-	if out := in.printed("status"); strings.Contains(out, "andon callers lists remove") {
+	if out := in.printed("status", "--all"); strings.Contains(out, "andon callers lists remove") {
 		t.Errorf("what waits is proposed again: %s", out)
 	}
 	in.says(in.printed("appeals", "show", a.ID), "andon approvals show a-1")
@@ -277,7 +277,7 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 		}
 	}
 	in.says(in.printed("appeals", "show", a.ID), others)
-	in.says(in.printed("status"), others)
+	in.says(in.printed("status", "--all"), others)
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").reads(others)
 	for _, args := range [][2]string{{"own", "dora"}, {"all", "emil"}} {
 		if out := in.printed("list", "remove", args[0], args[1], "--reason", "r", "-o", "json"); strings.Contains(out, "other_orgs") {

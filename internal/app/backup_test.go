@@ -172,7 +172,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			if status, text := r.api("GET", "/incidents/i-1/attachments/a-1", "", nil); status == 200 {
 				t.Errorf("what was erased is back: %s", text)
 			}
-			code, status := r.andon("status")
+			code, status := r.andon("status", "--all")
 			first := ""
 			for line := range strings.Lines(strings.TrimPrefix(status, "Needs your attention\n")) {
 				if first = line; !strings.Contains(line, "may have been tampered with") && !strings.Contains(line, "two conflicting versions") { // gateways may have reported this too

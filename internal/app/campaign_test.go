@@ -66,7 +66,7 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 	settled := func(reference, id string) {
 		t.Helper()
 		standing := in.standing(reference)
-		status := in.printed("status")
+		status := in.printed("status", "--all")
 		if strings.Contains(standing, "pending") || strings.Contains(standing+status, id) {
 			t.Error(standing, status)
 		}

@@ -141,13 +141,13 @@ var kindsOfCases = map[string]struct {
 		s.printed("stop", "own", "--reason", "a test")
 		s.isBypassed.Store(true)
 	}},
-	"campaign": {"10 new callers sent the same prompt", "andon requests --like r-", "Find related callers", func(s *caseSite) {
+	"campaign": {"10 new callers sent the same prompt", "andon requests related r-", "Find related callers", func(s *caseSite) {
 		s.awaitCampaign()
 	}},
-	"leaked secret": {"Secret in a prompt of API key k-2", "andon requests k-2", "View the requests", func(s *caseSite) {
+	"leaked secret": {"Secret in a prompt of API key k-2", "andon requests list k-2", "View the requests", func(s *caseSite) {
 		s.recordFinding(signaltype.MonitorFlagged, incident.Subject{Keys: []string{"k-2"}}, `{"direction":"input"}`)
 	}},
-	"unusual usage": {"Unusual usage by API key k-2", "andon requests k-2", "View the requests", func(s *caseSite) {
+	"unusual usage": {"Unusual usage by API key k-2", "andon requests list k-2", "View the requests", func(s *caseSite) {
 		s.recordFinding(signaltype.TrafficUnusual, incident.Subject{Keys: []string{"k-2"}}, `{"rule":"burst","metric":"requests"}`)
 	}},
 	"changed version": {"Model chat changed to version v2", "andon changes --model chat", "View the change", func(s *caseSite) {

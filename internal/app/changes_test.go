@@ -96,7 +96,7 @@ func TestChanges_ConfigurationAndVersions(t *testing.T) {
 	s.awaitText("/changes", "from version v1 to v2")
 	id := s.expectChanges("", "version configuration")[0].ID
 	s.awaitText("/overview", "andon changes show "+id)
-	s.says(s.printed("changes", "show", id), "0 requests", "andon rollback "+id, "andon requests --change "+id)
+	s.says(s.printed("changes", "show", id), "0 requests", "andon rollback "+id, "andon requests list --change "+id)
 	s.colleague("oncall-1", "responder").opens("/changes/"+id).reads("Earlier version", "Roll back").
 		follows("View affected requests").reads("Requests that got change")
 	s.expectChanges("?model=tiny", "configuration")

@@ -124,7 +124,7 @@ func TestCluster_StandbyForwardsAndTakesOver(t *testing.T) {
 		t.Fatal("the nodes have different operator tokens")
 	}
 	before := standby.awaitFleet(2).Cluster
-	standby.says(standby.printed("status"), "leader", "standby", "2 of 2 gateways")
+	standby.says(standby.printed("status", "--all"), "leader", "standby", "2 of 2 gateways")
 	for path, want := range map[string]string{"/healthz": `"standby":true`, "/metrics": "andon_control_leader 0"} {
 		_, _, got := standby.do("GET", standby.a.ControlURL()+path, "", "")
 		standby.says(got, want)
@@ -161,7 +161,7 @@ func TestCluster_StandbyForwardsAndTakesOver(t *testing.T) {
 	if after := standby.awaitFleet(1).Cluster; after.Term <= before.Term || before.Warning != "" {
 		t.Errorf("before: %+v, after: %+v", before, after)
 	}
-	standby.says(standby.printed("status"), "No standby control plane")
+	standby.says(standby.printed("status", "--all"), "No standby control plane")
 	browser.opens("/gateways").reads("Control planes", "No standby control plane")
 	browser.opens("/").reads("No standby control plane")
 	if leader.start().awaitStatus(key, "sim-small", 503); leader.leads() || leader.a.OperatorToken != token {

@@ -77,7 +77,7 @@ func TestCluster_AGatewayKnowsOfALostActuatorCommand(t *testing.T) {
 	m.forgetAllButGateway()
 	m.check(os.Remove(off)) // No check can tell that it was disabled.
 	m.start().awaitInStatus("andon actuators disable lab")
-	m.says(m.printed("status"), "lost entries", "andon actuators disable lab")
+	m.says(m.printed("status", "--all"), "lost entries", "andon actuators disable lab")
 }
 
 func TestCluster_DifferentActuatorsAreReported(t *testing.T) {
@@ -86,7 +86,7 @@ func TestCluster_DifferentActuatorsAreReported(t *testing.T) {
 	leader := newMember(t, database, "gw-1").addFileActuator(filepath.Join(t.TempDir(), "off")).start()
 	standby := newMember(t, database, "gw-2").start()
 	standby.awaitInStatus("different actuators (lab)")
-	leader.says(leader.printed("status"), "different actuators")
+	leader.says(leader.printed("status", "--all"), "different actuators")
 	leader.says(leader.printed("actuators", "disable", "lab", "--reason", "direct access"), "different actuators")
 	leader.stop()
 	standby.awaitInStatus("no longer keeps actuator lab disabled")

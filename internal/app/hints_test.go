@@ -105,8 +105,8 @@ func TestHints_ReportToPostmortem(t *testing.T) {
 	in := install(t)
 	request := in.sendCampaign(3)
 	in.sendPublicReport(request)
-	out := in.followHints("status", "cases show t-1", "requests --like t-1", "incidents create --case t-1",
-		"requests --like i-1 --make-list related ",
+	out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1",
+		"requests related i-1 --make-list related ",
 		"block --list related org=initech --incident i-1", "block --list related org=initech --incident i-1",
 		"incidents status i-1 contained", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
 		"incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
@@ -125,7 +125,7 @@ func TestHints_NoRelatedCallers(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.sendPublicReport(in.sendCampaign(1))
-	out := in.followHints("status", "cases show t-1", "requests --like t-1", "incidents create --case t-1 --user ",
+	out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1 --user ",
 		"corrections suggest harmful_output 'user=~", "clamp", "incidents status i-1 contained")
 	in.says(out[3], "org=initech model=sim-large --incident i-1")
 	in.says(in.printed("restore", "i-1", "--preview"), "next: andon restore i-1")
@@ -146,7 +146,7 @@ func TestHints_UnknownAndErasedRequests(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.sendPublicReport("r-0a1b2c3d-1")
-	in.followHints("status", "cases show t-1", "requests --like t-1", "incidents create --case t-1")
+	in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1")
 	in.refuses(http.MethodPost, "/requests/like/list", `{"like":"i-1","name":"related","reason":"r"}`, "andon corrections suggest harmful_output")
 	var list api.ReportList
 	in.command(in.a.OperatorToken, http.MethodGet, "/reports", "", &list)

@@ -29,7 +29,7 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 		in := install(t)
 		asDemanded := func() {
 			t.Helper()
-			if out := in.printed("status") + in.printed("legal-orders", "ls"); strings.Contains(out, "not been carried out") || strings.Contains(out, "differ") {
+			if out := in.printed("status", "--all") + in.printed("legal-orders", "ls"); strings.Contains(out, "not been carried out") || strings.Contains(out, "differ") {
 				t.Errorf("%s: %s", tc.difference, out)
 			}
 		}
@@ -48,7 +48,7 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 		}
 		in.says(in.printed("legal-orders", "show", "lo-1"), "active, differs", tc.difference)
 		in.says(in.printed("legal-orders", "ls"), "active, differs", tc.difference)
-		in.says(in.printed("status"), line, tc.difference)
+		in.says(in.printed("status", "--all"), line, tc.difference)
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/").reads(line, tc.difference)
 		var list api.LegalOrderList
 		in.command(in.a.OperatorToken, http.MethodGet, "/legal-orders", "", &list)
@@ -60,7 +60,7 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2", "enforces legal order lo-1")
 		asDemanded()
 		in.printed("lift", "c-2", "--reason", "r")
-		in.says(in.printed("status"), line)
+		in.says(in.printed("status", "--all"), line)
 		in.says(in.printed("legal-orders", "close", "lo-1", "--reason", "r"), tc.difference)
 	}
 }

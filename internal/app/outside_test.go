@@ -70,7 +70,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 	if a.Lookup != "restricted" || a.Call.Org != "acme" || strings.Join(a.Corrections, " ") != "c-1" {
 		t.Fatalf("%+v", a)
 	}
-	in.says(in.printed("status"), "Appeal "+a.ID+"...needs a decision")
+	in.says(in.printed("status", "--all"), "Appeal "+a.ID+"...needs a decision")
 	if out := in.printed("appeals", "show", a.ID); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | if it was right: andon lift c-1\n") {
 		t.Errorf("%q", out)
 	}
@@ -78,13 +78,13 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 		presses("Overturn the restriction", "reason", "a nightly job", "answer", "We are sorry.").reads("still restricted", "andon corrections except c-1 org=acme", "abuse-watch")
 	in.expect("a decision alone loosens nothing", 403, acme, "sim-large")
 	in.says(in.standing(reference), `{"status":"overturned","answer":"We are sorry.","pending":true}`)
-	in.says(in.printed("status"), "andon corrections except c-1 org=acme --reason")
+	in.says(in.printed("status", "--all"), "andon corrections except c-1 org=acme --reason")
 
 	in.printed("except", "c-1", "org=acme", "--reason", "overturned")
 	in.expect("spared", 200, acme, "sim-large")
 	in.expect("the other caller", 403, globex, "sim-large")
 	in.says(in.standing(reference), `{"status":"overturned","answer":"We are sorry."}`)
-	if out := in.printed("status"); strings.Contains(out, a.ID) {
+	if out := in.printed("status", "--all"); strings.Contains(out, a.ID) {
 		t.Error(out)
 	}
 
@@ -118,7 +118,7 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 			"lo-1  open", "can enforce only part", "unknown for 1 of 2 recorded requests, so those requests are not restricted", "users under 18")
 	}
 	in.expect("recording restricts nothing", 200, globex, "sim-large")
-	in.says(in.printed("status"), "Legal order lo-1 from Example Court, 1 X 23/26 has not been carried out")
+	in.says(in.printed("status", "--all"), "Legal order lo-1 from Example Court, 1 X 23/26 has not been carried out")
 	for range 2 {
 		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-1")
 	}
@@ -139,12 +139,12 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 		"sound: Verified that the proof's 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "Probes...effective", "! gateways cannot enforce this requirement")
 
 	in.printed("lift", "c-1", "--reason", "by mistake")
-	in.says(in.printed("status"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
+	in.says(in.printed("status", "--all"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
 	in.printed("legal-orders", "comply", "lo-1", "--unknown", "include")
 	in.expect("unknown, and included", 451, acme, "sim-large")
 	in.printed("legal-orders", "close", "lo-1", "--reason", "set aside")
 	in.expect("closing lifts nothing", 451, globex, "sim-large")
-	in.says(in.printed("status"), "no longer applies, but callers are still restricted by c-2")
+	in.says(in.printed("status", "--all"), "no longer applies, but callers are still restricted by c-2")
 }
 
 func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T) {
@@ -176,7 +176,7 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 		in.command(in.a.OperatorToken, http.MethodGet, "/corrections/c-1", "", &v)
 		return len(v.Returned) > 0
 	})
-	in.says(in.printed("status"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
+	in.says(in.printed("status", "--all"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
 	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "suspended correction c-1")
 
 	options := writeTemp(t, "options.json", `[{"title":"block again","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}]}]`)

@@ -80,7 +80,7 @@ func TestPublicIncident_WithdrawnModel(t *testing.T) {
 	sendLoad(40, func() { withdrawn.Store(true) })
 	awaitFailovers()
 	alerts.gets(in, `"model":"gpt-x","fallback":"sim-small","cause":"withdrawn"`)
-	in.says(in.printed("status"), "sim-small", "andon requests --model gpt-x", "withdrawn", "next trial", "andon models retry gpt-x")
+	in.says(in.printed("status", "--all"), "sim-small", "andon requests list --model gpt-x", "withdrawn", "next trial", "andon models retry gpt-x")
 	in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover")
 	in.says(in.printed("stop", "sim-small", "--preview"), "currently fail over to sim-small")
 	in.printed("disable", "tool:send_email", "model=gpt-x", "--reason", "it sends spam")

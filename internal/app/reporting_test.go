@@ -88,7 +88,7 @@ func TestReporting_FromAnIncidentToTheAuthorityAndAPeer(t *testing.T) {
 	if f := acme.awaitFilings(1)[0]; f.Regime != "eu-gdpr" || f.Provisional || !f.DueAt.Equal(aware.Add(72*time.Hour)) {
 		t.Fatalf("%+v", f)
 	}
-	acme.says(acme.printed("status"), "f-1")
+	acme.says(acme.printed("status", "--all"), "f-1")
 
 	// A filter and an actuator contain it.
 	acme.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["hello","ZEBRA <v2>"],"action":"block"}},

@@ -49,7 +49,7 @@ func TestRequests_FoundByTraceID(t *testing.T) {
 	}
 	in.refuses("GET", "/requests?trace_id=0af7", "", "trace_id")
 	in.says(in.printed("requests", "--trace", trace), id, "TRACE", trace)
-	in.says(in.printed("requests", trace), "andon requests --trace "+trace)
+	in.says(in.printed("requests", trace), "andon requests list --trace "+trace)
 	page := in.colleague("oncall-2", "responder").opens("/requests?trace_id=" + trace + "&id=" + id)
 	in.says(textOf(page.page), id, "Trace ID", trace, "Showing 1 of 1.")
 }

@@ -55,7 +55,7 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 	if v.Cause != recovery.CountsMissing || v.Next.Command != "andon restorations resume rs-1" {
 		t.Errorf("%+v", v)
 	}
-	if _, status := f.andon("status"); !strings.Contains(status, "gw-1 restarted without its saved request counts") {
+	if _, status := f.andon("status", "--all"); !strings.Contains(status, "gw-1 restarted without its saved request counts") {
 		t.Errorf("the status does not say why: %s", status)
 	}
 	f.do("POST", "/restorations/rs-1/resume", because, nil)

@@ -82,7 +82,7 @@ func TestTheNextStepsOfChangedItems(t *testing.T) {
 	f.restore(copied)
 	f.startControl()
 	eventually(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
-	for _, args := range [][]string{{"status"}, {"adopt"}, {"adopt", f.waiting()[0], "--reason", "r"}} {
+	for _, args := range [][]string{{"status", "--all"}, {"adopt"}, {"adopt", f.waiting()[0], "--reason", "r"}} {
 		if _, text := f.andon(args...); !strings.Contains(text, "andon lift "+stop) {
 			t.Errorf("%v: %s", args, text)
 		}

@@ -108,7 +108,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	f.newKey()
 	f.settled()
 	eventually(t, "the lift is known to be undone", func() bool { return slices.Equal(f.waiting(), []string{stop}) })
-	code, text := f.andon("status")
+	code, text := f.andon("status", "--all")
 	for _, want := range []string{
 		stop + " is active again because a backup was restored", "andon backups drop " + stop,
 		"andon corrections acknowledgements create " + use + " --org acme", "andon corrections links delete " + block + " device=d-1", "andon corrections except " + block + " user=user-8 --from-scope",

@@ -157,7 +157,7 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	f.startAll()
 	f.newKey()
 	f.settled()
-	_, status := f.andon("status")
+	_, status := f.andon("status", "--all")
 	if !wordstest.HasPrefix(status, "Needs your attention\n...! Andon was restored from a backup taken at...No gateway has newer data...corrections again...revoke again any API keys") {
 		t.Error(status)
 	}

@@ -109,7 +109,7 @@ func TestPin_ARollbackIsRealOrReported(t *testing.T) {
 		if got := h.Get("Andon-Model-Version"); got != "" {
 			t.Errorf("the caller is told that it got %s", got)
 		}
-		in.eventually("status reports "+version, func() bool { return strings.Contains(in.printed("status"), "to version "+version+", but") })
+		in.eventually("status reports "+version, func() bool { return strings.Contains(in.printed("status", "--all"), "to version "+version+", but") })
 		if state := in.probedState(made.ID); state != "unknown" {
 			t.Errorf("probes find the pin to %s %s", version, state)
 		}

@@ -12,7 +12,7 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 	in.says(in.printed("block", "org=acme", "--except", "user=dave", "--reason", "r", "-o", "json"), nobody)
 	in.key(`{"org":"globex","user":"dave"}`) // the block does not reach it
 	in.key(`{"org":"acme","user":"Dave"}`)
-	for _, args := range [][]string{{"status"}, {"corrections"}, {"corrections", "c-1"}} {
+	for _, args := range [][]string{{"status", "--all"}, {"corrections"}, {"corrections", "c-1"}} {
 		in.says(in.printed(args...), nobody)
 	}
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))

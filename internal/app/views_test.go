@@ -71,7 +71,9 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the key and the user")
 	in.says(in.printed("dependants"), "on fallback, c-2; access partly restored under c-2")
 	in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
-	in.says(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")
+	in.eventually("the gateway has confirmed the stage in the new policy", func() bool {
+		return strings.Contains(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")
+	})
 	in.restorationWhen("rs-1", func(*api.Restoration) bool { // else the clamp's effect races with the advance
 		return strings.Contains(in.printed("restorations", "show", "rs-1"), "counts start over")
 	})
@@ -111,7 +113,7 @@ func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
 	in := install(t)
 	in.printed("stop", "sim-large", "--level", "L2", "--reason", "r")
 	in.eventually("the page names the command", func() bool {
-		return strings.Contains(in.printed("corrections", "c-1"), "ended after the drain period, run: andon requests --correction c-1")
+		return strings.Contains(in.printed("corrections", "c-1"), "ended after the drain period, run: andon requests list --correction c-1")
 	})
 }
 
@@ -134,7 +136,7 @@ func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {
 	in := install(t)
 	lead := in.team(nil, map[string]string{})["lead-1"]
 	in.command(lead, "POST", "/corrections", stopOfLarge, nil)
-	for line := range strings.Lines(in.printed("status")) {
+	for line := range strings.Lines(in.printed("status", "--all")) {
 		if strings.Contains(line, "c-1 needs 1 more confirmation") {
 			if strings.Contains(line, "lead-1") || !strings.Contains(line, "lead-2") {
 				t.Error(line)

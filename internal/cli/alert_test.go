@@ -72,15 +72,15 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 	r := f.run(t, "status", "--chores")
 	r.want(t, 0,
 		"a-2 needs your approval: lift c-1, due in 2h", "next: andon approvals approve a-2",
-		"a-1 has 0 of 2 approvals: lift c-9, waiting for bea, due in 30m: andon approvals show a-1",
+		"a-1 has 0 of 2 approvals: lift c-9, waiting for bea, due in 30m\n      andon approvals show a-1",
 		"a-3 has 1 of 1 approvals",
-		"! Correction c-1 needs 1 more confirmation (approver), due 60m ago: andon corrections confirm c-1", "! Reminder...c-2 is still needed",
-		"v-1...second operator...stop L3 of everything, due in 3d: andon approvals reviews complete v-1 justified...andon approvals reviews complete v-1 not-justified",
-		"! Playbook run r-1, step ask: contained? (somebody who decides), due 10m ago: andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak (somebody who decides), due in 20m: andon playbooks runs show r-2",
-		"Decision d-1 is open: withdraw sim-large?, due in 60m: andon incidents decisions show d-1",
-		"i-1  sev2...\"leak\" (contained, 1 active correction)...: andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
+		"! Correction c-1 needs 1 more confirmation (approver), due 60m ago\n      andon corrections confirm c-1", "! Reminder...c-2 is still needed",
+		"v-1...second operator...stop L3 of everything, due in 3d\n      andon approvals reviews complete v-1 justified...\n      or andon approvals reviews complete v-1 not-justified",
+		"! Playbook run r-1, step ask: contained? (somebody who decides), due 10m ago\n      andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak (somebody who decides), due in 20m\n      andon playbooks runs show r-2",
+		"Decision d-1 is open: withdraw sim-large?, due in 60m\n      andon incidents decisions show d-1",
+		"i-1  sev2...\"leak\" (contained, 1 active correction)...\n      andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
 		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: ann and bea (roster safety)",
-		"  Version 2...review...2026-11-01: andon plan check",
+		"  Version 2...review...2026-11-01\n      andon plan check",
 		"! Gateway gw-1 reports an error: another root", "credential of gateway gw-2 expires", "warning: Could not read alerts: Something went wrong inside",
 		"3 of 3 gateways are up to date", "c-3  active")
 	for _, not := range []string{"gateway gw-3", "c-3 is still needed", "c-3 needs", "team safety is on call from", "\x1b"} {
@@ -140,7 +140,8 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2","step":{"action":{"verb":"case.show","id":"t-7"}}}]}`).
 		on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 	r := f.run(t, "status")
-	first := `  A request to sim-large for organization acme is held for review by correction c-3 (to read it: andon approvals held), expires in 100s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
+	first := "  A request to sim-large for organization acme is held for review by correction c-3, expires in 100s\n" +
+		"      andon approvals held\n      andon approvals held allow h-a-1\n      or andon approvals held reject h-a-1\n"
 	if !strings.HasPrefix(r.out, "Needs your attention\n! two histories\n"+first+"  A response from sim-large is held") {
 		t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 	}

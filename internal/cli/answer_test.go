@@ -74,7 +74,7 @@ func TestUnknownCommandsAreUsage(t *testing.T) {
 		if !cmd.HasAvailableSubCommands() || cmd.Name() == "help" || cmd.Name() == "completion" {
 			return
 		}
-		if slices.Contains([]string{"corrections", "links", "acknowledgements"}, cmd.Name()) {
+		if slices.Contains([]string{"corrections", "links", "acknowledgements", "requests"}, cmd.Name()) {
 			// These took any word as an ID before they had subcommands, so they keep their exit code.
 			f.run(t, append(strings.Fields(cmd.CommandPath())[1:], "zzzzzzzz")...).want(t, 1)
 			return

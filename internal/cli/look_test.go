@@ -20,7 +20,7 @@ const corrections = `{"revision":7,"corrections":[
 func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, points).on("GET /corrections", 200, corrections)
-	r := f.run(t, "status")
+	r := f.run(t, "status", "--all")
 	r.wantGolden(t, 0, "gw-2     stale        7         5", "60s ago", "1/2", "in 60m")
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")

@@ -62,7 +62,7 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 	}
 	f.run(t, "k-1", "-o", "json").want(t, 0, `"concern":{"id":"k-1"`, `"key":{"id":"k-1"`, `"task":[{`)
 	f.run(t, "k-2").want(t, 0, "Key k-2\n", "globex")
-	f.run(t, "c-1").want(t, 0, "c-1  All models stopped\n", "stop L3")
+	f.run(t, "c-1").want(t, 0, "c-1  All models stopped\n", "Action         stop\n")
 	f.run(t, "k-9").wantGolden(t, 1)
 	f.run(t, "show", "something").want(t, 2, `"something" is not an ID`)
 	f.run(t, "z-1").wantGolden(t, 2)
@@ -106,7 +106,7 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 	var out, errs strings.Builder
 	code := Main(context.Background(), term.Env{Args: []string{"--server", f.URL, "corrections", "c-1"}, Interactive: true, Stdin: strings.NewReader(token + "\n"), Stdout: &out, Stderr: &errs,
 		Lookup: func(string) (string, bool) { return "", false }, Now: noonNow})
-	if code != 0 || !strings.Contains(out.String(), "stop L3") {
+	if code != 0 || !strings.Contains(out.String(), "Action         stop\n") {
 		t.Errorf("%d %s%s", code, out.String(), errs.String())
 	}
 }
@@ -131,7 +131,7 @@ func TestFlagsInSingularAndPlural(t *testing.T) {
 func TestAFlagThatIsAnArgumentIsSuggestedAsOne(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.run(t, "requests", "--key", "k-2").wantGolden(t, 2)
-	f.run(t, "requests", "--user=ann").wantGolden(t, 2)
-	f.run(t, "requests", "--key").wantGolden(t, 2)
+	f.run(t, "explain", "--key", "k-2").wantGolden(t, 2)
+	f.run(t, "explain", "--user=ann").wantGolden(t, 2)
+	f.run(t, "explain", "--key").wantGolden(t, 2)
 }

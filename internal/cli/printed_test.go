@@ -163,7 +163,7 @@ var unknowable = []string{"TEXT", "FILE", "ADDRESS"}
 
 // openChoices are the only commands with another placeholder. Each leaves a choice that only the reader can make.
 var openChoices = []string{
-	"auth login NAME", "pin MODEL previous", "requests --like ID", "incidents role X lead OPERATOR", "incidents near-miss X PATTERN --barrier TEXT",
+	"auth login NAME", "pin MODEL previous", "requests related ID", "incidents role X lead OPERATOR", "incidents near-miss X PATTERN --barrier TEXT",
 }
 
 // cryptoLabels follow "andon" in texts that are hashed, signed or stored, and never printed.

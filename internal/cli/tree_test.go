@@ -190,7 +190,7 @@ func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 	for typed, want := range map[string]string{
 		"roll-back sim-large": "andon rollback", "roll-back --help": "andon rollback",
 		"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
-		"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests --like ID", "audit": "andon ledger log",
+		"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests related ID", "audit": "andon ledger log",
 		"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
 		"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
 		"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",

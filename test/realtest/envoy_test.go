@@ -336,7 +336,7 @@ func TestEnvoy(t *testing.T) {
 			t.Errorf("Without the response's headers, the caller got %v and %v", r, err)
 		}
 		eventually(t, "the status shows the mistake", func() error {
-			if out, err := p.tryRun("status"); !strings.Contains(out, "configured wrongly") {
+			if out, err := p.tryRun("status", "--all"); !strings.Contains(out, "configured wrongly") {
 				return fmt.Errorf("it is %s%v", out, err)
 			}
 			return nil

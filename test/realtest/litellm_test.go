@@ -157,12 +157,12 @@ func TestLiteLLM(t *testing.T) {
 
 func (s *liteLLMSetup) testWarning(t *testing.T) {
 	const warning = "without an identity"
-	if status := s.andon.run(t, "status"); strings.Contains(status, warning) {
+	if status := s.andon.run(t, "status", "--all"); strings.Contains(status, warning) {
 		t.Fatalf("The tested configuration raises a warning:\n%s", status)
 	}
 	send(t, http.MethodPost, s.andon.gateway+liteLLMRoutes[0].path, liteLLMRoutes[0].request("hello", ""), nil)
 	eventually(t, "andon status shows the warning", func() error {
-		if status := s.andon.run(t, "status"); !strings.Contains(status, warning) {
+		if status := s.andon.run(t, "status", "--all"); !strings.Contains(status, warning) {
 			return fmt.Errorf("it shows:\n%s", status)
 		}
 		return nil

@@ -389,7 +389,7 @@ func TestLiteLLM_WithoutHook(t *testing.T) {
 	s := startHookedLiteLLM(t, "andon_guardrail.Andon", "generic_guardrail_api")
 	s.expectServed(t, "acme", plainChat, "sim-large")
 	eventually(t, "andon status shows the gap", func() error {
-		if status, _ := s.andon.tryRun("status"); !strings.Contains(status, remedy) {
+		if status, _ := s.andon.tryRun("status", "--all"); !strings.Contains(status, remedy) {
 			return fmt.Errorf("it shows:\n%s", status)
 		}
 		return nil

@@ -161,7 +161,7 @@ func TestPatroni_SwitchoverAndFailoverBehindPgBouncer(t *testing.T) {
 	c.awaitRecovery(t)
 	checkEnforced()
 	// The reason that it gives comes from a control plane or a gateway, whichever has reported the loss first.
-	status, _ := c.tryRun("status")
+	status, _ := c.tryRun("status", "--all")
 	for _, want := range []string{"restored from a backup", lost.ID + " was recovered", key.ID + " was recovered"} {
 		if !strings.Contains(status, want) {
 			t.Errorf("andon status does not say %q:\n%s", want, status)
