@@ -125,7 +125,7 @@ func Filled(v *api.AfterAction) string {
 }
 
 // recordSections names the sections that list the full record of the incident, or that the first page repeats.
-var recordSections = []string{"origins", "restrictions", "decisions", "told", "restoration", "people", "timeline"}
+var recordSections = []string{"durations", "delays", "origins", "restrictions", "decisions", "told", "restoration", "people", "timeline"}
 
 // Sections returns the parts of a review, in the order of reading.
 func Sections(v *api.AfterAction) (out []Section) {
@@ -162,6 +162,9 @@ func Sections(v *api.AfterAction) (out []Section) {
 	add("ideas", "Ideas without an owner or due date", "", actions("", v.Ideas))
 	add("plan", "", missing, planLines(v))
 	out[len(out)-1].Code = v.Plan.YAML
+	if lacksPlan(v) && v.Findings.Plan == "" {
+		out[len(out)-1].Detail = true
+	}
 	add("recurrence", "Similar incidents", "No incident in the past year had the same threat, or the same root cause and contributing factor on the same model.", recurrences(v.Recurs))
 	add("disclosure", "", "Not decided yet.", disclosure(v))
 	add("restrictions", "Corrections", "None.", v.Restrictions)
@@ -254,7 +257,7 @@ func letThrough(v *api.AfterAction) []api.Sentence {
 	if len(lines) > 0 {
 		return lines
 	}
-	for _, c := range v.Drafted {
+	for _, c := range listDraftedCauses(v) {
 		lines = append(lines, texts(words.Capital(afteraction.LetThrough.Says(c.Cause))+": "+c.Why+".")...)
 	}
 	return lines

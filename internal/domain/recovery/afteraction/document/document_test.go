@@ -106,3 +106,25 @@ func TestDocument_HidesOnlyWholeUserIDs(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestDocument_MentionsAPlanOnlyIfThereIsOne(t *testing.T) {
+	for filled, hasPlan := range map[string]bool{"ledger": true, "no": false} {
+		var v api.AfterAction
+		v.Items = []api.AfterActionItem{{Name: "threat", Filled: filled}}
+		v.Drafted = []api.DraftedCause{{Cause: "no_trigger"}, {Cause: "no_playbook"}, {Cause: "unread"}}
+		v.Plan.Says = "This is about the plan."
+		var short strings.Builder
+		for _, section := range document.Sections(&v) {
+			for _, line := range section.Lines {
+				if !section.Detail {
+					short.WriteString(line.Text)
+				}
+			}
+		}
+		for word, want := range map[string]bool{"plan": hasPlan, "trigger": hasPlan, "playbook": hasPlan, "not read in time": true} {
+			if strings.Contains(short.String(), word) != want {
+				t.Errorf("with a plan: %t, want %q: %t, in %s", hasPlan, word, want, &short)
+			}
+		}
+	}
+}

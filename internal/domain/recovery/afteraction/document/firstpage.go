@@ -43,11 +43,28 @@ func describeCause(v *api.AfterAction) []api.Sentence {
 	case origins != "":
 		lines = append(lines, texts("The root cause was "+origins+".")...)
 	}
-	threat := "The incident matched none of the threats in the response plan."
+	var threat string
 	if len(v.Threats) > 0 {
 		threat = "The incident matched the threat " + strings.Join(v.Threats, " and the threat ") + " in the response plan."
+	} else if !lacksPlan(v) {
+		threat = "The incident matched none of the threats in the response plan."
 	}
 	return append(lines, texts(threat)...)
+}
+
+// lacksPlan reports whether the installation has no response plan. Only then can the draft not fill in the threat.
+func lacksPlan(v *api.AfterAction) bool {
+	return slices.Contains(v.Items, api.AfterActionItem{Name: "threat", Filled: "no"})
+}
+
+// listDraftedCauses leaves out that no trigger or playbook was used, if there is no plan that could have any.
+func listDraftedCauses(v *api.AfterAction) []api.DraftedCause {
+	if !lacksPlan(v) {
+		return v.Drafted
+	}
+	return slicesx.Filter(v.Drafted, func(c api.DraftedCause) bool {
+		return c.Cause != afteraction.NoTrigger && c.Cause != afteraction.NoPlaybook
+	})
 }
 
 func describeFactors(v *api.AfterAction) string {
@@ -55,7 +72,7 @@ func describeFactors(v *api.AfterAction) string {
 	factors := v.Findings.LetThrough
 	if len(factors) == 0 {
 		start = "The audit log shows these weaknesses in the detection or the response: "
-		factors = slicesx.Map(v.Drafted, func(c api.DraftedCause) string { return c.Cause })
+		factors = slicesx.Map(listDraftedCauses(v), func(c api.DraftedCause) string { return c.Cause })
 	}
 	factors = slicesx.Filter(factors, func(name string) bool { return name != afteraction.NoCause })
 	if len(factors) == 0 {

@@ -63,7 +63,7 @@ func explainUnknown(sections []Section, id string) []Section {
 		return sections
 	}
 	return append(sections, Section{Name: unknownSection, Title: "Left to record", Code: commands,
-		Lines: texts("These commands record the facts that the first page still lacks.")})
+		Lines: texts("Some facts are missing from this summary. To record them, run these commands.")})
 }
 
 // dropRepeats removes the lines of the full record that an earlier section already has, and the sections that this

@@ -3,8 +3,10 @@ package draft
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
 )
@@ -43,4 +45,31 @@ func TestFirstPage_SaysWhichModelsHaveReturned(t *testing.T) {
 	f.Measured.Restrictions = append(f.Measured.Restrictions, &measure.Restriction{From: minute(140)})
 	same(t, "access", f.describeRestrictedPeriod(),
 		"The restrictions on the model large ended on 2026-11-20 16:50 UTC. Access to the model preview is still restricted.")
+}
+
+func TestFirstPage_NamesWhatIsStillActive(t *testing.T) {
+	t.Parallel()
+	const failover = `{"kind":"stop","params":{"level":"L2","cause":"outage"},"scope":{"models":["large"]},"fallback":"small","reason":"r"}`
+	for body, want := range map[string]string{
+		blockAcme: "A block for some callers is still active.",
+		failover:  "A failover on the model large is still active.",
+	} {
+		f := late(t, body)
+		f.Models = []string{"large"}
+		f.Measured.Restrictions[0].Until = time.Time{}
+		same(t, body, f.describeRestrictedPeriod(), want)
+	}
+}
+
+func TestFirstPage_CallsOnlyDeliveredNoticesSent(t *testing.T) {
+	t.Parallel()
+	for want, totals := range map[string]*notice.Totals{
+		"Andon sent notices to customers.":                              {Sent: 1},
+		"Andon has not finished delivering notices to customers.":       nil,
+		"Nobody outside the team has been sent a notice through Andon.": {Failed: 1},
+	} {
+		f := late(t, blockAcme)
+		f.Notices[0].Totals = totals
+		same(t, "who was told", f.describeWhoWasTold(), want)
+	}
 }

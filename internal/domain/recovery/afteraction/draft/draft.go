@@ -161,7 +161,7 @@ func (f *Facts) fillChecklist(v *api.AfterAction) {
 	addQuestion("actions", given.NoActions != "" ||
 		slices.ContainsFunc(v.Actions, func(a api.CorrectiveAction) bool { return a.Status != afteraction.ActionDropped }))
 	addItem("plan", f.Plan != nil && len(v.Plan.Problems) == 0, given.Plan != "")
-	require("plan", given.Plan != "" || f.Plan != nil && (v.Plan.YAML == "" || v.Plan.Applied) && len(v.Plan.ByHand) == 0)
+	require("plan", given.Plan != "" || f.Plan == nil || (v.Plan.YAML == "" || v.Plan.Applied) && len(v.Plan.ByHand) == 0)
 	addQuestion("disclosure", v.Disclosure != nil)
 }
 

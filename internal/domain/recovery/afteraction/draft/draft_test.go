@@ -103,7 +103,7 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 		t.Error(v.Unanswered)
 	}
 	same(t, "causes", LetThrough(nil, v.Drafted), "[unread no_trigger no_playbook slow_approval]")
-	same(t, "missing", v.Missing, "[origins surprised went_well actions plan disclosure]")
+	same(t, "missing", v.Missing, "[origins surprised went_well actions disclosure]")
 	unfilled := slices.DeleteFunc(slices.Clone(v.Items), func(x api.AfterActionItem) bool { return x.Filled == "ledger" })
 	same(t, "not from the ledger", each(unfilled, func(x api.AfterActionItem) string { return x.Name }), "[threat time_to_verify time_to_probe origins surprised went_well actions plan disclosure]")
 	same(t, "from the ledger", v.FromLedger, fmt.Sprint(len(v.Items)-len(unfilled)))

@@ -63,12 +63,14 @@ func (f *Facts) describeApplied() string {
 	}
 	names := words.AndFew(slicesx.AppendUnique([]string(nil), others...), maxOnFirstPage)
 	switch {
+	case len(blocked) == 0 && len(others) == 1:
+		return "We applied " + names + "."
 	case len(blocked) == 0:
-		return "The response used " + words.Plural(int64(len(others)), "correction") + ": " + names + "."
+		return "We applied " + words.Plural(int64(len(others)), "correction") + ": " + names + "."
 	case len(others) == 0:
 		return "We blocked " + words.And(blocked) + "."
 	}
-	return "We blocked " + words.And(blocked) + ". The response also used " + names + "."
+	return "We blocked " + words.And(blocked) + ". We also applied " + names + "."
 }
 
 // countBlockedUsers returns how many users a correction blocks, or 0 if it does something else or that is not known.

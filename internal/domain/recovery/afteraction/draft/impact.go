@@ -152,6 +152,14 @@ var kindNouns = map[correction.Kind]string{
 // NameCorrection names a correction by its kind and its models, such as "a stop on the model a". It names no caller.
 func NameCorrection(c *correction.Correction) string {
 	name := cmp.Or(kindNouns[c.Kind], "a correction")
+	switch {
+	case c.IsFailover():
+		name = "a failover"
+	case c.Action() == correction.ActionBlock:
+		name = "a block"
+	case c.Params.Filter != nil:
+		name = "a filter"
+	}
 	if c.Params.Filter.UsesFingerprint() {
 		name = "a prompt filter"
 	}
@@ -272,20 +280,24 @@ func (f *Facts) describeRestrictedPeriod() string {
 	case !until.IsZero():
 		return "The last restriction ended on " + formatMinute(until) + ", " + SpellDuration(until.Sub(from)) + " after the first began."
 	}
+	active := f.listActive()
 	var ended, restricted []string
 	var last time.Time
 	for _, model := range f.Models {
-		began, end := f.findRestrictedPeriod(model)
+		_, end := f.findRestrictedPeriod(model)
 		if !end.IsZero() {
 			ended = append(ended, model)
 			last = timex.Later(last, end)
-		} else if !began.IsZero() {
+		} else if slices.ContainsFunc(active, func(c *correction.Correction) bool { return withholdsModel(c, model) }) {
 			restricted = append(restricted, model)
 		}
 	}
-	text := "Access is still restricted."
+	others := slicesx.Filter(active, func(c *correction.Correction) bool {
+		return !slices.ContainsFunc(restricted, func(model string) bool { return withholdsModel(c, model) })
+	})
+	text := describeStillActive(others)
 	if len(restricted) > 0 {
-		text = "Access to " + nameSome("model", restricted) + " is still restricted."
+		text = words.Join(" ", "Access to "+nameSome("model", restricted)+" is still restricted.", text)
 	}
 	if len(ended) > 0 {
 		text = "The restrictions on " + nameSome("model", ended) + " ended on " + formatMinute(last) + ". " + text
@@ -296,13 +308,40 @@ func (f *Facts) describeRestrictedPeriod() string {
 	return text
 }
 
-// listRestrictedVersions returns the versions that active corrections name.
-func (f *Facts) listRestrictedVersions() (versions []string) {
+// listActive returns the corrections that have begun and not ended.
+func (f *Facts) listActive() (active []*correction.Correction) {
 	for i := range f.Corrections {
 		one := measure.Incident{Restrictions: f.Measured.Restrictions[i : i+1]}
 		if from, until := one.Restricted(f.Now); !from.IsZero() && until.IsZero() {
-			versions = slicesx.Union(versions, f.Corrections[i].Scope.Versions)
+			active = append(active, &f.Corrections[i].Correction)
 		}
+	}
+	return active
+}
+
+// withholdsModel reports whether a correction keeps callers in general from a model. A filter, a rollback, a failover
+// and a block of some users do not.
+func withholdsModel(c *correction.Correction, model string) bool {
+	isOfModel := len(c.Scope.Models) == 0 || slices.Contains(c.Scope.Models, model)
+	return isOfModel && len(c.Scope.Versions) == 0 && c.Action().Refuses() && c.CoversWholeModels() && !c.IsFailover()
+}
+
+// describeStillActive returns a sentence such as "A prompt filter is still active.", or "" for no corrections.
+func describeStillActive(active []*correction.Correction) string {
+	names := words.AndFew(slicesx.AppendUnique([]string(nil), slicesx.Map(active, NameCorrection)...), maxOnFirstPage)
+	switch len(active) {
+	case 0:
+		return ""
+	case 1:
+		return words.Capital(names) + " is still active."
+	}
+	return words.Plural(int64(len(active)), "correction") + " are still active: " + names + "."
+}
+
+// listRestrictedVersions returns the versions that active corrections name.
+func (f *Facts) listRestrictedVersions() (versions []string) {
+	for _, c := range f.listActive() {
+		versions = slicesx.Union(versions, c.Scope.Versions)
 	}
 	return versions
 }
@@ -321,20 +360,31 @@ func (f *Facts) findRestrictedPeriod(model string) (from, until time.Time) {
 	return its.Restricted(f.Now)
 }
 
-// describeWhoWasTold names the audiences outside the team. It leaves out the notices that are known to have reached nobody.
+// describeWhoWasTold names the audiences outside the team. A notice counts as sent once it is published, or its
+// delivery has finished and reached somebody.
 func (f *Facts) describeWhoWasTold() string {
-	var audiences []string
+	var sent, queued []string
 	for i := range f.Notices {
 		n := &f.Notices[i]
-		reachedNobody := n.Totals != nil && n.Totals.Queued+n.Totals.Sent+n.Totals.Answered == 0 && (!n.Public || n.Exercise)
-		if n.Released() && n.Audience != notice.Staff && !reachedNobody {
-			audiences = slicesx.AppendUnique(audiences, nameAudience(n.Audience))
+		if !n.Released() || n.Audience == notice.Staff {
+			continue
+		}
+		audience := nameAudience(n.Audience)
+		switch {
+		case n.Public && !n.Exercise, n.Totals != nil && n.Totals.Sent+n.Totals.Answered > 0:
+			sent = slicesx.AppendUnique(sent, audience)
+		case n.Totals == nil:
+			queued = slicesx.AppendUnique(queued, audience)
 		}
 	}
-	if len(audiences) == 0 {
-		return "Nobody outside the team has been sent a notice through Andon."
+	var sentences []string
+	if len(sent) > 0 {
+		sentences = append(sentences, "Andon sent notices to "+words.And(sent)+".")
 	}
-	return "Andon issued notices to " + words.And(audiences) + "."
+	if len(queued) > 0 {
+		sentences = append(sentences, "Andon has not finished delivering notices to "+words.And(queued)+".")
+	}
+	return cmp.Or(strings.Join(sentences, " "), "Nobody outside the team has been sent a notice through Andon.")
 }
 
 var audienceNames = map[string]string{notice.Dependants: "dependent systems", notice.Named: "named contacts", notice.Public: "the public"}

@@ -330,15 +330,15 @@ func describeCallerImpact(c *correction.Correction, planned []string) (text stri
 	case c.Mode == correction.Shadow:
 		return " The correction ran in shadow mode, so it did not affect callers."
 	case c.Fallback != "" && c.Fallback != correction.NoFallback:
-		text = " Requests were to go to the fallback model " + c.Fallback + ", or be refused if it was unavailable."
+		text = " It was set to send requests to the fallback model " + c.Fallback + ", or to refuse them if that was unavailable."
 	case c.Kind == correction.Stop && c.Fallback == "" && c.Level() > 0:
-		text = " Requests were to go to the model's default fallback"
+		text = " It was set to send requests to the model's default fallback"
 		if len(planned) > 0 {
 			text += " (in the plan: " + strings.Join(planned, ", ") + ")"
 		}
-		text += ", or be refused if none was available."
+		text += ", or to refuse them if none was available."
 	case c.Kind == correction.Stop && c.Level() > 0, c.Kind == correction.Access:
-		text = " Matching requests were to be refused, with no fallback model."
+		text = " It was set to refuse matching requests, with no fallback model."
 	}
 	if c.PublicReason != "" {
 		text += words.EndSentence(` The reason given to callers was "` + c.PublicReason + `"`)
