@@ -37,22 +37,22 @@ func (s *story) counts(text string, want map[string]int) {
 func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
 	s := newStory(t)
 	large := s.stop("large")
-	s.counts(s.texts()["acme-desk"], map[string]int{"New:": 0, "update": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{saysNew: 0, "update": 0})
 
 	small := s.stop("small", "acme")
 	large.Changed = s.now() // ratified
-	s.counts(s.texts()["acme-desk"], map[string]int{"New: We have stopped small for your organization.": 1, "\nWe have stopped large.\n": 1, "Changed": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{saysNew + "We have stopped small for your organization.": 1, "\nWe have stopped large.\n": 1, saysChanged: 0})
 
 	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Kind: notice.Update}}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
 	s.lift(small)
 	large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}}, s.now()
 	all := s.texts()
-	s.counts(all["acme-desk"], map[string]int{"Changed: We have stopped large.": 1, "10% of callers": 1, "We had stopped small": 1, "New:": 0})
-	s.counts(all["initech-desk"], map[string]int{"Changed: We have stopped large.": 1, "small": 0})
+	s.counts(all["acme-desk"], map[string]int{saysChanged + "We have stopped large.": 1, "10% of callers": 1, "We had stopped small": 1, saysNew: 0})
+	s.counts(all["initech-desk"], map[string]int{saysChanged + "We have stopped large.": 1, "small": 0})
 	s.counts(all["ann"], map[string]int{"(stage 1) (c-1) (changed)": 1, "No longer applies: small": 1})
 
 	large.ExpiresAt, large.Instead, large.Changed = s.now(), []string{"small"}, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"Changed:": 0, "We previously said: until further notice.": 1, "The fallback model is now small": 1, "We had": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{saysChanged: 0, "We previously said: until further notice.": 1, "The fallback model is now small": 1, "We had": 0})
 }
 
 func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
@@ -66,12 +66,12 @@ func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
 	s.texts()
 	second := block()
 	second.Scope.Users = []string{"mallory", "trent"}
-	s.counts(s.texts()["acme-desk"], map[string]int{"We have blocked": 1, "Changed: We have blocked 3 of your users from using large.": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"We have blocked": 1, saysChanged + "We have blocked 3 of your users from using large.": 1})
 	second.Scope.Users = []string{"mallory"}
 	second.TakenOut, second.Changed = 1, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"Changed: We have blocked 2 of your users": 1, "now covers fewer": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{saysChanged + "We have blocked 2 of your users": 1, "now covers fewer": 1})
 	s.lift(first)
-	s.counts(s.texts()["acme-desk"], map[string]int{"We had blocked one of your users": 1, "but another restriction": 1, "access again": 0, "Changed:": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"We had blocked one of your users": 1, "but another restriction": 1, "access again": 0, saysChanged: 0})
 }
 
 // says releases an operator's message about the restrictions in force: a text, or with "" the template.
@@ -144,4 +144,13 @@ func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {
 	s.counts(Times(&a), map[string]int{Clock(from): 1, Clock(gap): 0, Clock(until): 1, partOfTheTime: 1})
 	a.Periods[1].Until = time.Time{}
 	s.counts(Times(&a), map[string]int{Clock(from): 1, "until": 0})
+}
+
+func TestUpdate_SaysThatOnlyAVersionStaysStopped(t *testing.T) {
+	s := newStory(t)
+	whole := s.stop("large")
+	s.texts()
+	s.stop("large").Scope.Versions = []string{"large-1"}
+	s.lift(whole)
+	s.counts(s.texts()["acme-desk"], map[string]int{"except to the versions that we name below": 1, "version large-1": 1, "of this kind": 0})
 }

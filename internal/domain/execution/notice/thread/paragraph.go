@@ -113,7 +113,13 @@ func describeEndedItem(audience string, x item, active []*Restriction) string {
 		if t.continues {
 			end = "This restriction no longer applies, but another restriction still does."
 		}
-		if slices.ContainsFunc(active, t.resembles) {
+		similar := slicesx.Filter(active, t.resembles)
+		coversAllVersions := func(r *Restriction) bool { return len(r.Scope.Versions) == 0 }
+		switch {
+		case len(similar) == 0:
+		case coversAllVersions(t.Restriction) && !slices.ContainsFunc(similar, coversAllVersions):
+			end = "This restriction no longer applies, except to the versions that we name below."
+		default:
 			end = "This restriction no longer applies, but another restriction of this kind does."
 		}
 		sentences = append(sentences, "We had "+t.describeDeed()+".", end)
@@ -130,4 +136,9 @@ func describeTimes(x item) string {
 }
 
 // sentenceMarks has what stands before a paragraph, for each mark of a line.
-var sentenceMarks = map[string]string{markNew: "New: ", markAnother: "Changed: ", markChanged: "Changed: "}
+var sentenceMarks = map[string]string{markNew: saysNew, markAnother: saysChanged, markChanged: saysChanged}
+
+const (
+	saysNew     = "There is a new restriction. "
+	saysChanged = "A restriction has changed, and this is how it stands now. "
+)
