@@ -24,7 +24,7 @@ func (c *Service) WarnOfIncidentVersions(s *state.State, ending []string, otherI
 		if !slices.ContainsFunc(ending, restoresModel) || !c.offersIncidentVersion(eval) || c.staysWithheld(s, eval, ending) {
 			continue
 		}
-		warnings = slicesx.AppendUnique(warnings, api.Warning{Code: "untested_model", Detail: describeIncidentVersion(s, eval)})
+		warnings = slicesx.AppendUnique(warnings, api.Warning{Code: "untested_model", Detail: describeIncidentVersion(s, eval, ending)})
 	}
 	return warnings
 }
@@ -88,12 +88,18 @@ func (c *Service) staysWithheld(s *state.State, eval *evaluation.Case, ending []
 
 // describeIncidentVersion returns the warning about an eval's incident version. It does not name the version if only the
 // eval's file is need-to-know, because everyone may then read the warning.
-func describeIncidentVersion(s *state.State, eval *evaluation.Case) string {
+func describeIncidentVersion(s *state.State, eval *evaluation.Case, ending []string) string {
 	const removal = "Alternatively, remove it from the gateways' configuration, but only after the restoration, because the eval needs it."
 	in := s.Book().Incident(eval.Incident)
 	anyone := incident.Reader{ID: "anyone"}
 	if s.Book().Sees(anyone, in) && !in.Reads(anyone, EvalFile(s, eval).Entry) {
 		return "Gateways still offer the incident version of eval " + eval.ID + ", so callers with access can request it by name. Stop that version. " + removal
+	}
+	for _, id := range ending {
+		if r := s.Correction(id); !r.EndRecorded() && r.With == "" && eval.IsIncidentVersionStop(&r.Correction) {
+			return "This lifts " + id + ", which stops " + eval.IncidentVersion + ", the version of " + eval.Model + " that caused the incident. " +
+				"Callers could then request that version by name. To keep it stopped, name only the other corrections."
+		}
 	}
 	// A stop outside the incident would send its notices without the incident's marking.
 	stop := words.Stop.On(eval.Model, "--version", eval.IncidentVersion, "--incident", s.Book().Root(eval.Incident).ID, "--reason", "TEXT").Command()

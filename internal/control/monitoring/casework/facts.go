@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
@@ -115,6 +116,23 @@ func missesCallers(s *state.State, r *state.Record) string {
 	return cmp.Or(fleet.MatchesNoKey(s, &r.Scope), preview.MatchesNobody(s, &r.Correction, nil))
 }
 
+// stopsReplacedVersion reports whether a correction stops the version that caused an incident, after another version
+// has passed as the fix. Lifting it would only bring the fault back.
+func stopsReplacedVersion(s *state.State, in *incident.Incident, r *state.Record) bool {
+	if len(r.Scope.Versions) == 0 {
+		return false
+	}
+	for _, eval := range s.Evaluations.All() {
+		if eval.ReplacedBy != "" || !eval.IsIncidentVersionStop(&r.Correction) || s.Book().Root(eval.Incident) != s.Book().Root(in.ID) {
+			continue
+		}
+		if last := eval.Last(); last != nil && last.State == evaluation.Passed && last.Fix.Version != eval.IncidentVersion {
+			return true
+		}
+	}
+	return false
+}
+
 // heldOf returns what has become of a correction of an incident.
 func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
@@ -129,6 +147,7 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 		if len(s.ListBypasses(r, now)) > 0 { // Lifting a stop is no remedy for a bypass, so no step may suggest it.
 			h.Kept = true
 		}
+		h.Kept = h.Kept || stopsReplacedVersion(s, in, r)
 		h.NoCriteria = s.LacksCriteria(r, now)
 		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
 			h.Restoration, h.Running = back.ID, back.State == recovery.Running
@@ -182,12 +201,17 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 // in; nil if there is none. It fits what in is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
+	isAboutAgent := slices.ContainsFunc(in.Cases, func(id string) bool { return defaultcase.IsAgentGroup(s.Book().Case(id).Key.Group) })
 	for r := range s.CorrectionsBackward() {
 		if now.Sub(r.Created()) > 24*time.Hour {
 			break
 		}
 		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
-		if r.With != "" || !hasSameMode || !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
+		compared := r.Correction
+		if isAboutAgent && r.StopsAgents() { // The subject names the agent's owner, but not its session.
+			compared.Scope.Sessions = nil
+		}
+		if r.With != "" || !hasSameMode || !fitsSubject(&compared, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
 		if status := r.Status(now); !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {
