@@ -42,7 +42,7 @@ type Restoration struct {
 	Why   string `json:"why,omitempty"`                                                                                                      // the same in words
 	Says  string `json:"says"`                                                                                                               // its state in one line
 
-	Headline string `json:"headline,omitempty"` // a sentence to show instead of state and says, after a failover has resumed
+	Headline string `json:"headline,omitempty"` // a sentence to show instead of state and says, after restrictions have been applied again
 
 	Step   int             `json:"step"`   // the widest open stage, from 1; 0: none
 	Proven int             `json:"proven"` // number of stages that have passed and are open

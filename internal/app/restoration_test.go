@@ -206,7 +206,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 
 	// What an approver has seen no longer counts after a tightening.
 	asked := in.post("/restorations/rs-2/advance", because)
-	if says := asked.Next.Says; !strings.HasSuffix(says, "if all gates pass; "+asked.Approval.ID+" is waiting for approval") {
+	if says := asked.Next.Says; !strings.HasSuffix(says, "if the current stage passes; "+asked.Approval.ID+" is waiting for approval") {
 		t.Errorf("the gates open the next stage without that approval: %s", says)
 	}
 	if next := in.post("/restorations/rs-2/tighten", because).Next; next.Command != "andon restorations resume rs-2" {
@@ -318,7 +318,7 @@ func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	v.presses("Start restoration", "reason", "fixed").reads("sim-large is back for 10% of the restricted callers", "0 of 20 requests so far", "Filter matches reach 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50%", "without passing its gates")
 	v.reads("Access stays open for 10% of the restricted callers").presses("Close stage", "reason", "new complaints").reads("back for 10%", "Tightened", "new complaints")
-	v.opens("/").reads("rs-1 is tightened").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
+	v.opens("/").reads("is restricted again by c-1").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50%").presses("Abort").reads("sim-large is still restricted")
 }
 

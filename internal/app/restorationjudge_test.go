@@ -75,7 +75,7 @@ func TestNothingWatches_ThePreviewAndTheResultSaySo(t *testing.T) {
 	in := install(t)
 	in.post("/corrections", stopOfLarge)
 	preview := in.printed("restore", "c-1", "--preview")
-	in.says(preview, "A stage passes if probes succeed and errors stay below 5%.", "No gate checks the responses of this restoration")
+	in.says(preview, "A stage passes if probes succeed and errors stay below 5%.", "This restoration can pass even if the problem continues")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1s"}]}`)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool {
 		in.getCheese()
@@ -103,7 +103,7 @@ func TestNothingWatches_ApproversAreTold(t *testing.T) {
 	in.post("/evaluations", `{"incident":"i-1","source":`+quoted(file+"judge: {cel: 'true'}\n")+`}`)
 	request := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.5},{"share":1}]}`).Approval.ID
 	for _, text := range []string{in.printed("approvals", "show", request), textOf(reader.opens("/approvals/" + request).main())} {
-		in.says(text, "No gate checks the responses", "eval ev-1 does not check real responses, because it is a CEL expression", critical, "returns in stage 2")
+		in.says(text, "can pass even if the problem continues", "eval ev-1 does not check real responses, because it is a CEL expression", critical, "returns in stage 2")
 		if strings.Contains(text, "judge matches") || strings.Contains(text, "Filter matches") {
 			t.Errorf("a lack of matches is given as a condition:\n%s", text)
 		}

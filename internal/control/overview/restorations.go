@@ -32,11 +32,11 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 			continue
 		}
 		says := "Restoration " + r.ID + " is " + r.State
-		if r.Cause == recovery.ByBreach {
-			says += " because its traffic crossed a safety limit"
-		}
 		if r.Headline != "" {
 			says = r.Headline + " (" + r.ID + ")"
+		}
+		if r.Cause == recovery.ByBreach {
+			says += ". Traffic crossed a safety limit"
 		}
 		out = append(out, api.WaitingItem{
 			Kind:    "restoration",

@@ -29,11 +29,14 @@ func (c *Service) addCoverage(s *state.State, r *recovery.Record, v *api.Restora
 		v.Coverage.UntestedModels = c.listUntestedModels(s, r)
 		v.Coverage.Dependents = listDependentReturns(s, r)
 		for _, warning := range c.warnOfCoverage(s, r) {
+			if warning.Code == "untested_model" && r.Agreed && endsOnlyFailovers(s, r) { // An outage needs no eval.
+				continue
+			}
 			v.Warnings = append(v.Warnings, warning.Detail)
 		}
 	case r.State == recovery.Done && r.Cause != recovery.Overtaken:
 		if which := nameUnwatchedStages(s, r); which != "" {
-			v.Warnings = append(v.Warnings, "No gate checked the responses of "+which+" for the problem itself, so this result does not show that the problem is fixed.")
+			v.Warnings = append(v.Warnings, words.Capital(which)+" passed regardless of what the responses said, so this result does not show that the problem is fixed.")
 		}
 		for _, warning := range c.warnOfKnownFaults(s, r) {
 			v.Warnings = append(v.Warnings, warning.Detail)
@@ -50,7 +53,7 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 	}
 	warnings = c.warnOfKnownFaults(s, r)
 	if which := nameUnwatchedStages(s, r); which != "" {
-		add("not_watched", "No gate checks the responses of "+which+" for the problem itself, so a stage can pass while the problem continues."+suggestWatcher(s, r))
+		add("not_watched", words.Capital(which)+" can pass even if the problem continues, because passing does not depend on what the responses say."+suggestWatcher(s, r))
 	}
 	add("not_watched", c.warnOfIdleJudges(s, r)...)
 	add("not_watched", c.warnOfGatewaysWithoutJudges(r)...)
@@ -74,6 +77,9 @@ func (c *Service) warnOfKnownFaults(s *state.State, r *recovery.Record) []api.Wa
 // suggestWatcher returns a further sentence on how to watch for the problem. It returns "" if an eval has a suitable
 // judge that is not used, because another warning explains that.
 func suggestWatcher(s *state.State, r *recovery.Record) string {
+	if endsOnlyFailovers(s, r) {
+		return " To watch for it, add a condition such as error_rate < 0.05 to the gates."
+	}
 	if correct.CanMatch(s, r, &r.Stages) {
 		return " To watch for it, add a condition such as finds == 0 to the gates."
 	}
@@ -85,11 +91,19 @@ func suggestWatcher(s *state.State, r *recovery.Record) string {
 	return " To watch for it, create an eval whose judge is a filter or a detector."
 }
 
+// endsOnlyFailovers reports whether the problem behind a restoration is an outage, which shows as errors.
+func endsOnlyFailovers(s *state.State, r *recovery.Record) bool {
+	return !slices.ContainsFunc(r.Corrections, func(id string) bool { return !s.Correction(id).IsFailover() })
+}
+
 // nameUnwatchedStages names the stages whose gates cannot see the problem itself, or returns "" if there are none.
 func nameUnwatchedStages(s *state.State, r *recovery.Record) string {
 	witnesses := []string{stage.Key(stage.Signals, signaltype.MonitorFlagged), stage.Key(stage.Signals, signaltype.FilterMatched)}
 	if correct.CanMatch(s, r, &r.Stages) {
 		witnesses = append(witnesses, stage.Finds)
+	}
+	if endsOnlyFailovers(s, r) {
+		witnesses = append(witnesses, stage.Errors, stage.ErrorRate)
 	}
 	var numbers []string
 	for i := range r.Stages.Steps {

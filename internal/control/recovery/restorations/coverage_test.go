@@ -56,16 +56,20 @@ func TestDependents_ACriticalSystemAloneStillReturnsInStages(t *testing.T) {
 func TestCoverage_SaysWhatNothingWatches(t *testing.T) {
 	const filter = `"kind": "capability", "params": {"filter": {"direction": "output", "detector": "patterns", "patterns": ["a"], "action": "block"}}, "scope": {"all": true}`
 	for members, want := range map[string]string{
-		threeSteps:                              "No gate checks the responses of this restoration",
-		`"watch": ["harm"], ` + threeSteps:      "",
-		`"corrections": ["c-2"], ` + threeSteps: "",
+		threeSteps:                                     "This restoration can pass even if",
+		`"watch": ["harm"], ` + threeSteps:             "",
+		`"corrections": ["c-2"], ` + threeSteps:        "",
+		`"corrections": ["c-3"], ` + threeSteps:        "",
+		`"corrections": ["c-1", "c-3"], ` + threeSteps: "This restoration can pass even if",
+		`"corrections": ["c-3"], "steps": [{"share": 1, "pass": "probes", "breach": "false"}]`:            "such as error_rate",
 		`"steps": [{"share": 1, "pass": "signals['monitor.flagged'] == 0"}]`:                              "",
-		`"watch": ["harm"], "steps": [{"share": 0.5}, {"share": 1, "pass": "probes", "breach": "false"}]`: "No gate checks the responses of stage 2",
+		`"watch": ["harm"], "steps": [{"share": 0.5}, {"share": 1, "pass": "probes", "breach": "false"}]`: "Stage 2 can pass even if",
 	} {
 		f := newFixture(t)
 		f.apply(filter)
+		f.apply(`"kind": "stop", "params": {"level": "L2", "cause": "outage"}, "scope": {"models": ["small"]}, "fallback": "other"`)
 		got := strings.Join(f.previewOf(members).Warnings, "\n")
-		if strings.Contains(got, "No gate checks") != (want != "") || !strings.Contains(got, want) {
+		if strings.Contains(got, "can pass even if") != (want != "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %s", members, got)
 		}
 	}

@@ -141,8 +141,8 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
 		Breaches: r.Breaches, RequestedBy: s.LabelOf(r.History[0].By), RequestedAt: r.History[0].At}
 	v.Announce = r.Announcements()
-	if len(r.Corrections) == 1 && !s.HiddenFrom(op, r.Corrections[0]) {
-		v.Headline = fleet.DescribeRenewedFailover(s.Correction(r.Corrections[0]), r)
+	if !s.HiddenFrom(op, r.Corrections...) {
+		v.Headline = describeSetback(s, r, now)
 	}
 	if r.Cause != "" {
 		v.Why = r.Why
@@ -175,6 +175,27 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 	}
 	v.Says = says(s, r, now)
 	return v
+}
+
+// describeSetback says what has happened to the callers of a tightened restoration. It returns "" for any other, and
+// if one sentence cannot say it, because a correction has ended or no stage has ever opened.
+func describeSetback(s *state.State, r *recovery.Record, now time.Time) string {
+	_, ended := standing(s, r, now)
+	if r.State != recovery.Tightened || len(ended) > 0 || r.Last(recovery.TypeOpened) == nil {
+		return ""
+	}
+	if len(r.Corrections) == 1 && endsOnlyFailovers(s, r) {
+		return fleet.DescribeRenewedFailover(s.Correction(r.Corrections[0]), r)
+	}
+	text := "Access"
+	if models := modelsOf(s, r.Corrections); len(models) > 0 {
+		text += " to " + words.AndFew(models, shownNames)
+	}
+	text += " is restricted again by " + words.AndFew(r.Corrections, shownNames)
+	if r.Step() > 0 {
+		text += ", except for " + stage.OpenFor(r.Stages.Steps[:r.Step()])
+	}
+	return text
 }
 
 // standing divides the corrections of a restoration into those that have not ended, and the others.
@@ -213,7 +234,7 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Correction(id).Returned) > 0 }):
 		add(left, "active, but a later restoration has given some callers access")
 	case r.Step() == 0:
-		add(left, "active for all callers in scope")
+		add(left, "fully active")
 	default:
 		add(left, fmt.Sprintf("lifted for %s (stage %d of %d)", stage.OpenFor(r.Stages.Steps[:r.Step()]), r.Step(), len(r.Stages.Steps)))
 	}
@@ -319,9 +340,9 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 		n.Says = then + " as soon as nothing blocks the restoration"
 	case found.Soaked < time.Duration(r.Stage().Soak):
 		n.At = now.Add(time.Duration(r.Stage().Soak) - found.Soaked).Round(time.Second)
-		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if all gates pass"
+		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if the current stage passes"
 	default:
-		n.Says = then + " as soon as all gates pass"
+		n.Says = then + " as soon as the current stage passes"
 	}
 	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
 		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" is waiting for approval"), "andon approvals approve "+act
@@ -354,16 +375,20 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 	return words.Command(slices.Concat([]string{"restore"}, left, []string{"--preview"})...)
 }
 
-// omitUserBlocks removes the blocks of named users from ids, because they usually outlast a restoration on purpose.
-// It keeps them if the restoration itself is about particular users or API keys.
-func omitUserBlocks(s *state.State, r *recovery.Record, ids []string) []string {
+// omitSingleCallers removes the blocks of named users and the stops of agents from ids, because they usually outlast a
+// restoration on purpose. It keeps them if the restoration itself is about such callers.
+func omitSingleCallers(s *state.State, r *recovery.Record, ids []string) []string {
 	narrow := func(x correction.Scope) bool { return len(x.Users)+len(x.Keys)+len(x.Lists) > 0 }
 	if slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return narrow(x.Scope()) }) ||
 		!slices.ContainsFunc(r.Corrections, func(id string) bool { return !narrow(s.Correction(id).Scope) }) {
 		return ids
 	}
+	restoresAgents := slices.ContainsFunc(r.Corrections, func(id string) bool { return len(s.Correction(id).Scope.Sessions) > 0 })
 	return slices.DeleteFunc(ids, func(id string) bool {
 		k := s.Correction(id)
+		if k.StopsAgents() {
+			return !restoresAgents
+		}
 		return k.Kind == correction.Access && k.Params.Mode == "block" && len(k.Scope.Users) > 0
 	})
 }
@@ -376,7 +401,7 @@ func needsProviderFacts(x stage.Stage) bool {
 
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
-	if ids := omitUserBlocks(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
+	if ids := omitSingleCallers(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Correction(id).Correction) + ")"
 		}

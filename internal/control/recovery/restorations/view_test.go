@@ -170,8 +170,8 @@ func TestNext_WhileAStageIsOpen(t *testing.T) {
 		unmet  []recovery.Unmet
 		want   string
 	}{
-		{"during the soak time", 9 * time.Minute, nil, "the corrections are lifted in 60 s at the earliest, if all gates pass"},
-		{"after the soak time", 10 * time.Minute, nil, "the corrections are lifted as soon as all gates pass"},
+		{"during the soak time", 9 * time.Minute, nil, "the corrections are lifted in 60 s at the earliest, if the current stage passes"},
+		{"after the soak time", 10 * time.Minute, nil, "the corrections are lifted as soon as the current stage passes"},
 		{"with an unmet eval", 0, []recovery.Unmet{{ID: "ev-1"}}, "the restoration is blocked until"},
 	} {
 		got := next(f.State, f.record(), &watch.Finding{Soaked: tc.soaked}, &watch.Input{Now: f.now, Unmet: tc.unmet})
