@@ -272,7 +272,9 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 	if err != nil || v.Already == nil {
 		return &v, err
 	}
-	if !v.Others {
+	// A stop at L4 does not exempt its dependent systems, so gateways would count its parts as other corrections.
+	partsOverlap := len(parts) > 1 && parts[0].Except == nil
+	if !v.Others || partsOverlap {
 		v.Already, v.Maybe, v.Unknown = nil, nil, append(v.Unknown, othersUnknown)
 		return &v, nil
 	}
