@@ -42,7 +42,7 @@ const (
 )
 
 var doubtSummaries = map[DoubtCode]string{
-	DoubtNeverMatched:       "it has matched no known caller or request",
+	DoubtNeverMatched:       "something that it names has matched no known caller or request",
 	DoubtGatewayUnconfirmed: "not every gateway has confirmed it",
 	DoubtObserving:          "a gateway only observes requests",
 	DoubtEndpointGap:        "an endpoint cannot enforce it as it is written",

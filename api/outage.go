@@ -30,6 +30,8 @@ type Outage struct {
 	Stop     string    `json:"stop,omitempty"`     // ID of the active stop of the model
 	Says     string    `json:"says"`               // the state in one line
 
+	BackAt time.Time `json:"back_at,omitzero"` // in the state back: when test requests showed that the provider works again
+
 	Fallbacks []string `json:"fallbacks,omitempty"` // working models that could serve its callers, the best first
 	Step      *Step    `json:"step,omitempty"`      // what to do next
 	Hints     []Step   `json:"hints,omitempty"`     // other options; not all of them have an action

@@ -65,3 +65,14 @@ func (d describer) describeFailover(whom string) Wording {
 	title := models + " failed over" + rest
 	return Wording{Title: title, Imperative: "fail over " + models + rest, Result: title}
 }
+
+// describeSuspendedFailover describes a failover whose callers a restoration has all sent back to the model.
+func (d describer) describeSuspendedFailover() Wording {
+	whole := *d.Correction
+	whole.Returned = nil
+	d.Correction = &whole
+	w := d.buildWording()
+	w.Title = "Failover of " + cmp.Or(d.describeModels(), "all models") + " to " + cmp.Or(d.Fallback, "the fallback") +
+		" suspended" + addPrefix(" for ", d.describeCallers()) + d.describeConditions()
+	return w
+}

@@ -62,6 +62,9 @@ type describer struct {
 }
 
 func (d describer) buildWording() Wording {
+	if d.IsFailover() && d.Mode != Shadow && d.BackTo() == BackToAll {
+		return d.describeSuspendedFailover()
+	}
 	w, rest := d.describeAction(), d.describeConditions()
 	if d.Mode == Shadow {
 		title := "Shadow mode: would " + w.Imperative + rest

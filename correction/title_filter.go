@@ -36,7 +36,11 @@ func (d describer) describeFilter(rest string) Wording {
 	case f.Action == redact:
 		return conjugateVerb(verb, past, d.describeMatches(), " in "+f.describeTexts()+rest)
 	}
-	return conjugateVerb(verb, past, texts, rest+condition)
+	w := conjugateVerb(verb, past, texts, rest+condition)
+	if f.Action == "hold" { // "Held" would read as if some had already arrived.
+		w.Result = "Started holding " + texts + rest + condition
+	}
+	return w
 }
 
 func describeCopies(f *Filter, prompt string) string {

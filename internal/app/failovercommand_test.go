@@ -76,6 +76,10 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 		g.expectStatus(http.StatusOK, limited)
 	}
 	g.expectStatus(http.StatusTooManyRequests, limited)
+	g.mustRun("andon block org=globex user=u-1 --reason abuse")
+	if shown := g.mustRun("andon corrections show c-4 2>&1"); strings.Contains(shown, "c-5 refuses") {
+		t.Errorf("the block of a user counts against the fallback:\n%s", shown)
+	}
 	g.mustRun("andon block org=globex --reason abuse")
 	g.expectStatus(http.StatusForbidden, limited)
 

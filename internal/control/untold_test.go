@@ -42,7 +42,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 	for _, tc := range []struct{ kind, rest, want string }{
 		{"block", `"scope":{"countries":["de"]}`, "scope.countries: No connected gateway...the country of a caller...affects no callers...set gateway.geoip"},
 		{"block", `"scope":{"countries":["de"],"unknown":"include"}`, "affects every caller"},
-		{"allow_only", `"scope":{"countries":["de"]}`, "so every caller is refused"},
+		{"allow_only", `"scope":{"countries":["de"]}`, "so every caller loses access"},
 		{"block", `"scope":{"all":true},"except":{"countries":["de"]}`, "except.countries: No connected gateway...the country of a caller...exception applies to no callers"},
 		{"block", `"scope":{"attributes":["region=eu"]}`, "the attribute region of a caller...affects no callers...no active API key"},
 		{"block", `"scope":{"tiers":["free"]}`, "the tier of a caller"},
@@ -51,7 +51,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 		{"block", `"scope":{"surfaces":["api"]}`, ""},
 		{"block", `"scope":{"all":true},"except":{"surfaces":["apii"]}`, `except.surfaces: No...has the surface "apii"`},
 		{"block", `"scope":{"users":["u-1"]}`, ""},
-		{"allow_only", `"scope":{"users":["u-1"]}`, "a verified user, so every caller is refused"},
+		{"allow_only", `"scope":{"users":["u-1"]}`, "a verified user, so every caller loses access"},
 		{"block", `"scope":{"orgs":["acme"]}`, ""},
 	} {
 		if got := said(tc.kind, tc.rest); !wordstest.Contains(got, tc.want) || tc.want == "" && got != "" {

@@ -138,6 +138,9 @@ func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wordi
 	wording := word(&c)
 	isLater := c.StartsAt.After(c.AppliedAt)
 	text := strings.ToLower(wording.Result[:1]) + wording.Result[1:] + " (" + c.ID + ")"
+	if c.IsFailover() { // Its result starts with the model's name, and the sentence needs a verb.
+		text = "failed" + strings.TrimPrefix(wording.Imperative, "fail") + " (" + c.ID + ")"
+	}
 	if isShadow {
 		text = "applied " + c.ID + " in shadow mode (not enforced) to " + wording.Imperative
 	} else if isLater {
@@ -151,7 +154,7 @@ func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wordi
 	}
 	if c.Fallback == correction.NoFallback {
 		text += ", with no fallback"
-	} else if c.Fallback != "" {
+	} else if c.Fallback != "" && !c.IsFailover() { // The wording of a failover names its fallback.
 		text += ", with the fallback " + c.Fallback
 	}
 	if len(b.Replaces) > 0 {

@@ -168,3 +168,18 @@ func jsonText(v any) string {
 	}
 	return string(b)
 }
+
+func TestOverview_AReturnedModelHasTheAgeOfItsReturn(t *testing.T) {
+	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
+	back := &api.Outage{Model: "large", State: api.OutageBack, BackAt: now.Add(-time.Minute)}
+	o, err := overview.Make(fakeOverviewSource(func(address string, into any) error {
+		if list, ok := into.(*api.TriageCaseList); ok && strings.Contains(address, "status=new") {
+			list.Cases = []api.TriageCase{{ID: "t-1", OpenedAt: now.Add(-time.Hour), Outage: back}}
+		}
+		return nil
+	}), now)
+	must(t, err)
+	if len(o.Waiting) != 1 || !o.Waiting[0].Since.Equal(back.BackAt) {
+		t.Errorf("%+v", o.Waiting)
+	}
+}

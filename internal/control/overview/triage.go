@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -84,6 +85,7 @@ func addCaseState(item *api.WaitingItem, k *api.TriageCase) {
 	case k.Outage != nil:
 		item.Says = "Case " + k.ID + ": " + k.Outage.Says
 		item.Details = k.Outage.Says
+		item.Since = timex.Later(item.Since, k.Outage.BackAt) // The age belongs to the headline.
 	case k.Worse && k.Status == incident.CaseTriaged:
 		item.Late = true
 		item.Says = "Case " + k.ID + " has received a more severe signal since it was assessed: " + quoteHeadline(k)

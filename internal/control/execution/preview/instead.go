@@ -31,7 +31,7 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 	var everyone *effect.Forecast
 	var callers *effect.Forecast
 	c.View(func(s *state.State) {
-		snapshot := omitAgentStops(Snapshot(models, s, c.EarliestNow()), cor)
+		snapshot := omitUnrelated(Snapshot(models, s, c.EarliestNow()), cor)
 		everyone = snapshot.Forecast(models.Requests(correction.Scope{}), cor)
 		callers = snapshot.ForecastRefused(cor)
 	})
@@ -114,7 +114,7 @@ func describeRefusers(extent effect.Extent, causes []effect.Cause) string {
 	case len(ids) > maxRefusers:
 		return fmt.Sprintf("%s and %d more refuse %s", strings.Join(ids[:maxRefusers], ", "), len(ids)-maxRefusers, calls)
 	}
-	return strings.Join(ids, ", ") + " refuse " + calls
+	return words.And(ids) + " refuse " + calls
 }
 
 // describeRefusingChannels returns a clause such as "requests through Envoy are refused", or "" for no channel.
@@ -248,11 +248,22 @@ func (c *Service) substituted(ctx context.Context, v *api.Preview, cor *correcti
 	}
 }
 
-// omitAgentStops removes the stops of agent sessions, unless the correction is about sessions too. Those sessions get no
-// model with or without it, so they say nothing about its fallback.
-func omitAgentStops(snapshot *effect.Snapshot, cor *correction.Correction) *effect.Snapshot {
+// omitUnrelated removes the stops of agent sessions, unless the correction is about sessions too. For a failover of
+// whole models, it also removes the blocks of users. Those callers get no model with or without the correction, so they
+// say nothing about its fallback.
+func omitUnrelated(snapshot *effect.Snapshot, cor *correction.Correction) *effect.Snapshot {
 	if len(cor.Scope.Sessions) == 0 {
 		snapshot.Active = slices.DeleteFunc(snapshot.Active, func(a effect.Active) bool { return a.Correction.StopsAgents() })
 	}
+	if cor.IsFailover() && cor.CoversWholeModels() {
+		snapshot.Active = slices.DeleteFunc(snapshot.Active, blocksUsersEverywhere)
+	}
 	return snapshot
+}
+
+// blocksUsersEverywhere reports whether a correction keeps named or listed callers from every model.
+func blocksUsersEverywhere(a effect.Active) bool {
+	const named = correction.DimUsers | correction.DimLists
+	scope := &a.Correction.Scope
+	return a.Correction.Action() == correction.ActionBlock && scope.Has(named) && scope.HasOnly(named|correction.DimOrgs)
 }

@@ -45,7 +45,7 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 			case field != "scope":
 				effect = "the exception applies to no callers"
 			case spares:
-				effect = "every caller is refused"
+				effect = "every caller loses access"
 			case sc.Unknown == "include":
 				effect = "this correction affects every caller that matches the rest of its scope"
 			}

@@ -205,6 +205,9 @@ func suggestInstead(trace *change.Trace) string {
 	if trace.Correction != "" {
 		return "To change or lift that correction, start with: " + words.ShowCorrection.On(trace.Correction).Command()
 	}
+	if trace.Kind == api.ChangeOutage {
+		return "If the provider is still failing, fail over: " + words.Failover.With(cmp.Or(trace.Model, "MODEL"), "--preview").Command()
+	}
 	return "Undo it where it was made. Until then, you can disable a tool (andon disable), add to the system prompt (andon instruct) " +
 		"or stop the model: " + words.Stop.With(cmp.Or(trace.Model, "MODEL"), "--preview").Command()
 }

@@ -149,7 +149,7 @@ func describeButton(e *destination, summary *triage.Summary) string {
 	n, _ := findClickable(summary)
 	advice := words.EndSentence(words.Capital(summary.Step.Says))
 	if summary.Step.Action.Is(words.Failover) {
-		return advice + " The button affects all new requests for " + words.And(n.Scope.Models) + "."
+		return advice + " The button sends all new requests for " + words.And(n.Scope.Models) + " to " + cmp.Or(n.Fallback, "its fallback") + "."
 	}
 	session := "this agent's session"
 	if e.getsDetails(summary) {

@@ -380,6 +380,9 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	}
 	took = append(took, names.widenStop(cor)...)
 	if slices.Contains(cor.Scope.Models, cor.Fallback) && len(cor.Scope.Versions) == 0 {
+		if cor.IsFailover() && len(cor.Scope.Models) == 1 {
+			return nil, api.BadField("fallback", "A model cannot fail over to itself. Choose another model.")
+		}
 		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" cannot be the fallback, because this correction restricts it too. Choose another model.")
 	}
 	if base := names.fallsWith(cor); base != "" {

@@ -34,6 +34,7 @@ func (c *Service) isBack(s *state.State, model string, stop *state.Record, resto
 
 func describeReturn(v *api.Outage, found outage.Recovery) {
 	v.State = api.OutageBack
+	v.BackAt = found.At
 	v.Says = outage.BackHeadline(v.Model) + ": provider " + v.Provider + " has served " + words.Plural(outage.ChecksToRecover, "test request") + " in a row"
 	v.Step = &api.Step{Says: "end the failover", Action: found.SuggestLift()}
 }

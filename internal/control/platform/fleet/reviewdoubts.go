@@ -143,8 +143,11 @@ func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Reco
 	}
 	for _, p := range enforcing {
 		if slices.Contains(p.Features, correction.NeedsSessionFilter) && !slices.Contains(p.Features, order.FeatureReviewLapses) {
-			found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" runs an older version of Andon that does not report when it has missed tool calls "+
-				"or earlier steps, and that gives each subagent a lag of its own. Upgrade the gateway.", words.ListGateways.With())
+			text := "Gateway " + p.Gateway + " runs an older version of Andon that cannot report incomplete reviews."
+			if filter := r.Params.Filter; filter != nil && filter.Lag > 0 {
+				text += " It also gives each subagent a lag of its own."
+			}
+			found.Add(api.DoubtOlderGateway, text+" Upgrade the gateway.", words.ListGateways.With())
 		}
 	}
 }

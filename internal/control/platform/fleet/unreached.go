@@ -30,7 +30,7 @@ func (c *Service) findUnreached(s *state.State, r *state.Record) *api.Unreached 
 	v := unreached.Find(&stop, enabled, core.Planned(s))
 	v.Derivatives = slicesx.Map(c.listServedDerivatives(s, r), func(d unreached.Derivative) string { return d.Name })
 	if len(v.Derivatives) > 0 {
-		v.Says += " This stop also does not reach these derivatives: " + words.Few(v.Derivatives, maxNamedModels) + "."
+		v.Says += " These derivatives are not stopped: " + words.Few(v.Derivatives, maxNamedModels) + "."
 	}
 	return v
 }

@@ -30,8 +30,12 @@ var byLevel = map[string]string{
 	"L6": lostCopies + ", or models that were trained on this model's responses",
 }
 
-// Describe returns a sentence that says what a level, from L0 to L6, does not reach.
+// Describe returns a sentence that says what a level, from L0 to L6, does not reach. It names only the levels
+// above that of an ordinary stop.
 func Describe(level string) string {
+	if level <= "L3" {
+		return "This correction does not affect " + byLevel[level] + "."
+	}
 	return "Level " + level + " does not reach " + byLevel[level] + "."
 }
 

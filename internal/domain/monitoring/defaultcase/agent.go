@@ -127,7 +127,7 @@ func ExplainAgent(id, app, group string, x incident.SignalSpec) incident.SignalS
 		x.Text = "An agent " + did + ", including those of its subagents. It may be out of control, or it may have a long task."
 	}
 	if hasSession {
-		x.Text += "\nAndon does not stop an agent by itself. Signal " + id + " identifies the session."
+		x.Text += "\nAndon does not stop an agent by itself."
 	} else {
 		x.Text += "\nThe call has no session ID, so you can stop this agent only together with the caller's other requests."
 	}
