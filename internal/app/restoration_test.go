@@ -389,6 +389,6 @@ func TestARestorationNamesACorrectionThatEndedWithoutIt(t *testing.T) {
 	in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed",`+slowStages+`}`)
 	in.post("/restorations/rs-1/tighten", because)
 	in.post("/corrections/c-2/lift", because)
-	in.says(in.printed("restorations", "show", "rs-1"), "c-1 (sim-large) is active", "c-2 (sim-small) is no longer active")
+	in.says(in.printed("restorations", "show", "rs-1"), "c-1 (sim-large) is fully active", "c-2 (sim-small) is no longer active")
 	in.says(in.post("/restorations/rs-1/abort", because).Next.Says, "restore c-1 --preview")
 }

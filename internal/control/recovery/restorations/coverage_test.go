@@ -56,11 +56,11 @@ func TestDependents_ACriticalSystemAloneStillReturnsInStages(t *testing.T) {
 func TestCoverage_SaysWhatNothingWatches(t *testing.T) {
 	const filter = `"kind": "capability", "params": {"filter": {"direction": "output", "detector": "patterns", "patterns": ["a"], "action": "block"}}, "scope": {"all": true}`
 	for members, want := range map[string]string{
-		threeSteps:                                     "This restoration can pass even if",
-		`"watch": ["harm"], ` + threeSteps:             "",
-		`"corrections": ["c-2"], ` + threeSteps:        "",
-		`"corrections": ["c-3"], ` + threeSteps:        "",
-		`"corrections": ["c-1", "c-3"], ` + threeSteps: "This restoration can pass even if",
+		threeSteps:                                               "This restoration can pass even if",
+		`"watch": ["harm"], ` + threeSteps:                       "",
+		`"corrections": ["c-2"], ` + threeSteps:                  "",
+		`"corrections": ["c-3"], "steps": [{"share": 1}]`:        "",
+		`"corrections": ["c-1", "c-3"], "steps": [{"share": 1}]`: "This restoration can pass even if",
 		`"corrections": ["c-3"], "steps": [{"share": 1, "pass": "probes", "breach": "false"}]`:            "such as error_rate",
 		`"steps": [{"share": 1, "pass": "signals['monitor.flagged'] == 0"}]`:                              "",
 		`"watch": ["harm"], "steps": [{"share": 0.5}, {"share": 1, "pass": "probes", "breach": "false"}]`: "Stage 2 can pass even if",

@@ -46,7 +46,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 2 { // and ann; nothing changes for the others
 		t.Errorf("%q", all)
 	}
-	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, "Changed:": 1})
+	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, saysChanged: 1})
 
 	r.Returned, r.Withdrawn, r.Changed = r.Returned[:1], true, s.now()
 	if all = s.texts(); all["acme-desk"] != "" {
