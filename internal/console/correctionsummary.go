@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -157,6 +156,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		return append(all, "All requests are served as usual.")
 	}
 	add(!everyModel && c.Action() == correction.ActionBlock, words.Capital(cmp.Or(c.NameAgents(), "these callers"))+" can still use other models. To prevent that, set Model to “Any”.")
+	add(c.Level() >= 3, "Running requests end at once.")
 	add(p.OnExceed == "queue", "Requests over the limit wait for up to 30 seconds.")
 	for _, i := range s.Preview.Instead[:min(listed, len(s.Preview.Instead))] {
 		callers := "Callers of " + i.Model
@@ -172,119 +172,6 @@ func (s *correctionSummary) Consequences() (all []string) {
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(p.Disables() || len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	return all
-}
-
-// Command returns the CLI command that sends the same request.
-func (s *correctionSummary) Command() string {
-	p, scope := &s.Params, s.Scope
-	args := append([]string{s.asCorrection().Command()}, p.ListDisabled()...)
-	level := p.Level
-	fallbackFlag := "fallback"
-	if s.asCorrection().IsFailover() {
-		args = []string{"failover"}
-		level = ""
-		fallbackFlag = "to"
-	}
-	flag := func(name string, values ...string) {
-		for _, value := range values {
-			if value != "" {
-				args = append(args, "--"+name, value)
-			}
-		}
-	}
-	span := func(name string, d correction.Duration) {
-		if d > 0 {
-			flag(name, d.String())
-		}
-	}
-	if p.Pin != "" {
-		args, scope.Models = append(args, words.Bare("model", scope.Models[0]), p.Pin), scope.Models[1:]
-	}
-	if p.UseCase != "" {
-		args = append(args, p.UseCase)
-	}
-	for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-		args = append(args, words.Condition(name, formatDecimal(p.Clamp[name])))
-	}
-	if args = append(args, formatConditions(&scope)...); scope.All {
-		args = append(args, "--all")
-	}
-	if p.Maximum() > 0 {
-		flag("limit", cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10)))
-	}
-	if f := p.Filter; f.HeldTools() != nil {
-		flag("tool", f.HeldTools()...)
-		flag("action", f.Action)
-		span("hold-for", f.HoldFor)
-	} else if f != nil {
-		flag("pattern", f.Patterns...)
-		sets, regexps := ready.Split(p)
-		flag("regexp", regexps...)
-		flag("ready", strings.Join(sets, ","))
-		flag("in", strings.Join(f.In, ","))
-		if sets == nil || ready.ListOwnArguments(f) != nil {
-			flag("arguments", strings.Join(f.Arguments, ","))
-		}
-		span("hold-for", f.HoldFor)
-		flag("direction", f.Direction)
-		flag("action", f.Action)
-		if f.UsesFingerprint() {
-			flag("like", f.Like)
-			if s.Prompt.Common {
-				args = append(args, "--common")
-			}
-		} else if f.Detector != correction.DetectorPatterns {
-			flag("detector", f.Detector)
-		}
-		if f.Threshold > 0 {
-			flag("threshold", formatDecimal(f.Threshold))
-		}
-		if f.Lag > 0 {
-			flag("lag", strconv.Itoa(f.Lag))
-		}
-		flag("on-error", f.OnError)
-	}
-	for _, except := range s.Except.Alternatives() {
-		flag("except", formatConditions(except)...)
-	}
-	if s.Share > 0 {
-		flag("share", formatDecimal(s.Share))
-	}
-	if s.Shadow() {
-		args = append(args, "--shadow")
-	}
-	if in := p.Instruct; in != nil {
-		flag("add", in.Add)
-		for _, r := range in.Replace {
-			flag("replace", strings.ReplaceAll(r.Old, "=", `\=`)+"="+r.New)
-		}
-		flag("unseen", in.Unseen)
-	}
-	if s.Quiet {
-		args = append(args, "--quiet")
-	}
-	flag("linked", p.Linked...)
-	span("window", p.Window)
-	span("acknowledge-by", s.AcknowledgeIn)
-	span("start", s.StartIn)
-	span("for", s.For)
-	for _, pair := range [][2]string{
-		{"metric", p.Metric}, {"instead-of", s.InsteadOf}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
-		{"level", level}, {"when", scope.When}, {fallbackFlag, s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
-		{"public-reason", s.PublicReason}, {"reason", cmp.Or(s.Reason, "TEXT")},
-	} {
-		flag(pair[0], pair[1])
-	}
-	return words.Command(args...)
-}
-
-func formatConditions(s *correction.Scope) (conditions []string) {
-	for dimension := range correction.AllDims.Each() {
-		if s.Has(dimension) {
-			conditions = append(conditions, words.Condition(dimension.Flag(), *s.Values(dimension)...))
-		}
-	}
-	return conditions
 }
 
 func formatDecimal(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }

@@ -44,7 +44,7 @@ func TestAListIsBlockedOnlyWithAKnownReach(t *testing.T) {
 			t.Errorf("%s: the button is on: %v", c.says, on)
 		}
 		if !c.known {
-			says(t, page, "impact of the list is unknown", "andon block list=campaign --incident i-1 --reason spam")
+			says(t, page, "impact of the list is unknown", "andon block --list campaign --incident i-1 --reason spam")
 			if strings.Contains(page, "Affected 0") || strings.Contains(page, "Affected 40") {
 				t.Errorf("the page has a number: %s", page)
 			}

@@ -109,7 +109,7 @@ func (d *relatedData) MayHaveCustomers() bool {
 
 // Command returns the command that shows the same in a terminal.
 func (d *relatedData) Command() string {
-	args := []string{"requests", "--like", d.Like.Like, "--since", d.Like.Since}
+	args := []string{"requests", "related", d.Like.Like, "--since", d.Like.Since}
 	if len(d.Like.By) > 0 {
 		args = append(args, "--by", d.By())
 	}

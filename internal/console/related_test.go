@@ -19,12 +19,12 @@ func TestThePageAboutRelatedCallers(t *testing.T) {
 			Callers:  []api.RelatedCaller{{RequestCaller: who, First: night, Displaced: true, Shares: []api.Shared{device, network}, InForce: []string{"c-2"}}}}}
 	says(t, a.page(t, "/related?like=c-1&by=account,network"), "12 other callers like c-1", "New since the block Same account: device=<b>7", "Restricted by c-2 38 (3 not served)", "omits 11 other callers",
 		"Too common to link callers 900+", "Missing all requests of gw-3", "has skipped some prompts", "gw-1 has tracked callers since", "Create list of 12 callers", "Show the name",
-		"andon requests --like c-1 --since 7d --by account,network")
+		"andon requests related c-1 --since 7d --by account,network")
 	a["/requests/like"] = api.NewProblem("not_found", "no gateway has a record of request r-1")
 	says(t, a.page(t, "/related?like=r-1"), "gateway has a record of request r-1")
 
 	requests, share := int64(40), 0.25
 	a = stopPage()
 	a["/lists/campaign"], a["/corrections/preview"] = api.List{Name: "campaign", Dimension: "users", Entries: 12}, api.Preview{Requests: &requests, ShareOfTraffic: &share, Users: &requests}
-	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign has 12 entries (users)", "Affected 40 Of all traffic 25%", "Block callers of acme on list campaign", "andon block org=acme list=campaign")
+	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign has 12 entries (users)", "Affected 40 Of all traffic 25%", "Block callers of acme on list campaign", "andon block --org acme --list campaign")
 }

@@ -19,8 +19,8 @@ func stopPage() answers {
 func TestWhatIsProposedForACaseCoversEachSignal(t *testing.T) {
 	one := func(s string) []string { return []string{s} }
 	for want, first := range map[string]incident.Subject{
-		"block key=k-5,k-4 --reason":              {Keys: one("k-5"), Orgs: one("acme")},
-		"block key=k-2,k-4 --reason":              {Keys: one("k-2"), Users: one("bob"), Orgs: one("acme")},
+		"block --key k-5,k-4 --reason":            {Keys: one("k-5"), Orgs: one("acme")},
+		"block --key k-2,k-4 --reason":            {Keys: one("k-2"), Users: one("bob"), Orgs: one("acme")},
 		"a correction for each: key k-4 user bob": {Users: one("bob")},
 	} {
 		a := stopPage()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -46,14 +47,19 @@ func (d *transcriptSearchData) DescribeScope() []string {
 // Command returns the command that does the same as the form.
 func (d *transcriptSearchData) Command() string {
 	text := cmp.Or(d.Text, "TEXT")
-	args := []string{"requests", "--search", text}
+	args := []string{"requests", "search"}
 	if d.Search.Detector != "" {
-		args = []string{"requests", "--ask", text, "--detector", d.Search.Detector}
+		args = append(args, "--ask", text, "--detector", d.Search.Detector)
 	}
 	if d.Search.Since != "" {
 		args = append(args, "--since", d.Search.Since)
 	}
 	args = append(args, "--incident", cmp.Or(d.Search.Incident, "INCIDENT"), "--reason", cmp.Or(d.Search.Reason, "TEXT"))
+	if d.Search.Detector == "" && strings.HasPrefix(text, "-") {
+		args = append(args, "--", text)
+	} else if d.Search.Detector == "" {
+		args = slices.Insert(args, 2, text)
+	}
 	return words.Command(args...)
 }
 
