@@ -82,8 +82,8 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 				b.operates("#apply", block)
 			}
 			b.reads("is active on")
-			b.reloadsUntil("Active on 1 of 1 gateways")
-			b.reloadsUntil("Enforced after")
+			b.reloadsUntil("is active on 1 of 1 gateways")
+			b.reloadsUntil("On the slowest gateway")
 			h, _ := in.expect("a call of the key", 403, key.Secret, "sim-large")
 			b.reloadsUntil(h.Get("Andon-Request-Id"))
 			b.reads("status 403")
@@ -114,7 +114,7 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 		// The shortcut also works while the preview is catching up with the reason.
 		b.types("[name=reason]", "wrong doses")
 		b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
-		b.reads("Active on 1 of 1 gateways")
+		b.reads("is active on 1 of 1 gateways")
 		in.expect("a call after the stop", 503, in.d.CallerKey, "sim-large")
 	})
 }

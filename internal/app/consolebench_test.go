@@ -64,7 +64,7 @@ func BenchmarkConsoleOnASlowLine(b *testing.B) {
 		w.clicks("Add correction")
 		w.operates("#suggested button", "Block")
 		w.operates("#apply", "Block organization acme")
-		w.reads("Active on 1 of 1 gateways")
+		w.reads("is active on 1 of 1 gateways")
 		b.ReportMetric(inMS(time.Since(began)), "ms-alert-to-effect")
 	}
 }

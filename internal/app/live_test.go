@@ -195,11 +195,35 @@ func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
 	b.open("/corrections/new?do=stop&model=sim-large&incident=i-1&for=1h&edit=1")
 	b.clicks("Do this in a terminal")
-	const command = "andon stop model=sim-large"
-	b.reads(command + " --for 1h --level L3 --incident i-1 --reason 'wrong doses'")
+	const command = "andon stop --level L3 --model sim-large --incident i-1"
+	b.reads(command + " --reason 'wrong doses' --for 1h")
 	b.selects("#field-stop_fallback", "none")
 	b.clicks("4 hours")
 	evaluate[bool](b, `(document.querySelector("#field-reason").select(), true)`)
 	b.types("#field-reason", "it's wrong")
-	b.reads(command + ` --for 4h --level L3 --fallback none --incident i-1 --reason 'it'\''s wrong'`)
+	b.reads(command + ` --reason 'it'\''s wrong' --for 4h --fallback none`)
+}
+
+// TestIDsStayOnOneLine makes a heading narrower than the ID in it, before and after a live update.
+func TestIDsStayOnOneLine(t *testing.T) {
+	in := install(t)
+	in.post("/incidents", `{"title":"Misuse of k-12"}`)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+	b.open("/incidents/i-1")
+	b.live()
+	const countLines = `(() => {
+		const heading = document.querySelector("h1"), range = new Range();
+		heading.style.width = "1px";
+		range.selectNodeContents(heading.lastChild);
+		const tops = [...range.getClientRects()].map((box) => box.top);
+		heading.removeAttribute("style");
+		return new Set(tops).size;
+	})()`
+	before := evaluate[int](b, countLines)
+	in.post("/incidents/i-1/notes", `{"text":"the customer is called"}`)
+	b.reads("the customer is called")
+	b.reads("Misuse of k-12")
+	if after := evaluate[int](b, countLines); before != 1 || after != 1 {
+		t.Errorf("the ID takes %d lines, and %d after an update", before, after)
+	}
 }

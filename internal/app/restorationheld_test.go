@@ -68,7 +68,7 @@ func TestHeldRestoration_SaysEachThingOnceAndNeedsAReason(t *testing.T) {
 	in.refuses("POST", "/restorations/rs-1/override", `{"reason":" "}`, "reason")
 	held := textOf(reader.opens("/restorations/rs-1").main())
 	shows(held, "Override", 1)
-	shows(held, "Skip the gates", 0)
+	shows(held, "Skip the conditions", 0)
 }
 
 // An incident's evals gate only its own corrections, so the operator must not overlook the stop of its agent.

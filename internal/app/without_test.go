@@ -335,7 +335,7 @@ func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
 		return strings.Count(text, `"hits":{`) == 2 && !strings.Contains(text, `"calls":0`), text
 	})
 	v := s.visitor(a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-1").reads("Refused or modified since 20")
+	v.opens("/corrections/c-1").reads("Refused or modified since ").misses("modified so far")
 	v.opens("/corrections/c-2").reads("Refused or modified so far")
 	if out := s.printed("corrections"); strings.Count(out, "at least") != 1 {
 		t.Error(out)

@@ -35,7 +35,12 @@ func TestChart_MergesOverlappingMarkers(t *testing.T) {
 			t.Errorf("%s has the number %q, want %q", id, got, want)
 		}
 	}
-	says(t, c.Description(), "Deployed, and 29 more.")
+	for i, marker := range c.Markers {
+		if marker.Number != i+1 {
+			t.Errorf("marker %d has the number %d", i+1, marker.Number)
+		}
+	}
+	says(t, c.Description(), "Marker 1 at", "Marker 2–31 at", "Deployed, and 29 more.")
 }
 
 func TestChart_StartsWhereTheDataDoes(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"andon/api"
 )
@@ -11,10 +12,10 @@ import (
 const (
 	maxNamedMarkers = 9   // that a footer lists
 	markerWidth     = 6.2 // percent of the width that a marker takes on a phone
-	mergedWidth     = 12  // the same for a marker with a count
+	mergedWidth     = 15  // the same for a marker with a longer label
 )
 
-// chartMarker is a moment in a chart. Markers that would overlap share a Number.
+// chartMarker is a moment in a chart. Each has its own Number, in the order of time.
 type chartMarker struct {
 	Number    int
 	ID, Title string
@@ -28,8 +29,19 @@ type markerGroup struct {
 	Count int
 }
 
+// Label returns the numbers of the group's markers, such as "1" or "2–4".
+func (g markerGroup) Label() string {
+	if g.Count == 1 {
+		return strconv.Itoa(g.Number)
+	}
+	return strconv.Itoa(g.Number) + "–" + strconv.Itoa(g.Number+g.Count-1)
+}
+
+// Width returns the width of the label's outline in pixels.
+func (g markerGroup) Width() int { return 11 + 6*utf8.RuneCountInString(g.Label()) }
+
 func (g markerGroup) overlaps(x float64) bool {
-	if g.Count > 1 {
+	if len(g.Label()) > 1 {
 		return x < g.X+mergedWidth
 	}
 	return x < g.X+markerWidth
@@ -51,14 +63,13 @@ func (c *timeChart) setMarkers(markers []chartMarker) {
 	c.Groups = nil
 	for i := range c.Markers {
 		marker := &c.Markers[i]
+		marker.Number = i + 1
 		x := c.position(marker.At)
 		last := len(c.Groups) - 1
 		if last >= 0 && c.Groups[last].overlaps(x) {
-			marker.Number = c.Groups[last].Number
 			c.Groups[last].Count++
 			continue
 		}
-		marker.Number = len(c.Groups) + 1
 		c.Groups = append(c.Groups, markerGroup{chartMarker: *marker, X: x, Count: 1})
 	}
 }

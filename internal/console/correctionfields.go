@@ -110,8 +110,9 @@ var correctionActions = []correctionAction{
 		{Name: "failover_fallback", Label: "Fallback model", Wide: true, Options: []choice{{"", "The model’s own"}}},
 	}},
 	{Name: "stop", Label: "Stop", Summary: "Take a model offline", Icon: "stop", Fields: []correctionField{
+		{Name: "stop_fallback", Label: "Fallback model", Wide: true, Options: []choice{{"", "The model’s own, if any"}, {"none", "None (refuse)"}}},
+	}, More: []correctionField{
 		{Name: "level", Label: "Level", Wide: true, Options: listLevelChoices("L3", "L2", "L1", "L0", "L4")},
-		{Name: "stop_fallback", Label: "Fallback model", Options: []choice{{"", "The model’s own, if any"}, {"none", "None (refuse)"}}},
 	}},
 }
 

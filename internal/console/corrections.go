@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/unreached"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -44,6 +45,41 @@ type correctionData struct {
 }
 
 func (d *correctionData) exercise() bool { return d.Exercise }
+
+// appliedBanner confirms a correction that the reader has just applied.
+type appliedBanner struct {
+	api.Correction
+	IsOnOwnPage bool // That page already has its title and its buttons.
+}
+
+// Banner returns the confirmation for the correction's own page.
+func (d *correctionData) Banner() *appliedBanner {
+	return &appliedBanner{Correction: d.Correction, IsOnOwnPage: true}
+}
+
+// HasUsualLevel reports whether a stop has the level that it gets if nobody chooses one.
+func (d *correctionData) HasUsualLevel() bool { return d.Level() == 3 || d.IsFailover() }
+
+// OmitUsualLevel returns the correction whose values the page lists.
+func (d *correctionData) OmitUsualLevel() *api.Correction {
+	shown := d.Correction
+	if d.HasUsualLevel() {
+		shown.Params.Level = ""
+	}
+	return &shown
+}
+
+// HasUsualReach reports whether the stop misses only what every such stop does, and nothing can be done about that.
+func (d *correctionData) HasUsualReach() bool {
+	reach := d.Unreached
+	return reach != nil && d.HasUsualLevel() && len(reach.Offers) == 0 && reach.Says == unreached.Describe(d.Params.Level)
+}
+
+// HasEnforcementProblem reports whether the reader should see the gateways and the probes without asking for them.
+func (d *correctionData) HasEnforcementProblem() bool {
+	isBehind := func(p api.PointEffect) bool { return p.State != "synced" || p.Error != "" }
+	return len(d.Assessment.ListDoubts()) > 0 || slices.ContainsFunc(d.Gateways, isBehind)
+}
 
 // RecentChanges returns the end of its history, newest first.
 func (d *correctionData) RecentChanges() []api.Change {

@@ -47,6 +47,7 @@ func (s *site) more() template.FuncMap {
 		"nextOf":   nextOf,
 		"impactOf": newImpactView,
 		"first":    first,
+		"isMarked": isMarked,
 		"follows":  func(p api.Point) bool { return follows(&p) },
 
 		"apiURL":   linkToAPI,

@@ -42,7 +42,7 @@ func (d *incidentPage) Unended() []api.IncidentCorrection {
 // incidentData is the summary of an incident.
 type incidentData struct {
 	incidentPage
-	Applied        *api.Correction // the correction that the reader has just applied
+	Applied        *appliedBanner // the correction that the reader has just applied
 	Figures        []incidentFigure
 	Chart          *timeChart // nil without traffic data
 	MissingTraffic []api.MissingRecord
@@ -86,7 +86,7 @@ func (d *incidentData) readCorrections(v *visit) error {
 		}
 		d.loaded = append(d.loaded, c)
 		if c.ID == v.r.URL.Query().Get("applied") {
-			d.Applied = &c
+			d.Applied = &appliedBanner{Correction: c}
 		}
 		if c.CurrentStatus.Ended() || seen[c.Restoration] || d.restoration != nil {
 			continue

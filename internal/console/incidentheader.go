@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -18,7 +19,7 @@ func (p *page) IncidentTabs() []tab {
 		name := strings.ToLower(label)
 		tabs = append(tabs, tab{Label: label, Path: base + "/" + name, Current: p.Tab == name})
 	}
-	return tabs
+	return slices.DeleteFunc(tabs, p.isUnusedTab)
 }
 
 // OtherViewers returns the names of the other operators who have the page's incident open.

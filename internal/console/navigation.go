@@ -33,8 +33,8 @@ var navigation = []entry{
 	{"Prepare", "plan", "Plan", "book", "/plan", "p"},
 	{"", "triggers", "Triggers", "bolt", "/triggers", "w"},
 	{"", "drills", "Drills", "target", "/drills", "d"},
-	{"Report", "filings", "Filings", "bank", "/filings", "f"},
-	{"", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"Report", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"", "filings", "Filings", "bank", "/filings", "f"},
 	{"", "peers", "Peers", "users", "/peers", "e"},
 	{"", "oversight", "Oversight", "gauge", "/oversight", "v"},
 }
@@ -88,7 +88,7 @@ var tabsByEntry = map[string][]tab{
 		{Label: "Passkeys", Path: passkeysPath},
 		{Label: "Lists", Path: "/settings/lists"},
 		{Label: "Providers and models", Path: "/settings/models"},
-		{Label: "Notification channels", Path: "/settings/channels"},
+		{Label: "Alerts", Path: "/settings/channels"},
 	},
 }
 
@@ -117,31 +117,13 @@ func (p *page) listNavLinks(folded bool) (links []navLink) {
 	return links
 }
 
-// findUnusedEntries returns the names of the entries that have nothing to show until a plan exists.
-func (v *visit) findUnusedEntries() []string {
-	plans, err := fetch(v, ops.Call(ops.ListPlanVersions).With("limit", "1"))
-	if err != nil || len(plans.Versions) > 0 {
-		return nil
-	}
-	unused := []string{"triggers", "oversight"}
-	drills, _ := fetch(v, ops.Call(ops.ListDrills).With("limit", "1")) // A list that cannot be read has nothing to show either.
-	if len(drills.Drills) == 0 {
-		unused = append(unused, "drills")
-	}
-	bundles, _ := fetch(v, ops.Call(ops.ListPeerBundles).With("limit", "1"))
-	if len(bundles.Bundles) == 0 {
-		unused = append(unused, "peers")
-	}
-	return unused
-}
-
 // Tabs returns the tabs of the page's entry, with the one that has the given label marked as current.
 func (p *page) Tabs(current string) []tab {
 	tabs := slices.Clone(tabsByEntry[p.Nav])
 	for i := range tabs {
 		tabs[i].Current = tabs[i].Label == current
 	}
-	return tabs
+	return slices.DeleteFunc(tabs, p.isUnusedTab)
 }
 
 // navCount is the number beside an entry of the navigation.

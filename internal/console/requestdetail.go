@@ -41,8 +41,17 @@ type requestRow struct {
 	Selected bool
 }
 
-// Badge returns the request's outcome for display.
+// Badge returns the request's outcome for display. It never shows a dangerous tool call as a success.
 func (r requestRow) Badge() requestOutcome {
+	badge := r.describeOutcome()
+	if badge.Class == "ok" && len(r.Rules()) > 0 {
+		badge.Class = "warn"
+		badge.Icon = "alert"
+	}
+	return badge
+}
+
+func (r requestRow) describeOutcome() requestOutcome {
 	i := slices.IndexFunc(requestOutcomes, func(o requestOutcome) bool { return o.Value == r.Outcome })
 	switch {
 	case i < 0:
@@ -199,12 +208,15 @@ func restrict(model string, callers []order.RequestCaller) string {
 
 // why says what caused the outcome of a request; "" if it was served as asked.
 func why(r *order.RecordedRequest, known []api.Correction) string {
+	failure := outage.DescribeRequest(r)
+	if failure != "" && r.Outcome == order.OutcomeFailed { // A correction that modified the request did not make it fail.
+		return failure
+	}
 	for _, id := range r.Corrections {
 		if c := findCorrectionByID(known, id); c != nil && r.Code == "" {
 			return c.Title()
 		}
 	}
-	failure := outage.DescribeRequest(r)
 	switch {
 	case len(r.Corrections) > 0 && r.Code == "":
 		return r.Corrections[0]

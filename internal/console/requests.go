@@ -46,11 +46,12 @@ type requestFilter struct {
 	Model, Org, Who, Outcome, Correction, Trace, Since, Until, After string
 	Change, Version                                                  string
 	Chart                                                            string // the selected summary figure
+	By                                                               string // the selected breakdown
 }
 
 // link returns the page's address with some of its parameters changed: pairs of name and value.
 func (f requestFilter) link(changes ...string) string {
-	q := url.Values{"after": {f.After}, "chart": {f.Chart}}
+	q := url.Values{"after": {f.After}, "chart": {f.Chart}, "by": {f.By}}
 	for name, value := range f.Given() {
 		q.Set(name, value)
 	}
@@ -134,7 +135,7 @@ func (v *visit) requests() error {
 	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
 	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
-		After: value("after"), Chart: value("chart"), Change: value("change"), Version: value("version")}}
+		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}}
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
 	}
@@ -214,6 +215,9 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	query.Set("slot", strconv.Itoa(int(slot.Seconds())))
 	if err := d.readTotals(v, query); err != nil {
 		return err
+	}
+	if d.Who == "" { // The audit log would record another lookup of a name.
+		d.Card.addBreakdown(v, query)
 	}
 	d.finishChart(v, query, until)
 	if id == "" && len(d.List.Requests) == 1 && d.List.Requests[0].ID == d.Who {
@@ -326,7 +330,7 @@ func (d *requestsData) Command() string {
 	if d.Open != nil {
 		return words.Command("explain", d.Open.ID)
 	}
-	args := []string{"requests"}
+	args := []string{"requests", "list"}
 	if d.Who != "" {
 		args = append(args, words.Bare("user", d.Who))
 	}

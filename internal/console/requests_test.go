@@ -35,7 +35,7 @@ func TestThePageAboutRequests(t *testing.T) {
 	a := traffic()
 	page := a.page(t, "/requests?outcome=not_served&since=6h")
 	says(t, page, "03:14:06 r-0a1b2c3d-1 Refused sim-large <b>acme k-1 1 ms – –", "20 Dec 02:14:07 r-0a1b2c3d-2 Failed", "Showing 2 of 2,931. Totals cover the time since 02:14",
-		"Requests –", "Spend –", "Top callers", "<b>acme k-1 00112233445566aa 38 38", "And 21 other callers", "Missing all requests of gw-3: it has been silent since 03:10", "andon requests --outcome not_served --since 6h")
+		"Requests –", "Spend –", "Top callers", "<b>acme k-1 00112233445566aa 38 38", "And 21 other callers", "Missing all requests of gw-3: it has been silent since 03:10", "andon requests list --outcome not_served --since 6h")
 	says(t, a.page(t, "/requests?id=r-0a1b2c3d-1"), "The caller got status 503 withdrawn for now", "sim-large stopped", "Organization <b>acme API key k-1 User 00112233445566aa", "gw-1 revision 841", "Callers affected by c-1", "Block this user", "andon explain r-0a1b2c3d-1")
 	says(t, a.page(t, "/requests/r-0a1b2c3d-2"), "Failed. The provider was unreachable.")
 	says(t, a.page(t, "/models"), "1 with active corrections", "sim-large 1 correction Model sim-large stopped", "org/new Unrestricted", "Missing all requests of gw-3")

@@ -201,7 +201,7 @@ func (d *restorationForm) applyEdits(planned *api.Restoration, form url.Values) 
 	})}
 	if origin := plan.Digest(nil); origin != d.Origin || len(d.Editor.Rows) == 0 {
 		if d.Origin != "" {
-			d.Notice = "The stages and gates were reset, because the selected corrections now take theirs from " + planned.Source + "."
+			d.Notice = "The stages and conditions were reset, because the selected corrections now take theirs from " + planned.Source + "."
 		}
 		evals := slicesx.SortUnique(slicesx.Map(d.Evals, func(e api.EvaluationView) string { return e.Name }))
 		d.Editor, d.Origin = newStageEditor(plan.Steps, evals), origin

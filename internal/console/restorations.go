@@ -107,6 +107,33 @@ func (d *restorationData) GateValue(g stages.Reading) string {
 	return capital(string(g.Holds))
 }
 
+// gateRow is a condition of the open stage.
+type gateRow struct {
+	Text, Value string
+	Holds       stages.Truth
+	Closes      bool // The stage closes if it holds.
+}
+
+// ListGates returns either the conditions that are known to be fine, or all others.
+func (d *restorationData) ListGates(areMet bool) (rows []gateRow) {
+	for _, g := range d.Gates {
+		if d.Unproven() && (g.Holds == stages.Yes) == areMet {
+			rows = append(rows, gateRow{Text: d.GateText(g.Text), Value: d.GateValue(g), Holds: g.Holds})
+		}
+	}
+	for _, g := range d.Breach {
+		if (g.Holds == stages.No) == areMet {
+			rows = append(rows, gateRow{Text: d.GateText(g.Text), Value: d.GateValue(g), Holds: g.Holds, Closes: true})
+		}
+	}
+	return rows
+}
+
+// UnlistedRefusals returns the corrections that still refuse some restored callers, and are not among Others.
+func (d *restorationData) UnlistedRefusals() []string {
+	return slicesx.Filter(d.StillRefusing, func(id string) bool { return findCorrectionByID(d.Others, id) == nil })
+}
+
 // RecentHistory returns the latest changes, newest first.
 func (d *restorationData) RecentHistory() []api.RestorationChange {
 	recent := slices.Clone(d.History[max(0, len(d.History)-4*listed):])

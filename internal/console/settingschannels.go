@@ -48,7 +48,7 @@ func (v *visit) showChannels(result settingsResult) error {
 		}
 	}
 	d.searchedRows = searchRows(v, "/settings/channels", "Contact", contacts.Contacts, func(c api.Contact) string { return c.Name })
-	return v.show("settings-channels", "settings", "Notification channels", d)
+	return v.show("settings-channels", "settings", "Alerts", d)
 }
 
 // testChannel sends a test alert to an endpoint, or a test notice to a contact.

@@ -116,9 +116,9 @@ func newLineChart(title string, since time.Time, slot time.Duration, format func
 	for i, line := range lines {
 		stroke, area := c.traceLine(line.Values)
 		if i == 0 {
-			c.Paths = append(c.Paths, chartPath{Class: "area", D: area}, chartPath{line.Label, "refused", "line", stroke})
+			c.Paths = append(c.Paths, chartPath{Class: "area", D: area}, chartPath{line.Label, "solid", "line", stroke})
 		} else {
-			c.Paths = append(c.Paths, chartPath{line.Label, "served", "line secondary", stroke})
+			c.Paths = append(c.Paths, chartPath{line.Label, "dashed", "line secondary", stroke})
 		}
 	}
 	c.markCorrections(corrections)
@@ -223,7 +223,7 @@ func (c *timeChart) Description() string {
 		if g.Count > 1 {
 			title += fmt.Sprintf(", and %d more", g.Count-1)
 		}
-		text += fmt.Sprintf(" Marker %d at %s: %s.", g.Number, clock(g.At, end), title)
+		text += fmt.Sprintf(" Marker %s at %s: %s.", g.Label(), clock(g.At, end), title)
 	}
 	return text
 }

@@ -77,6 +77,10 @@ type trafficCard struct {
 	Warnings        []string
 	Missing         []api.MissingRecord
 
+	By         string            // the parameter by; see breakdownChoices
+	Breakdowns []choice          // those that the page offers
+	Breakdown  *trafficBreakdown // nil for the total
+
 	start   time.Time
 	traffic *api.Traffic
 	filters map[string]string // other parameters of the page, which links keep
@@ -93,7 +97,19 @@ func (*trafficCard) Ranges() []string { return []string{"15m", "1h", "6h", "24h"
 
 // Link returns the page's address with another time range or chart.
 func (card *trafficCard) Link(since, chart string) string {
+	return card.buildLink(since, chart, card.By)
+}
+
+// LinkToBreakdown returns the page's address with another breakdown.
+func (card *trafficCard) LinkToBreakdown(by string) string {
+	return card.buildLink(card.Since, card.Selected, by)
+}
+
+func (card *trafficCard) buildLink(since, chart, by string) string {
 	query := url.Values{}
+	if by != "" {
+		query.Set("by", by)
+	}
 	for name, value := range card.filters {
 		query.Set(name, value)
 	}
@@ -105,7 +121,7 @@ func (card *trafficCard) Link(since, chart string) string {
 	return "?" + query.Encode()
 }
 
-// newTrafficCard returns a card without figures for the page's parameters since and chart.
+// newTrafficCard returns a card without figures for the page's parameters since, chart and by.
 func (v *visit) newTrafficCard(corrections []api.Correction) (*trafficCard, error) {
 	given := v.r.URL.Query()
 	card := &trafficCard{Corrections: corrections, Selected: cmp.Or(given.Get("chart"), "requests"), Figures: []trafficFigure{
@@ -114,6 +130,10 @@ func (v *visit) newTrafficCard(corrections []api.Correction) (*trafficCard, erro
 	}}
 	if !slices.ContainsFunc(card.Figures, func(f trafficFigure) bool { return f.Name == card.Selected }) {
 		return nil, problem("invalid_query", "The chart must be requests, errors, latency, tokens or spend.")
+	}
+	card.By = given.Get("by")
+	if !slices.ContainsFunc(breakdownChoices, func(c choice) bool { return c.Value == card.By }) {
+		return nil, problem("invalid_query", "Traffic can be broken down only by model or by org.")
 	}
 	since := cmp.Or(given.Get("since"), "1h")
 	if card.Since, card.start = periodOf(since, v.Now().UTC()); card.Since != since {
@@ -151,6 +171,7 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 		}
 		card.linkChart(url.Values{"model": {model}})
 	}
+	card.addBreakdown(v, query)
 	return card, nil
 }
 

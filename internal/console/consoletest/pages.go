@@ -107,7 +107,7 @@ var Pages = []Page{
 
 	// Overview, models and gateways
 	{"overview", "/"},
-	{"traffic", "/traffic"},
+	{"traffic", "/traffic?by=org"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"sources", "/sources"},

@@ -29,7 +29,7 @@
     const answer = await fetch(address, { headers, signal: AbortSignal.timeout(10000) });
     if (answer.status >= 500) throw new Error("the answer is " + answer.status);
     if (answer.redirected && new URL(answer.url).pathname === "/login") location = "/login?next=" + encodeURIComponent(location.pathname + location.search);
-    return new DOMParser().parseFromString(await answer.text(), "text/html");
+    return keepIDsWhole(new DOMParser().parseFromString(await answer.text(), "text/html"));
   };
 
   // ---- dialogs --------------------------------------------------------

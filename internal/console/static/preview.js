@@ -8,7 +8,7 @@
     body.set("preview", "1");
     try {
       const response = await fetch(form.getAttribute("action"), { method: "POST", body, signal: AbortSignal.timeout(15000) });
-      const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      const page = keepIDsWhole(new DOMParser().parseFromString(await response.text(), "text/html"));
       const fresh = page.getElementById(form.getAttribute("id"));
       if (!fresh || sent !== edits) return;
       for (const open of form.querySelectorAll("details[open][id]")) page.getElementById(open.id)?.setAttribute("open", "");
