@@ -54,7 +54,7 @@ type hookStage struct {
 	endsRun  bool
 	wasRead  bool // false: the check was refused as too large or malformed
 
-	skippedReviews []*correction.Rule // the session filters that a precheck leaves to the proxy
+	skippedReviews []*correction.Rule // the filters of tool calls that a precheck leaves to the proxy
 }
 
 // decideHook decides and records a check. It writes only Andon's headers to w.

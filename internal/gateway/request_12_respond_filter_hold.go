@@ -44,7 +44,8 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 		x.noteToolResult(hit, order.CallAllowed)
 		return nil
 	} else if locked {
-		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. Do not retry it in other words."
+		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. " +
+			"This lasts for ten minutes. Do not retry or rephrase the call."
 		return refused
 	}
 	h := x.openHold(c, rule, "output", hold.ShowCall(hit.Call, hit.Match).WithFindings(hit.Findings))
@@ -78,7 +79,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 	if state == cut || h.outcome != "" && h.outcome != order.HoldAllowed {
 		h.close()
 		if refused.rule == rule {
-			hit.Refusal = "A content filter blocked this tool call, because no operator allowed it. Do not retry it in other words."
+			hit.Refusal = "A content filter blocked this tool call, because no operator allowed it. Do not retry or rephrase the call."
 		}
 		return refused
 	}

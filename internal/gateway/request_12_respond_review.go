@@ -89,6 +89,7 @@ func (a *answerStage) updateReview(c *call, rl *ruleset.Ruleset, v *correction.V
 	gated := a.x.listGatedReviews()
 	isNew := a.review == nil
 	if isNew && (rules == nil && gated == nil || a.x.rt.Upgrade || !a.x.mayCallTools(c)) {
+		a.x.announceProxyUse(c, v)
 		return
 	}
 	if isNew {

@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/wire/hook"
 	"andon/order"
 )
 
 // A load balancer can spread one agent session over several gateways. This file names what gateways tell each other
-// about the sessions under a session filter, and package review passes these names on.
+// about the sessions under a filter of tool calls, and package review passes these names on.
 
 // hashSighting returns a name that is the same on all gateways.
 func (g *Gateway) hashSighting(parts ...string) uint64 {
@@ -55,6 +56,21 @@ func (x *exchange) noteProxyUse(c *call) {
 	}
 }
 
+// announceProxyUse tells the other gateways that the request's session uses the proxy, if a filter relies on that.
+func (x *exchange) announceProxyUse(c *call, v *correction.Verdict) {
+	if !x.g.cfg.Hooks.Precheck || x.check != nil || !x.mayCallTools(c) {
+		return
+	}
+	if slices.ContainsFunc(v.Filters, filtersToolCalls) || slices.ContainsFunc(v.Shadow, filtersToolCalls) {
+		x.g.sightings.Announce(x.listProxyUses(c)...)
+	}
+}
+
+// filtersToolCalls reports whether a rule would check tool calls at a hook that is no precheck.
+func filtersToolCalls(r *correction.Rule) bool {
+	return effect.Channel{Hook: true}.FindCheckEffect(r.Correction).FiltersCalls
+}
+
 // usesProxy reports whether a gateway has seen the check's session at its proxy. Gemini CLI and Copilot CLI send no
 // session ID there, so any such request with the same API key counts for them.
 func (s *hookStage) usesProxy(c *call) bool {
@@ -66,12 +82,12 @@ func (s *hookStage) usesProxy(c *call) bool {
 	return sendsNoID && g.sightings.IsAnywhere(g.hashSighting("proxy", c.req.Org, "", c.req.Key))
 }
 
-// listSkippedReviews returns the session filters that a precheck leaves to the proxy. Call it before narrow.
+// listSkippedReviews returns the filters of tool calls that a precheck leaves to the proxy. Call it before narrow.
 func (s *hookStage) listSkippedReviews(v *correction.Verdict) []*correction.Rule {
 	if !s.channel.Precheck || len(s.check.Calls) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Concat(v.Filters, v.Shadow), func(r *correction.Rule) bool { return !isSessionFilter(r) })
+	return slices.DeleteFunc(slices.Concat(v.Filters, v.Shadow), func(r *correction.Rule) bool { return !filtersToolCalls(r) })
 }
 
 // countSkippedReviews counts an allowed precheck as unreviewed if its session does not use the proxy.

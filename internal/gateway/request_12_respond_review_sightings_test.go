@@ -137,10 +137,18 @@ func TestSessionFilter_HasNoLagIfItCannotStoreAnOpenReview(t *testing.T) {
 }
 
 func TestSessionFilter_CountsPrechecksOfSessionsThatAvoidTheProxy(t *testing.T) {
-	r := newReviewRig(t, blockingReviewer, "enforce", withPseudonymKey(func(c *Config) {
+	newReviewRig(t, blockingReviewer, "enforce", withPrecheck(t)).checkPrechecksAreCounted()
+}
+
+func withPrecheck(t *testing.T) func(*Config) {
+	return withPseudonymKey(func(c *Config) {
 		toCallingProvider(t)(c)
 		c.Hooks = settings.Hooks{Agents: true, Precheck: true}
-	}))
+	})
+}
+
+// checkPrechecksAreCounted sends the checks of two sessions to two gateways. Only one session uses a proxy.
+func (r *reviewRig) checkPrechecksAreCounted() {
 	peer := r.startPeer()
 	r.step("ok", "read")
 	r.plane.await("the news at the second gateway", func() bool {
@@ -186,4 +194,13 @@ func TestSessionFilter_TheGateOfARestorationReviewsSessions(t *testing.T) {
 		stages.counts("rs-1.1", want)
 	}
 	r.wantInput("system user read tool_result crash*")
+}
+
+func TestToolFilter_CountsPrechecksOfSessionsThatAvoidTheProxy(t *testing.T) {
+	t.Parallel()
+	r := &reviewRig{T: t, plane: newPlane(t)}
+	r.g = r.plane.start(startSim(t), withPrecheck(t))
+	r.id = r.plane.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","in":["tool_calls"],`+
+		`"patterns":["wipe"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
+	r.checkPrechecksAreCounted()
 }

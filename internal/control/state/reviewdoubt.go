@@ -8,7 +8,7 @@ import (
 	"andon/order"
 )
 
-// ReviewDoubtKey names a doubt about the reviews of a session filter.
+// ReviewDoubtKey names a doubt about tool calls that a filter has missed.
 type ReviewDoubtKey struct {
 	Correction string
 	Code       api.DoubtCode
@@ -34,11 +34,11 @@ func aboutReviewDoubt(b entry.ReviewDoubtBody) Subject {
 }
 
 func describeReviewDoubt(b entry.ReviewDoubtBody) string {
-	return "session filter " + b.Correction + " may not work, because " + b.Code.Summary()
+	return "filter " + b.Correction + " may not work, because " + b.Code.Summary()
 }
 
 func describeSettledDoubt(b entry.ReviewDoubtBody) string {
-	return "the doubt " + string(b.Code) + " about session filter " + b.Correction + " is over, because the filter has ended or it has not recurred for an hour"
+	return "the doubt " + string(b.Code) + " about filter " + b.Correction + " is over, because the filter has ended or it has not recurred for an hour"
 }
 
 func makeReviewDoubtAlert(b entry.ReviewDoubtBody, text string) Alert {

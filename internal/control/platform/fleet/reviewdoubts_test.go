@@ -60,3 +60,22 @@ func TestReviewDoubts_LastAnHourAndAlertOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestReviewDoubts_AFilterOfToolCallsIsDoubtedWhenAnAgentAvoidsTheProxy(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
+	s := state.New()
+	filter := &correction.Filter{In: []string{correction.InToolCalls}}
+	record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}}
+	s.Insert(record)
+	c := &Service{Core: &core.Core{}}
+	c.Started = now
+	c.Cfg.Now = func() time.Time { return now }
+	lapses := []order.ReviewLapse{{Cause: order.LapsePrechecked, Count: 1}}
+	c.noteLapses(s, &order.Beat{Gateway: "gw-1", Hits: map[string]order.Hits{"c-1": {Lapses: lapses}}}, now)
+	var found Findings
+	c.addReviewDoubts(s, &found, record, nil)
+	if len(found.doubts) != 1 || found.doubts[0].Code != api.DoubtUnreviewed {
+		t.Errorf("the doubts are %+v, want only unreviewed", found.doubts)
+	}
+}
