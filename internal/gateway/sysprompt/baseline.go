@@ -36,6 +36,7 @@ type item struct {
 	tool           string
 	first, last    int64  // when it was sampled, in Unix milliseconds
 	seen           uint32 // one bit for each sample of the window
+	count          int    // how many samples have had it
 	member, before bool   // whether it is in the baseline, and whether it was at the last report
 }
 
@@ -51,6 +52,7 @@ func (b *baseline) addSample(hashes map[uint64]string, now time.Time) *order.Pro
 		it.seen <<= 1
 		if _, ok := hashes[hash]; ok {
 			it.seen, it.last = it.seen|1, now.UnixMilli()
+			it.count++
 		}
 		if n := bits.OnesCount32(it.seen); !it.member && n >= joinAt || it.member && n <= leaveAt {
 			it.member, b.stable = !it.member, 0
@@ -62,10 +64,24 @@ func (b *baseline) addSample(hashes map[uint64]string, now time.Time) *order.Pro
 			delete(b.items, hash)
 		}
 	}
+	if b.stable == 0 && b.samples > window {
+		b.noteEarlyReplacements()
+	}
 	if b.stable != stableFor {
 		return nil
 	}
 	return b.takeChange()
+}
+
+// noteEarlyReplacements completes a change that began before the first baseline had formed. Items that every sample had
+// until then count as removed. Otherwise a replaced line would look like an added one, and a rollback would delete it.
+func (b *baseline) noteEarlyReplacements() {
+	const sinceChange = 1<<joinAt - 1
+	for _, it := range b.items {
+		if it.count == b.samples-joinAt && it.seen&sinceChange == 0 {
+			it.before = true
+		}
+	}
 }
 
 // takeChange returns how the baseline differs from the one of the last report; nil if it does not.

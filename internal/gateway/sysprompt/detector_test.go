@@ -61,6 +61,21 @@ func TestDetector_ReportsASuddenChangeInEachAPI(t *testing.T) {
 	}
 }
 
+func TestDetector_ReportsAReplacedLineSoonAfterItsStart(t *testing.T) {
+	t.Parallel()
+	for changedAt := leaveAt + 1; changedAt <= window; changedAt++ {
+		got := detectInPrompts(t, "key", 4*window, func(i int) string {
+			if i < changedAt {
+				return "Help.\nBe kind."
+			}
+			return "Help.\nBe blunt."
+		}).unsent
+		if len(got) != 1 || got[0].Added != 1 || got[0].Removed != 1 {
+			t.Errorf("a change after %d samples was reported as %+v", changedAt, got)
+		}
+	}
+}
+
 func TestDetector_IgnoresADayOfDatesNamesAndCounters(t *testing.T) {
 	t.Parallel()
 	random, names := rand.New(rand.NewPCG(1, 2)), []string{"acme", "globex", "initech"}
