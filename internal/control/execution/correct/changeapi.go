@@ -45,6 +45,7 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 	}
 	warnings := append(c.unmetWarnings(cl.Op, id, x.Also...), c.liftedUsersWarnings(ids)...)
 	warnings = append(warnings, c.WarnOfLiftedVersions(cl.Op, ids)...)
+	warnings = append(warnings, c.preview.WarnOfEarlyReturn(cl.Op, ids)...)
 	c.View(func(s *state.State) {
 		for _, detail := range c.fleet.WarnOfDisabledActuators(s, ids...) {
 			warnings = append(warnings, api.Warning{Code: "still_refused", Detail: detail})

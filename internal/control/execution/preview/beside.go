@@ -35,6 +35,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		c.warnOfRefusers(&own, func(cause effect.Cause) bool { return cause.AtFallback }),
 		c.warnOfDroppedRestrictions(&own),
 		c.warnOfMissingChecks(&own),
+		c.warnOfFailingFallback(&own),
 		otherAPI(models, cor),
 		c.besideStops(&own))
 }

@@ -114,3 +114,36 @@ func (c *Service) warnOfMissingChecks(cor *correction.Correction) (out []api.War
 	})
 	return out
 }
+
+// warnOfFailingFallback warns if a correction sends requests to a model that has an outage itself. The caller must not
+// hold mu.
+func (c *Service) warnOfFailingFallback(cor *correction.Correction) (out []api.Warning) {
+	fallbacks := c.fleet.Catalog().FallbacksOf(cor)
+	c.View(func(s *state.State) {
+		for _, model := range fallbacks {
+			if s.Outages[model].IsOpen() {
+				out = append(out, warn("failover", "fallback", "The fallback model %s has an outage, so requests may fail there. Choose another fallback.", model))
+			}
+		}
+	})
+	return out
+}
+
+// WarnOfEarlyReturn warns of each lifted failover whose model has an outage from which it is not known to be back. The
+// caller must not hold mu.
+func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []api.Warning) {
+	c.View(func(s *state.State) {
+		for _, id := range lifted {
+			r := s.Correction(id)
+			if r == nil || !r.IsFailover() || s.HiddenFrom(op, id) {
+				continue
+			}
+			for _, model := range r.Scope.Models {
+				if s.Outages[model].IsOpen() && !s.Recoveries[model].IsBackFor(id) {
+					out = append(out, warn("failover", "", "Andon has not seen provider %s recover, so requests for %s may fail again.", s.Outages[model].Provider, model))
+				}
+			}
+		}
+	})
+	return out
+}
