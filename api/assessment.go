@@ -32,7 +32,7 @@ const (
 	DoubtUnknownModel       DoubtCode = "unknown_model"       // It depends on the model, which some checks at agent hooks do not name.
 	DoubtUnhookedScripts    DoubtCode = "unhooked_scripts"    // Agents without hooks run scripts, which can compute the name of a disabled tool.
 	DoubtUnlistedTool       DoubtCode = "unlisted_tool"       // Agents call a tool whose name suggests a disabled feature, but that Andon does not know.
-	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a session filter did not review some tool calls.
+	DoubtUnreviewed         DoubtCode = "unreviewed"          // In the last hour, a filter did not review some tool calls.
 	DoubtPartialReview      DoubtCode = "partial_review"      // In the last hour, reviews of a session filter lacked earlier steps.
 	DoubtSourceBlind        DoubtCode = "source_blind"        // A usage source of a stopped model cannot be read, or misses the gateways' own tokens.
 	DoubtDerivativeServed   DoubtCode = "derivative_served"   // Gateways still serve a derivative of a stopped model.

@@ -60,6 +60,7 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	stopSending := g.keepSending(request)
 	awaitAlerts(t, slack, "Fail over to chat-small", 1)
 	g.awaitOutput("andon status", "next: andon failover chat-large --to chat-small")
+	g.awaitOutput("andon failover chat-small --to chat-large --preview 2>&1", "chat-large has an outage")
 	stopSending()
 	g.mustRun("andon cases assess t-1 'an outage' --severity 3")
 	result := g.mustRun("andon failover chat-large 2>&1")
@@ -86,6 +87,7 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	const lift = "andon lift c-4"
 	g.awaitChecks()
 	g.awaitOutput("andon cases show t-1", "The last test request got status 503")
+	g.awaitOutput(lift+" --preview 2>&1", "may fail again")
 	awaitAlerts(t, slack, lift, 0)
 	g.provider.setReply("chat-large", mockReply{})
 	awaitAlerts(t, slack, lift, 1)
@@ -103,7 +105,9 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 	g.awaitOutput("andon cases list", "chat-large is back")
 	awaitAlerts(t, slack, "Resolved", 0)
 
-	g.mustRun(lift + " --reason 'the provider is back'")
+	if result := g.mustRun(lift + " --reason 'the provider is back' 2>&1"); strings.Contains(result, "warning") {
+		t.Errorf("the lift printed:\n%s", result)
+	}
 	g.awaitOutput("andon cases show t-1", "closed case t-1 as no action") // No caller has had to test the model.
 	awaitAlerts(t, slack, "serves model chat-large again", 1)
 	awaitAlerts(t, slack, lift, 2)

@@ -306,7 +306,8 @@ func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePr
 		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
 	}
 	if ask.Do == "lift" {
-		n.Warnings = c.WarnOfLiftedVersions(cl.Op, append([]string{v.ID}, ask.Also...))
+		lifted := append([]string{v.ID}, ask.Also...)
+		n.Warnings = append(c.WarnOfLiftedVersions(cl.Op, lifted), c.preview.WarnOfEarlyReturn(cl.Op, lifted)...)
 	}
 	if ask.Do == "level" {
 		n.Warnings = core.Read(c.Core, func(s *state.State) []api.Warning { return c.listLevelWarnings(s, v.ID, ask.Level) })

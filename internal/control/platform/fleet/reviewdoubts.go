@@ -73,7 +73,7 @@ func (c *Service) noteLapses(s *state.State, b *order.Beat, now time.Time) {
 	c.lapses.prune(c.EarliestNow())
 	for id, hits := range b.Hits {
 		for _, lapse := range hits.Lapses {
-			if r := s.Correction(id); r != nil && r.Params.Filter.ReviewsSessions() && c.lapses.add(id, b.Gateway, lapse, now) {
+			if s.Correction(id) != nil && c.lapses.add(id, b.Gateway, lapse, now) {
 				c.WakeBackground()
 			}
 		}
@@ -129,17 +129,17 @@ func (c *Service) findReviewDoubt(s *state.State, key state.ReviewDoubtKey, now 
 	return doubt
 }
 
-// addReviewDoubts adds the doubts about the real reviews of a session filter.
+// addReviewDoubts adds the doubts about real tool calls that a filter has missed.
 func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point) {
-	if !r.Params.Filter.ReviewsSessions() {
-		return
-	}
 	now := c.EarliestNow()
 	for _, code := range []api.DoubtCode{api.DoubtUnreviewed, api.DoubtPartialReview} {
 		doubt := c.findReviewDoubt(s, state.ReviewDoubtKey{Correction: r.ID, Code: code}, now)
 		if doubt.Until.After(now) {
 			found.Add(code, describeLapses(&doubt), nil)
 		}
+	}
+	if !r.Params.Filter.ReviewsSessions() {
+		return
 	}
 	for _, p := range enforcing {
 		if slices.Contains(p.Features, correction.NeedsSessionFilter) && !slices.Contains(p.Features, order.FeatureReviewLapses) {
