@@ -281,7 +281,8 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	if err != nil {
 		return err
 	}
-	o := term.Outcome{What: v.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	whole := includeDependents(v, d.Except)
+	o := term.Outcome{What: whole.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
 	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
 		o.Undo = term.Text{}
 	}
@@ -289,7 +290,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		return c.settleApplied(ctx, cl, &v, sent, wait, o)
 	}
 	fallbacks := c.Fallbacks(ctx, cl, d, v.Instead)
-	o.Result = describeApplied(&v, len(fallbacks) > 0)
+	o.Result = describeApplied(whole, len(fallbacks) > 0)
 	if f := v.Params.Filter; f != nil && f.Like != "" { // Unlike other corrections, this filter expires without --for.
 		o.Result += " The filter expires " + words.Until(v.ExpiresAt, c.Now()) + "."
 	}
@@ -350,7 +351,7 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	}
 	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"
 	switch {
-	case v.Mode == correction.Shadow, hasFallback, len(v.Held) > 0, v.Fallback != "" && v.Fallback != correction.NoFallback:
+	case v.Mode == correction.Shadow, hasFallback, mayServeDependents(v), v.Fallback != "" && v.Fallback != correction.NoFallback:
 		return text
 	case len(v.Effect.ListServing()) > 0:
 		return text

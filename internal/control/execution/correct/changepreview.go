@@ -273,7 +273,7 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 		return &v, err
 	}
 	// A stop at L4 does not exempt its dependent systems, so gateways would count its parts as other corrections.
-	partsOverlap := len(parts) > 1 && parts[0].Except == nil
+	partsOverlap := slices.ContainsFunc(parts[1:], func(own correction.Correction) bool { return preview.OverlapsDependent(&parts[0], &own) })
 	if !v.Others || partsOverlap {
 		v.Already, v.Maybe, v.Unknown = nil, nil, append(v.Unknown, othersUnknown)
 		return &v, nil
@@ -295,6 +295,10 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 			maybe += *p.Maybe
 			v.Maybe = &maybe
 		}
+	}
+	if v.Requests != nil { // The parts were counted later, so they may include newer requests.
+		*v.Already = min(*v.Already, *v.Requests)
+		maybe = min(maybe, *v.Requests-*v.Already)
 	}
 	return &v, nil
 }

@@ -20,6 +20,9 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 			continue
 		}
 		a := effect.Active{Correction: &r.Correction, Replaces: r.With}
+		if findDeniedFallback(models, s, r, now) != "" {
+			a.Replaces = ""
+		}
 		if len(r.Held) > 0 {
 			a.Correction = new(WithDependants(s, r, now))
 		}

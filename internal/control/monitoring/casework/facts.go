@@ -57,6 +57,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			}
 		}
 	}
+	keepUntestedModels(&f, s, of)
 	f.Actuators = listDisabledPeriods(s, of)
 	f.Decisions = slicesx.Filter(s.Open[state.OpenDecision].IDs(), func(id string) bool {
 		return of[s.Decision.All.Get(id).Incident]

@@ -77,7 +77,7 @@ type Held struct {
 	Until  time.Time // when it ended; zero: it stands
 	Stands bool      // it is in force, or scheduled
 	With   string    // the stop that it was applied with and is lifted with
-	Kept   bool      // no step may lift it: a custody record keeps it active, it is a bypassed stop, or it stops the faulty version
+	Kept   bool      // no step may lift it: a custody record keeps it active, it is a bypassed stop, or it withholds a faulty version or an untested model
 	Misses string    // why it may match no caller; "": it can match one
 	Owner  string    // who answers for it after the incident is closed
 
