@@ -202,7 +202,7 @@ func TestGuide_RollBackAPrompt(t *testing.T) {
 		// The number of rounds varies, and so does the order of two customers with the same count or time.
 		varying: regexp.MustCompile(`\d+ requests|(acme|globex) (k-)?\d+`),
 		before: map[string]func(){"andon rollback": func() {
-			s.expectExactList("andon requests --change " + id)
+			s.expectExactList("andon requests list --change " + id)
 			s.expectRefusal("andon rollback "+id, goodLine)
 			s.awaitOutput("andon ledger log", "changed lines of a system prompt were read")
 			s.expectOnDisk(goodLine, false)
@@ -211,7 +211,7 @@ func TestGuide_RollBackAPrompt(t *testing.T) {
 	})
 	s.expectPrompt(0, badPrompt, goodPrompt)
 	s.expectPrompt(1, badPrompt, goodPrompt)
-	s.expectExactList("andon requests --change " + id)
+	s.expectExactList("andon requests list --change " + id)
 	s.expectOnDisk(goodLine, true)
 	s.expectOnDisk(unchangedLine, false)
 	s.expectRefusal("andon rollback chat-small --yes", "c-1 already rolls back")
@@ -278,7 +278,7 @@ func TestGuide_RollBackAVersion(t *testing.T) {
 	s := serveForRelease(t)
 	id := s.releaseVersion()
 	shown := s.mustRun(s.findHint(s.shell.run("andon status"), "changes show"))
-	s.expectExactList(s.findHint(shown, "requests --change"))
+	s.expectExactList(s.findHint(shown, "requests list --change"))
 	command := s.findHint(shown, "rollback")
 
 	s.expectRefusal("andon pin chat-large previous --reason worse", "andon rollback "+id)

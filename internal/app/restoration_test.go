@@ -128,7 +128,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 		t.Fatalf("the first stage serves %d callers, and the second %d, who must include them", len(first), len(second))
 	}
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Counts.Served == int64(len(second)-len(first)) })
-	in.says(in.printed("status"), "rs-1 is running", "stage 2 of 3")
+	in.says(in.printed("status", "--all"), "rs-1 is running", "stage 2 of 3")
 
 	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(first, key) })
 	served("zebra") // the filter only counts for the callers of the second stage
@@ -142,7 +142,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.expect("a caller of the proven stage", 200, first[0], "sim-large")
 	alerts.gets(in, "2 of restoration rs-1 breached its limits, so access went back to stage 1")
-	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...filter or judge matches reach 1")
+	in.says(in.printed("status", "--all"), "! ...rs-1...crossed a safety limit...filter or judge matches reach 1")
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 
 	in.says(in.printed("restorations", "resume", "rs-1", "--soak", "1s"), "rs-1 is running", "stage 2 of 3")

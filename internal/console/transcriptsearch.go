@@ -60,7 +60,10 @@ func (d *transcriptSearchData) Command() string {
 	} else if d.Search.Detector == "" {
 		args = slices.Insert(args, 2, text)
 	}
-	return words.Command(args...)
+	if d.Search.Detector == "" {
+		args = words.Operands([]string{text}, args...)
+	}
+	return words.Command(append([]string{"requests", "search"}, args...)...)
 }
 
 // Escape writes out the invisible characters of a hostile text.

@@ -97,7 +97,7 @@ func TestAgentCase_Severities(t *testing.T) {
 	w.awaitCaseSignals(4)
 	w.expectCase("t-1", "SEV-4", "An agent of acme called HTTP DELETE", "andon stop --session a --org acme")
 	w.expectCase("t-2", "SEV-4", "An agent of acme made 600 tool calls", "andon stop --session auto-0123456789ab --key k-1")
-	w.expectCase("t-3", "SEV-3", "An agent of acme called DROP TABLE", "andon requests r-1")
+	w.expectCase("t-3", "SEV-3", "An agent of acme called DROP TABLE", "andon requests list r-1")
 	w.ok(404, "GET", "/cases/t-4", "", nil)
 }
 

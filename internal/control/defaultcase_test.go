@@ -52,10 +52,10 @@ func TestDefaultCases(t *testing.T) {
 		order.GatewaySignal{Type: "traffic.unusual", Source: "traffic", Key: "k-9", Data: map[string]string{"by": "key"}}, // from an older gateway
 		order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Org: strings.Repeat("odd\n", 99), Request: "r-2", Data: map[string]string{"callers": "10"}},
 		order.GatewaySignal{Type: "model.changed", Source: "configuration", Model: "sim-large", Data: map[string]string{"from": "v1", "to": "v2"}})
-	if k := w.awaitDefaultCase("t-1", "(aws)", "andon requests r-1"); k.Count != 2 {
+	if k := w.awaitDefaultCase("t-1", "(aws)", "andon requests list r-1"); k.Count != 2 {
 		t.Errorf("the case has %d signals, want 2", k.Count)
 	}
-	w.awaitDefaultCase("t-2", "10 callers", "andon requests --like r-2")
+	w.awaitDefaultCase("t-2", "10 callers", "andon requests related r-2")
 	w.awaitDefaultCase("t-3", "from v1 to v2", "andon changes --model sim-large")
 	if ids, _ := w.signalIDs("type=monitor.flagged"); len(ids) != 4 {
 		t.Errorf("four signals are listed as %v", ids)
@@ -94,12 +94,12 @@ func TestDefaultCases_UsageSurvivesRestarts(t *testing.T) {
 	w.start()
 	w.receiveSignals(3, calls("k-1", 400, 0))
 	w.clock.advance(5 * time.Minute)
-	w.awaitDefaultCase("t-1", "1,200 requests in 10 minutes, against a baseline of 200", "andon requests k-1")
+	w.awaitDefaultCase("t-1", "1,200 requests in 10 minutes, against a baseline of 200", "andon requests list k-1")
 	w.stop()
 	w.start()
 	w.receiveSignals(4, calls("k-1", 2000, 0), calls("k-2", 2000, 0))
 	w.clock.advance(10 * time.Minute)
-	w.awaitDefaultCase("t-2", "2,000 requests", "andon requests k-2")
+	w.awaitDefaultCase("t-2", "2,000 requests", "andon requests list k-2")
 	if ids, _ := w.signalIDs("type=traffic.unusual"); len(ids) != 2 {
 		t.Errorf("signals %v, want one for each key", ids)
 	}
@@ -116,7 +116,7 @@ func TestDefaultCaseStartsFromItsRequest(t *testing.T) {
 	})
 	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Requests: true, Related: true}})
 	w.receiveSignals(1, order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Key: "k-1", Request: "r-1", Data: map[string]string{"callers": "10"}})
-	w.awaitDefaultCase("t-1", "10 callers", "andon requests --like r-1")
+	w.awaitDefaultCase("t-1", "10 callers", "andon requests related r-1")
 	w.do("POST", apiRoot+"/requests/like", `{"like":"t-1"}`, nil)
 	if len(asks) != 1 {
 		t.Fatalf("the gateway was asked %d times, want once", len(asks))

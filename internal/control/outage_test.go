@@ -78,7 +78,7 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 		return untested != nil && (*untested)["sim-large"]
 	})
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
-	w.expectOutageCase("t-1", api.OutageRestoring, "andon requests --model sim-large")
+	w.expectOutageCase("t-1", api.OutageRestoring, "andon requests list --model sim-large")
 	w.reportRecovery(3)
 	w.awaitCaseStatus("t-1", "closed")
 
@@ -121,7 +121,7 @@ func TestOutage_FallbackAtTheSameProviderHasCredit(t *testing.T) {
 	w.receiveSignals(1, order.GatewaySignal{Type: "upstream.failing", Source: "provider:primary", Model: "sim-large", Count: 25, Age: 15_000, Data: noCredit})
 	w.awaitOutage("sim-large", true)
 	w.reportFailover()
-	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
+	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests list --model sim-large")
 }
 
 func TestOutage_AFailingFallbackHasNotFailedOver(t *testing.T) {
@@ -149,7 +149,7 @@ func TestOutage_OffersNoStopInObserveMode(t *testing.T) {
 	awaitModeChanges(1)
 	w.reportFailures("gw-1", 1, "big", 30, unavailable)
 	w.awaitOutage("big", true)
-	w.expectOutageCase("t-1", api.OutageFailing, "andon requests --model big --outcome failed")
+	w.expectOutageCase("t-1", api.OutageFailing, "andon requests list --model big --outcome failed")
 
 	g.beatAs(order.ModeEnforce)
 	awaitModeChanges(2)
@@ -164,7 +164,7 @@ func TestOutage_AfterAutomaticFailover(t *testing.T) {
 	w.awaitOutage("sim-large", true)
 	w.expectOutageCase("t-1", api.OutageFailing, "andon failover sim-large --to sim-small")
 	w.reportFailover()
-	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests --model sim-large")
+	w.expectOutageCase("t-1", api.OutageFailedOver, "andon requests list --model sim-large")
 }
 
 func TestOutage_IncidentSuggestsTheFailover(t *testing.T) {

@@ -269,7 +269,7 @@ command passes. With --preview, you see which recent calls they would have match
 text and at older gateways, --ready matches patterns instead.
 
 --like and --text-file match a prompt and its close variants, without storing the text. They take
-the same values as in "andon requests", and can block, hold or reroute for 7d (at most 30d). Text
+the same values as "andon requests related", and can block, hold or reroute for 7d (at most 30d). Text
 that most users of an API key send may be its application's template, so its variants need --common.
 
 A pattern file is a JSON array of strings, or has one pattern per line and no comments or bullets.

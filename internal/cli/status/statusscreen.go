@@ -140,6 +140,7 @@ func (s *screen) addPrinted(part *section, noun string, write func()) {
 	stdout := s.Stdout
 	s.Stdout = &printed
 	write()
+	s.FlushFooter()
 	s.Stdout = stdout
 	for line := range strings.Lines(printed.String()) {
 		if line != "\n" || noun == "" {

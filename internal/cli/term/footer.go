@@ -53,6 +53,9 @@ func (c *Command) printFooterUnlessRunning() {
 	}
 }
 
+// FlushFooter prints the suggestions now, for a command that lays them out itself.
+func (c *Command) FlushFooter() { c.printFooter() }
+
 // printFooter prints the collected suggestions, and forgets them.
 func (c *Command) printFooter() {
 	steps := c.footer.steps

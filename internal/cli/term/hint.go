@@ -62,11 +62,7 @@ func (r renderer) formatCommand(line commandLine) string {
 	if action.Command() == "" {
 		return ""
 	}
-	args := slices.Clone(words.Commands[action.Verb])
-	if action.ID != "" {
-		args = append(args, action.ID)
-	}
-	args = append(args, action.Args...)
+	args := action.ListWords()
 	var operands []string
 	if at := slices.Index(args, "--"); at >= 0 {
 		args, operands = args[:at], args[at:]

@@ -25,10 +25,10 @@ var meant = map[string][]string{
 	"roll-back": {"rollback"},
 	"init":      {"config init", "plan init"},
 	"usage":     {"traffic"}, "stats": {"traffic"}, "why": {"explain"}, "health": {"status"},
-	"ack": {"notices ack"}, "related": {"requests --like ID"}, "triage": {"cases"},
+	"ack": {"notices ack"}, "related": {"requests related ID"}, "triage": {"cases"},
 	"exempt": {"corrections except"}, "allowlist": {"allow-only"}, "api-keys": {"keys"},
 	"fail-over": {"failover"}, "fallback": {"failover"},
-	"spend": {"requests --callers", "limit key=KEY --spend 50/1d --preview"}, "budget": {"limit key=KEY --spend 50/1d --preview"},
+	"spend": {"requests list --callers", "limit key=KEY --spend 50/1d --preview"}, "budget": {"limit key=KEY --spend 50/1d --preview"},
 	"users": {"operators", "callers"},
 }
 

@@ -33,7 +33,7 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 			continue
 		}
 		summary := "Affected requests for model " + name + " try the fallback " + f.Fallback + ", because " + order.DescribeCause(f.Cause)
-		says := summary + `. "` + words.Command("requests", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
+		says := summary + `. "` + words.Command("requests", "list", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
 		out = append(out, api.WaitingItem{
 			Kind:    "failover",
 			ID:      f.Model,

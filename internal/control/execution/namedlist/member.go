@@ -170,7 +170,7 @@ func doubt(l *state.ListRecord, entry string, m Member) string {
 	case m.Unnamed:
 		return "The list may contain this user by name. Andon cannot check, because no gateway has reported the name behind this pseudonym."
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
-		return "The list may contain this user's pseudonym instead of the name. To find the pseudonym, run: " + words.Command("requests", words.Bare("user", entry))
+		return "The list may contain this user's pseudonym instead of the name. To find the pseudonym, run: " + words.Command("requests", "list", words.Bare("user", entry))
 	}
 	return ""
 }
@@ -298,7 +298,7 @@ func stillListed(l *state.ListRecord, entries []string, given int) api.Warning {
 	why, fix := "No gateway has reported the name behind the pseudonym "+e, "Remove the name too, or run this after the user's next request: "+again
 	switch {
 	case !correction.IsPseudonym(entries[0]):
-		why, fix = "The control plane cannot compute the pseudonym of user "+e, "Remove the pseudonym too. To find it, run: "+words.Command("requests", words.Bare("user", entries[0]))
+		why, fix = "The control plane cannot compute the pseudonym of user "+e, "Remove the pseudonym too. To find it, run: "+words.Command("requests", "list", words.Bare("user", entries[0]))
 	case given > MaxAsked:
 		why, fix = "The name behind the pseudonym "+e+" was not looked up", fmt.Sprintf("Remove at most %d entries at a time: %s", MaxAsked, again)
 	}

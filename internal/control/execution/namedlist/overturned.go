@@ -183,7 +183,7 @@ func (c *Service) whoIs(list, entry string) string {
 			}
 		}
 		if correction.IsPseudonym(entry) {
-			text += "; to see this user's requests: " + words.Command("requests", entry)
+			text += "; to see this user's requests: " + words.Command("requests", "list", entry)
 		}
 		return text
 	})

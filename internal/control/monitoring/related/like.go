@@ -124,7 +124,7 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 		w.note("Correction %s affected too many callers to compare them all, so the search used those with the most requests.", q.like)
 	}
 	if about.partial {
-		says := "Correction " + q.like + " is not active, so the search can start only from callers whose requests it affected in this period. To list them: " + words.Command("requests", "--correction", q.like, "--callers")
+		says := "Correction " + q.like + " is not active, so the search can start only from callers whose requests it affected in this period. To list them: " + words.Command("requests", "list", "--correction", q.like, "--callers")
 		if w.about.found == 0 {
 			return nil, nil, api.NewProblem("not_found", "The gateways found no caller to start the search from. "+says)
 		}
@@ -155,7 +155,7 @@ func (w *search) noteOrdinaryPrompts() {
 	}
 	advice := "To compare only one prompt, search from its request."
 	if len(w.about.reported) > 0 {
-		advice = "To compare only the reported prompt: " + words.Command("requests", "--like", w.about.reported[0], "--common-text")
+		advice = "To compare only the reported prompt: " + words.Command("requests", "related", w.about.reported[0], "--common-text")
 	}
 	w.note("The search started from the recent prompts of the callers behind %s, including their ordinary ones, so it may list callers who did nothing wrong. %s", w.like, advice)
 }

@@ -96,7 +96,7 @@ func (p *promptFilter) readRecordedPrompts(cl *core.Call) error {
 	p.whole = likeness.Choose(p.whole, 0)
 	switch {
 	case p.gateway == "" && isRequest:
-		return api.NewProblem("not_found", "No gateway that responded has a record of "+p.source+". Gateways keep only recent requests that have ended. To list them: andon requests")
+		return api.NewProblem("not_found", "No gateway that responded has a record of "+p.source+". Gateways keep only recent requests that have ended. To list them: andon requests list")
 	case p.gateway == "":
 		return p.refuse("no gateway that responded has a record of its requests or callers")
 	case len(p.whole) == 0:

@@ -83,7 +83,7 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 	v, err := c.preview.Preview(ctx, &block)
 	if err == nil && v.Requests != nil && *v.Requests > 0 {
 		return refused("The drill cannot start, because real requests have come from "+order.DrillOrg+", the organization that drills restrict.",
-			"Move that caller to another organization. To find the caller, run: andon requests --org "+order.DrillOrg)
+			"Move that caller to another organization. To find the caller, run: andon requests list --org "+order.DrillOrg)
 	}
 	return err
 }
