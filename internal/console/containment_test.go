@@ -116,7 +116,7 @@ func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
 	c.Assessment = &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{{Code: api.DoubtNeverMatched, Text: "There is no key k-99."}}}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections": api.CorrectionList{Corrections: []api.Correction{c}}, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{}}
 	says(t, a.page(t, "/corrections/c-38"), "Doubtful", "no key k-99")
-	says(t, a.page(t, "/corrections"), "Doubtful", "It has matched no known caller")
+	says(t, a.page(t, "/corrections"), "Doubtful", "Something that it names has matched no known caller")
 	c.State, c.LiftedAt = "lifted", night
 	a["/corrections/c-38"] = c
 	says(t, a.page(t, "/corrections/c-38"), "while the correction was active", "It was not verified when it ended")
