@@ -60,10 +60,7 @@ func (d *transcriptSearchData) Command() string {
 	} else if d.Search.Detector == "" {
 		args = slices.Insert(args, 2, text)
 	}
-	if d.Search.Detector == "" {
-		args = words.Operands([]string{text}, args...)
-	}
-	return words.Command(append([]string{"requests", "search"}, args...)...)
+	return words.Command(args...)
 }
 
 // Escape writes out the invisible characters of a hostile text.

@@ -216,7 +216,7 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 		c.printAgents(t.Sessions, holds)
 		c.Printf("Several organizations use this session ID.\n")
 		for _, s := range tops {
-			c.Printf("hint: To see the session of %s: %s\n", term.Dash(s.Org), s.ShowAction())
+			c.PrintHint("To see the session of %s: %s", term.Dash(s.Org), s.ShowAction())
 		}
 		return
 	}
@@ -354,28 +354,28 @@ func (c *command) suggestRestrictions(s *api.Agent) {
 			c.suggestHolds(&s.Tools[0], key)
 		}
 		if s.Spend > 0 {
-			c.Printf("hint: To see what all sessions of this API key have spent: %s\n", words.ListAgents.With("--key", s.Key))
+			c.PrintHint("To see what all sessions of this API key have spent: %s", words.ListAgents.With("--key", s.Key))
 		}
 	}
 	if s.CanCap() {
-		c.Printf("hint: To cap this session instead of stopping it: %s\n", s.CapAction())
+		c.PrintHint("To cap this session instead of stopping it: %s", s.CapAction())
 	}
 	switch {
 	case s.Stopped:
 	case needsStop(s):
 		c.PrintNext(s.StopAction())
 	default:
-		c.Printf("hint: To stop this session: %s\n", s.StopAction())
+		c.PrintHint("To stop this session: %s", s.StopAction())
 	}
 }
 
 func (c *command) suggestHolds(tool *order.ToolTotal, key string) {
 	const reason = "an agent ran dangerous commands"
 	dangerous := term.FilterContent.With(key, "--ready", strings.Join(tool.Patterns, ","), "--action", "hold", "--reason", reason)
-	c.Printf("hint: To hold such calls of this API key for your decision: %s\n", dangerous)
+	c.PrintHint("To hold such calls of this API key for your decision: %s", dangerous)
 	if api.CanHoldTool(tool.Name) {
 		args := slices.Concat([]string{key}, words.Flag("tool", tool.Name), []string{"--action", "hold", "--reason", reason})
-		c.Printf("hint: To hold every call to the tool: %s\n", term.FilterContent.With(args...))
+		c.PrintHint("To hold every call to the tool: %s", term.FilterContent.With(args...))
 	}
 }
 

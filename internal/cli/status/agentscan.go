@@ -155,7 +155,7 @@ func (c *command) printScanSummary(report *agentlog.Report, places []agentlog.Pl
 		for _, place := range places {
 			c.Printf("  %s\n", words.EscapeLine(place.Path))
 		}
-		c.Printf("hint: If the logs of Claude Code, Codex or Gemini CLI are elsewhere, pass their folder as an argument.\n")
+		c.PrintHint("If the logs of Claude Code, Codex or Gemini CLI are elsewhere, pass their folder as an argument.")
 		return
 	}
 	var read []string

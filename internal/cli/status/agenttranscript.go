@@ -19,12 +19,12 @@ func (c *command) suggestTranscript(ctx context.Context, s *api.Agent) {
 	}
 	if len(open.Incidents) == 0 {
 		create := words.OpenIncident.With("Agent session " + words.Shorten(term.Tidy(s.ID), 60))
-		c.Printf("hint: To read the session's transcript, first create an incident: %s\n", create)
+		c.PrintHint("To read the session's transcript, first create an incident: %s", create)
 		return
 	}
 	read := s.ReadAction(c.chooseIncident(ctx, s, open.Incidents), "find out what the agent did")
 	if needsStop(s) {
-		c.Printf("hint: To read the session's transcript: %s\n", read)
+		c.PrintHint("To read the session's transcript: %s", read)
 	} else {
 		c.PrintNext(read)
 	}

@@ -46,12 +46,12 @@ func (c *command) printChange(v *api.ChangeDetail) error {
 	}
 	switch {
 	case v.Affected == nil:
-		c.Printf("hint: To list the requests since then: %s\n", words.ListRequests.With("--since", v.At.UTC().Format(time.RFC3339)))
+		c.PrintHint("To list the requests since then: %s", words.ListRequests.With("--since", v.At.UTC().Format(time.RFC3339)))
 	case v.GoneBack && v.Rollback != "":
 		c.PrintNext(words.Lift.On(v.Rollback, "--reason", change.LiftReason))
 	default:
 		if change.OffersRollback(v) {
-			c.Printf("hint: To undo the change: %s\n", words.Rollback.On(v.ID))
+			c.PrintHint("To undo the change: %s", words.Rollback.On(v.ID))
 		}
 		c.PrintNext(words.ListRequests.With("--change", v.ID))
 	}

@@ -79,7 +79,7 @@ func (c *command) printExplainedRequest(e *api.Request) error {
 	}
 	if len(e.Decisions) > 0 && e.Decisions[0].Session != "" {
 		session := api.Agent{ID: e.Decisions[0].Session, Org: e.Decisions[0].Org}
-		c.Printf("hint: To see what its agent session has done: %s\n", session.ShowAction())
+		c.PrintHint("To see what its agent session has done: %s", session.ShowAction())
 	}
 	return nil
 }

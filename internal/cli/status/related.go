@@ -225,10 +225,10 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 	if text != nil {
 		c.Printf("%s\n", term.Tidy(text.DescribeSearch()))
 	} else if slices.ContainsFunc(v.Like.Traits, isWidespread) {
-		c.Printf("hint: To include callers who share only widespread traits: %s\n", l.command(since, "--common"))
+		c.PrintHint("To include callers who share only widespread traits: %s", l.command(since, "--common"))
 	}
 	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
-		c.Printf("hint: To preview blocking this prompt: %s\n", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
+		c.PrintHint("To preview blocking this prompt: %s", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
 	}
 	if text != nil && text.Included && !text.Minority { // A later search must include the text even if it adds no caller now.
 		l.Common = false
@@ -242,12 +242,12 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 		wider := l.command(since, "--common-text")
 		if text.Suggested {
 			if step != nil && step.Who == "" {
-				c.Printf("hint: To continue without them: %s\n", step.Action)
+				c.PrintHint("To continue without them: %s", step.Action)
 			}
 			c.PrintNext(wider)
 			return
 		}
-		c.Printf("hint: To show them, although they are most of the application's callers: %s\n", wider)
+		c.PrintHint("To show them, although they are most of the application's callers: %s", wider)
 	}
 	switch {
 	case v.Like.Widened && len(l.By) == 0, text != nil && text.Included && !text.Suggested && v.Like.Others > 0:
@@ -257,7 +257,7 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 	case v.Like.Others > 0 && l.textFile != "-":
 		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
 	case v.Like.Others > 0:
-		c.Printf("hint: To save these callers as a list, add --make-list and --reason.\n")
+		c.PrintHint("To save these callers as a list, add --make-list and --reason.")
 	}
 }
 
@@ -289,7 +289,7 @@ func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags
 		c.Printf("%s\n", term.Tidy(text.DescribeSearch()))
 	}
 	if text != nil && !text.Included && text.Suggested {
-		c.Printf("hint: To continue without them: %s\n", block)
+		c.PrintHint("To continue without them: %s", block)
 		c.PrintNext(l.command(since, "--common-text"))
 		return err
 	}

@@ -66,7 +66,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 		}
 		c.printRequestList(l, who, o)
 		if len(l.Requests) == 0 && who == cmd.Name() {
-			c.Printf("hint: Andon looked for a caller named %q. If you meant the command, see %s\n", who, term.ActionOf(cmd, "--help"))
+			c.PrintHint("Andon looked for a caller named %q. If you meant the command, see %s", who, term.ActionOf(cmd, "--help"))
 		}
 		if o.change != "" {
 			c.suggestRollback(cmd, o.change)
@@ -130,10 +130,10 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 		c.Printf("The gateways' records cover the time since %s.\n", c.Clock(l.Since))
 	}
 	if isEmpty && o.model != "" && !o.answered {
-		c.Printf("hint: --model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.\n")
+		c.PrintHint("--model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.")
 	}
 	if isEmpty && len(who) == 32 && strings.Trim(who, "0123456789abcdef") == "" {
-		c.Printf("hint: If you meant a trace ID, run: %s\n", words.ListRequests.With("--trace", who))
+		c.PrintHint("If you meant a trace ID, run: %s", words.ListRequests.With("--trace", who))
 	}
 	if isEmpty || o.callers { // Otherwise, printRequests has done it.
 		c.printMissing(l.Missing, l.Lost)
@@ -207,9 +207,9 @@ func (c *command) suggestInvestigation(l *api.RequestList) {
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	example := &l.Requests[max(affected, 0)]
 	if haveMostlyFailed(l.Requests) {
-		c.Printf("hint: To see whether the provider has an outage, and how to fail over: %s\n", term.ShowStatus.With())
+		c.PrintHint("To see whether the provider has an outage, and how to fail over: %s", term.ShowStatus.With())
 	} else if example.Hook == "" { // Gateways keep no traits of checks.
-		c.Printf("hint: To find related callers: %s\n", words.FindRelated.With("--like", example.ID))
+		c.PrintHint("To find related callers: %s", words.FindRelated.With("--like", example.ID))
 	}
 	c.PrintNext(words.ExplainRequest.On(example.ID))
 }
@@ -284,7 +284,7 @@ func (c *command) printCallers(l *api.RequestList) {
 		c.Printf("The table omits %s.\n", words.Plural(more, "other caller"))
 	}
 	if slices.ContainsFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Tools) > 0 }) {
-		c.Printf("hint: To see what their agents have done: %s\n", words.ListAgents.With())
+		c.PrintHint("To see what their agents have done: %s", words.ListAgents.With())
 	}
 }
 
@@ -302,7 +302,7 @@ func (c *command) blockBusiest(l *api.RequestList) {
 			args = append(args, words.Condition("org", who.Org))
 		}
 	}
-	c.Printf("hint: To preview blocking the caller with the most requests: %s\n", words.Block.With(append(args, "--preview")...))
+	c.PrintHint("To preview blocking the caller with the most requests: %s", words.Block.With(append(args, "--preview")...))
 }
 
 // printNone says that an answer is empty. It says none only if no gateway's requests are missing.

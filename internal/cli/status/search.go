@@ -220,10 +220,10 @@ func (c *command) printMatches(result *api.TranscriptMatches, o *requestsOptions
 	c.Printf("\n")
 	read := readMatch(&result.Matches[0], &o.search)
 	if o.like.list != "" {
-		c.Printf("hint: To read the first match: %s\n", read)
+		c.PrintHint("To read the first match: %s", read)
 		return
 	}
-	c.Printf("hint: To save these callers as a list, add --make-list NAME.\n")
+	c.PrintHint("To save these callers as a list, add --make-list NAME.")
 	c.PrintNext(read)
 }
 

@@ -32,7 +32,7 @@ func (c *command) showSources(cmd *cobra.Command, args []string, since string) e
 func (c *command) printSources(sources []api.UsageSource) {
 	if len(sources) == 0 {
 		c.Printf("No usage sources are configured, so Andon cannot detect requests that bypass the gateways.\n")
-		c.Printf("hint: Add your model servers and providers to control.usage_sources. See docs/guides/detect-bypasses.md.\n")
+		c.PrintHint("Add your model servers and providers to control.usage_sources. See docs/guides/detect-bypasses.md.")
 		return
 	}
 	var next *words.Action
