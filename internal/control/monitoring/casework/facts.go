@@ -12,7 +12,6 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
-	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
@@ -202,17 +201,12 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 // in; nil if there is none. It fits what in is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
-	isAboutAgent := slices.ContainsFunc(in.Cases, func(id string) bool { return defaultcase.IsAgentGroup(s.Book().Case(id).Key.Group) })
 	for r := range s.CorrectionsBackward() {
 		if now.Sub(r.Created()) > 24*time.Hour {
 			break
 		}
 		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
-		compared := r.Correction
-		if isAboutAgent && r.StopsAgents() { // The subject names the agent's owner, but not its session.
-			compared.Scope.Sessions = nil
-		}
-		if r.With != "" || !hasSameMode || !fitsSubject(&compared, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
+		if r.With != "" || !hasSameMode || !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
 		if status := r.Status(now); !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {
