@@ -320,7 +320,7 @@ func TestReplacement_NewGatewaysKnowAWithdrawal(t *testing.T) {
 	f.stopPods(2, syscall.SIGTERM)
 	f.await("a response of the model", func() bool { return isServedBy("big") })
 	f.withdrawn.Store(true)
-	f.await("the failover", func() bool { return isServedBy("small") && strings.Contains(f.mustRun("status"), "withdrawn") })
+	f.await("the failover", func() bool { return isServedBy("small") && strings.Contains(f.mustRun("status", "--all"), "withdrawn") })
 	f.stopPods(1, syscall.SIGTERM)
 	stopProcesses(syscall.SIGKILL, f.control)
 	f.startControl()

@@ -17,7 +17,7 @@ func TestReplacement_SpendLimitHoldsAcrossAFailover(t *testing.T) {
 	api := f.findFreeAddress()
 	f.startServer("standby", "serve", "control", "--control-listen", api,
 		"--set", "control.bus_listen="+f.findFreeAddress(), "--set", "control.advertise=https://"+api)
-	f.await("the standby", func() bool { return strings.Contains(f.mustRun("status"), api) })
+	f.await("the standby", func() bool { return strings.Contains(f.mustRun("status", "--all"), api) })
 	f.mustRun("limit", "--spend", "30/30d", "--per", "key", "--all", "--reason", "stolen key")
 	refused := f.startLoad()
 	f.await("half of the limit", func() bool { return f.cents.Load() >= limit/2 })

@@ -23,5 +23,5 @@ func TestALoneOperatorIsNotAskedForAReview(t *testing.T) {
 
 	in.printed("operators", "add", "ann", "--role", "approver") // too late for those two
 	in.printed("stop", "sim-large", "--fallback", "none", "--reason", "r")
-	in.says(in.printed("status"), "Review v-3 needs a second operator")
+	in.says(in.printed("status", "--all"), "Review v-3 needs a second operator")
 }

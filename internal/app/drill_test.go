@@ -251,7 +251,7 @@ func TestThePlanSchedulesDrills(t *testing.T) {
 	if text := fmt.Sprint(ready.Findings); ready.Drills[0].Last.ID != "dr-1" || !strings.Contains(text, "drill/backup") || strings.Contains(text, "drill/halt") {
 		t.Errorf("%+v: %s", ready.Drills, text)
 	}
-	if out := in.printed("status"); !strings.Contains(out, "Halt drill: last run on") || !strings.Contains(out, "andon plan drills backup") {
+	if out := in.printed("status", "--all"); !strings.Contains(out, "Halt drill: last run on") || !strings.Contains(out, "andon plan drills backup") {
 		t.Error(out)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +49,6 @@ func TestGuide_SendAlerts(t *testing.T) {
 		maxCommands: 6,
 		unhinted:    []string{"andon alerts"},
 		before:      map[string]func(){"andon alerts list": expectMessage},
-		varying:     regexp.MustCompile(`entry \d+`),
 		present:     strings.NewReplacer(g.controlURL, defaultControlURL).Replace,
 		prepare:     strings.NewReplacer("--kind pagerduty", "--kind pagerduty --url "+url+sink.PagerDutyPath).Replace,
 	})

@@ -217,7 +217,7 @@ func TestGuide_RollBackAPrompt(t *testing.T) {
 	s.expectRefusal("andon rollback chat-small --yes", "c-1 already rolls back")
 
 	s.expectPrompt(0, goodPrompt, goodPrompt)
-	for round := 0; !strings.Contains(s.shell.run("andon status"), "no longer needed"); round++ {
+	for round := 0; !strings.Contains(s.shell.run("andon status --all"), "no longer needed"); round++ {
 		if round == 90 {
 			t.Fatalf("the status does not notice that the application has gone back:\n%s", s.shell.run("andon status"))
 		}

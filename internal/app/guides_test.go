@@ -279,7 +279,7 @@ type guideWalk struct {
 }
 
 var (
-	printedHint     = regexp.MustCompile(`(?m)^ *(?:next|hint|undo): (?:.*?: )?andon (.*)$`)
+	printedHint     = regexp.MustCompile(`(?m)^(?: *(?:next|hint|undo): (?:.*?: )?| {6}To .*?: |.*\. Run: )andon (.*)$`)
 	hintPlaceholder = regexp.MustCompile(`^[A-Z][A-Z_]+$`)
 )
 

@@ -46,8 +46,8 @@ func TestApplicationsSurviveARestore(t *testing.T) {
 	eventually(t, "both are recovered", func() bool { return slices.Equal(f.waiting(), []string{"app:reader", "app:writer"}) })
 	keys = append(keys, key("reader"))
 	check("after the restore", 403, 200, 403, 200, 403)
-	for _, command := range []string{"status", "adopt"} {
-		if _, text := f.andon(command); !strings.Contains(text, "reader is registered for medical") || !strings.Contains(text, "writer is not registered") {
+	for _, command := range []string{"status --all", "adopt"} {
+		if _, text := f.andon(strings.Fields(command)...); !strings.Contains(text, "reader is registered for medical") || !strings.Contains(text, "writer is not registered") {
 			t.Errorf("%s: %s", command, text)
 		}
 	}

@@ -66,8 +66,8 @@ func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
 	f.newKey()
 	f.settled()
 	eventually(t, "the lift is known to be undone", func() bool { return len(f.waiting()) == 1 })
-	for _, verb := range []string{"status", "adopt"} {
-		if _, text := f.andon(verb); strings.Contains(text, "drop "+block) || !strings.Contains(text, "approvals show a-1") {
+	for _, verb := range []string{"status --all", "adopt"} {
+		if _, text := f.andon(strings.Fields(verb)...); strings.Contains(text, "drop "+block) || !strings.Contains(text, "approvals show a-1") {
 			t.Errorf("%s: %s", verb, text)
 		}
 	}

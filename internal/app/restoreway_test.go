@@ -74,9 +74,9 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	r.newKey()
 	r.settled()
 	r.stillRefused("an ordinary command")
-	for _, verb := range []string{"status", "adopt"} { // scheduled corrections are not reported as in force
-		says := map[string]string{"status": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "adopt": "; starts in "}[verb]
-		if code, text := r.andon(verb); code != 0 || strings.Count(text, says) != 1 {
+	for _, verb := range []string{"status --all", "adopt"} { // scheduled corrections are not reported as in force
+		says := map[string]string{"status --all": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "adopt": "; starts in "}[verb]
+		if code, text := r.andon(strings.Fields(verb)...); code != 0 || strings.Count(text, says) != 1 {
 			t.Errorf("%s: %d %s", verb, code, text)
 		}
 	}

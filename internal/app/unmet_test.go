@@ -43,7 +43,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	}
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 	in.expect("while the eval fails", 503, in.d.CallerKey, "sim-large")
-	in.says(in.printed("status"), "rs-1 cannot advance")
+	in.says(in.printed("status", "--all"), "rs-1 cannot advance")
 	in.refuses("POST", "/restorations/rs-1/override", `{}`, "reason")
 	in.colleague("lead-1", "commander").opens("/restorations/rs-1").reads("Blocked: eval ev-1 is failing").
 		presses("Override", "reason", "unrelated fault").reads("Overridden: eval ev-1")

@@ -30,6 +30,9 @@ var masks = []struct {
 	{regexp.MustCompile(`\b` + duration + ` ago|\b(just )?now\b|\b[\d.]+ (µs|ms|s)\b`), "*"},
 }
 
+// wrappedLine matches the place where andon status continues a text, which depends on the lengths of times and counts.
+var wrappedLine = regexp.MustCompile(`([^\n…])\n {4}(\S)`)
+
 // Comparison compares the output of commands with a page. It ignores times, random IDs and the widths of columns.
 // Words, counts and the order of lines must match.
 type Comparison struct {
@@ -40,7 +43,7 @@ type Comparison struct {
 // Mask returns a text without what differs between runs.
 func (c Comparison) Mask(text string) string {
 	var masked strings.Builder
-	for _, line := range splitLines(text) {
+	for _, line := range splitLines(wrappedLine.ReplaceAllString(text, "$1 $2")) {
 		line = strings.Join(strings.Fields(line), " ")
 		if c.Varying != nil {
 			line = c.Varying.ReplaceAllString(line, "*")
