@@ -200,7 +200,7 @@ func TestToolFilter_CountsPrechecksOfSessionsThatAvoidTheProxy(t *testing.T) {
 	t.Parallel()
 	r := &reviewRig{T: t, plane: newPlane(t)}
 	r.g = r.plane.start(startSim(t), withPrecheck(t))
-	r.id = r.plane.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","in":["tool_calls"],`+
-		`"patterns":["wipe"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
+	r.id = r.plane.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","in":["tool-calls"],`+
+		`"detector":"patterns","patterns":["wipe"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
 	r.checkPrechecksAreCounted()
 }
