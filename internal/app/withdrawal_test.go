@@ -101,11 +101,11 @@ func TestWithdrawal_LiftPreviewDoesNotCountTheStopsOwnParts(t *testing.T) {
 	}
 }
 
-func TestWithdrawal_ResultNamesOnlyRealExceptions(t *testing.T) {
+func TestWithdrawal_ResultSaysThatExemptedSystemsAreStoppedToo(t *testing.T) {
 	t.Parallel()
 	in, _ := installWithDependent(t, "sim-small")
-	in.says(in.printed("stop", "sim-large", "--version", "sim-large-0", "--reason", "r", "--yes"), "Stopped version sim-large-0 of sim-large (c-1).")
-	in.says(in.printed("stop", "sim-large", "--except", "org=initech", "--reason", "r", "--yes"), "sim-large, except org initech (c-3).")
+	in.says(in.printed("stop", "sim-large", "--version", "sim-large-0", "--reason", "r", "--yes"), "(c-1). Dependent systems are stopped too, by c-2.")
+	in.says(in.printed("stop", "sim-large", "--except", "org=initech", "--reason", "r", "--yes"), "initech", "(c-3). Dependent systems are stopped too, by c-4.")
 }
 
 func TestWithdrawal_StatusSuggestsTheDraftInsteadOfItsStep(t *testing.T) {

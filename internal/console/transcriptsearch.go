@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -47,7 +46,7 @@ func (d *transcriptSearchData) DescribeScope() []string {
 // Command returns the command that does the same as the form.
 func (d *transcriptSearchData) Command() string {
 	text := cmp.Or(d.Text, "TEXT")
-	args := []string{"requests", "search"}
+	var args []string
 	if d.Search.Detector != "" {
 		args = append(args, "--ask", text, "--detector", d.Search.Detector)
 	}
@@ -55,12 +54,10 @@ func (d *transcriptSearchData) Command() string {
 		args = append(args, "--since", d.Search.Since)
 	}
 	args = append(args, "--incident", cmp.Or(d.Search.Incident, "INCIDENT"), "--reason", cmp.Or(d.Search.Reason, "TEXT"))
-	if d.Search.Detector == "" && strings.HasPrefix(text, "-") {
-		args = append(args, "--", text)
-	} else if d.Search.Detector == "" {
-		args = slices.Insert(args, 2, text)
+	if d.Search.Detector == "" {
+		args = words.Operands([]string{text}, args...)
 	}
-	return words.Command(args...)
+	return words.Command(append([]string{"requests", "search"}, args...)...)
 }
 
 // Escape writes out the invisible characters of a hostile text.

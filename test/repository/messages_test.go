@@ -36,6 +36,7 @@ var allowedSearches = map[string][]string{
 		"internal/domain/monitoring/triage/summary.go LabelAction",
 	},
 	"it only avoids saying the same words twice": {
+		"internal/cli/status/statuswaiting.go findDetails",
 		"internal/control/monitoring/alerts/message.go describeCase",
 	},
 	"it reads a protocol, a file format, or a key of the state that contains a space": {

@@ -281,8 +281,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	if err != nil {
 		return err
 	}
-	whole := includeDependents(v, d.Except)
-	o := term.Outcome{What: whole.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	o := term.Outcome{What: v.Title(), Undo: term.TextOf(words.Lift.On(v.ID)), Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
 	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
 		o.Undo = term.Text{}
 	}
@@ -290,7 +289,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		return c.settleApplied(ctx, cl, &v, sent, wait, o)
 	}
 	fallbacks := c.Fallbacks(ctx, cl, d, v.Instead)
-	o.Result = describeApplied(whole, len(fallbacks) > 0)
+	o.Result = words.Join(" ", describeApplied(&v, len(fallbacks) > 0), describeDependents(&v))
 	if f := v.Params.Filter; f != nil && f.Like != "" { // Unlike other corrections, this filter expires without --for.
 		o.Result += " The filter expires " + words.Until(v.ExpiresAt, c.Now()) + "."
 	}

@@ -4,16 +4,16 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/correction"
+	"andon/internal/lib/words"
 )
 
-// includeDependents returns a new stop with only the exceptions that the operator asked for. The control plane also
-// exempts dependent systems from it, but they have stops of their own.
-func includeDependents(v api.Correction, asked *correction.Scope) *api.Correction {
-	if len(v.Held) > 0 {
-		v.Except = asked
+// describeDependents says that the dependent systems which a new stop exempts are stopped too. It returns "" if the stop
+// exempts none, as is always the case at L4.
+func describeDependents(v *api.Correction) string {
+	if len(v.Held) == 0 || v.Level() >= 4 {
+		return ""
 	}
-	return &v
+	return "Dependent systems are stopped too, by " + words.And(v.Held) + "."
 }
 
 // mayServeDependents reports whether the dependent systems of a new stop may get a fallback. At L4, they get none if

@@ -96,7 +96,8 @@ func describeIncidentVersion(s *state.State, eval *evaluation.Case, ending []str
 		return "Gateways still offer the incident version of eval " + eval.ID + ", so callers with access can request it by name. Stop that version. " + removal
 	}
 	for _, id := range ending {
-		if r := s.Correction(id); !r.EndRecorded() && r.With == "" && eval.IsIncidentVersionStop(&r.Correction) {
+		r := s.Correction(id)
+		if !r.EndRecorded() && r.With == "" && r.Mode != correction.Shadow && eval.IsIncidentVersionStop(&r.Correction) {
 			return "This lifts " + id + ", which stops " + eval.IncidentVersion + ", the version of " + eval.Model + " that caused the incident. " +
 				"Callers could then request that version by name. To keep it stopped, name only the other corrections."
 		}

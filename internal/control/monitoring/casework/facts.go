@@ -119,7 +119,7 @@ func missesCallers(s *state.State, r *state.Record) string {
 // stopsReplacedVersion reports whether a correction stops the version that caused an incident, after another version
 // has passed as the fix. Lifting it would only bring the fault back.
 func stopsReplacedVersion(s *state.State, in *incident.Incident, r *state.Record) bool {
-	if len(r.Scope.Versions) == 0 {
+	if len(r.Scope.Versions) == 0 || r.Mode == correction.Shadow {
 		return false
 	}
 	for _, eval := range s.Evaluations.All() {

@@ -25,11 +25,10 @@ func Hide(p *plan.Plan, text string, allowed ...string) string {
 	names := slices.Concat(secret, p.ModelNames()) // A longer name of another model must stay whole.
 	pattern := regexp.MustCompile(`(?i)\b(?:` + strings.Join(slicesx.Map(names, regexp.QuoteMeta), "|") + `)\b`)
 	pattern.Longest()
-	text = pattern.ReplaceAllStringFunc(text, func(found string) string {
+	return pattern.ReplaceAllStringFunc(text, func(found string) string {
 		if slices.ContainsFunc(secret, func(name string) bool { return strings.EqualFold(name, found) }) {
 			return Unnamed
 		}
 		return found
 	})
-	return strings.ReplaceAll(text, "Model "+Unnamed, "An internal model") // Titles put a noun before the name.
 }

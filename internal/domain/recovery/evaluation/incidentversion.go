@@ -9,5 +9,5 @@ import (
 // IsIncidentVersionStop reports whether a correction is a stop of only the version that caused the eval's incident.
 func (c *Case) IsIncidentVersionStop(stop *correction.Correction) bool {
 	isOfModel := len(stop.Scope.Models) == 0 || slices.Contains(stop.Scope.Models, c.Model)
-	return stop.Level() > 0 && stop.Mode != correction.Shadow && isOfModel && slices.Equal(stop.Scope.Versions, []string{c.IncidentVersion})
+	return stop.Level() > 0 && isOfModel && slices.Equal(stop.Scope.Versions, []string{c.IncidentVersion})
 }
