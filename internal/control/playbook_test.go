@@ -210,19 +210,26 @@ func TestARunInAnExercise(t *testing.T) {
 	if d := w.decision("POST", "/decisions", asking(`,"incident":"`+in.ID+`"`, stopIt)); !d.Exercise {
 		t.Errorf("%s", jsonText(d))
 	}
-	w.clock.advance(30 * 24 * time.Hour) // so that reviews are overdue, too
+	w.expectExerciseItems("incident", "run", "decision")
+	w.clock.advance(30 * 24 * time.Hour) // Reviews are now overdue, and the decision can time out at any moment.
+	w.expectExerciseItems("incident", "run")
+}
+
+// expectExerciseItems checks that the overview has items of these kinds, and that no item of an exercise looks real.
+func (w *world) expectExerciseItems(kinds ...string) {
+	w.t.Helper()
 	var o api.Overview
 	w.ok(200, "GET", "/overview", "", &o)
-	marked := map[string]bool{}
 	for _, x := range o.Waiting {
-		if slices.Contains([]string{"incident", "run", "decision", "ratification", "approval"}, x.Kind) {
-			if marked[x.Kind] = true; !strings.HasPrefix(x.Says, "EXERCISE: ") {
-				t.Errorf("it looks real: %s", jsonText(x))
-			}
+		needsMark := slices.Contains([]string{"incident", "run", "decision", "ratification", "approval"}, x.Kind)
+		if needsMark && !strings.HasPrefix(x.Says, "EXERCISE: ") {
+			w.t.Errorf("it looks real: %s", jsonText(x))
 		}
 	}
-	if !marked["incident"] || !marked["run"] || !marked["decision"] {
-		t.Errorf("%s", jsonText(o.Waiting))
+	for _, kind := range kinds {
+		if !slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool { return x.Kind == kind }) {
+			w.t.Errorf("no item has the kind %s: %s", kind, jsonText(o.Waiting))
+		}
 	}
 }
 
