@@ -51,7 +51,7 @@ playbooks:
         correction: {kind: stop, params: {level: L4}, scope: {models: [globex-3, globex-4-preview]}, fallback: globex-2, reason: The dangerous capability is confirmed.}
       - name: tell the authority
         if: {step: what now, is: [only trusted callers, take it away]}
-        notice: {to: [authority-desk], text: A model was restricted because of a dangerous capability. A full report will follow.}
+        notice: {to: [authority-desk], text: Globex has restricted globex-3 because of a dangerous capability. A full report will follow.}
     exit: [the evaluation is below its threshold, the safeguard was tested independently]
 
   - name: take-the-model-away

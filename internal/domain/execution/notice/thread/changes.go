@@ -119,6 +119,8 @@ func (s *Situation) listEndedSince(before *notice.Notice, about []*Restriction) 
 		if slices.Contains(before.Corrections, r.ID) && !continues {
 			over := *r
 			over.Ended = true
+			isContinuedFor := func(org string) bool { return s.isContinued(r, before.Models, org) }
+			over.continues = isContinuedFor("") || slices.ContainsFunc(before.Orgs, isContinuedFor)
 			ended = append(ended, &over)
 		}
 	}

@@ -152,5 +152,15 @@ func TestUpdate_SaysThatOnlyAVersionStaysStopped(t *testing.T) {
 	s.texts()
 	s.stop("large").Scope.Versions = []string{"large-1"}
 	s.lift(whole)
-	s.counts(s.texts()["acme-desk"], map[string]int{"except to the versions that we name below": 1, "version large-1": 1, "of this kind": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"You have access again, except to version large-1.": 1, "stopped version large-1": 1, "of this kind": 0})
+}
+
+func TestUpdate_PromisesNoAccessThatAnotherIncidentWithholds(t *testing.T) {
+	s := newStory(t)
+	whole := s.stop("large")
+	s.texts()
+	s.stop("large").Scope.Versions = []string{"large-1"}
+	s.OtherStops = []*correction.Correction{new(whole.Correction)}
+	s.lift(whole)
+	s.counts(s.texts()["acme-desk"], map[string]int{"but another restriction still does": 1, "access again": 0})
 }

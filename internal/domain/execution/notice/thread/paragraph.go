@@ -72,15 +72,13 @@ func (t telling) describeActive(audience string) string {
 // groupForAudience returns the restrictions of a line as an audience hears of them. Those that do the same to different users
 // become one. active has the active restrictions that the message describes.
 func groupForAudience(audience string, of, active []*Restriction, ended bool) (out []telling) {
-	alone := !slices.ContainsFunc(active, func(r *Restriction) bool {
-		return r.withholdsAccess() && r.back() != correction.BackToAll && !slices.Contains(of, r)
-	})
+	alone := !othersWithholdAccess(active, of)
 	groups := map[string][]*Restriction{}
 	var keys []string
 	for _, r := range of {
 		t := telling{Restriction: r, own: IsCaller(audience)}
 		key := t.describeActive(audience)
-		if len(r.Scope.Users) == 0 && r.selectsCallers() {
+		if len(r.Scope.Users) == 0 && r.selectsCallers() && r.With == "" {
 			key += fmt.Sprint(r.Scope.Keys, r.Scope.Sessions) // Only users are added up.
 		}
 		keys = slicesx.AppendUnique(keys, key)
@@ -91,6 +89,13 @@ func groupForAudience(audience string, of, active []*Restriction, ended bool) (o
 		out = append(out, telling{Restriction: group[0], own: IsCaller(audience), users: countUsers(ended, group...), alone: alone})
 	}
 	return out
+}
+
+// othersWithholdAccess reports whether an active restriction, apart from some, still refuses the readers.
+func othersWithholdAccess(active, apartFrom []*Restriction) bool {
+	return slices.ContainsFunc(active, func(r *Restriction) bool {
+		return r.withholdsAccess() && r.back() != correction.BackToAll && !slices.Contains(apartFrom, r)
+	})
 }
 
 // describeActiveItem returns the sentences about a line's restrictions, which are active.
@@ -116,15 +121,29 @@ func describeEndedItem(audience string, x item, active []*Restriction) string {
 		similar := slicesx.Filter(active, t.resembles)
 		coversAllVersions := func(r *Restriction) bool { return len(r.Scope.Versions) == 0 }
 		switch {
-		case len(similar) == 0:
+		case len(similar) == 0, t.continues:
 		case coversAllVersions(t.Restriction) && !slices.ContainsFunc(similar, coversAllVersions):
-			end = "This restriction no longer applies, except to the versions that we name below."
+			end = t.describeEndExceptVersions(similar, active)
 		default:
 			end = "This restriction no longer applies, but another restriction of this kind does."
 		}
 		sentences = append(sentences, "We had "+t.describeDeed()+".", end)
 	}
 	return strings.Join(sentences, " ")
+}
+
+// describeEndExceptVersions is describeEnd for a restriction of whole models that is kept for some of their versions.
+func (t telling) describeEndExceptVersions(kept, active []*Restriction) string {
+	var versions []string
+	for _, r := range kept {
+		versions = slicesx.Union(versions, r.Scope.Versions)
+	}
+	noun := "version "
+	if len(versions) > 1 {
+		noun = "versions "
+	}
+	t.alone = !othersWithholdAccess(active, kept)
+	return strings.TrimSuffix(t.describeEnd(), ".") + ", except to " + noun + words.And(versions) + "."
 }
 
 // describeTimes returns a sentence about when a line's restrictions applied.

@@ -125,6 +125,8 @@ func (t telling) nameTarget() string {
 		return "some requests"
 	case callers != "" || !t.names():
 		return callers
+	case t.own && t.With != "": // It is the readers' part of a wider stop, which does not single them out.
+		return ""
 	case t.own:
 		return "your organization"
 	}

@@ -107,3 +107,16 @@ func TestSentences_CountTheUsersOfAStage(t *testing.T) {
 	block.Changed = s.now()
 	s.counts(s.texts()["acme-desk"], map[string]int{"It no longer applies to 2 of those users.": 1, "u-1": 0})
 }
+
+func TestSentences_DoNotSingleOutADependentSystem(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	whole := s.stop("large")
+	part := s.stop("large", "globex")
+	part.With = whole.ID
+	for _, of := range [][]*Restriction{{part}, {whole, part}} {
+		if got := describeActiveItem(notice.Dependants, item{of: of}, of); got != "We have stopped large." {
+			t.Errorf("%v: %s", IDs(of), got)
+		}
+	}
+}

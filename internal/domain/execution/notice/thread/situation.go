@@ -20,7 +20,7 @@ type Situation struct {
 	Plan         *plan.Plan // nil: none is in force
 	Staff        []string   // contacts of those who are on call, command or own a model
 
-	// OtherStops are the active stops of other threads. A last message promises no access that they withhold.
+	// OtherStops are the active stops of other threads. No message promises access that they withhold.
 	OtherStops []*correction.Correction
 
 	Customers []Party         // the contacts of customers outside the plan
@@ -79,7 +79,7 @@ type Restriction struct {
 
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
-	continues       bool // a stop of another thread still refuses the readers of a last message
+	continues       bool // a stop of another thread still refuses the readers who hear of its end
 	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
 
 	all *allNames // nil: it was not narrowed to the models of some readers

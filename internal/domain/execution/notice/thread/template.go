@@ -150,13 +150,20 @@ func first(f *notice.Fields, templates ...string) string {
 	return ""
 }
 
-// Subject returns a subject for a text that has none: its first line.
+// Subject returns a subject for a text that has none: its first line. A line that is too long
+// ends with its last whole sentence or word.
 func Subject(text string) string {
 	const most = 78 // the recommended length of a line in a mail
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	subject := Shorten(line, most, true)
-	if lastSpace := strings.LastIndexByte(subject, ' '); subject != Shorten(line, len(line), true) && lastSpace > most/2 {
-		return subject[:lastSpace] + "…" // No word is cut in two.
+	if subject == Shorten(line, len(line), true) {
+		return subject
+	}
+	if lastPeriod := strings.LastIndex(subject, ". "); lastPeriod > most/2 {
+		return subject[:lastPeriod+1]
+	}
+	if lastSpace := strings.LastIndexByte(subject, ' '); lastSpace > most/2 {
+		return subject[:lastSpace] + "…"
 	}
 	return subject
 }

@@ -37,7 +37,8 @@ func TestSubject_CutsNoWord(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"A short  line.\nMore.": "A short line.",
-		"A model was restricted because of a dangerous capability. A full report will follow.": "A model was restricted because of a dangerous capability. A full report…",
+		"A model was restricted because of a dangerous capability. A full report will follow.": "A model was restricted because of a dangerous capability.",
+		"A model was restricted because of a dangerous capability; a full report will follow.": "A model was restricted because of a dangerous capability; a full report…",
 	} {
 		if got := Subject(text); got != want {
 			t.Errorf("got the subject %q, want %q", got, want)
