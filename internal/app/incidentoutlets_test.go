@@ -225,7 +225,7 @@ func (in *installation) fillIncident(made map[*kinds.Kind]searchResult, colleagu
 		},
 		{
 			name: "a notice that was sent", kind: kinds.Notice, id: sent, secret: "Check every dose by hand.", list: ops.ListNotices.Spec.URL(),
-			trace: `\b` + sent + `\b`, filed: "We issued a notice to ",
+			trace: `\b` + sent + `\b`, filed: "We (sent|began to send|tried to send) a notice to ",
 		},
 		{
 			kind: kinds.Filing, id: "f-1", secret: "Three patients followed the advice.", list: ops.ListFilings.Spec.URL(),

@@ -120,7 +120,7 @@ func (c *Content) DescribeGaps() string {
 			estimates = append(estimates, label)
 		}
 	}
-	text := "No field is missing."
+	text := "All fields of the filing are filled in."
 	if len(missing) > 0 {
 		text = fmt.Sprintf("Missing, and reported as not yet known (%d of %d fields): %s.", len(missing), len(c.Fields), words.Few(missing, maxListed))
 	}

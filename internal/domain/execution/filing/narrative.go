@@ -320,7 +320,7 @@ func (w writer) listNotices() (steps []step) {
 
 // describeNotice says what a notice was about, so that news of a restriction does not pass for news of the harm.
 func (w writer) describeNotice(n *notice.Notice) string {
-	text := "We issued a notice to " + noticeRecipients[n.Audience]
+	text := "We " + describeSending(n.Totals) + " a notice to " + noticeRecipients[n.Audience]
 	if n.Public {
 		text = "We published a notice on our status page"
 	}
@@ -337,4 +337,15 @@ func (w writer) describeNotice(n *notice.Notice) string {
 		text += words.EndSentence(" The reason that it gave was “" + n.Shown.Reason + "”")
 	}
 	return text
+}
+
+// describeSending returns the verb for an approved notice. It says "sent" only if the notice has reached someone.
+func describeSending(totals *notice.Totals) string {
+	switch {
+	case totals == nil:
+		return "began to send"
+	case totals.Sent+totals.Answered == 0:
+		return "tried to send"
+	}
+	return "sent"
 }

@@ -81,3 +81,12 @@ func TestFill_SaysThatAMeasureIsBeingLifted(t *testing.T) {
 		}
 	}
 }
+
+func TestFill_SaysSentOnlyOfADeliveredNotice(t *testing.T) {
+	t.Parallel()
+	for want, totals := range map[string]*notice.Totals{"We sent": {Sent: 1}, "We tried to send": {Failed: 1}, "We began to send": nil} {
+		written := notice.Written{Kind: notice.First, Audience: notice.Customers}
+		r := Record{Facts: &draft.Facts{Notices: []notice.Notice{{Written: written, ReleasedAt: parseTime("2026-12-01"), Totals: totals}}}}
+		expectText(t, r.Fill()["response"].Text, want+" a notice to customers")
+	}
+}

@@ -35,9 +35,17 @@ func describeVerdict(h assessment.History) (text string) {
 		text += " Our checks found that it " + finding + " " + describeLapses(failures)
 	}
 	if doubts := h.ListEarlier(api.VerdictDoubtful); len(doubts) > 0 {
-		text += " Its effect was in doubt " + describeLapses(doubts)
+		text += " " + describeEarlierDoubts(doubts)
 	}
 	return text
+}
+
+// describeEarlierDoubts has a sentence of its own for the wait for a partner, with which every stop of a hosted model begins.
+func describeEarlierDoubts(lapses []assessment.Lapse) string {
+	if slices.Equal(assessment.Merge(lapses).Doubts, []api.DoubtCode{api.DoubtPartnerUnconfirmed}) {
+		return "We then waited " + assessment.DescribePeriods(lapses, FormatTime) + " for a partner that hosts the model to confirm its own stop."
+	}
+	return "Its effect was in doubt " + describeLapses(lapses)
 }
 
 func describeLapses(lapses []assessment.Lapse) string {

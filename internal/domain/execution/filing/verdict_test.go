@@ -41,3 +41,12 @@ func TestFill_OnlyAVerifiedMeasureIsInPlace(t *testing.T) {
 		}
 	}
 }
+
+func TestVerdict_SaysThatWeWaitedForAPartner(t *testing.T) {
+	t.Parallel()
+	began := parseTime("2026-12-01")
+	lapses := []assessment.Lapse{{Finding: assessment.Conclude(api.DoubtPartnerUnconfirmed), From: began, Until: began.Add(time.Hour)}}
+	expectText(t, describeEarlierDoubts(lapses), "We then waited from 2026-12-01 00:00 UTC until 2026-12-01 01:00 UTC for a partner")
+	lapses[0].Finding = lapses[0].With(api.DoubtObserving)
+	expectText(t, describeEarlierDoubts(lapses), "in doubt", "only observes", "a partner")
+}
