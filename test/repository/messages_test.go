@@ -38,6 +38,7 @@ var allowedSearches = map[string][]string{
 	"it only avoids saying the same words twice": {
 		"internal/cli/status/statuswaiting.go findDetails",
 		"internal/control/monitoring/alerts/message.go describeCase",
+		"internal/domain/execution/internalmodel/internalmodel.go removeDoubledNouns",
 	},
 	"it reads a protocol, a file format, or a key of the state that contains a space": {
 		"api/openapi/texts.go readFields",

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -25,10 +26,21 @@ func Hide(p *plan.Plan, text string, allowed ...string) string {
 	names := slices.Concat(secret, p.ModelNames()) // A longer name of another model must stay whole.
 	pattern := regexp.MustCompile(`(?i)\b(?:` + strings.Join(slicesx.Map(names, regexp.QuoteMeta), "|") + `)\b`)
 	pattern.Longest()
-	return pattern.ReplaceAllStringFunc(text, func(found string) string {
+	hidden := pattern.ReplaceAllStringFunc(text, func(found string) string {
 		if slices.ContainsFunc(secret, func(name string) bool { return strings.EqualFold(name, found) }) {
 			return Unnamed
 		}
 		return found
 	})
+	return removeDoubledNouns(hidden)
+}
+
+// removeDoubledNouns removes the noun that stood before a hidden name, as in the title "Model NAME stopped".
+func removeDoubledNouns(text string) string {
+	return strings.NewReplacer(
+		"Model "+Unnamed, words.Capital(Unnamed),
+		"Models "+Unnamed, words.Capital(Unnamed),
+		"The model "+Unnamed, words.Capital(Unnamed),
+		"the model "+Unnamed, Unnamed,
+	).Replace(text)
 }

@@ -23,6 +23,9 @@ func TestHide(t *testing.T) {
 	if got := Hide(p, text, "next"); got != text {
 		t.Errorf("a user of the internal model reads %q", got)
 	}
+	if got := Hide(p, "Model next stopped. Check the model next and the model large."); got != "An internal model stopped. Check an internal model and the model large." {
+		t.Errorf("an outsider reads %q", got)
+	}
 	if got := Hide(nil, text); got != text {
 		t.Errorf("without a plan, the text is %q", got)
 	}
