@@ -85,6 +85,8 @@ func TestOversightReport_NamesGapsAndKeepsSecrets(t *testing.T) {
 	in.post("/after-actions/i-1/findings", `{"cause":"zebra","affected":"zebra"}`)
 	board := in.printed("plan", "report", "--board")
 	in.says(board, "Withheld (need-to-know)", "## Serious gaps in the plan")
+	summary, _, _ := strings.Cut(board, "## Incidents")
+	in.says(summary, "A separate check of the response plan found")
 	if strings.Contains(board, "zebra") {
 		t.Errorf("the report has a text of the incident:\n%s", board)
 	}

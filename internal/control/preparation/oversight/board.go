@@ -19,7 +19,11 @@ import (
 // addBoardSections adds the sections of the oversight report. Andon's own sentences in them name no record, no account
 // and no end user.
 func (r *report) addBoardSections(ctx context.Context, actions api.CorrectiveActionList) {
-	r.add(&section{Title: "Summary", Text: append([]string{r.summarizeIncidents()}, r.summarizeProblems()...)})
+	summary := append([]string{r.summarizeIncidents()}, r.summarizeProblems()...)
+	if r.planned && !r.check.Ready {
+		summary = append(summary, "A separate check of the response plan found "+formatCount(r.check.Blocking, "serious gap")+".")
+	}
+	r.add(&section{Title: "Summary", Text: summary})
 	r.addIncidents()
 	r.addAffected(ctx)
 	r.View(r.addTimelyFilings)
@@ -91,7 +95,7 @@ func (r *report) describePlanForBoard() string {
 	case !r.planned:
 		return "There is no response plan in Andon."
 	case !r.check.Ready:
-		return "The response plan is not ready. Andon's check of it found " + formatCount(r.check.Blocking, "serious gap") + ", which the next section lists."
+		return "The response plan is not ready. The next section lists its serious gaps."
 	case r.check.Waived > 0:
 		return "The response plan passes Andon's check, with " + formatCount(r.check.Waived, "gap") + " accepted for a limited time."
 	}
