@@ -134,7 +134,10 @@ func (c *command) printNext(v *api.AfterAction) error {
 		c.Printf("  %-20s  %s\n", document.Titles[item], do)
 	}
 	if slices.Contains(v.Missing, "origins") {
-		c.Printf("CAUSE is %s.\n", words.Either(afteraction.Origins.Names()))
+		c.Printf("CAUSE is one of these categories:\n")
+		for _, origin := range afteraction.Origins {
+			c.Printf("  %-20s  %s\n", origin.Name, origin.Says)
+		}
 	}
 	if next.IsEmpty() && (v.State == afteraction.Draft || len(v.Changed) > 0) {
 		next = term.TextOf(completePostmortem.On(v.ID))

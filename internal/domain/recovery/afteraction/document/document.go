@@ -100,8 +100,11 @@ func StandingOf(v *api.AfterAction) string {
 	return text
 }
 
-// Head returns the lines below the title.
-func Head(v *api.AfterAction) []string {
+// Head returns the lines below the title on a screen, which leave out the default sharing label.
+func Head(v *api.AfterAction) []string { return composeHead(v, v.TLP != api.DefaultTLP) }
+
+// composeHead returns the lines below the title. An export always needs its label, because it is passed on.
+func composeHead(v *api.AfterAction, withLabel bool) []string {
 	first := StandingOf(v)
 	if v.Severity != "" {
 		first = string(v.Severity) + ", " + first
@@ -109,7 +112,11 @@ func Head(v *api.AfterAction) []string {
 	if v.Exercise {
 		first = "EXERCISE, " + first
 	}
-	lines := []string{Plain(words.EndSentence(v.ID+": "+first) + " Sharing label: TLP:" + string(v.TLP) + ".")}
+	first = words.EndSentence(v.ID + ": " + first)
+	if withLabel {
+		first += " Sharing label: TLP:" + string(v.TLP) + "."
+	}
+	lines := []string{Plain(first)}
 	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
 		lines = append(lines, "This postmortem is required because "+words.And(why)+".")
 	}

@@ -128,3 +128,15 @@ func TestDocument_MentionsAPlanOnlyIfThereIsOne(t *testing.T) {
 		}
 	}
 }
+
+func TestDocument_OnlyAnExportShowsTheDefaultLabel(t *testing.T) {
+	for label, isShown := range map[api.TLP]bool{api.DefaultTLP: false, "RED": true} {
+		v := api.AfterAction{TLP: label}
+		if got := document.Head(&v)[0]; strings.Contains(got, "TLP") != isShown {
+			t.Errorf("%s: the screen shows %q", label, got)
+		}
+		if got := document.NewExport(&v).Head[0]; !strings.Contains(got, "TLP:"+string(label)) {
+			t.Errorf("%s: the export shows %q", label, got)
+		}
+	}
+}

@@ -38,7 +38,7 @@ type Export struct {
 
 // NewExport returns a whole postmortem, in which nothing is said twice.
 func NewExport(v *api.AfterAction) *Export {
-	return &Export{Title: Plain(v.Title), Head: Head(v), Sections: explainUnknown(dropRepeats(Sections(v), v.ID), v.ID)}
+	return &Export{Title: Plain(v.Title), Head: composeHead(v, true), Sections: explainUnknown(dropRepeats(Sections(v), v.ID), v.ID)}
 }
 
 // NewSummary returns only the first page of a postmortem. It names no record, so its commands have a placeholder.
