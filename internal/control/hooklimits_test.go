@@ -9,7 +9,7 @@ import (
 	"andon/order"
 )
 
-func TestHookLimits_AnAssessmentNamesTheAgentsThatMayNotAsk(t *testing.T) {
+func TestHookLimits_AnAssessmentSaysThatAgentsMayNotAsk(t *testing.T) {
 	t.Parallel()
 	w := newLongLeaseWorld(t)
 	g := w.gate("gw-1", true)

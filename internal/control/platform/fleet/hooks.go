@@ -12,7 +12,6 @@ import (
 	"andon/internal/domain/execution/commandline"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
-	"andon/internal/wire/hook"
 	"andon/order"
 )
 
@@ -69,9 +68,25 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 		found.Add(api.DoubtGatewaySetup, "Because gateway.hooks.precheck is set, the agent hooks leave this correction to the proxy, "+
 			"but no gateway has one. Add upstreams to a gateway, or remove that setting.", words.ListGateways.With())
 	}
+	for _, p := range c.ordered {
+		if p.skipsCallsSilently(&r.Correction) {
+			found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" has gateway.hooks.precheck set, and runs an older version of Andon that "+
+				"cannot report agents that escape this correction by avoiding the proxy. Upgrade the gateway.", words.ListGateways.With())
+		}
+	}
 }
 
-// describeUnaskedHooks says which agents escape a correction because they send no checks, or returns "" if no agent
+// skipsCallsSilently reports whether the gateway's hooks leave a filter of tool calls to the proxy, and cannot notice
+// an agent that avoids the proxy.
+func (p *Point) skipsCallsSilently(cor *correction.Correction) bool {
+	if p.Observes || slices.Contains(p.Features, order.FeatureReviewLapses) {
+		return false
+	}
+	isPrecheck := func(e order.Endpoint) bool { return effect.ChannelAt(e).Precheck }
+	return slices.ContainsFunc(p.Endpoints, isPrecheck) && effect.Channel{Hook: true}.FindCheckEffect(cor).FiltersCalls
+}
+
+// describeUnaskedHooks says that agents escape a correction if they send no checks, or returns "" if no agent
 // hook enforces it. That is no doubt, because Andon cannot see such an agent, and so nothing could resolve the doubt.
 func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 	enforces := func(e order.Endpoint) bool {
@@ -82,7 +97,7 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, hasHook) {
 		return ""
 	}
-	return "Hooks restrict only the agents that ask Andon. " + hook.GeminiCLILimit + " " + hook.CopilotCLILimit
+	return "Hooks restrict only the agents that ask Andon. Some agents can skip their hooks, for example in an untrusted folder."
 }
 
 // mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check

@@ -79,3 +79,32 @@ func TestReviewDoubts_AFilterOfToolCallsIsDoubtedWhenAnAgentAvoidsTheProxy(t *te
 		t.Errorf("the doubts are %+v, want only unreviewed", found.doubts)
 	}
 }
+
+func TestHookDoubts_AnOlderPrecheckCannotReportAgentsThatAvoidTheProxy(t *testing.T) {
+	t.Parallel()
+	calls := &correction.Filter{Direction: "output", In: []string{correction.InToolCalls}}
+	for name, tc := range map[string]struct {
+		filter   *correction.Filter
+		features []string
+		precheck bool
+		want     bool
+	}{
+		"an older precheck":   {calls, nil, true, true},
+		"a current precheck":  {calls, []string{order.FeatureReviewLapses}, true, false},
+		"older full hooks":    {calls, nil, false, false},
+		"a filter of prompts": {&correction.Filter{Direction: "input"}, nil, true, false},
+	} {
+		p := &Point{Gateway: "gw-1"}
+		p.Features = tc.features
+		p.Endpoints = []order.Endpoint{{Type: order.EndpointProxy}, order.NewAgentHooks(tc.precheck)}
+		c := &Service{Core: &core.Core{}}
+		c.ordered = []*Point{p}
+		record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}}
+		record.Scope.All = true
+		var found Findings
+		c.addHookDoubts(state.New(), &found, record)
+		if found.Has(api.DoubtOlderGateway) != tc.want {
+			t.Errorf("%s: the doubts are %+v", name, found.doubts)
+		}
+	}
+}
