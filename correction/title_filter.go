@@ -25,22 +25,27 @@ func (d describer) describeFilter(rest string) Wording {
 		verbs = [2]string{"filter", "filtered"}
 	}
 	verb, past := verbs[0], verbs[1]
+	conjugate := func(object, rest string) Wording {
+		w := conjugateVerb(verb, past, object, rest)
+		if f.Action == "hold" { // "Held" would read as if some had already arrived.
+			w.Result = "Started holding " + object + rest
+		}
+		return w
+	}
 	texts, condition := d.describeMatchingTexts()
 	switch {
 	case f.ReviewsSessions() && f.Action == "hold":
-		return conjugateVerb("pause", "paused", texts, rest+condition)
+		w := conjugateVerb("pause", "paused", texts, rest+condition)
+		w.Result = "Started pausing " + texts + rest + condition
+		return w
 	case f.UsesFingerprint():
-		w := conjugateVerb(verb, past, describeCopies(f, "a prompt"), rest)
+		w := conjugate(describeCopies(f, "a prompt"), rest)
 		w.Imperative = verb + " " + describeCopies(f, "this prompt") + rest
 		return w
 	case f.Action == redact:
-		return conjugateVerb(verb, past, d.describeMatches(), " in "+f.describeTexts()+rest)
+		return conjugate(d.describeMatches(), " in "+f.describeTexts()+rest)
 	}
-	w := conjugateVerb(verb, past, texts, rest+condition)
-	if f.Action == "hold" { // "Held" would read as if some had already arrived.
-		w.Result = "Started holding " + texts + rest + condition
-	}
-	return w
+	return conjugate(texts, rest+condition)
 }
 
 func describeCopies(f *Filter, prompt string) string {

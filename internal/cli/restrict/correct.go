@@ -345,9 +345,6 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	if v.CurrentStatus.Scheduled() {
 		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
 	}
-	if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow { // Nothing is held or paused yet.
-		return fmt.Sprintf("Andon will %s (%s).", wording.Imperative, v.ID)
-	}
 	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"
 	switch {
 	case v.Mode == correction.Shadow, hasFallback, mayServeDependents(v), v.Fallback != "" && v.Fallback != correction.NoFallback:
