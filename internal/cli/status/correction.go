@@ -49,6 +49,9 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 	for _, w := range v.OtherWarnings() {
 		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
+	if needsRenewal(&v) {
+		c.PrintHint("This filter has an older version of the built-in rules. %s", renewalAdvice)
+	}
 	if found := v.Verified; found != nil && found.Next != nil {
 		c.Printf("%s.\n", term.Prose(strings.TrimSuffix(words.Capital(found.Next.Says), ".")))
 		c.PrintNextText(term.ActionOr(found.Next.Action, found.Next.Command))
@@ -236,7 +239,7 @@ func (p correctionPage) hits() {
 	if h.Calls > 0 {
 		text = words.Plural(h.Calls, "request") + " affected, most recently " + words.Until(h.Last, p.now)
 	}
-	if h.Users > 0 && p.v.Effect.Desired == 1 {
+	if h.Users == 1 || h.Users > 0 && p.v.Effect.Desired == 1 {
 		text += ", from about " + words.Plural(h.Users, "end user")
 	} else if h.Users > 0 {
 		text += ", from up to about " + words.Plural(h.Users, "end user") + " (each gateway counts users separately)"

@@ -151,6 +151,7 @@ func (c *command) printEnforcement(w io.Writer, o *overview) {
 		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
 	}
 	c.printRecording(w, o.Points)
+	c.suggestRenewals(w, o)
 }
 
 // printRecording names the gateways that record transcripts, if there are any.

@@ -139,6 +139,16 @@ func Label(p *correction.Params) (labels, others []string) {
 	return labels, others
 }
 
+// HasOlderPatterns reports whether a correction is a filter with only the patterns of a set, and not its rules.
+func HasOlderPatterns(p *correction.Params) bool {
+	if p.Filter == nil {
+		return false
+	}
+	names, _ := Split(p)
+	labels, _ := Label(p)
+	return len(labels) > len(names)
+}
+
 // removeSet removes the patterns of a set, as any release has written them, and reports whether it found them.
 func removeSet(regexps []string, set *Set) (rest []string, wasFound bool) {
 	var found []string
