@@ -57,6 +57,9 @@ type Hold struct {
 	Arguments  string `json:"arguments,omitempty"`  // the complete arguments of that call, at most 1 MiB
 	ClientGone bool   `json:"client_gone,omitzero"` // the request has ended; if the call is allowed, the same API key can repeat it once within 15 minutes
 
+	CanWait  bool `json:"can_wait,omitzero"`  // the client of the tool call is not refused after 50 seconds
+	LocksOut bool `json:"locks_out,omitzero"` // unless the call is allowed, the gateway refuses this caller's matches for ten minutes without asking
+
 	Rules   []string `json:"rules,omitempty"`   // the built-in rules that the call matches
 	Command string   `json:"command,omitempty"` // the commands in it that match them, one on each line; untrusted text of at most 1,000 bytes
 
@@ -78,6 +81,15 @@ func (h Hold) Marked() Marked {
 		return Marked{Before: h.Excerpt}
 	}
 	return Marked{h.Excerpt[:h.MatchFrom], h.Excerpt[h.MatchFrom:h.MatchTo], h.Excerpt[h.MatchTo:]}
+}
+
+// DescribeLockout warns of the lockout that follows unless an operator allows the call. It returns "" if none follows.
+func (h Hold) DescribeLockout() string {
+	if !h.LocksOut {
+		return ""
+	}
+	return "This caller's last two held calls were not allowed. If this one is rejected or expires, gateway " + h.Gateway +
+		" refuses the caller's matching calls for ten minutes without asking you, also in new sessions."
 }
 
 // Over reports whether the request no longer waits.

@@ -89,3 +89,14 @@ func TestHolds_ACheckWithoutAModel(t *testing.T) {
 	f := newFake(t).on("GET /holds", 200, `{"holds":[{"id":"h-1","correction":"c-3","model":"(unknown)","tool":"Bash"}]}`)
 	f.run(t, "approvals", "held").want(t, 0, "a tool call by an unknown model")
 }
+
+func TestHolds_ShowOnlyTheNotesThatApply(t *testing.T) {
+	t.Parallel()
+	for _, isSet := range []bool{false, true} {
+		list := fmt.Sprintf(`{"holds":[{"id":"h-1","correction":"c-3","gateway":"gw-1","tool":"db","can_wait":%t,"locks_out":%[1]t}]}`, isSet)
+		r := newFake(t).on("GET /holds", 200, list).run(t, "approvals", "held")
+		if strings.Contains(r.out, "50 seconds") == isSet || strings.Contains(r.out, "ten minutes") != isSet {
+			t.Errorf("%s is shown as:\n%s", list, r.out)
+		}
+	}
+}

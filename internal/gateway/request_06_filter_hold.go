@@ -130,6 +130,7 @@ func (x *exchange) openHold(c *call, rule *correction.Rule, direction string, sh
 }
 
 func (h *openHold) announce() {
+	h.report.LocksOut = h.g.heldCallers.IsNearLockout(h.caller) // The caller's other holds can change this.
 	if data, err := follow.Encode(h.report); err == nil {
 		h.g.cfg.Bus.Publish(order.SubjectHold, data)
 	}

@@ -62,6 +62,7 @@ func (a *answerStage) awaitToolCall(c *call, rl *ruleset.Ruleset, v *correction.
 	ctx, cancel := a.limitHold(c)
 	defer cancel()
 	h.caller = pass.Caller
+	h.report.CanWait = a.canWaitLong()
 	h.superseded = func() bool {
 		return g.current.Load() != rl && refuseIfDisabled((&answerStage{x: x}).again(c)) // A stage of its own leaves v unchanged.
 	}
@@ -100,10 +101,19 @@ func (a *answerStage) limitHold(c *call) (context.Context, context.CancelFunc) {
 	switch {
 	case x.hook != nil:
 		return x.hook.limitWait(c)
-	case x.rt.Upgrade, a.relay.x != nil && wires.TakesHoldKeepAlives(x.wr):
+	case a.canWaitLong():
 		return context.WithCancel(x.r.Context())
 	}
 	return context.WithTimeout(x.r.Context(), maxSilentHold)
+}
+
+// canWaitLong reports whether the request can wait for an operator for longer than maxSilentHold.
+func (a *answerStage) canWaitLong() bool {
+	x := a.x
+	if x.hook != nil {
+		return x.hook.check.mayWait
+	}
+	return x.rt.Upgrade || a.relay.x != nil && wires.TakesHoldKeepAlives(x.wr)
 }
 
 // checkDisabledTool returns the match of a correction that disables the named tool, or nil.

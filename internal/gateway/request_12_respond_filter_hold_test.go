@@ -199,3 +199,20 @@ func TestHeldToolCall_IsRefusedIfTooManyWait(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestHeldToolCall_ReportsTheWaitAndTheComingLockout(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	next := watchHolds(t, p)
+	p.apply(1, holdDrops)
+	for i, body := range []string{spoken[0].stream, spoken[0].plain, spoken[0].plain} {
+		done := sendLater(t, g, chatPath, said(body, dropUsers))
+		h := next()
+		if h.CanWait != (i == 0) || h.LocksOut != (i == 2) {
+			t.Errorf("hold %d: %+v", i, h)
+		}
+		g.holds.Settle(h.ID, false)
+		<-done
+	}
+}

@@ -94,8 +94,11 @@ func (c *command) printHold(h *order.Hold) {
 	switch {
 	case h.ClientGone:
 		c.Printf("  The client has stopped waiting. If you allow the call, %s.\n", retry)
-	case h.Tool != "":
+	case h.Tool != "" && !h.CanWait:
 		c.Printf("  Some clients, such as those that do not stream, get an error after 50 seconds. If you allow the call later, %s.\n", retry)
+	}
+	if h.LocksOut {
+		c.Printf("  %s\n", h.DescribeLockout())
 	}
 }
 

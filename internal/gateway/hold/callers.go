@@ -60,6 +60,13 @@ func (h *Callers) Check(p Pass, now time.Time) (granted, locked bool) {
 	return granted, now.Before(h.refusals[p.Caller].lockedUntil)
 }
 
+// IsNearLockout reports whether one more hold that is not allowed locks the caller out.
+func (h *Callers) IsNearLockout(c Caller) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.refusals[c].count == maxRefusals-1
+}
+
 // Record counts a hold that was decided or has timed out.
 func (h *Callers) Record(c Caller, allowed bool, now time.Time) {
 	h.mu.Lock()

@@ -53,6 +53,7 @@ func (r *reports) noteOpen(h heldRequest) (count int) {
 		if known.Gateway == h.Gateway {
 			known.heard = h.heard
 			known.ClientGone = h.ClientGone
+			known.LocksOut = h.LocksOut
 		}
 		return 0
 	}
