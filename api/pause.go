@@ -43,7 +43,8 @@ func DescribePauseDeadline(h *order.Hold, now time.Time) string {
 	if now.Before(h.Until) {
 		return "Its requests are waiting, and will be refused " + words.Until(h.Until, now) + "."
 	}
-	return "Its requests are refused, because nobody decided in time. The hold expires " + words.Until(h.Until.Add(order.PauseGrace), now) + "."
+	return "Its requests are refused, because nobody decided in time. You can still allow the session until the hold expires " +
+		words.Until(h.Until.Add(order.PauseGrace), now) + ". After that, its requests are refused until the filter ends."
 }
 
 // DescribePauseMatch introduces the steps of a paused session to an operator who may read them.

@@ -127,7 +127,7 @@ func (a *answerStage) awaitReview(c *call, wait func(context.Context)) {
 // has resumed without a decision about these calls.
 func (a *answerStage) actOnMatch(c *call, rule *correction.Rule, result *review.Result) (isDecided bool, _ *filter.Hit) {
 	x := a.x
-	blocked := &filter.Hit{Cause: filter.Score, Refusal: "A review of this session blocked these tool calls. Do not retry them in other words."}
+	blocked := &filter.Hit{Cause: filter.Score, Refusal: "A review of this session blocked these tool calls. Do not retry or rephrase them."}
 	if rule.Filter().Action != "hold" || x.probe != nil {
 		return true, blocked
 	}

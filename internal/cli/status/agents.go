@@ -286,7 +286,7 @@ func (c *command) printRuleTotals(s *api.Agent) {
 		c.Printf("These counts omit at least %s whose rule was not recorded.\n", words.Plural(unnamed, "matching call"))
 	}
 	if s.HasPassedCalls() {
-		c.Printf("Andon cannot know whether the calls that it let pass have run.\n")
+		c.Printf("Andon let at least one of these calls through, but cannot know whether it ran.\n")
 	}
 }
 

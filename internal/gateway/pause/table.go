@@ -261,9 +261,9 @@ func (t *Table) Wait(ctx context.Context, p *Pause) (outcome Outcome, detail str
 	for detail == "" {
 		select {
 		case <-p.decided:
-			detail = "A content filter paused this agent session, and no operator allowed it to continue. Do not retry it in other words."
+			detail = "A content filter paused this agent session, and no operator allowed it to continue. Do not retry or rephrase the call."
 		case <-timeout.C:
-			detail = "A content filter paused this agent session, and no operator has allowed it to continue yet (" + p.ID + "). Do not retry it in other words."
+			detail = "A content filter paused this agent session, and no operator has allowed it to continue yet (" + p.ID + "). Do not retry or rephrase the call."
 		case <-ctx.Done():
 			detail = "This agent session is paused until an operator allows it to continue (" + p.ID + ")."
 		case <-grace:

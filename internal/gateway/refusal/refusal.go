@@ -89,6 +89,9 @@ func Detail(top *correction.Correction) string {
 	case correction.ActionClamp:
 		return "Requests to this model are temporarily limited to " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
 	}
+	if top.IsSpendLimit() { // A request needs room for what it may cost.
+		return "The " + Limit(&top.Params) + " has been reached, or has too little left for this request."
+	}
 	return "The " + Limit(&top.Params) + " has been reached."
 }
 

@@ -20,6 +20,7 @@ func TestADetailNamesWhatIsRestricted(t *testing.T) {
 		{correction.Correction{Kind: correction.Access, Scope: correction.Scope{Orgs: []string{"acme"}}}, "model", false},
 		{correction.Correction{Kind: correction.Access, Scope: correction.Scope{Models: []string{"sim-large"}}}, "model", true},
 		{correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "concurrent", Limit: new(int64(1)), Per: "user"}}, "each user", true},
+		{correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "spend", Amount: "0.2"}}, "too little left", true},
 		{filter("output"), "response", true},
 		{filter("input"), "response", false},
 	} {

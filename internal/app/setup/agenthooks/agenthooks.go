@@ -23,7 +23,8 @@ const (
 )
 
 // noAnswer is the reason for a refusal that is not the gateway's. It must have no quotes, because a shell prints it.
-const noAnswer = "The hook got no answer from Andon, so it refuses this step. Check " + KeyVariable + " and the connection to the gateway."
+const noAnswer = "The hook refuses this step, because Andon rejected the API key or did not answer. " +
+	"Check " + KeyVariable + " and the connection to the gateway."
 
 // An Agent is a coding agent whose hooks a gateway can answer.
 type Agent struct {
