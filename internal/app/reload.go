@@ -197,7 +197,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	if c := a.admits.Load(); c != nil {
 		a.reconfigureControl(c)
 	}
-	out = running.Reloaded{Changed: []string{}, Restart: []string{}, Warnings: []string{}}
+	out = running.Reloaded{Changed: []string{}, Restart: []string{}, Warnings: []string{}, Certificates: len(certificates)}
 	for _, path := range a.loaded.Changed(next) {
 		if a.concerns(path) && live(path, certificates) {
 			out.Changed = append(out.Changed, path)

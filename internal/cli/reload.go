@@ -99,11 +99,14 @@ func notReloaded(runs string, err error) error {
 func (c *command) printReloaded(runs string, r running.Reloaded) {
 	switch {
 	case len(r.Changed)+len(r.Restart) == 0:
-		c.Printf("Reloaded %s. No setting has changed, but the TLS certificates were read again.\n", runs)
+		c.Printf("Reloaded %s. No setting has changed.\n", runs)
 	case len(r.Changed) == 0:
-		c.Printf("Reloaded %s. The TLS certificates were read again, but none of your changes applies yet.\n", runs)
+		c.Printf("Reloaded %s. None of your changes applies yet.\n", runs)
 	default:
 		c.Printf("Reloaded %s. These changes apply to new requests: %s.\n", runs, strings.Join(r.Changed, ", "))
+	}
+	if r.Certificates > 0 {
+		c.Printf("The TLS certificates were read again.\n")
 	}
 	if len(r.Restart) > 0 {
 		c.PrintWarning("Restart Andon to apply these changes: %s.", strings.Join(r.Restart, ", "))

@@ -45,3 +45,15 @@ func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {
 		t.Error(out.String())
 	}
 }
+
+func TestReload_MentionsTLSOnlyWithCertificates(t *testing.T) {
+	t.Parallel()
+	for count := range 2 {
+		var out strings.Builder
+		c := command{&term.Command{Env: term.Env{Stdout: &out}}}
+		c.printReloaded("andon", running.Reloaded{Certificates: count})
+		if strings.Count(out.String(), "TLS") != count {
+			t.Errorf("with %d certificates: %s", count, &out)
+		}
+	}
+}

@@ -47,6 +47,8 @@ type Reloaded struct {
 	Changed  []string `json:"changed"`       // settings that are in effect now
 	Restart  []string `json:"needs_restart"` // settings that have changed in the file, and need a restart
 	Warnings []string `json:"warnings"`      // probable mistakes
+
+	Certificates int `json:"certificates,omitzero"` // how many TLS certificates were read again
 }
 
 // Reload reads the configuration again. variables take precedence over the process's environment.
