@@ -42,7 +42,9 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	for _, w := range p.Warnings {
 		c.PrintWarning("%s", term.Prose(term.Tidy(w.Detail)))
 	}
+	isDuplicate := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "duplicate" || w.Code == "already" })
 	switch {
+	case isDuplicate: // The warning names the correction that already has this effect.
 	case proceeds && p.Prompt.OffersCommon():
 		c.offerCommonText(cmd, p.Prompt)
 	case proceeds:

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // atOnce is within which time two operators do the same without knowing of each other.
@@ -97,6 +98,20 @@ func alreadyWarning(s *state.State, r *state.Record, now time.Time) api.Warning 
 	return api.Warning{Code: "already", Detail: fmt.Sprintf("No correction was added, because %s already has the same effect. %s created it %ds ago.", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
 }
 
+// describeDuplicate says that an earlier correction does what a new or previewed one does.
+func describeDuplicate(s *state.State, earlier *state.Record, isApplied bool) string {
+	fact := fmt.Sprintf("Correction %s, created by %s, has the same effect.", earlier.ID, s.NameOf(earlier.CreatedBy))
+	goal := "restore access"
+	if earlier.IsFailover() {
+		fact = fmt.Sprintf("%s has already failed over %s (%s).", s.NameOf(earlier.CreatedBy), words.And(earlier.Scope.Models), earlier.ID)
+		goal = "end the failover"
+	}
+	if isApplied {
+		return fact + " To " + goal + ", you must lift both corrections."
+	}
+	return fact + " If you apply this correction too, you must lift both to " + goal + "."
+}
+
 // foldedText returns the text of a scope, the same for all spellings of its users.
 func foldedText(s correction.Scope) string {
 	users := make([]string, len(s.Users))
@@ -127,7 +142,7 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 			}
 			is := preview.WithDependants(s, r, now)
 			if is.ExpiresAt = cor.ExpiresAt; effect.DoesAlready(models, is, cor, now) { // however long each lasts
-				return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("Correction %s, created by %s, has the same effect. To restore access, you must lift both corrections.", r.ID, s.NameOf(r.CreatedBy))}}
+				return []api.Warning{{Code: "duplicate", Detail: describeDuplicate(s, r, made != nil)}}
 			}
 		}
 		return nil

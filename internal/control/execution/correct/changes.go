@@ -364,6 +364,8 @@ func backWords(cor *correction.Correction, whom string) string {
 		return text
 	case cor.Action().Refuses():
 		return "requests are served again for " + whom
+	case cor.RollsBack != "":
+		return "change " + cor.RollsBack + " applies again to " + whom + ", unless it has been undone at its source"
 	}
 	return "the restriction ends for " + whom
 }
