@@ -156,3 +156,15 @@ func TestFailoverCommand_RefusesWhatWouldNotFailOver(t *testing.T) {
 		t.Errorf("a refused command has applied a correction:\n%s", list)
 	}
 }
+
+func TestFailoverCommand_PreviewsWithoutAnOutageCase(t *testing.T) {
+	t.Parallel()
+	g := serveForGuide(t, quickChecksConfig)
+	g.provider.setReply("chat-large", mockReply{failure: mockOutage})
+	g.mustRun("andon failover chat-large")
+	again := g.mustRun("andon failover chat-large --preview 2>&1")
+	if !strings.Contains(again, "has already failed over chat-large (c-1)") || strings.Contains(again, "next:") {
+		t.Errorf("the preview of a second failover printed:\n%s", again)
+	}
+	g.awaitOutput("andon lift c-1 --preview 2>&1", "may fail again")
+}

@@ -102,7 +102,7 @@ func TestSlackApp_OneClickFailsOver(t *testing.T) {
 	w := newSlackWorld(t)
 	w.reportFailures("gw-1", 1, "sim-large", 24, unavailable)
 	w.click(sink.SlackWorkspace, sink.SlackUser, w.awaitButton("Fail over to sim-small"))
-	w.awaitText("applied failover c-1. Verdict: ")
+	w.awaitText("failed over to sim-small (c-1). Verdict: ")
 	if made := w.get("c-1"); !made.IsFailover() || made.Fallback != "sim-small" {
 		t.Errorf("the click applied %s", jsonText(made))
 	}

@@ -27,3 +27,11 @@ func TestOverview_UnreportedGatewayIsNotCalledUnenforced(t *testing.T) {
 		}
 	}
 }
+
+func TestStatus_DetailsDoNotRepeatTheTitle(t *testing.T) {
+	t.Parallel()
+	item := api.WaitingItem{Kind: "triage", Case: "t-1", Title: "big is back", Details: "big is back: provider primary works"}
+	if got := findDetails(&item); got != "Provider primary works" {
+		t.Errorf("the details are %q", got)
+	}
+}

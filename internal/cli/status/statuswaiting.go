@@ -174,7 +174,7 @@ func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 func findDetails(t *api.WaitingItem) string {
 	cause, repeatsTitle := strings.CutPrefix(t.Details, t.Title+": ")
 	switch {
-	case t.Kind == "outage" && repeatsTitle:
+	case repeatsTitle && (t.Kind == "outage" || t.Kind == "triage"):
 		return words.Capital(cause)
 	case t.Kind == "triage" && t.Case != "":
 		return t.Details

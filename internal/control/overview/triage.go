@@ -12,7 +12,7 @@ import (
 	"andon/internal/ops"
 )
 
-// cases returns the new cases, and the assessed ones that have become worse or whose model is still failing or back.
+// cases returns the new cases, and the assessed ones that have become worse or whose model is failing, stopped or back.
 func (m *maker) cases() (out []api.WaitingItem, err error) {
 	fresh, err := read(m, ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("order", "urgent"))
 	if err != nil {
@@ -20,7 +20,8 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	}
 	assessed, err := read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
 	for _, k := range assessed.Cases {
-		if k.Worse || k.Outage.IsFailing() || k.Outage.IsBack() {
+		isStopped := k.Outage != nil && k.Outage.State == api.OutageStopped
+		if k.Worse || k.Outage.IsFailing() || isStopped || k.Outage.IsBack() {
 			out = append(out, m.newCaseItem(&k))
 		}
 	}

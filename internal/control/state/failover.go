@@ -22,7 +22,7 @@ var failoverEvents = []declared{
 			return func() { s.Failovers.Open = copyWith(s.Failovers.Open, b.Model, b) }, nil
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.FailoverBody) []Alert {
-			text := makeSentence(b.DescribeBeginning()) + " To see whether they are served, run: " + words.Command("requests", "--model", b.Model)
+			text := makeSentence(b.DescribeBeginning()) + " To see whether they are served, run: " + words.ListRequests.With("--model", b.Model).Command()
 			return []Alert{{Event: alertevent.Failover, Key: b.Model, Text: text, Failover: b}}
 		}},
 	&Event[entry.FailoverBody]{Type: entry.TypeFailoverEnded, Text: entry.FailoverBody.DescribeEnd,

@@ -172,7 +172,7 @@ func (k *Catalog) DescribeUnreachable(now time.Time) string {
 		return ""
 	}
 	return "the last request could not reach upstream " + words.AndFew(names, maxNamesInNotice) +
-		" (" + causes[0] + "). Check the server and its base_url"
+		" (" + causes[0] + "). Usually the provider is down. If it has never worked, check its base_url"
 }
 
 // DescribeRejections warns of models with on_withdrawn that may have been withdrawn with an error that Andon does not

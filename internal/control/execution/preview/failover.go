@@ -129,8 +129,7 @@ func (c *Service) warnOfFailingFallback(cor *correction.Correction) (out []api.W
 	return out
 }
 
-// WarnOfEarlyReturn warns of each lifted failover whose model has an outage from which it is not known to be back. The
-// caller must not hold mu.
+// WarnOfEarlyReturn warns of each lifted failover whose model may still fail. The caller must not hold mu.
 func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []api.Warning) {
 	c.View(func(s *state.State) {
 		for _, id := range lifted {
@@ -139,8 +138,8 @@ func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []
 				continue
 			}
 			for _, model := range r.Scope.Models {
-				if s.Outages[model].IsOpen() && !s.Recoveries[model].IsBackFor(id) {
-					out = append(out, warn("failover", "", "Andon has not seen provider %s recover, so requests for %s may fail again.", s.Outages[model].Provider, model))
+				if c.fleet.MayStillFail(s, model, r) {
+					out = append(out, warn("failover", "", "Andon cannot confirm that %s has recovered, so its requests may fail again.", model))
 				}
 			}
 		}

@@ -226,12 +226,12 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		if q.isHandled {
 			q.headline = "Being handled: " + q.headline
 		} else {
-			q.headline = "Resolved: " + q.headline
+			q.headline = labelEnd(&summary) + q.headline
 		}
 		q.remark = q.text
 		return &q
 	}
-	q.remark = "Case " + q.caseID
+	q.remark = words.Join("\n", "Case "+q.caseID, summary.OutageNote)
 	if q.event == alertevent.Page || q.isUpdate || e.open.has(data.Key) {
 		q.remark = data.Says // It says who is paged, or why the case comes up again.
 	}
@@ -247,6 +247,14 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		data.Action = data.Action.Verb.With()
 	}
 	return &q
+}
+
+// labelEnd returns what precedes the headline of a case whose alert is over.
+func labelEnd(summary *triage.Summary) string {
+	if summary.Unrecovered {
+		return "Alert ended: "
+	}
+	return "Resolved: "
 }
 
 func (r *receiver) getsDetails(summary *triage.Summary) bool { return r.Details && !summary.Marked }

@@ -126,9 +126,9 @@ func (c *Service) composeCaseCard(e *destination, caseID string, summary *triage
 	q := &queued{isMarked: summary.Marked, headline: e.chooseHeadline(summary), linkLabel: summary.Label}
 	q.what.Data = alertData{Severity: summary.Severity, Link: c.Page(caseID), Over: summary.Step == nil}
 	if q.what.Data.Over {
-		q.headline = "Resolved: " + q.headline
+		q.headline = labelEnd(summary) + q.headline
 	}
-	q.remark = words.Join("\n", cmp.Or(m.Note, "Case "+caseID), c.describeApplied(cmp.Or(summary.Stop, m.Correction)))
+	q.remark = words.Join("\n", cmp.Or(m.Note, "Case "+caseID), c.describeApplied(cmp.Or(summary.Stop, m.Correction)), summary.OutageNote)
 
 	var buttons []channel.Button
 	if m.ApplyButton != "" {
@@ -166,11 +166,13 @@ func (c *Service) describeApplied(id string) string {
 			return ""
 		}
 		text := s.NameOf(r.CreatedBy) + " applied stop " + id
+		ending := ", which has ended."
 		if r.IsFailover() {
-			text = s.NameOf(r.CreatedBy) + " applied failover " + id
+			text = s.NameOf(r.CreatedBy) + " failed over to " + cmp.Or(r.Fallback, "the fallback") + " (" + id + ")"
+			ending = ". The failover has ended."
 		}
 		if r.Status(c.EarliestNow()).Ended() {
-			return text + ", which has ended."
+			return text + ending
 		}
 		if assessment := c.fleet.Assess(s, r); assessment != nil {
 			text += ". Verdict: " + string(assessment.Verdict)

@@ -47,8 +47,8 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 	if summary.Marked {
 		return summary, true
 	}
-	if v.Outage.IsBack() {
-		summary.AnonymousHeadline = v.Title // It names only a configured model.
+	if v.Outage != nil {
+		c.summarizeOutage(&summary, v.Outage)
 	}
 	if v.Step != nil {
 		summary.Label = triage.LabelAction(v.Step.Action)
@@ -59,6 +59,24 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 		summary.AnonymousHeadline = "An agent " + defaultcase.DescribeFinding(original.Type, original.Data)
 	}
 	return summary, true
+}
+
+// summarizeOutage adds the state of its outage to a case's summary. The texts name only configured models and
+// providers. The caller holds no lock.
+func (c *Service) summarizeOutage(summary *triage.Summary, o *api.Outage) {
+	summary.Unrecovered = o.State != api.OutageRecovered
+	switch {
+	case o.State == api.OutageRecovered:
+		summary.Headline = outage.RecoveredHeadline(o.Model)
+		summary.AnonymousHeadline = summary.Headline
+	case o.IsBack():
+		summary.AnonymousHeadline = summary.Headline
+	case o.IsFailing(): // With the current figures, a message in Slack would be edited every few seconds.
+		first := core.Read(c.Core, func(s *state.State) outage.Figures { return s.Outages[o.Model].Figures })
+		summary.OutageNote = words.Capital(first.DescribeErrors(o.Provider)) + "."
+	case o.State == api.OutageStopped && summary.Open && o.Step != nil && o.Step.Says != "":
+		summary.OutageNote = words.Capital(o.Step.Says) + "."
+	}
 }
 
 // describeCase returns a case with its headline, its severity and its one recommended action. Every output shows this

@@ -102,7 +102,7 @@ func describeEnd(v *api.Outage, record outage.Record) {
 	v.Says = v.Model + " has had no requests for an hour, so it is unknown whether provider " + v.Provider + " has recovered"
 	if record.Recovered {
 		v.State = api.OutageRecovered
-		v.Says = v.Model + " has recovered: provider " + v.Provider + " was serving it again at " + outage.FormatTime(record.EndedAt)
+		v.Says = outage.RecoveredHeadline(v.Model) + ": provider " + v.Provider + " was serving it again at " + outage.FormatTime(record.EndedAt)
 	}
 }
 
@@ -289,15 +289,11 @@ func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.
 // describeStop says what to do about a stopped model. An outage that has ended keeps its state.
 func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record, figures outage.Figures) {
 	v.Stop = stop.ID
-	restoration := s.Restorations.Of(stop.ID)
-	if !slices.Contains(s.Restorations.Live(), restoration) {
-		restoration = nil
-	}
-	if c.isBack(s, v.Model, stop, restoration) {
+	if c.isBack(s, v.Model, stop) {
 		describeReturn(v, s.Recoveries[v.Model])
 		return
 	}
-	if restoration != nil {
+	if restoration := findLiveRestoration(s, stop); restoration != nil {
 		describeRestoration(v, stop, restoration)
 		return
 	}

@@ -16,13 +16,13 @@ import (
 // This file says what the recovery checks of a failover have found. Its callers hold mu.
 
 // isBack reports whether Andon recommends lifting a stop. It does not once it can no longer test the provider, nor if
-// real requests of a restoration know better. restoration is the stop's live one, or nil.
-func (c *Service) isBack(s *state.State, model string, stop *state.Record, restoration *recovery.Record) bool {
+// real requests of a restoration know better.
+func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool {
 	found := s.Recoveries[model]
 	if !found.IsBackFor(stop.ID) {
 		return false
 	}
-	if restoration != nil {
+	if restoration := findLiveRestoration(s, stop); restoration != nil {
 		setback := restoration.Last(recovery.TypeBreached, recovery.TypeTightened)
 		if restoration.State != recovery.Tightened || setback == nil || setback.At.After(found.At) {
 			return false
@@ -30,6 +30,28 @@ func (c *Service) isBack(s *state.State, model string, stop *state.Record, resto
 	}
 	_, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true})
 	return err == nil
+}
+
+// MayStillFail reports whether a model has an outage or failed its last test, and is not known to be back.
+func (c *Service) MayStillFail(s *state.State, model string, failover *state.Record) bool {
+	hasFailed := s.Outages[model].IsOpen() || c.readProgress(failover).LastStatus != 0
+	return hasFailed && !c.isBack(s, model, failover)
+}
+
+// findLiveRestoration returns the restoration of a stop, or nil if there is none or it has ended.
+func findLiveRestoration(s *state.State, stop *state.Record) *recovery.Record {
+	restoration := s.Restorations.Of(stop.ID)
+	if !slices.Contains(s.Restorations.Live(), restoration) {
+		return nil
+	}
+	return restoration
+}
+
+func (c *Service) readProgress(failover *state.Record) outage.Progress {
+	if all := c.RecoveryProgress.Load(); all != nil {
+		return (*all)[failover.ID]
+	}
+	return outage.Progress{}
 }
 
 func describeReturn(v *api.Outage, found outage.Recovery) {
@@ -41,10 +63,7 @@ func describeReturn(v *api.Outage, found outage.Recovery) {
 
 // describeChecks describes a failover whose provider is not known to be back.
 func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.Record) {
-	var progress outage.Progress
-	if all := c.RecoveryProgress.Load(); all != nil {
-		progress = (*all)[failover.ID]
-	}
+	progress := c.readProgress(failover)
 	checker, err := c.FindChecker(s, ModelCheck{Model: v.Model, IsRecovery: true})
 	if err != nil {
 		progress.Obstacle = err.Error()

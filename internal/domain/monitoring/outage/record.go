@@ -69,6 +69,9 @@ func Headline(model, cause string) string {
 	return model + " is failing"
 }
 
+// RecoveredHeadline replaces Headline once the outage has ended with a recovery.
+func RecoveredHeadline(model string) string { return model + " has recovered" }
+
 // ErrorNoCredit is the error of an account that cannot spend, whatever status its provider uses for that.
 const ErrorNoCredit = "no_credit"
 
@@ -84,6 +87,11 @@ var errorPhrases = map[string]string{
 // Describe returns the figures as a clause, such as "provider primary returned status 503 to 24 of 25 requests since
 // 12:11:05 UTC".
 func (f Figures) Describe(provider string) string {
+	return f.DescribeErrors(provider) + " since " + FormatTime(f.From)
+}
+
+// DescribeErrors is Describe without the time.
+func (f Figures) DescribeErrors(provider string) string {
 	did := "failed"
 	if _, err := strconv.Atoi(f.Error); err == nil {
 		did = "returned status " + f.Error + " to"
@@ -91,7 +99,7 @@ func (f Figures) Describe(provider string) string {
 		did = phrase
 	}
 	requests := words.Number(f.Requests) + " " + words.Metric(f.Requests, "requests")
-	return fmt.Sprintf("provider %s %s %s of %s since %s", provider, did, words.Number(f.Failed), requests, FormatTime(f.From))
+	return fmt.Sprintf("provider %s %s %s of %s", provider, did, words.Number(f.Failed), requests)
 }
 
 // AffectsWholeProvider reports whether the error does not depend on the model.

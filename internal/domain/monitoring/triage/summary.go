@@ -26,6 +26,9 @@ type Summary struct {
 	Open     bool              // The case is neither closed nor part of an incident.
 	New      bool              // Nobody has assessed the case.
 	Stop     string            // Stop is the ID of the correction that has stopped the case's model or agent, if any.
+
+	OutageNote  string // OutageNote is a sentence on how the provider failed, or on what follows a stop. It names no caller.
+	Unrecovered bool   // The case is about an outage that has not ended with a recovery.
 }
 
 // ViewLabel is the label of the action that Andon recommends if it knows of no better one.
