@@ -50,8 +50,10 @@ func (c *command) checkConfig(cmd *cobra.Command, s *settings, part string) erro
 	if err != nil {
 		return err
 	}
+	mayNeedToJoin := false // as with a new file from config init --gateway
 	if part == "" {
 		part = inferPart(conf)
+		mayNeedToJoin = part == "all" && conf.Given("gateway.name") && !conf.Given("control.listen") && !conf.Layout().HasLedger()
 	}
 	mode := serveModes[part]
 	if err := errors.Join(mode.check(conf), conf.CheckKeysAndFiles(part != "gateway", part != "control")); err != nil {
@@ -67,13 +69,18 @@ func (c *command) checkConfig(cmd *cobra.Command, s *settings, part string) erro
 		return c.JSON(map[string]any{"valid": true, "part": part, "warnings": slicesx.Map(warnings, error.Error)})
 	}
 	c.Printf("The configuration is valid for %s.\n", mode.title)
+	start := serve.With(mode.args...)
+	if s.file != "" {
+		start = serve.With(append(mode.args, "--config", s.file)...)
+	}
 	switch {
 	case len(conf.Layout().AllRunning()) > 0:
 		c.Printf("If you have changed it, restart Andon. For providers, models, prices, detectors and certificates, a reload is enough.\n")
-	case s.file != "":
-		c.PrintNext(serve.With(append(mode.args, "--config", s.file)...))
+	case mayNeedToJoin:
+		c.Printf("If this file is for a separate gateway, start it with the command that comes with its join token.\n")
+		c.PrintHint("To start a new control plane with this gateway instead: %s", start)
 	default:
-		c.PrintNext(serve.With(mode.args...))
+		c.PrintNext(start)
 	}
 	return nil
 }

@@ -59,3 +59,20 @@ func TestConfigCheck(t *testing.T) {
 		t.Errorf("the check has written files: %v %v", entries, err)
 	}
 }
+
+func TestConfigCheck_ANewGatewayIsToldToJoin(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const file = `gateway:
+  name: gw-1
+  upstreams: [{name: local, wire: openai, base_url: "http://127.0.0.1:9000"}]
+  models: [{name: small, upstream: local}]
+`
+	if err := os.WriteFile("andon.yaml", []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := inFolder(t, nil, "config", "check")
+	got.want(t, 0, "join token")
+	if strings.Contains(got.out, "next:") {
+		t.Error(got.out)
+	}
+}
