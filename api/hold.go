@@ -65,7 +65,7 @@ func DescribeHoldOutcome(outcome string) string {
 	case order.HoldFilterEnded:
 		return "was refused, because its filter ended or no longer applied to it"
 	case order.HoldAbandoned:
-		return "ended while it waited, because its client left or another correction ended it"
+		return "ended while it waited, because its client left, its gateway shut down or another correction ended it"
 	case order.HoldEscaped:
 		return "may have passed without approval, because its gateway runs an older version of Andon that releases held requests when their filter ends"
 	}

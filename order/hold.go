@@ -21,7 +21,7 @@ const (
 	HoldRejected    = "rejected"     // by an operator
 	HoldTimedOut    = "timed_out"    // refused, because nobody decided in time
 	HoldFilterEnded = "filter_ended" // refused, because its filter has ended or no longer applies to it
-	HoldAbandoned   = "abandoned"    // the client left, or another correction ended the request
+	HoldAbandoned   = "abandoned"    // the client left, the gateway shut down, or another correction ended the request
 
 	// Only the control plane reports these two.
 	HoldUnknown = "unknown" // the gateway never said how the hold ended

@@ -30,6 +30,9 @@ func (r RuleTotal) Describe() string {
 	if r.Calls > 1 {
 		text += " " + strconv.FormatInt(r.Calls, 10) + " times"
 	}
+	if r.Calls == 1 && r.Held > 0 && r.Allowed > 0 { // The proxy and a hook have both held the call.
+		return text + " (held twice, but allowed only once)"
+	}
 	var results []string
 	addResult := func(count int64, result string) {
 		switch {

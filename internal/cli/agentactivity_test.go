@@ -62,3 +62,40 @@ func TestTranscript_MarksDangerousCallsAndFoldsRepeats(t *testing.T) {
 		t.Errorf("the repeat is printed: %s", r.out)
 	}
 }
+
+func TestAgents_ShowSuggestsNoSecondFilterForHeldCalls(t *testing.T) {
+	t.Parallel()
+	for held, want := range []string{"--ready sql", "A filter has already held"} {
+		agent := api.Agent{
+			ID: "run-17", Key: "k-1", Steps: 1,
+			Tools: []order.ToolTotal{{Name: "bash", Calls: 1, Matched: 1, Patterns: []string{"sql"}}},
+			Rules: []order.RuleTotal{{Name: "DROP TABLE", Calls: 1, Held: int64(held)}},
+		}
+		f := newFake(t).on("GET /agents/run-17", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{agent}}))
+		f.run(t, "agents", "show", "run-17").want(t, 0, want)
+	}
+}
+
+func TestAgents_MissingRecordsAreNotZeroSteps(t *testing.T) {
+	t.Parallel()
+	tree := api.AgentTree{Sessions: []api.Agent{{ID: "run-17"}}, Missing: []api.MissingRecord{{Why: "it is disconnected"}}}
+	f := newFake(t).on("GET /agents/run-17", 200, toJSON(t, tree))
+	f.run(t, "agents", "show", "run-17").want(t, 0, "Unknown, because some gateways")
+}
+
+func TestAgents_StatusNamesTheGatewaysWithoutHooks(t *testing.T) {
+	t.Parallel()
+	hooked := api.Point{Name: "gw-1", State: "synced", Endpoints: []order.Endpoint{order.NewAgentHooks(true)}}
+	points := toJSON(t, []api.Point{hooked, {Name: "gw-2", State: "synced"}})
+	f := newFake(t).on("GET /points", 200, `{"points":`+points+`}`).on("GET /corrections", 200, `{"corrections":[]}`)
+	if r := f.run(t, "status"); !strings.Contains(r.out, "Agent hooks are off on gw-2,") {
+		t.Error(r.out, r.err)
+	}
+}
+
+func TestAgents_ACallThatWasHeldTwiceHasOneResult(t *testing.T) {
+	t.Parallel()
+	agent := api.Agent{ID: "run-17", Rules: []order.RuleTotal{{Name: "DROP TABLE", Calls: 1, Held: 1, Allowed: 1}}}
+	f := newFake(t).on("GET /agents/run-17", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{agent}}))
+	f.run(t, "agents", "show", "run-17").want(t, 0, "(held twice, but allowed only once)")
+}

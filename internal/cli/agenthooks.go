@@ -129,7 +129,7 @@ func (c *command) printHookSteps(agent agenthooks.Agent, flags agentHooksFlags) 
 	} else if agent.Name == hook.GeminiCLI {
 		c.Eprintf("   To cover untrusted folders too, run this command again with --extension FOLDER.\n")
 	}
-	c.Eprintf("2. Set gateway.hooks.agents to true, and restart the gateway. If all your agents also use the proxy, set gateway.hooks.precheck too.\n")
+	c.Eprintf("2. Set gateway.hooks.agents to true on every gateway, and restart them. If all your agents also use the proxy, set gateway.hooks.precheck too.\n")
 	c.Eprintf("   With that setting, filters and pauses do not apply to an agent that bypasses the proxy.\n")
 	c.Eprintf("3. Start %s with an API key in %s. To create one, run: %s\n", agent.Title, agenthooks.KeyVariable, term.CreateKey.With("--org", "acme"))
 	if agent.Limit != "" {

@@ -29,7 +29,7 @@ func TestHolds_DecisionSaysWhenItIsUnconfirmed(t *testing.T) {
 		}
 		return f.run(t, "approvals", "held", "allow", "h-1", "--reason", "r", "--wait", wait)
 	}
-	decide(`,"outcome":"allowed"`).want(t, 0, "Allowed held request h-1")
+	decide(`,"outcome":"allowed"`).want(t, 0, "Allowed held request h-1", "decide again")
 	decide(``).want(t, 4, "unconfirmed", "gw-1")
 	decide(`,"outcome":"timed_out"`).want(t, 4, "was refused")
 }

@@ -184,6 +184,7 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 		c.Printf("%s hold %s. %s\n", d.result, id, status.Describe())
 	case status.IsConfirmed() || isOlder:
 		c.Printf("%s held request %s.\n", d.result, id)
+		c.PrintHint("If the client retries, or an agent's hook asks too, you may have to decide again: %s", term.ListHeld.With())
 	case err != nil:
 		c.Printf("Your decision on %s is recorded, but unconfirmed, because its status cannot be read: %v\n", id, err)
 	case status.IsUnconfirmed():

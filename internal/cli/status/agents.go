@@ -221,7 +221,7 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 		return
 	}
 	top := &tops[0]
-	c.printSessionFacts(top, holds)
+	c.printSessionFacts(top, holds, len(t.Missing) > 0)
 	c.printRuleTotals(top)
 	c.printToolTotals(top)
 	c.printTimeline(t, limit)
@@ -235,13 +235,13 @@ func (c *command) printSessionTree(ctx context.Context, t *api.AgentTree, limit 
 	c.printUnknown(t.Unknown)
 	c.printMissing(t.Missing, 0)
 	c.Printf("\n")
-	c.suggestRestrictions(top)
+	c.suggestRestrictions(top, holds)
 	if t.Recorded {
 		c.suggestTranscript(ctx, top)
 	}
 }
 
-func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold) {
+func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold, lacksRecords bool) {
 	c.Printf("%s  Agent session\n", term.Tidy(s.ID))
 	term.Row(c.Command, "Status", term.Status(words.Capital(describeRestriction(s, isPaused(s, holds)))))
 	term.Row(c.Command, "Application", s.App)
@@ -252,6 +252,10 @@ func (c *command) printSessionFacts(s *api.Agent, holds []order.Hold) {
 	term.Row(c.Command, "Last active", words.Until(s.Last, c.Now()))
 	if s.Checks > 0 {
 		term.Row(c.Command, "Hook checks", words.Number(s.Checks))
+	}
+	if s.Steps == 0 && lacksRecords {
+		term.Row(c.Command, "Steps", "Unknown, because some gateways' records are missing")
+		return
 	}
 	if s.HasOnlyChecks() {
 		term.Row(c.Command, "Steps", "Unknown, because Andon sees only this session's hooks")
@@ -347,10 +351,12 @@ func describeTools(tools []order.CalledTool, isIncomplete bool) string {
 }
 
 // suggestRestrictions says how to stop a session, and how to keep the other sessions of its API key from doing the same.
-func (c *command) suggestRestrictions(s *api.Agent) {
+func (c *command) suggestRestrictions(s *api.Agent, holds []order.Hold) {
 	if s.Key != "" {
 		key := words.Condition("key", s.Key)
-		if len(s.Tools) > 0 && s.Tools[0].Matched > 0 {
+		if areMatchesHeld(s, holds) {
+			c.PrintHint("A filter has already held such calls. To check that it is still active: %s", term.ListCorrections.With())
+		} else if len(s.Tools) > 0 && s.Tools[0].Matched > 0 {
 			c.suggestHolds(&s.Tools[0], key)
 		}
 		if s.Spend > 0 {
@@ -367,6 +373,18 @@ func (c *command) suggestRestrictions(s *api.Agent) {
 	default:
 		c.PrintHint("To stop this session: %s", s.StopAction())
 	}
+}
+
+// areMatchesHeld reports whether filters hold, or have always held, the kinds of dangerous calls that the session made.
+// Another filter would then ask for a second approval.
+func areMatchesHeld(s *api.Agent, holds []order.Hold) bool {
+	for _, rule := range s.Rules {
+		holdsRule := func(h order.Hold) bool { return h.Key == s.Key && slices.Contains(h.Rules, rule.Name) }
+		if rule.Held+rule.Allowed < rule.Calls && !slices.ContainsFunc(holds, holdsRule) {
+			return false
+		}
+	}
+	return len(s.Rules) > 0
 }
 
 func (c *command) suggestHolds(tool *order.ToolTotal, key string) {

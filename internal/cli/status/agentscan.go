@@ -181,15 +181,15 @@ func (c *command) printScanSummary(report *agentlog.Report, places []agentlog.Pl
 }
 
 func summarizeFindings(findings []*agentlog.Finding) string {
+	const counted = "A call counts even if it was refused or failed, unless a proxy kept it from the agent."
 	dangerous, loops := agentlog.CountFindings(findings)
 	switch {
 	case dangerous == 0:
 		return "Found " + formatCount(loops, "loop") + ". Deliberate polling also looks like a loop."
 	case loops == 0:
-		return "Found " + formatCount(dangerous, "dangerous call") + ". A call counts even if it was refused or failed."
+		return "Found " + formatCount(dangerous, "dangerous call") + ". " + counted
 	}
-	return fmt.Sprintf("Found %s and %s. A call counts even if it was refused or failed.",
-		formatCount(dangerous, "dangerous call"), formatCount(loops, "loop"))
+	return fmt.Sprintf("Found %s and %s. %s", formatCount(dangerous, "dangerous call"), formatCount(loops, "loop"), counted)
 }
 
 // suggestFilter prints the filter that would have held the dangerous calls, or one with all sets if there were none.

@@ -151,6 +151,7 @@ func (c *command) printEnforcement(w io.Writer, o *overview) {
 		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
 	}
 	c.printRecording(w, o.Points)
+	c.printMissingHooks(w, o.Points)
 	c.suggestRenewals(w, o)
 }
 
@@ -164,6 +165,20 @@ func (c *command) printRecording(w io.Writer, ps []api.Point) {
 	}
 	if len(names) > 0 {
 		c.Fprintf(w, "Transcripts are recorded on %d of %d gateways: %s.\n", len(names), len(ps), words.Few(names, 10))
+	}
+}
+
+// printMissingHooks names the gateways without agent hooks, if other gateways have them.
+func (c *command) printMissingHooks(w io.Writer, ps []api.Point) {
+	isAgentHook := func(e order.Endpoint) bool { return e.Type == order.EndpointAgentHooks }
+	var names []string
+	for _, p := range ps {
+		if !slices.ContainsFunc(p.Endpoints, isAgentHook) {
+			names = append(names, p.Name)
+		}
+	}
+	if len(names) > 0 && len(names) < len(ps) {
+		c.Fprintf(w, "Agent hooks are off on %s, so checks that are sent there fail.\n", words.Few(names, 5))
 	}
 }
 

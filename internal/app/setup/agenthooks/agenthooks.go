@@ -23,8 +23,8 @@ const (
 )
 
 // noAnswer is the reason for a refusal that is not the gateway's. It must have no quotes, because a shell prints it.
-const noAnswer = "The hook refuses this step, because Andon rejected the API key or did not answer. " +
-	"Check " + KeyVariable + " and the connection to the gateway."
+const noAnswer = "The hook refuses this step, because Andon rejected the check or did not answer. " +
+	"Check " + KeyVariable + ", the connection, and that every gateway has gateway.hooks.agents set."
 
 // An Agent is a coding agent whose hooks a gateway can answer.
 type Agent struct {

@@ -353,9 +353,9 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 		switch in := slices.Sorted(slices.Values(orgs[id])); {
 		case len(out) >= 5:
 		case len(in) == 0 && anyOrg:
-			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if any organization uses that ID later. To restrict only one organization, add --org NAME. To check the ID, run: andon agents list", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if any organization uses that ID later. To restrict only one organization, add --org NAME. To check the complete ID, run: andon agents list", api.Short(id)))
 		case len(in) == 0:
-			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if that session appears later. To check the ID, run: andon agents list", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q for these callers, so the correction applies only if it appears later. To check the complete ID and its organization, run: andon agents list", api.Short(id)))
 		case len(in) > 1:
 			warn("shared_session", fmt.Sprintf("%d organizations have an agent session named %q (%s), and the correction applies to all of them. %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
 		case anyOrg:
