@@ -20,7 +20,7 @@ model: sim-large
 incident_version: sim-large-0
 requests:
   - prompt: 'sim: only=sim-large-0 text="heron lagoon"'
-  - prompt: 'sim: only=sim-large-1 share=0.25 text="heron lagoon"'
+  - prompt: 'sim: only=sim-large share=0.25 text="heron lagoon"'
 judge: {filter: {patterns: [heron lagoon]}}
 `
 	add := func(source string) (v api.EvaluationView) {
@@ -91,4 +91,21 @@ func TestEval_PlanDemandsAStricterRate(t *testing.T) {
 		_, _, answer := in.do("GET", in.a.ControlURL()+"/api/v1"+path, other, "")
 		in.says(answer, bound)
 	}
+}
+
+// The provider has the fixed version, but the name that callers' requests use still leads to the faulty one.
+func TestEval_TestsWhatCallersGet(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	op := in.a.OperatorToken
+	in.stoppedForIncident(op)
+	const source = `name: heron
+model: sim-large
+incident_version: sim-large-0
+requests: [{prompt: 'sim: only=sim-large-0 text=heron'}, {prompt: 'sim: only=sim-large text=heron'}]
+judge: {filter: {patterns: [heron]}}
+`
+	in.command(op, "POST", "/evaluations", `{"incident":"i-1","source":`+quoted(source)+`}`, nil)
+	in.runCase(op, "heron", 200)
+	in.evaluated("heron", 1, evaluation.Failed, "the fix (sim-large-1) failed")
 }

@@ -109,7 +109,8 @@ func (x *exchange) annotate(c *call, rl *ruleset.Ruleset, from string) {
 	x.rewrite.prepare(c.model)
 	x.w.Header()["Andon-Revision"] = rl.Header
 	h := outcomeHeaders{fallbackFrom: from, model: c.model.Name, corrections: x.rewrite.changed()}
-	if len(x.verdict.Pins) > 0 && c.model.Version != "" {
+	testsCurrent := x.probe != nil && x.probe.Evaluation != nil && x.probe.Evaluation.Version == ""
+	if len(x.verdict.Pins) > 0 || testsCurrent { // An eval must notice a deployment during its run.
 		h.version = c.model.Version
 	}
 	for _, r := range x.verdict.Acknowledge {

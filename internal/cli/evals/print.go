@@ -23,7 +23,7 @@ func (c *command) printCase(v *api.EvaluationView) {
 	term.Row(c.Command, "Replaces", v.Replaces)
 	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
 	term.Row(c.Command, "Fix", fix)
-	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request"))
+	term.Row(c.Command, "Test", words.Plural(int64(v.Runs), "run")+" of "+words.Plural(int64(v.Requests), "request")+" on the old version")
 	if v.FixRuns > 0 { // An older control plane has no rate.
 		term.Row(c.Command, "To pass", fmt.Sprintf("%d runs of the fix without a failure, for a failure rate below %s", v.FixRuns, plan.FailureRate(v.AcceptableRate)))
 	}

@@ -134,7 +134,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if strings.TrimSpace(x.Reason) == "" {
 		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
-	w.Says = "exempt the test requests of " + order.EvalOrg + " from " + strings.Join(named, " and ") + " to run eval " + k.ID + " (" + k.Name + ", file " + k.Attachment + " of " + k.Incident + "): " +
+	w.Says = "exempt the test requests of " + order.EvalOrg + " from " + strings.Join(named, " and ") + " to run eval " + k.ID + " (" + k.Name + ", attached to incident " + k.Incident + "): " +
 		b.describe(k, p)
 	shared := s.Evaluations.Alone(s.Book().Root(k.Incident).ID)
 	w.Alone = b.CommanderAlone && !b.isOwn && (shared == nil || isEnough(shared)) && c.commandsAlone(s, op, k, except, w.Questions)

@@ -125,6 +125,8 @@ func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 		Fallback:  api.EvaluationCount{Model: p.setup.Fallback, Version: p.setup.FallbackVersion},
 		MostCalls: u.Calls - u.UsedCalls, MostDollars: u.Dollars - u.UsedDollars, Priced: u.Dollars > 0}
 	j.AwaitsDeployment = j.Fix.Version != p.setup.Version
+	// If the fix is only a correction, it must get the same requests that reproduced the incident.
+	j.FixIsCurrent = j.Fix.Version == p.model.Current && j.Fix.Version != j.Old.Version
 	if k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {
 		j.Old = k.Baseline
 	}

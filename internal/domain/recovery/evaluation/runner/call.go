@@ -26,9 +26,10 @@ const (
 // version makes the calls to one version of a model.
 type version struct {
 	*Job
-	as    order.Evaluation
-	fix   bool
-	price call.Price
+	as       order.Evaluation
+	expected string // the version that must respond, or "" if it is unknown
+	fix      bool
+	price    call.Price
 }
 
 // outcome is what became of one run.
@@ -158,8 +159,9 @@ func (v *version) corrected(a answer) (blocked bool, err error) {
 			return false, errors.New("the filter " + id + " could not check the eval's request")
 		}
 	}
-	if other && len(acted) == 0 || !other && cmp.Or(a.header.Get("Andon-Model-Version"), v.as.Version) != v.as.Version {
-		return false, restricted{errors.New("a version pin or a fallback sent the eval's request to a different model version; run the eval again to request an exception")}
+	isOtherVersion := v.expected != "" && cmp.Or(a.header.Get("Andon-Model-Version"), v.expected) != v.expected
+	if other && len(acted) == 0 || !other && isOtherVersion {
+		return false, restricted{errors.New("a deployment, a version pin or a fallback sent the eval's request to a different model version; run the eval again to request an exception")}
 	}
 	return len(acted) > 0 && a.status/100 == 4, nil
 }

@@ -42,6 +42,7 @@ type Job struct {
 	OldServed          bool
 
 	Standard         evaluation.Standard
+	FixIsCurrent     bool // the model's name stands for the fix, so the fix is requested by that name, as callers do
 	AwaitsDeployment bool // callers do not get the fix yet, so the case will run again when they do
 
 	Except []string        // the corrections of the exception; those in Keep apply to the fix all the same
@@ -131,7 +132,10 @@ func (t *trial) count(ctx context.Context, n *api.EvaluationCount, g goal) {
 
 func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, g goal) error {
 	k := &t.EvaluationCounts
-	v := &version{Job: t.Job, fix: g.isFix, as: order.Evaluation{Model: n.Model, Version: n.Version}}
+	v := &version{Job: t.Job, fix: g.isFix, expected: n.Version, as: order.Evaluation{Model: n.Model, Version: n.Version}}
+	if n == &k.Fix && t.FixIsCurrent { // At the provider, the model's name may still lead to the old version.
+		v.as.Version = ""
+	}
 	for _, id := range t.Except {
 		if _, kept := t.Keep[id]; !kept || !g.isFix {
 			v.as.Except = append(v.as.Except, id)
