@@ -20,9 +20,13 @@ func (c *command) printReach(reach []api.ReachRow) {
 		if !r.Due.IsZero() {
 			details += " Deadline: " + c.describeDeadline(r.Due) + "."
 		}
-		rows = append(rows, []string{r.Name, r.Kind, words.Few(r.Models, 3), r.State, details})
+		state := r.State
+		if r.Served {
+			state = "still served"
+		}
+		rows = append(rows, []string{r.Name, r.Kind, words.Few(r.Models, 3), state, details})
 	}
-	c.Printf("\nStill reachable:\n")
+	c.Printf("\nRoutes to the stopped models:\n")
 	term.Table(c.Stdout, rows)
 }
 

@@ -108,7 +108,7 @@ func (l *reachList) addStop(r *state.Record) {
 		}
 		for _, name := range m.Surfaces {
 			if surface := p.Surface(name); surface != nil && surface.Route != plan.RoutePartner {
-				l.add(l.describeSurface(r, surface, m.Name))
+				l.add(l.describeSurface(r, surface, unreached.ListStoppedNames(&r.Correction, &m)))
 			}
 		}
 	}
@@ -171,8 +171,8 @@ func (l *reachList) describeName(r *state.Record, kind, name, model string) api.
 	return row
 }
 
-func (l *reachList) describeSurface(r *state.Record, surface *plan.Surface, model string) api.ReachRow {
-	row := api.ReachRow{Kind: api.ReachSurface, Name: surface.Name, Models: []string{model}, State: api.ReachUnknown}
+func (l *reachList) describeSurface(r *state.Record, surface *plan.Surface, stopped []string) api.ReachRow {
+	row := api.ReachRow{Kind: api.ReachSurface, Name: surface.Name, Models: stopped, State: api.ReachUnknown}
 	missing := slicesx.Filter(surface.Gateways, func(name string) bool { return l.Points[name] == nil })
 	_, isBypassed := FindSurfaceBypass(l.s, surface.Name)
 	switch {

@@ -29,11 +29,11 @@ func ListStoppedModels(stop *correction.Correction, p *plan.Plan) []plan.Model {
 	if p == nil {
 		return nil
 	}
-	return slicesx.Filter(p.Models, func(m plan.Model) bool { return len(listStoppedNames(stop, &m)) > 0 })
+	return slicesx.Filter(p.Models, func(m plan.Model) bool { return len(ListStoppedNames(stop, &m)) > 0 })
 }
 
-// listStoppedNames returns a model's name if all its versions are stopped, or else the stopped versions.
-func listStoppedNames(stop *correction.Correction, m *plan.Model) []string {
+// ListStoppedNames returns a model's name if all its versions are stopped, or else the stopped versions.
+func ListStoppedNames(stop *correction.Correction, m *plan.Model) []string {
 	switch {
 	case !stopsModel(stop, m.Name):
 		return nil
@@ -101,7 +101,7 @@ func ListHosts(stop *correction.Correction, p *plan.Plan) (hosts []Host) {
 			for _, name := range m.Surfaces {
 				surface := p.Surface(name)
 				if surface != nil && surface.Route == plan.RoutePartner && surface.Partner == host.Partner.Name {
-					host.Models = slicesx.AppendUnique(host.Models, listStoppedNames(stop, &m)...)
+					host.Models = slicesx.AppendUnique(host.Models, ListStoppedNames(stop, &m)...)
 					host.Owner = surface.Owner
 				}
 			}
