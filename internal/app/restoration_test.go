@@ -318,7 +318,7 @@ func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	v.presses("Start restoration", "reason", "fixed").reads("sim-large is back for 10% of the restricted callers", "0 of 20 requests so far", "Filter matches reach 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50%", "without passing its gates")
 	v.reads("Access stays open for 10% of the restricted callers").presses("Close stage", "reason", "new complaints").reads("back for 10%", "Tightened", "new complaints")
-	v.opens("/").reads("is restricted again by c-1").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
+	v.opens("/").reads("is restricted again by c-1").misses("Returning").opens("/corrections/c-1").reads("rs-1 has restricted access again", "no further stage").misses("is returning").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50%").presses("Abort").reads("sim-large is still restricted")
 }
 

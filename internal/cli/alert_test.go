@@ -76,7 +76,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"a-3 has 1 of 1 approvals",
 		"! Correction c-1 needs 1 more confirmation (approver), due 60m ago\n      andon corrections confirm c-1", "! Reminder...c-2 is still needed",
 		"v-1...second operator...stop L3 of everything, due in 3d\n      andon approvals reviews complete v-1 justified...\n      or andon approvals reviews complete v-1 not-justified",
-		"! Playbook run r-1, step ask: contained? (somebody who decides), due 10m ago\n      andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak (somebody who decides), due in 20m\n      andon playbooks runs show r-2",
+		"! Playbook run r-1, step ask: contained?, due 10m ago\n      andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak, due in 20m\n      andon playbooks runs show r-2",
 		"Decision d-1 is open: withdraw sim-large?, due in 60m\n      andon incidents decisions show d-1",
 		"i-1  sev2...\"leak\" (contained, 1 active correction)...\n      andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
 		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: ann and bea (roster safety)",

@@ -56,7 +56,7 @@ func (d *incidentData) Summary(now time.Time) string {
 		text += fmt.Sprintf(" The fix has passed %d of %s.", d.countPassedEvals(), words.Plural(int64(len(d.evals)), "eval"))
 	}
 	if r := d.restoration; r != nil {
-		text += " Restoration " + r.ID + " is " + r.State + "."
+		text += " Restoration " + r.ID + " " + words.DescribeRestorationState(r.State) + "."
 	}
 	return text
 }

@@ -95,11 +95,15 @@ func (c *Command) printActStatus(a *Act) {
 		c.Printf("  %s by %s %s%s\n", word, c.Person(x.By), words.Until(x.At, c.Now()), note)
 	}
 	if a.State != "open" {
+		result := "The request was closed as " + words.DescribeApprovalState(a.State)
+		if a.State == "carried" {
+			result = "The change was approved and applied"
+		}
 		why := "."
 		if a.Why != "" {
 			why = ": " + a.Why
 		}
-		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), words.Until(a.EndedAt, c.Now()), Prose(why))
+		c.Printf("  %s %s%s\n", result, words.Until(a.EndedAt, c.Now()), Prose(why))
 		c.printExecuted(a)
 		return
 	}

@@ -31,7 +31,7 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 			}
 			continue
 		}
-		says := "Restoration " + r.ID + " is " + r.State
+		says := "Restoration " + r.ID + " " + words.DescribeRestorationState(r.State)
 		if r.Headline != "" {
 			says = r.Headline + " (" + r.ID + ")"
 		}

@@ -208,12 +208,15 @@ func (m *maker) runs() (out []api.WaitingItem, err error) {
 		if p.Step == "" {
 			says = "Playbook run " + p.Run + ": " + p.What
 		}
+		if p.Assignee != "" {
+			says += " (" + p.Assignee + ")"
+		}
 		t := api.WaitingItem{
 			Kind:   "run",
 			ID:     p.Run,
 			Due:    p.Due,
 			Late:   p.Late || !p.Due.IsZero() && m.now.After(p.Due),
-			Says:   says + " (" + p.Who + ")",
+			Says:   says,
 			Action: words.RunAction(p.Do, p.Run, p.Step),
 			Route:  cmp.Or(runOperations[p.Do], ops.GetRun.Spec).RequestLine(p.Run),
 		}

@@ -140,7 +140,7 @@ func (e *Event) Says() string {
 	case TypeBreached:
 		text = step + " breached its limits, so " + left
 	case TypeTightened:
-		text = "restoration " + e.ID + " was tightened, so " + left
+		text = "restoration " + e.ID + " restricted access again, so " + left
 	case TypeAborted:
 		text = "restoration " + e.ID + " of " + all + " was aborted, so all stages were closed"
 	case TypeDone:

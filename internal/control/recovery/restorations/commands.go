@@ -95,7 +95,7 @@ func (c *Service) showAfter(cl *core.Call, id string, err error) (api.Restoratio
 // notAgreed is the error of a command that needs a restoration whose stages are agreed to.
 func notAgreed(r *recovery.Record) error {
 	if r.State == recovery.Tightened {
-		return refused("Restoration "+r.ID+" was tightened to restrict access again. Resume it before you make this change.", "andon restorations show "+r.ID)
+		return refused("Restoration "+r.ID+" has restricted access again. Resume it before you make this change.", "andon restorations show "+r.ID)
 	}
 	return refused("Restoration "+r.ID+" must be approved before you can make this change.", "andon restorations show "+r.ID)
 }
