@@ -58,6 +58,8 @@ type Correction struct {
 
 	RevocableKeys []string `json:"revocable_keys,omitempty"` // of a stop or block that names API keys but no agent session: the IDs of the first 20 that are still valid
 
+	ResultWithHeld string `json:"result_with_held,omitempty"` // only in the answer that created a stop with held: what these stops do together, such as "Stopped sim-large"
+
 	OtherTraffic string `json:"other_traffic,omitempty"` // only of a single one for certain agent sessions: a sentence about the traffic that it leaves alone
 
 	PausedSessions []PausedSession `json:"paused_sessions,omitempty"` // only of a single session filter: the paused sessions that continue when it ends, and for a day afterward those that it left undecided
@@ -426,6 +428,9 @@ type Warning struct {
 	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
 	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
 }
+
+// IsAboutPromise reports whether a warning is about contract terms or promised notice, and not about an effect.
+func (w Warning) IsAboutPromise() bool { return w.Code == "terms" || w.Code == "dependant_notice" }
 
 // NewCorrection is a correction as an operator writes it. Unknown fields are refused.
 type NewCorrection struct {

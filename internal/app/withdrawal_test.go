@@ -104,8 +104,8 @@ func TestWithdrawal_LiftPreviewDoesNotCountTheStopsOwnParts(t *testing.T) {
 func TestWithdrawal_ResultSaysThatExemptedSystemsAreStoppedToo(t *testing.T) {
 	t.Parallel()
 	in, _ := installWithDependent(t, "sim-small")
-	in.says(in.printed("stop", "sim-large", "--version", "sim-large-0", "--reason", "r", "--yes"), "(c-1). Dependent systems are stopped too, by c-2.")
-	in.says(in.printed("stop", "sim-large", "--except", "org=initech", "--reason", "r", "--yes"), "initech", "(c-3). Dependent systems are stopped too, by c-4.")
+	in.says(in.printed("stop", "sim-large", "--version", "sim-large-0", "--reason", "r", "--yes"), "of sim-large (c-1). Each dependent system has its own stop (c-2).")
+	in.says(in.printed("stop", "sim-large", "--except", "org=initech", "--reason", "r", "--yes"), "except org initech (c-3). Each dependent system has its own stop (c-4).")
 }
 
 func TestWithdrawal_StatusSuggestsTheDraftInsteadOfItsStep(t *testing.T) {

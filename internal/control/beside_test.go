@@ -78,7 +78,7 @@ func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
 	says(block+`"scope":{"tiers":["Free"]}`, `No API key was issued with tier "Free" (existing API keys have "free")`)
 	says(block+`"scope":{"attributes":["region=asia"]}`, `(existing API keys have "region=eu", "region=us")`)
 	says(block+`"scope":{"tiers":["free"],"attributes":["region=eu"]}`, "")
-	says(only+`"scope":{"orgs":["acmee"]}`, `No API key was issued to organization "acmee" (existing API keys have "acme", "globex")...refuses every caller`)
+	says(only+`"scope":{"orgs":["acmee"]}`, `No API key was issued to organization "acmee" (existing API keys have "acme", "globex")...admits nobody`)
 }
 
 // TestWhoLosesTheFallback: with a hold-down list, stopping the model that serves instead of another

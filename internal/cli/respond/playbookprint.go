@@ -60,7 +60,12 @@ func (c *command) printRun(r *api.Run) error {
 		c.Printf("To pause the run without lifting its corrections: %s\n", words.AdvanceRun.With("pause", r.ID))
 	}
 	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
-		c.Printf("These corrections from the run are still active: %s. To lift the first: %s\n", strings.Join(inForce, ", "), words.Lift.On(inForce[0]))
+		c.Printf("These corrections from the run are still active: %s.\n", strings.Join(inForce, ", "))
+		if r.Incident != "" { // The incident knows what must stay stopped, and whether access returns in stages.
+			c.Printf("To see the incident's next step: %s\n", words.ShowIncident.On(r.Incident))
+		} else {
+			c.Printf("To lift the first: %s\n", words.Lift.On(inForce[0]))
+		}
 	}
 	return nil
 }
@@ -199,11 +204,33 @@ func (c *command) printPending(list []api.RunPending, r *api.Run) {
 			}
 		}
 		command := describeRunStep(p.Do, p.Run, p.Step, choices)
+		if p.Do == "decide" && len(choices) > 0 {
+			command = describeChoices(p, choices)
+		}
 		if p.Approval != "" {
 			command = term.TextOf(words.ShowApproval.On(p.Approval))
 		}
 		c.Printf("To do%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), command)
 	}
+}
+
+// containmentChoices says what each decision about a temporary containment does.
+var containmentChoices = map[string]string{
+	"extend":  "To keep the containment longer",
+	"replace": "To start the full playbook",
+	"lapse":   "To let the containment expire",
+}
+
+// describeChoices returns one line for each choice of a decision.
+func describeChoices(p *api.RunPending, choices []string) term.Text {
+	lines := slicesx.Map(choices, func(choice string) term.Text {
+		action := words.RunAction(p.Do, p.Run, p.Step, choice)
+		if purpose := containmentChoices[choice]; purpose != "" && p.Step == "" {
+			return term.Textf("%s: %s", purpose, action)
+		}
+		return term.TextOf(action)
+	})
+	return term.JoinTexts("\n      ", lines...)
 }
 
 // describeRunStep returns the command that does what a run waits for, or one command for each choice.

@@ -123,7 +123,7 @@ func (c *command) changeRun(cmd *cobra.Command, v *runVerb, args []string, o run
 	case v.applies:
 		return c.changeRunAndWait(cmd, newRequest(false), o.wait)
 	}
-	return term.Run(c.Command, cmd, newRequest(false), c.printRun)
+	return term.Run(c.Command, cmd, newRequest(false), c.printUpdatedRun)
 }
 
 // readRunStep returns the body for a verb. text is the value of its flag --note or --reason.
@@ -234,7 +234,7 @@ func (c *command) findOpenDecision(ctx context.Context, run string) (string, err
 // changeRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
 // its active corrections.
 func (c *command) changeRunAndWait(cmd *cobra.Command, request ops.Request[api.Run], wait string) error {
-	return term.RunAndWait(c.Command, cmd, request, wait, c.printRun, func(r *api.Run) (ids []string) {
+	return term.RunAndWait(c.Command, cmd, request, wait, c.printAdvancedRun, func(r *api.Run) (ids []string) {
 		for _, k := range r.Corrections {
 			if k.Status.Active() {
 				ids = append(ids, k.ID)

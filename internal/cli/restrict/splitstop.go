@@ -7,13 +7,13 @@ import (
 	"andon/internal/lib/words"
 )
 
-// describeDependents says that the dependent systems which a new stop exempts are stopped too. It returns "" if the stop
+// describeDependents names the stops of the dependent systems which a new stop exempts. It returns "" if the stop
 // exempts none, as is always the case at L4.
 func describeDependents(v *api.Correction) string {
 	if len(v.Held) == 0 || v.Level() >= 4 {
 		return ""
 	}
-	return "Dependent systems are stopped too, by " + words.And(v.Held) + "."
+	return "Each dependent system has its own stop (" + words.And(v.Held) + ")."
 }
 
 // mayServeDependents reports whether the dependent systems of a new stop may get a fallback. At L4, they get none if

@@ -3,6 +3,7 @@ package approvals
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -50,6 +51,9 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 	}
 	if v.Do != core.DoesLevel { // A lower level restricts nobody anew, so warnings about promised notice would mislead.
 		v.Warnings = c.preview.InForceWarnings(ids...)
+	}
+	if v.Do == core.DoesRestoration { // It gives access back, so nobody needs notice.
+		v.Warnings = slices.DeleteFunc(v.Warnings, api.Warning.IsAboutPromise)
 	}
 	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) error {
 		_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {

@@ -34,23 +34,37 @@ func (c *Service) policyRoutes() []core.Route {
 	}
 }
 
+// findOwnStop returns the ID of the stop for a dependent system's organizations, or "" if none of the stops is.
+func findOwnStop(s *state.State, stops, orgs []string) string {
+	for _, id := range stops {
+		if r := s.Correction(id); r != nil && slices.Contains(r.Scope.Orgs, orgs[0]) {
+			return id
+		}
+	}
+	return ""
+}
+
 // HoldWarnings describes what happens to dependent systems on the hold-down list. by has
 // the ids of the stops that give them their fallback, once they exist; unheld means that
 // they get none.
 func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
 	for _, h := range preview.ForecastHoldDown(names.Catalog, s, cor) {
+		own := findOwnStop(s, by, h.Orgs)
+		refused := preview.HeldButRefused(names.Catalog, s, cor, &h, now)
 		text := fmt.Sprintf("The dependent system %s (%s) switches to the fallback model %s first", h.Name, h.Criticality, h.Model)
 		switch {
 		case unheld:
 			text = fmt.Sprintf("The dependent system %s (%s) is not switched to its fallback model first, because that step was overridden", h.Name, h.Criticality)
 		case h.Why != "":
 			text = fmt.Sprintf("The dependent system %s (%s) relies on this model and gets no fallback: %s", h.Name, h.Criticality, h.Why)
-		case len(by) > 0:
-			text += " (correction " + strings.Join(by, ", ") + ")"
+		case own != "" && refused == "" && preview.AreAlreadyStopped(names.Catalog, s, cor, h.Orgs, now):
+			continue
+		case own != "":
+			text += " (correction " + own + ")"
 		}
 		if !unheld {
-			text += preview.HeldButRefused(names.Catalog, s, cor, &h, now)
+			text += refused
 		}
 		text = strings.TrimSuffix(text, ".") + "."
 		if len(h.Contacts) > 0 {

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
@@ -95,6 +96,9 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	stored := cor
 	stored.ID = id
 	v.Named = named
+	if len(v.Held) > 0 {
+		v.ResultWithHeld = c.describeWholeStop(cl.Op, id)
+	}
 	v.Instead = c.preview.Instead(&stored)
 	v.Warnings = slices.Concat(
 		cl.PastedWarnings(),
@@ -300,4 +304,16 @@ func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 	}
 	c.fleet.ConcealWarnings(cl.Op, &v)
 	return v, nil
+}
+
+// describeWholeStop says what a stop does together with the stops of its dependent systems. It returns "" if the stop
+// is hidden from the operator.
+func (c *Service) describeWholeStop(op *state.Operator, id string) string {
+	return core.Read(c.Core, func(s *state.State) string {
+		if s.HiddenFrom(op, id) {
+			return ""
+		}
+		whole := preview.WithDependants(s, s.Correction(id), c.EarliestNow())
+		return s.Word(&whole).Result
+	})
 }

@@ -225,7 +225,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 			}
 		} else {
 			ask.AppliedAt = c.EarliestNow()
-			for _, w := range preview.TermsWarnings(s, &ask) {
+			for _, w := range preview.TermsWarnings(names.Catalog, s, &ask, ask.AppliedAt) {
 				e.Terms = append(e.Terms, w.Detail)
 			}
 			for _, w := range callers.HoldWarnings(names, s, &ask, nil, false, ask.AppliedAt) {

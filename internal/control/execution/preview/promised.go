@@ -22,7 +22,7 @@ const noticeSlack = 5 * time.Second
 
 // noticeWarnings warns if a stop affects dependent systems earlier than the plan has promised them. The promise
 // never delays the stop. A stop at L0 refuses no requests for generation, so it needs no notice.
-func noticeWarnings(s *state.State, cor *correction.Correction, now time.Time) (out []api.Warning) {
+func noticeWarnings(models effect.Catalog, s *state.State, cor *correction.Correction, now time.Time) (out []api.Warning) {
 	if cor.Level() < 1 || cor.Mode == correction.Shadow {
 		return nil
 	}
@@ -30,7 +30,7 @@ func noticeWarnings(s *state.State, cor *correction.Correction, now time.Time) (
 	timed.AppliedAt = cmp.Or(cor.AppliedAt, now).Add(-noticeSlack) // a preview has not been applied
 	for _, d := range core.Planned(s).DependantsOf(cor.Scope.Models, nil) {
 		affected := slices.ContainsFunc(d.Orgs, func(org string) bool { return effect.AffectsOrg(cor, org, s.OrgOfKey) })
-		if d.Notice == 0 || !affected || core.GivesNotice(&timed, d.Notice) {
+		if d.Notice == 0 || !affected || core.GivesNotice(&timed, d.Notice) || AreAlreadyStopped(models, s, cor, d.Orgs, now) {
 			continue
 		}
 		if len(out) == maxNoticeWarnings {

@@ -2,19 +2,24 @@ package preview
 
 import (
 	"fmt"
+	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/plan"
 )
 
 // TermsWarnings warns if a correction is against the terms of customers.
-func TermsWarnings(s *state.State, cor *correction.Correction) []api.Warning {
+func TermsWarnings(models effect.Catalog, s *state.State, cor *correction.Correction, now time.Time) []api.Warning {
 	var out []api.Warning
-	for i, v := range core.TermsAgainst(s, cor) {
-		if i == 20 {
+	for _, v := range core.TermsAgainst(s, cor) {
+		if v.Word == plan.WithNotice && AreAlreadyStopped(models, s, cor, []string{v.Org}, now) {
+			continue
+		}
+		if len(out) == 20 {
 			out = append(out, api.Warning{Code: "terms", Field: "scope", Detail: "This correction also conflicts with the contract terms of more customers."})
 			break
 		}

@@ -36,6 +36,9 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 			if len(blind) == 0 {
 				continue
 			}
+			if field == "scope" && spares && a.name == "tiers" && why == noKeyHasValue && hasOnlyUnknownTiers(s, sc) {
+				continue // callerWarnings says that the allowlist admits nobody.
+			}
 			who, there := "No connected gateway can identify ", ""
 			if len(blind) < len(live) {
 				who, there = "Some gateways ("+strings.Join(blind, ", ")+") cannot identify ", " there"
@@ -57,6 +60,14 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 		check("except"+at, sc, true)
 	}
 	return out
+}
+
+const noKeyHasValue = "no active API key has such a value"
+
+// hasOnlyUnknownTiers reports whether a scope names tiers, and API keys were issued, but none with one of these tiers.
+func hasOnlyUnknownTiers(s *state.State, scope *correction.Scope) bool {
+	hasTier := func(k *state.KeyRecord) bool { return slices.Contains(scope.Tiers, k.Tier) }
+	return len(s.Keys) > 0 && len(scope.Tiers) > 0 && !issuedTo(s, hasTier)
 }
 
 // askedFor is a value of callers that a scope uses.
@@ -130,7 +141,7 @@ func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) strin
 	if issuedTo(s, func(key *state.KeyRecord) bool { return key.RevokedAt.IsZero() && a.in(key) }) {
 		return ""
 	}
-	return "no active API key has such a value"
+	return noKeyHasValue
 }
 
 // in reports whether a key has such a value.

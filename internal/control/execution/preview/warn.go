@@ -48,8 +48,8 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, c.sessions.Warnings(&needing)...)
 
 	return core.Read(c.Core, func(s *state.State) []api.Warning {
-		out = append(out, TermsWarnings(s, &needing)...)
-		out = append(out, noticeWarnings(s, &needing, c.Cfg.Now())...)
+		out = append(out, TermsWarnings(names.Catalog, s, &needing, c.Cfg.Now())...)
+		out = append(out, noticeWarnings(names.Catalog, s, &needing, c.Cfg.Now())...)
 		out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(s), cor)...)
 		out = append(out, linkWarnings(s, cor)...)
 		out = append(out, callerWarnings(s, cor)...)
@@ -233,7 +233,7 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		}
 		effect := "this value matches only callers that a trusted proxy identifies"
 		if allowsOnly && len(missing) == len(d.values) {
-			effect = "this allowlist refuses every caller except those that a trusted proxy identifies with this value"
+			effect = "this allowlist admits nobody except callers that a trusted proxy identifies with this value"
 		}
 		for _, i := range missing {
 			v := d.values[i]

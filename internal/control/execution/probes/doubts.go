@@ -35,7 +35,7 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 	}
 	c.preview.AddScriptDoubts(s, found, r, enforcing)
 	if c.fleet.AllowsNobody(s, &r.Correction) {
-		found.Add(api.DoubtNeverMatched, "This allowlist refuses every caller, because no valid API key was issued to anyone on it. Check the names in its scope.", words.ListKeys.With())
+		found.Add(api.DoubtNeverMatched, "This allowlist admits nobody, because no valid API key was issued to anyone on it. Check the names in its scope.", words.ListKeys.With())
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

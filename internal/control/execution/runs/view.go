@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -194,6 +195,7 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
 	}
 	steps := core.Read(c.Core, func(s *state.State) []playbook.Step {
+		dropRepeatedWarnings(s, v.Corrections, c.EarliestNow())
 		r := paged.Get(&s.Playbook.Runs, v.ID)
 		if r != nil && r.Gap != nil {
 			for _, text := range r.Gap.LeftOut {
@@ -220,6 +222,20 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		for _, w := range p.Warnings {
 			w.Detail = "Step " + strconv.Quote(s.Name) + ": " + w.Detail
 			v.Warnings = append(v.Warnings, w)
+		}
+	}
+}
+
+// dropRepeatedWarnings removes the warnings about promises from a dependent system's stop, if its main stop has them too.
+func dropRepeatedWarnings(s *state.State, corrections []api.RunCorrection, now time.Time) {
+	for i := range corrections {
+		own := s.Correction(corrections[i].ID)
+		if own == nil || own.With == "" {
+			continue
+		}
+		main := s.Correction(own.With)
+		if main != nil && !main.Status(now).Ended() && preview.OverlapsDependent(&main.Correction, &own.Correction) {
+			corrections[i].Warnings = slices.DeleteFunc(corrections[i].Warnings, api.Warning.IsAboutPromise)
 		}
 	}
 }

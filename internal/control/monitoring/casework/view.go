@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/playbook"
@@ -159,7 +160,10 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 	for _, l := range f.Corrections {
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 		if rec := s.Correction(l.ID); rec != nil {
-			x.Kind, x.Says, x.State = string(rec.Kind), s.Title(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
+			whole := preview.WithDependants(s, rec, early)
+			x.Kind = string(rec.Kind)
+			x.Says = s.Title(&whole) + Inactive(&rec.Correction, early)
+			x.State = rec.StateAt(early)
 			x.Status = rec.Status(early)
 			c.fleet.AddAssessment(s, &x, rec)
 		}

@@ -222,7 +222,7 @@ func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int)
 	return changes, loosens
 }
 
-// maxPlanWarnings is how many people, and how many organizations, a plan's warnings name.
+// maxPlanWarnings is how many teams, members of a team and organizations a plan's warnings name.
 const maxPlanWarnings = 20
 
 // planWarnings warns if a plan does not fit the current operators.
@@ -230,21 +230,29 @@ func planWarnings(s *state.State, p *plan.Plan) []api.Warning {
 	var out []api.Warning
 	said := map[string]bool{}
 	for i, t := range p.Teams {
-		for j, m := range t.Members {
-			if said[m] || len(out) == maxPlanWarnings {
-				continue
+		var missing []string
+		for _, m := range t.Members {
+			if !said[m] && operators.OperatorNamed(s, m) == nil {
+				missing = append(missing, m)
 			}
 			said[m] = true
-			if operators.OperatorNamed(s, m) == nil {
-				out = append(out, api.Warning{Code: "unknown_operator", Field: fmt.Sprintf("teams[%d].members[%d]", i, j),
-					Detail: strconv.Quote(api.Short(m)) + " is a team member in the plan, but has no operator account. To create one, run: " + words.Command(append([]string{"operators", "create", m}, rolesIn(p, &t)...)...)})
-			}
+		}
+		if len(missing) > 0 && len(out) < maxPlanWarnings {
+			field := fmt.Sprintf("teams[%d].members[%d]", i, slices.Index(t.Members, missing[0]))
+			out = append(out, api.Warning{Code: "unknown_operator", Field: field, Detail: describeMissingMembers(p, &t, missing)})
 		}
 	}
 	if a := authority.Ask(p.Authority, true, authority.Question{Act: authority.ApplyPlan}); !possible(s, a) {
 		out = append(out, api.Warning{Code: "nobody_can", Field: "authority", Detail: fmt.Sprintf("Your current operators cannot approve the next plan change, so it would need --break-glass. Applying a plan needs %s. Add operators with these roles.", takesWords(a))})
 	}
 	return out
+}
+
+// describeMissingMembers names the members of a team who have no operator account, with the command for the first.
+func describeMissingMembers(p *plan.Plan, t *plan.Team, missing []string) string {
+	names := words.Few(slicesx.Map(missing, func(name string) string { return strconv.Quote(api.Short(name)) }), maxPlanWarnings)
+	create := words.Command(append([]string{"operators", "create", missing[0]}, rolesIn(p, t)...)...)
+	return "Team " + t.Name + " has no operator account for " + names + ". To create one, run: " + create
 }
 
 // rolesIn returns the flag with the roles that a plan gives the members of a team; nothing if it
