@@ -268,8 +268,10 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	if strings.Contains(messages, unreleasedModel) {
 		t.Errorf("a notice names the unreleased model:\n%s", messages)
 	}
-	if strings.Contains(messages, "We have stopped globex-3.") {
-		t.Errorf("a dependent system reads about both its own stop and the main one:\n%s", messages)
+	for message := range strings.SplitSeq(messages, "Hello ") {
+		if strings.Count(message, "We have stopped globex-3.") > 1 || strings.Contains(message, "stopped globex-3 for your organization") {
+			t.Errorf("a dependent system reads about its own stop as a separate one:\n%s", message)
+		}
 	}
 	postmortem := f.mustRun("cat postmortem.md")
 	for _, text := range []string{"The restrictions on the model globex-3 ended", "still applies to the version globex-3-2"} {

@@ -168,10 +168,13 @@ func (r *Restriction) divertsRequests() bool {
 
 // resembles reports whether x still does the same as r to some calls of one of its models, or stops it at another level.
 func (r *Restriction) resembles(x *Restriction) bool {
-	a, b := r.Scope.Models, x.Scope.Models
-	meet := len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(model string) bool { return slices.Contains(b, model) })
 	same := Does(&r.Correction) == Does(&x.Correction) || r.Level() > 0 && x.Level() > 0
-	return meet && same && !x.Ended && x.back() < correction.BackCapped
+	return r.sharesModel(x) && same && !x.Ended && x.back() < correction.BackCapped
+}
+
+// sharesModel reports whether two restrictions have a model in common.
+func (r *Restriction) sharesModel(x *Restriction) bool {
+	return len(r.Scope.Models) == 0 || len(x.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, x.Scope.Models)
 }
 
 // repeats reports whether an update would say only what a message that Andon wrote has said, such as when the end

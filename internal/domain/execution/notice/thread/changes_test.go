@@ -149,10 +149,11 @@ func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {
 func TestUpdate_SaysThatOnlyAVersionStaysStopped(t *testing.T) {
 	s := newStory(t)
 	whole := s.stop("large")
+	s.stop("small")
 	s.texts()
 	s.stop("large").Scope.Versions = []string{"large-1"}
 	s.lift(whole)
-	s.counts(s.texts()["acme-desk"], map[string]int{"You have access again, except to version large-1.": 1, "stopped version large-1": 1, "of this kind": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"You can use large again, except for version large-1.": 1, "stopped version large-1": 1, "of this kind": 0})
 }
 
 func TestUpdate_PromisesNoAccessThatAnotherIncidentWithholds(t *testing.T) {
@@ -162,5 +163,5 @@ func TestUpdate_PromisesNoAccessThatAnotherIncidentWithholds(t *testing.T) {
 	s.stop("large").Scope.Versions = []string{"large-1"}
 	s.OtherStops = []*correction.Correction{new(whole.Correction)}
 	s.lift(whole)
-	s.counts(s.texts()["acme-desk"], map[string]int{"but another restriction still does": 1, "access again": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"but another restriction still does": 1, " again": 0})
 }

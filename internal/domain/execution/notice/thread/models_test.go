@@ -131,11 +131,28 @@ func TestNarrow_StaffOfANeedToKnowIncidentReadNoInternalName(t *testing.T) {
 func TestNarrow_ADistillationIsAnotherModel(t *testing.T) {
 	t.Parallel()
 	s, stop := newSecretStory(t)
+	stop.Uses = nil // Only the plan says who uses what.
 	s.Plan.Models[0].Derivatives = []plan.Derivative{{Name: "student", Kind: "distillation"}, {Name: "latest", Kind: "alias"}}
 	for model, want := range map[string]int{"student": 0, "latest": 1} {
 		stop.Scope.Models = []string{model}
 		if got := s.Affected(notice.Dependants); len(got) != want {
 			t.Errorf("a stop of %s affects the dependants %v, which use large", model, got)
+		}
+	}
+}
+
+func TestDependentSystem_HearsOfAStoppedModelThatItHasUsed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		model           string
+		hasUsed, isTold bool
+	}{{"medium", true, true}, {"medium", false, false}, {"preview", true, false}} {
+		s, stop := newSecretStory(t)
+		stop.Scope.Models = []string{c.model}
+		stop.Scope.Orgs = []string{"globex"}
+		stop.Uses = func(string, string) bool { return c.hasUsed }
+		if text := s.texts()["globex-desk"]; (text != "") != c.isTold {
+			t.Errorf("%+v: %q", c, text)
 		}
 	}
 }

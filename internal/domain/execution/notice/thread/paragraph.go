@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,11 +104,23 @@ func describeActiveItem(audience string, x item, active []*Restriction) string {
 	var sentences []string
 	for _, t := range groupForAudience(audience, x.of, active, false) {
 		sentences = append(sentences, t.describeActive(audience))
+		if t.missesFallback(active) {
+			sentences = append(sentences, "The fallback model does not serve these requests.")
+		}
 	}
 	if slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) {
 		sentences = append(sentences, "This restriction now covers fewer users, although another one may apply to those who were removed.")
 	}
 	return strings.Join(sentences, " ")
+}
+
+// missesFallback reports whether a message offers a fallback only for other models than those that r stops.
+func (r *Restriction) missesFallback(active []*Restriction) bool {
+	if r.Level() < 2 || !r.divertsRequests() {
+		return false
+	}
+	offers := slicesx.Filter(active, func(x *Restriction) bool { return len(x.Instead) > 0 && x.back() != correction.BackToAll })
+	return len(offers) > 0 && !slices.ContainsFunc(offers, r.sharesModel)
 }
 
 // describeEndedItem returns the sentences about a line's restrictions, which no longer apply to the readers.
@@ -142,8 +155,13 @@ func (t telling) describeEndExceptVersions(kept, active []*Restriction) string {
 	if len(versions) > 1 {
 		noun = "versions "
 	}
-	t.alone = !othersWithholdAccess(active, kept)
-	return strings.TrimSuffix(t.describeEnd(), ".") + ", except to " + noun + words.And(versions) + "."
+	exception := noun + words.And(versions) + "."
+	callers, _ := t.nameCallers()
+	wasStopped := t.own && t.Level() >= 2 && callers == "" && !t.sparesRequests()
+	if wasStopped && !othersWithholdAccess(slicesx.Filter(active, t.sharesModel), kept) {
+		return "You can use " + cmp.Or(t.nameModels(), "the service") + " again, except for " + exception
+	}
+	return "This restriction no longer applies, except to " + exception
 }
 
 // describeTimes returns a sentence about when a line's restrictions applied.

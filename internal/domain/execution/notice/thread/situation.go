@@ -181,7 +181,7 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 	}) {
 		return true // whichever models the plan lists for it
 	}
-	if s.ofOtherModels(r, p.Models) {
+	if s.ofOtherModels(r, p.Models) && !s.stopsRecordedUse(r, p) {
 		return false
 	}
 	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model
@@ -194,6 +194,16 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 func (s *Situation) ofOtherModels(r *Restriction, models []string) bool {
 	return len(models) > 0 && len(r.Scope.Models) > 0 && !slices.ContainsFunc(r.Scope.Models, func(name string) bool {
 		return slices.Contains(models, name) || slices.Contains(models, s.findUsedModel(name))
+	})
+}
+
+// stopsRecordedUse reports whether a restriction stops a released model to which a party has sent requests.
+func (s *Situation) stopsRecordedUse(r *Restriction, p *Party) bool {
+	if r.Level() < 2 || r.Uses == nil {
+		return false
+	}
+	return slices.ContainsFunc(r.Scope.Models, func(model string) bool {
+		return !s.Plan.IsInternal(model) && slices.ContainsFunc(p.Orgs, func(org string) bool { return r.Uses(org, model) })
 	})
 }
 

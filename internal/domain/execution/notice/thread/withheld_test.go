@@ -42,3 +42,10 @@ func TestNotice_APinWhoseVersionIsStoppedDoesNotPromiseIt(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestNotice_SaysWhichModelHasNoFallback(t *testing.T) {
+	s := newStory(t)
+	s.stop("large").Instead = []string{"small"}
+	s.stop("student")
+	s.counts(s.texts()["acme-desk"], map[string]int{"We have stopped student. The fallback model does not serve": 1, "does not serve": 1})
+}
