@@ -23,7 +23,7 @@ func (r *report) addBoardSections(ctx context.Context, actions api.CorrectiveAct
 	if r.planned && !r.check.Ready {
 		summary = append(summary, "A separate check of the response plan found "+formatCount(r.check.Blocking, "serious gap")+".")
 	}
-	r.add(&section{Title: "Summary", Text: summary})
+	r.add(&section{Title: "Summary", Text: append(summary, summarizeUnsent(r.timelyFilings)...)})
 	r.addIncidents()
 	r.addAffected(ctx)
 	r.View(r.addTimelyFilings)
@@ -74,6 +74,15 @@ func (r *report) addSeriousGaps() {
 
 // maxBoardFilings is how many filings the report for a board lists besides the late ones.
 const maxBoardFilings = 12
+
+// summarizeUnsent returns a paragraph that counts the open filings among those that are not late, or nil.
+func summarizeUnsent(timely []api.Filing) []string {
+	count := slicesx.Count(timely, func(f api.Filing) bool { return f.State != api.FilingSent && f.State != api.FilingNotRequired })
+	if count == 0 {
+		return nil
+	}
+	return []string{"The section “Reports to regulators” covers " + formatCount(count, "unsent report") + " for which there is still time."}
+}
 
 // addTimelyFilings says what has been or must be reported to regulators. The summary has the late filings.
 func (r *report) addTimelyFilings(from *state.State) {

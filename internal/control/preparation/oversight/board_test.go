@@ -19,3 +19,14 @@ func TestDrill_SaysWhatItDidNotMeasure(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestSummary_CountsUnsentFilings(t *testing.T) {
+	t.Parallel()
+	filings := []api.Filing{{State: api.FilingSent}, {State: api.FilingNotRequired}}
+	if got := summarizeUnsent(filings); got != nil {
+		t.Error(got)
+	}
+	if got := summarizeUnsent(append(filings, api.Filing{})); len(got) != 1 || !strings.Contains(got[0], "1 unsent report ") {
+		t.Error(got)
+	}
+}
