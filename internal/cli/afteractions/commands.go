@@ -134,7 +134,7 @@ func (c *command) printNext(v *api.AfterAction) error {
 		c.Printf("  %-20s  %s\n", document.Titles[item], do)
 	}
 	if slices.Contains(v.Missing, "origins") {
-		c.Printf("CAUSE is one of these categories:\n")
+		c.Printf("CAUSE is one of these:\n")
 		for _, origin := range afteraction.Origins {
 			c.Printf("  %-20s  %s\n", origin.Name, origin.Says)
 		}

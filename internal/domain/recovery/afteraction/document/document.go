@@ -30,7 +30,7 @@ type Section struct {
 
 // Titles has the title of each item that an operator can be asked for.
 var Titles = map[string]string{
-	"origins": "Root cause", "let_through": "Contributing factors", "surprised": "What surprised us", "went_well": "What went well",
+	"origins": "Cause category", "let_through": "Contributing factors", "surprised": "What surprised us", "went_well": "What went well",
 	"actions": "Action items", "plan": "Plan changes", "disclosure": "Disclosure",
 	"description": "What happened", "affected": "Who was harmed", "cause": "Why it happened",
 	"started_at": "Start of the incident", "ended_at": "End of the incident",

@@ -73,3 +73,18 @@ func TestFirstPage_CallsOnlyDeliveredNoticesSent(t *testing.T) {
 		same(t, "who was told", f.describeWhoWasTold(), want)
 	}
 }
+
+func TestFirstPage_MentionsEachRemainingRestrictionOnce(t *testing.T) {
+	t.Parallel()
+	f := late(t, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"]},"reason":"r"}`)
+	version := f.Corrections[0]
+	version.Scope.Versions = []string{"large-1"}
+	allowlist := late(t, `{"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["preview"],"tiers":["vetted"]},"reason":"r"}`).Corrections[0]
+	f.Models = []string{"large", "preview"}
+	f.Corrections = append(f.Corrections, version, allowlist)
+	ongoing := &measure.Restriction{From: minute(140)}
+	f.Measured.Restrictions = append(f.Measured.Restrictions, ongoing, ongoing)
+	same(t, "access", f.describeRestrictedPeriod(), "The restrictions on the model large ended on 2026-11-20 16:50 UTC. "+
+		"Access to the model preview is still restricted. A restriction still applies to the version large-1.")
+	same(t, "the name", NameCorrection(&version.Correction), "a stop on the version large-1")
+}

@@ -166,6 +166,9 @@ func NameCorrection(c *correction.Correction) string {
 	if c.RollsBack != "" {
 		name = "a rollback"
 	}
+	if stopsWholeVersions(c) {
+		return name + " on " + nameSome("version", c.Scope.Versions)
+	}
 	if len(c.Scope.Models) > 0 {
 		name += " on " + nameSome("model", c.Scope.Models)
 	}
@@ -293,17 +296,17 @@ func (f *Facts) describeRestrictedPeriod() string {
 		}
 	}
 	others := slicesx.Filter(active, func(c *correction.Correction) bool {
-		return !slices.ContainsFunc(restricted, func(model string) bool { return withholdsModel(c, model) })
+		return !stopsWholeVersions(c) && !slices.ContainsFunc(restricted, func(model string) bool { return withholdsModel(c, model) })
 	})
-	text := describeStillActive(others)
+	text := describeStillActive(others, len(others) < len(active))
 	if len(restricted) > 0 {
 		text = words.Join(" ", "Access to "+nameSome("model", restricted)+" is still restricted.", text)
 	}
 	if len(ended) > 0 {
-		text = "The restrictions on " + nameSome("model", ended) + " ended on " + formatMinute(last) + ". " + text
+		text = words.Join(" ", "The restrictions on "+nameSome("model", ended)+" ended on "+formatMinute(last)+".", text)
 	}
 	if versions := f.listRestrictedVersions(); len(versions) > 0 {
-		text += " A restriction still applies to " + nameSome("version", versions) + "."
+		text = words.Join(" ", text, "A restriction still applies to "+nameSome("version", versions)+".")
 	}
 	return text
 }
@@ -323,11 +326,20 @@ func (f *Facts) listActive() (active []*correction.Correction) {
 // and a block of some users do not.
 func withholdsModel(c *correction.Correction, model string) bool {
 	isOfModel := len(c.Scope.Models) == 0 || slices.Contains(c.Scope.Models, model)
-	return isOfModel && len(c.Scope.Versions) == 0 && c.Action().Refuses() && c.CoversWholeModels() && !c.IsFailover()
+	isGeneral := c.Action() == correction.ActionAllowOnly || c.Action().Refuses() && c.CoversWholeModels()
+	return isOfModel && len(c.Scope.Versions) == 0 && isGeneral && !c.IsFailover()
+}
+
+// stopsWholeVersions reports whether a correction stops certain versions for all callers.
+func stopsWholeVersions(c *correction.Correction) bool {
+	rest := *c
+	rest.Scope.Versions = nil
+	return c.Action() == correction.ActionStop && len(c.Scope.Versions) > 0 && rest.CoversWholeModels()
 }
 
 // describeStillActive returns a sentence such as "A prompt filter is still active.", or "" for no corrections.
-func describeStillActive(active []*correction.Correction) string {
+// hasOthers means that further active corrections have sentences of their own.
+func describeStillActive(active []*correction.Correction, hasOthers bool) string {
 	names := words.AndFew(slicesx.AppendUnique([]string(nil), slicesx.Map(active, NameCorrection)...), maxOnFirstPage)
 	switch len(active) {
 	case 0:
@@ -335,7 +347,11 @@ func describeStillActive(active []*correction.Correction) string {
 	case 1:
 		return words.Capital(names) + " is still active."
 	}
-	return words.Plural(int64(len(active)), "correction") + " are still active: " + names + "."
+	noun := "correction"
+	if hasOthers {
+		noun = "other correction"
+	}
+	return words.Plural(int64(len(active)), noun) + " are still active: " + names + "."
 }
 
 // listRestrictedVersions returns the versions that active corrections name.
