@@ -62,7 +62,7 @@ func (m *TranscriptMatches) DescribeScope(formatTime func(time.Time) string) (se
 	if !m.Since.IsZero() {
 		period := "The search covers the sessions that were active since " + formatTime(m.Since)
 		if m.Since.Sub(earliest) > time.Minute {
-			period += ", and on some gateways since " + formatTime(earliest)
+			period += ", and on some gateways since " + formatTime(earliest) + ". Earlier steps of these sessions may be missing"
 		}
 		sentences = append(sentences, period+".")
 	}

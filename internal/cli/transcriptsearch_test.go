@@ -43,7 +43,7 @@ func TestSearchTranscripts_NamesItsPeriodAndConditions(t *testing.T) {
 		{"gateway":"gw-2","since":"2026-11-20T11:00:00Z"}]}`
 	for _, flags := range [][]string{nil, {"--preview"}} {
 		r := newFake(t).on(searchRoute, 200, result).run(t, searchFor(flags...)...)
-		r.want(t, 0, "active since 11-20 11:00:00, and on some gateways since 11-17 12:00:00.",
+		r.want(t, 0, "active since 11-20 11:00:00, and on some gateways since 11-17 12:00:00.", "Earlier steps",
 			`On gw-1, the setting transcripts.when has limited recording to: org != "globex"\nnext: evil`, "were erased")
 	}
 }

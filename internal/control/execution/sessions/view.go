@@ -181,7 +181,8 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 		v, counted = c.findTree(id, org)
 	}
 	if len(v.Sessions) == 0 {
-		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(id))+" in the last 7 days.")
+		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(id))+" in the last 7 days. "+
+			"Check the complete ID and the organization. Sessions can also be missing after you restore a backup.")
 		p.Hint = words.ListAgents.With().Command()
 		return api.AgentTree{}, p
 	}
