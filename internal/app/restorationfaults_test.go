@@ -40,6 +40,9 @@ func TestIncidentVersion_NoStepSuggestsLiftingItsStop(t *testing.T) {
 	in := installWithPassedEval(t)
 	in.printed("stop", "sim-large", "--version", "sim-large-0", "--incident", "i-1", "--reason", "faulty")
 	in.says(in.printed("restore", "i-1", "--preview"), "This lifts c-2, which stops sim-large-0")
+	if preview := in.printed("restore", "c-1", "--preview"); strings.Contains(preview, "does not lift") {
+		t.Error("the preview warns of the stop that must stay:", preview)
+	}
 	in.says(in.printed("incidents", "status", "i-1", "contained", "-o", "json"), "andon restore c-1 --preview")
 	in.printed("lift", "c-1", "--reason", "fixed")
 	in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --owner c-2=")

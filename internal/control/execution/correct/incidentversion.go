@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
@@ -21,7 +22,7 @@ import (
 func (c *Service) WarnOfIncidentVersions(s *state.State, ending []string, otherIncident string) (warnings []api.Warning) {
 	for _, eval := range ListEvals(s, ending, otherIncident) {
 		restoresModel := func(id string) bool { return includesOrIsEmpty(s.Correction(id).Scope.Models, eval.Model) }
-		if !slices.ContainsFunc(ending, restoresModel) || !c.offersIncidentVersion(eval) || c.staysWithheld(s, eval, ending) {
+		if !slices.ContainsFunc(ending, restoresModel) || !slices.Contains(c.listExposedVersions(s, eval.Model, ending), eval.IncidentVersion) {
 			continue
 		}
 		warnings = slicesx.AppendUnique(warnings, api.Warning{Code: "untested_model", Detail: describeIncidentVersion(s, eval, ending)})
@@ -48,38 +49,62 @@ func includesOrIsEmpty(scope []string, value string) bool {
 	return len(scope) == 0 || slices.Contains(scope, value)
 }
 
-// offersIncidentVersion reports whether a gateway offers an eval's incident version beside the one that callers get.
-func (c *Service) offersIncidentVersion(eval *evaluation.Case) bool {
-	for _, p := range c.fleet.Ordered() {
-		if !slices.Contains(p.Versions[eval.Model], eval.IncidentVersion) {
+// WarnOfUntestedVersions warns of the other versions that callers can request by name once the stop of a tested model has
+// ended. Its arguments are those of WarnOfIncidentVersions, which covers the versions that are known to be faulty.
+func (c *Service) WarnOfUntestedVersions(s *state.State, ending []string, otherIncident string) (warnings []string) {
+	evals := ListEvals(s, ending, otherIncident)
+	var tested []string
+	for _, eval := range evals {
+		tested = append(tested, eval.IncidentVersion, eval.FixVersion)
+	}
+	isUntested := func(version string) bool { return !slices.Contains(tested, version) }
+	for _, eval := range evals {
+		stopsModel := func(id string) bool {
+			r := s.Correction(id)
+			return r.Level() > 0 && slices.Contains(r.Scope.Models, eval.Model)
+		}
+		versions := slicesx.Filter(c.listExposedVersions(s, eval.Model, ending), isUntested)
+		if len(versions) == 0 || !slices.ContainsFunc(ending, stopsModel) {
 			continue
 		}
-		current := p.Versions[eval.Model][0] // An earlier release only lists it first.
+		warning := "Callers with access can also request " + words.And(versions) + " by name, which no eval covers. " +
+			"To prevent that: " + suggestVersionStop(s, eval, versions...)
+		warnings = slicesx.AppendUnique(warnings, warning)
+	}
+	return warnings
+}
+
+// listExposedVersions returns the versions of a model that callers can request by name once some corrections have
+// ended, apart from the current one.
+func (c *Service) listExposedVersions(s *state.State, model string, ending []string) []string {
+	var offered []string
+	for _, p := range c.fleet.Ordered() {
+		if len(p.Versions[model]) == 0 {
+			continue
+		}
+		current := p.Versions[model][0] // An earlier release only lists it first.
 		for _, m := range p.Names() {
-			if m.Name == eval.Model && m.Wire != "" {
+			if m.Name == model && m.Wire != "" {
 				current = m.Current
 			}
 		}
-		if current != eval.IncidentVersion {
-			return true
-		}
+		offered = append(offered, slicesx.Filter(p.Versions[model], func(version string) bool { return version != current })...)
 	}
-	return false
+	return slices.DeleteFunc(slicesx.SortUnique(offered), func(version string) bool { return c.staysWithheld(s, model, version, ending) })
 }
 
-// staysWithheld reports whether a stop or a pin that neither ends nor expires keeps an eval's incident version from all
-// callers.
-func (c *Service) staysWithheld(s *state.State, eval *evaluation.Case, ending []string) bool {
+// staysWithheld reports whether a stop or a pin that neither ends nor expires keeps a version from all callers.
+func (c *Service) staysWithheld(s *state.State, model, version string, ending []string) bool {
 	now := c.EarliestNow()
 	for _, k := range c.Unended(s) {
-		withholds := k.Level() >= 2 || k.Params.Pin != "" && k.Params.Pin != eval.IncidentVersion
+		withholds := k.Level() >= 2 || k.Params.Pin != "" && k.Params.Pin != version
 		lasts := k.ExpiresAt.IsZero() && k.Status(now).Active() && !slices.Contains(ending, k.ID)
 		if !withholds || !lasts || k.Mode == correction.Shadow {
 			continue
 		}
 		whole := preview.WithDependants(s, k, now)
 		coversCallers := whole.SelectsOnlyModels() && whole.Except == nil && len(whole.Returned) == 0
-		if coversCallers && includesOrIsEmpty(k.Scope.Models, eval.Model) && includesOrIsEmpty(k.Scope.Versions, eval.IncidentVersion) {
+		if coversCallers && includesOrIsEmpty(k.Scope.Models, model) && includesOrIsEmpty(k.Scope.Versions, version) {
 			return true
 		}
 	}
@@ -102,8 +127,13 @@ func describeIncidentVersion(s *state.State, eval *evaluation.Case, ending []str
 				"Callers could then request that version by name. To keep it stopped, name only the other corrections."
 		}
 	}
-	// A stop outside the incident would send its notices without the incident's marking.
-	stop := words.Stop.On(eval.Model, "--version", eval.IncidentVersion, "--incident", s.Book().Root(eval.Incident).ID, "--reason", "TEXT").Command()
 	return "Gateways still offer " + eval.IncidentVersion + ", the version of " + eval.Model + " that caused the incident, so callers with access can request it by name. " +
-		"Stop that version, and leave that stop out of restorations: " + stop + ". " + removal
+		"Stop that version, and leave that stop out of restorations: " + suggestVersionStop(s, eval, eval.IncidentVersion) + ". " + removal
+}
+
+// suggestVersionStop returns the command that stops versions of an eval's model. It names the incident, because the
+// stop's notices would otherwise be sent without the incident's marking.
+func suggestVersionStop(s *state.State, eval *evaluation.Case, versions ...string) string {
+	incidentID := s.Book().Root(eval.Incident).ID
+	return words.Stop.On(eval.Model, "--version", commandline.JoinValues(versions), "--incident", incidentID, "--reason", "TEXT").Command()
 }

@@ -71,7 +71,7 @@ func describeTraffic(id string, p *api.Preview) api.AffectedTraffic {
 		v.Says = "The impact of correction " + id + " is unknown, because the gateways have no request records that show it."
 		return v
 	}
-	count := words.Number(*p.Reached)
+	count := fmt.Sprint(*p.Reached)
 	if LacksRecords(p) {
 		count = "at least " + count
 	}

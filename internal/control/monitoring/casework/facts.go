@@ -116,17 +116,14 @@ func missesCallers(s *state.State, r *state.Record) string {
 	return cmp.Or(fleet.MatchesNoKey(s, &r.Scope), preview.MatchesNobody(s, &r.Correction, nil))
 }
 
-// stopsReplacedVersion reports whether a correction stops the version that caused an incident, after another version
-// has passed as the fix. Lifting it would only bring the fault back.
+// stopsReplacedVersion reports whether a correction stops only versions that an incident's tested fix has replaced.
+// Lifting it could bring the fault back.
 func stopsReplacedVersion(s *state.State, in *incident.Incident, r *state.Record) bool {
 	if len(r.Scope.Versions) == 0 || r.Mode == correction.Shadow {
 		return false
 	}
 	for _, eval := range s.Evaluations.All() {
-		if eval.ReplacedBy != "" || !eval.IsIncidentVersionStop(&r.Correction) || s.Book().Root(eval.Incident) != s.Book().Root(in.ID) {
-			continue
-		}
-		if last := eval.Last(); last != nil && last.State == evaluation.Passed && last.Fix.Version != eval.IncidentVersion {
+		if eval.IsReplacedVersionStop(&r.Correction) && s.Book().Root(eval.Incident) == s.Book().Root(in.ID) {
 			return true
 		}
 	}

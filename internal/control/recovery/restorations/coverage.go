@@ -60,6 +60,7 @@ func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings [
 	if models := c.listUntestedModels(s, r); len(models) > 0 {
 		add("untested_model", "This restoration gives back access to "+words.And(models)+", which no eval covers.")
 	}
+	add("untested_model", c.correct.WarnOfUntestedVersions(s, r.Corrections, r.Incident)...)
 	add("return_together", warnOfSharedKeys(s, r)...)
 	return warnings
 }

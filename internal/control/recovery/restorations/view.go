@@ -251,6 +251,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	c.addCoverage(s, r, v)
 	switch r.State {
 	case recovery.Done:
+		v.Says += c.describeModelsStillStopped(s, r)
 		v.Next.Says = "the restoration is done"
 		return v
 	case recovery.Aborted:
@@ -375,24 +376,6 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 	return words.Command(slices.Concat([]string{"restore"}, left, []string{"--preview"})...)
 }
 
-// omitSingleCallers removes the blocks of named users and the stops of agents from ids, because they usually outlast a
-// restoration on purpose. It keeps them if the restoration itself is about such callers.
-func omitSingleCallers(s *state.State, r *recovery.Record, ids []string) []string {
-	narrow := func(x correction.Scope) bool { return len(x.Users)+len(x.Keys)+len(x.Lists) > 0 }
-	if slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return narrow(x.Scope()) }) ||
-		!slices.ContainsFunc(r.Corrections, func(id string) bool { return !narrow(s.Correction(id).Scope) }) {
-		return ids
-	}
-	restoresAgents := slices.ContainsFunc(r.Corrections, func(id string) bool { return len(s.Correction(id).Scope.Sessions) > 0 })
-	return slices.DeleteFunc(ids, func(id string) bool {
-		k := s.Correction(id)
-		if k.StopsAgents() {
-			return !restoresAgents
-		}
-		return k.Kind == correction.Access && k.Params.Mode == "block" && len(k.Scope.Users) > 0
-	})
-}
-
 // needsProviderFacts reports whether a stage passes only if the provider's errors or latency are known.
 func needsProviderFacts(x stage.Stage) bool {
 	gate, err := stage.Compile(x.Pass, stage.Pass)
@@ -401,7 +384,7 @@ func needsProviderFacts(x stage.Stage) bool {
 
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
-	if ids := omitSingleCallers(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
+	if ids := c.listObstacles(s, r); len(ids) > 0 {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Correction(id).Correction) + ")"
 		}
@@ -445,29 +428,6 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		}
 	}
 	return out
-}
-
-// otherRefusals returns the corrections in force that refuse every call that they reach (stops, blocks, allow-only),
-// are not part of a restoration, and may reach its callers.
-func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
-	models := modelsOf(s, r.Corrections)
-	now := c.EarliestNow()
-	for _, k := range c.Unended(s) {
-		refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access
-		if !refuses || slices.Contains(r.Corrections, k.ID) || !k.Status(now).Active() || k.BackTo() >= correction.BackCapped {
-			continue
-		}
-		sharesSession := func(id string) bool { return mayShareSession(&k.Correction, &s.Correction(id).Correction) }
-		if restrictsToo(s, r, models, k) && slices.ContainsFunc(r.Corrections, sharesSession) {
-			ids = append(ids, k.ID)
-		}
-	}
-	return ids
-}
-
-// mayShareSession reports whether two corrections may apply to the same agent session.
-func mayShareSession(a, b *correction.Correction) bool {
-	return overlap(listSessions(a), listSessions(b))
 }
 
 // listSessions returns the sessions that a correction names, and those of their known subagents. It returns nil if

@@ -6,8 +6,20 @@ import (
 	"andon/correction"
 )
 
-// IsIncidentVersionStop reports whether a correction is a stop of only the version that caused the eval's incident.
+// IsIncidentVersionStop reports whether a correction is a stop that names the version that caused the eval's incident.
 func (c *Case) IsIncidentVersionStop(stop *correction.Correction) bool {
+	return c.stopsVersions(stop) && slices.Contains(stop.Scope.Versions, c.IncidentVersion)
+}
+
+// IsReplacedVersionStop reports whether the eval has passed, and a correction stops only other versions of its model
+// than the fix. Such a stop is meant to outlast the restoration.
+func (c *Case) IsReplacedVersionStop(stop *correction.Correction) bool {
+	last := c.Last()
+	hasPassed := c.ReplacedBy == "" && last != nil && last.State == Passed
+	return hasPassed && c.stopsVersions(stop) && !slices.Contains(stop.Scope.Versions, last.Fix.Version)
+}
+
+func (c *Case) stopsVersions(stop *correction.Correction) bool {
 	isOfModel := len(stop.Scope.Models) == 0 || slices.Contains(stop.Scope.Models, c.Model)
-	return stop.Level() > 0 && isOfModel && slices.Equal(stop.Scope.Versions, []string{c.IncidentVersion})
+	return stop.Level() > 0 && isOfModel && len(stop.Scope.Versions) > 0
 }
