@@ -67,7 +67,6 @@ func enrolled(t *testing.T, f *fleet, name, roles string) string {
 var (
 	nextLine   = regexp.MustCompile(`(?m)^next: (.*)$`)
 	whoLine    = regexp.MustCompile(`(?m)^The next step must be taken by (.*)$`)
-	askLine    = regexp.MustCompile(`(?s)Eligible approvers: ([^\n]*).*Ask an eligible approver to run: ([^\n]*)`)
 	incidentID = regexp.MustCompile(`\bi-[0-9]+\b`)
 
 	// lateError matches the errors for a step that someone else took first, and captures the command in their hint.
@@ -109,8 +108,6 @@ func (w *walk) do(args ...string) string {
 	}
 	if all := nextLine.FindAllStringSubmatch(out, -1); all != nil {
 		w.next = all[len(all)-1][1]
-	} else if m := askLine.FindStringSubmatch(out); m != nil {
-		w.who, w.next = m[1], m[2]
 	}
 	w.id = cmp.Or(incidentID.FindString(out), w.id)
 	return out

@@ -68,6 +68,25 @@ func TestResults_HaveOneUndoAndNoUnusedConcepts(t *testing.T) {
 	}
 }
 
+func TestLift_UndoAppliesTheCorrectionsAgain(t *testing.T) {
+	t.Parallel()
+	for _, ids := range []string{"c-1", "c-1 c-2"} {
+		r := newReal(t)
+		run := func(command string) result { return r.as("ann", strings.Fields(command+" --reason r --wait 0")...) }
+		run("block org=acme").want(t, 0)
+		run("block org=globex").want(t, 0)
+		lifted := run("lift " + ids)
+		undo := regexp.MustCompile(`(?m)^undo: andon .*(corrections revert .*) --preview$`).FindAllStringSubmatch(lifted.out, -1)
+		if len(undo) != 1 {
+			t.Fatalf("want one undo:\n%s", lifted.out)
+		}
+		reverted := run(undo[0][1] + " --yes")
+		if strings.Count(reverted.out, "Reapplied") != len(strings.Fields(ids)) || strings.Contains(reverted.out, "Lifted") {
+			t.Errorf("want only %s to change:\n%s", ids, reverted.out)
+		}
+	}
+}
+
 func TestErrors_NameTheMissingFlag(t *testing.T) {
 	t.Parallel()
 	r := newReal(t)

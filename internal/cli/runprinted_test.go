@@ -167,7 +167,7 @@ type call struct {
 var (
 	illustration = regexp.MustCompile(`^\s*(usage: |example: |\| )`) // It does not describe this installation, or is quoted.
 	assigned     = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
-	forOthers    = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|A second operator|Ask an eligible approver`)
+	forOthers    = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|A second operator|[Aa]sk .* to run`)
 )
 
 // commandsIn returns the commands in an output. Those with "then" in between, or in one indented block, belong together.

@@ -22,6 +22,7 @@ var masks = []struct {
 	{regexp.MustCompile(` No requests were running\.| \(now quiet\)`), ""},
 	// Ports, pseudonyms and random IDs.
 	{regexp.MustCompile(`127\.0\.0\.1:\d+|~[0-9a-f]+\b|\br-[0-9a-f]{8}-\w+|\brp-\w+|\w{4}(-\w{4}){5}`), "*"},
+	{regexp.MustCompile(`(revision) \d+`), "$1 *"},
 	// Times and dates. A time gets its date when midnight passes.
 	{regexp.MustCompile(`((\d{4}-)?\d\d-\d\d[ T])?\d\d:\d\d(:\d\d)?`), "*"},
 	{regexp.MustCompile(`((Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d|\d\d? [A-Z][a-z]{2} \d{4})`), "*"},

@@ -79,8 +79,12 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 	if u == nil {
 		return
 	}
-	c.Printf("Eval %s may use %s until %s. So far it has used %s and $%.4f.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
-		u.Until.UTC().Format("2006-01-02 15:04 UTC"), words.Plural(int64(u.UsedCalls), "request"), u.UsedDollars)
+	used := words.Plural(int64(u.UsedCalls), "request")
+	if u.UsedDollars > 0 { // The cost of a model without a price is unknown.
+		used += fmt.Sprintf(" and $%.4f", u.UsedDollars)
+	}
+	c.Printf("Eval %s may use %s until %s. So far it has used %s.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
+		u.Until.UTC().Format("2006-01-02 15:04 UTC"), used)
 	if len(u.Except) > 0 {
 		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: %s\n", strings.Join(u.Except, ", "), stopEval.On(v.ID))
 	}

@@ -219,7 +219,12 @@ func (c *command) printTriage(v *api.TriageCase) {
 	}
 	c.Printf("%s  %s%s\n", v.ID, v.Title, exercise)
 	c.printCaseFacts(v)
+	printed := map[string]bool{} // by title
 	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
+		if printed[s.Title] && !printsAllSignals(v) { // The list is only a sample, so one of each kind is enough.
+			continue
+		}
+		printed[s.Title] = true
 		c.Printf("  %s  %s  %s from %s, %s, last seen %s\n", s.ID, s.Title, s.Type, s.Source, words.Plural(int64(s.Count), "time"), words.Until(s.LastAt, c.Now()))
 	}
 	if !printsAllSignals(v) {

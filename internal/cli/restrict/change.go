@@ -77,6 +77,7 @@ func (c *command) changeEach(ctx context.Context, verb words.Verb, ids []string,
 	}
 	if lifts {
 		c.Remaining(ctx, cl, changed)
+		c.printLiftUndo(changed)
 	}
 	return late
 }

@@ -321,9 +321,11 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
-	c.suggestPromptFilter(ctx, cl, &v, flags.withCommon)
+	needsFilter := c.suggestPromptFilter(ctx, cl, &v, flags.withCommon)
 	c.SuggestRestoration(ctx, cl, &v)
-	c.Next(ctx, v.Incident)
+	if !needsFilter { // Otherwise, the incident is not contained yet.
+		c.Next(ctx, v.Incident)
+	}
 	return err
 }
 
@@ -345,7 +347,7 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	if v.CurrentStatus.Scheduled() {
 		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
 	}
-	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"
+	text, requests := fmt.Sprintf("%s (%s).", cmp.Or(v.ResultWithHeld, wording.Result), v.ID), "Affected requests"
 	switch {
 	case v.Mode == correction.Shadow, hasFallback, mayServeDependents(v), v.Fallback != "" && v.Fallback != correction.NoFallback:
 		return text

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -162,6 +164,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, body api.LiftCorrec
 		late = c.Waited(waiting)
 	}
 	c.Remaining(ctx, cl, lifted)
+	c.printLiftUndo(lifted)
 	c.Next(ctx, slicesx.Map(lifted, func(v api.Correction) string { return v.Incident })...)
 	return late
 }
@@ -180,4 +183,16 @@ func separateEnded(ctx context.Context, cl *term.Client, ids []string) (active [
 		}
 	}
 	return active, ended, nil
+}
+
+// printLiftUndo prints the revert that applies lifted corrections again. It is a preview, because a revert also undoes
+// every later change.
+func (c *command) printLiftUndo(lifted []api.Correction) {
+	if c.Output == "json" || len(lifted) == 0 {
+		return
+	}
+	first := slices.Min(slicesx.Map(lifted, func(v api.Correction) uint64 { return v.Revision }))
+	if first > 1 {
+		c.PrintUndo(revertCorrections.With("--revision", strconv.FormatUint(first-1, 10), "--preview"))
+	}
 }

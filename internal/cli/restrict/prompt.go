@@ -127,7 +127,8 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 
 // suggestPromptFilter follows a new correction with the filter that would complete it, if there is one. withCommon is
 // the same command with --common.
-func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction, withCommon *words.Action) {
+// It reports whether it has made that filter the next step.
+func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction, withCommon *words.Action) bool {
 	if v.Params.Filter.UsesFingerprint() {
 		c.Printf("%s\n", systemPromptLimit)
 	}
@@ -136,14 +137,15 @@ func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *a
 	}
 	blocksUsers := v.BlocksUsers()
 	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
-		return
+		return false
 	}
 	filter := term.FilterContent.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
 	if len(v.Scope.Users) < 2 {
 		c.PrintHint("To block the prompt for other users too: %s", filter)
-		return
+		return false
 	}
 	c.PrintStep(&api.Step{Says: "Block the prompt too, so that other users cannot send it", Action: filter}, "")
+	return true
 }
 
 // canFilterPrompt reports whether an incident has no filter yet, and names a request whose prompt this operator can filter.

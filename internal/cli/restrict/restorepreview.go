@@ -173,6 +173,9 @@ func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids
 	c.PrintStep(&step, "")
 }
 
+// maxSuggestedOwners is the number of active corrections above which closing an incident is no shortcut worth offering.
+const maxSuggestedOwners = 4
+
 // suggestKeeping prints the commands that close a restoration's incident instead, unless something else prevents that.
 func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 	if v.Incident == "" {
@@ -188,6 +191,9 @@ func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 		if !one.Status.Ended() && one.Owner == "" {
 			closing = append(closing, "--owner", one.ID+"="+v.RequestedBy)
 		}
+	}
+	if len(closing) > 1+2*maxSuggestedOwners {
+		return
 	}
 	c.Printf("To keep %s active instead, close the incident without restoring:\n", words.And(v.Corrections))
 	if in.Status != incident.StatusResolved {

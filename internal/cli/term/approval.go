@@ -1,6 +1,7 @@
 package term
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -135,7 +136,9 @@ func (c *Command) printActStatus(a *Act) {
 		}
 	}
 	if a.YourWord != "" {
-		c.PrintfFor(Others, "  %s\nAsk an eligible approver to run: %s\n", Prose(a.YourWord), words.Approve.On(a.ID))
+		c.PrintfFor(Others, "  %s\n", Prose(a.YourWord))
+		who := cmp.Or(words.Either(a.CanAnswer), "an eligible approver")
+		c.addStep(nextStep{who: who, runner: Others, command: TextOf(words.Approve.On(a.ID))})
 		return
 	}
 	c.Printf("To approve: %s\n", words.Approve.On(a.ID))
