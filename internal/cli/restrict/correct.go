@@ -347,6 +347,9 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 	if v.CurrentStatus.Scheduled() {
 		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
 	}
+	if len(v.Reached) == 0 && slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "unknown_session" }) {
+		return fmt.Sprintf("No known agent session matches. Created a correction to %s (%s), in case it appears.", wording.Imperative, v.ID)
+	}
 	text, requests := fmt.Sprintf("%s (%s).", cmp.Or(v.ResultWithHeld, wording.Result), v.ID), "Affected requests"
 	switch {
 	case v.Mode == correction.Shadow, hasFallback, mayServeDependents(v), v.Fallback != "" && v.Fallback != correction.NoFallback:

@@ -37,6 +37,9 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 		out = slices.Concat(out, v.Warnings, preview.ReachesNobody(cor, v), preview.UnofferedTools(cor, v), c.preview.WarnOfUnofferedNames(ctx, cor))
 	}
 	preview.ExplainUnofferedTools(out)
+	if op != nil && op.MayCall(ops.ListAgentSessions.Spec) == nil {
+		c.preview.ExplainUnknownSessions(cor, out)
+	}
 	if op != nil && op.MayCall(ops.CreateCorrection.Spec) != nil { // Otherwise any reader could guess system prompts piece by piece.
 		out = without(out, "text_not_found")
 	}

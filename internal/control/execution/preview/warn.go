@@ -412,3 +412,8 @@ func checkPatterns(cor *correction.Correction, now time.Time) error {
 	}
 	return err
 }
+
+// ExplainUnknownSessions names similar agent sessions in the warnings about a correction's unknown ones.
+func (c *Service) ExplainUnknownSessions(cor *correction.Correction, warnings []api.Warning) {
+	c.sessions.ExplainUnknown(cor, warnings)
+}

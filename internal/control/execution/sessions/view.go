@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -181,10 +180,7 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 		v, counted = c.findTree(id, org)
 	}
 	if len(v.Sessions) == 0 {
-		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(id))+" in the last 7 days. "+
-			"Check the complete ID and the organization. Sessions can also be missing after you restore a backup.")
-		p.Hint = words.ListAgents.With().Command()
-		return api.AgentTree{}, p
+		return api.AgentTree{}, c.newNotFound(id)
 	}
 	timeline := timelineQuery{org: org, limit: q.Number("limit", 100), onlyMatched: q.Get("matched") == "true", fold: q.Get("fold") == "true"}
 	records, err := c.addActivity(ctx, v.Sessions, counted, timeline)
@@ -349,17 +345,14 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 	for _, s := range cor.Reached {
 		orgs[s.ID] = append(orgs[s.ID], s.Org)
 	}
-	anyOrg := len(cor.Scope.Orgs)+len(cor.Scope.Keys) == 0 // a key belongs to one org
 	for _, id := range cor.Scope.Sessions {
 		switch in := slices.Sorted(slices.Values(orgs[id])); {
 		case len(out) >= 5:
-		case len(in) == 0 && anyOrg:
-			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if any organization uses that ID later. To restrict only one organization, add --org NAME. To check the complete ID, run: andon agents list", api.Short(id)))
 		case len(in) == 0:
-			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q for these callers, so the correction applies only if it appears later. To check the complete ID and its organization, run: andon agents list", api.Short(id)))
+			out = append(out, warnOfUnknown(cor, id))
 		case len(in) > 1:
 			warn("shared_session", fmt.Sprintf("%d organizations have an agent session named %q (%s), and the correction applies to all of them. %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
-		case anyOrg:
+		case appliesToAnyOrg(cor):
 			warn("session_without_org", fmt.Sprintf("The correction names no organization, so it applies to every organization that uses the session ID %q, now or later. So far, only %s has used it. %s", api.Short(id), in[0], narrower(cor, id, in[0])))
 		}
 	}
@@ -371,9 +364,18 @@ func narrower(cor *correction.Correction, id, org string) string {
 	if org == "" { // callers without an org cannot be named
 		return "To affect fewer callers, add --key ID."
 	}
-	plain := cor.Kind == correction.Stop && cor.Params.Level == "L3" && cor.Mode != correction.Shadow && cor.Except == nil
-	if !plain || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
+	if !isPlainStop(cor) || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
 		return "Add --org " + org + " to restrict only that organization's session."
 	}
 	return "To stop the session only for " + org + ", run: " + words.Stop.With(slices.Concat(words.Flag("session", id), words.Flag("org", org), []string{"--preview"})...).Command()
+}
+
+// appliesToAnyOrg reports whether a correction names neither an organization nor an API key, which belongs to one.
+func appliesToAnyOrg(cor *correction.Correction) bool {
+	return len(cor.Scope.Orgs)+len(cor.Scope.Keys) == 0
+}
+
+// isPlainStop reports whether a correction is an enforced stop at the default level, without exceptions.
+func isPlainStop(cor *correction.Correction) bool {
+	return cor.Kind == correction.Stop && cor.Params.Level == "L3" && cor.Mode != correction.Shadow && cor.Except == nil
 }
