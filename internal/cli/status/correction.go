@@ -90,6 +90,17 @@ func (p correctionPage) textRow(name string, value term.Text) {
 	term.Row(p.Command, words.Capital(name), value)
 }
 
+// describeActionRow says what a correction does, with its parameters.
+func describeActionRow(v *api.Correction) string {
+	switch {
+	case v.Action() == correction.ActionLimit:
+		return v.Wording().Imperative
+	case v.Level() == defaultStopLevel:
+		return strings.Replace(v.Does(), " L"+strconv.Itoa(defaultStopLevel), "", 1)
+	}
+	return v.Does()
+}
+
 // terms prints what the correction does, to whom, and on whose authority.
 func (p correctionPage) terms() {
 	v := p.v
@@ -98,11 +109,7 @@ func (p correctionPage) terms() {
 	if v.Exercise {
 		p.row("exercise", "This correction is part of an exercise and does not affect callers.")
 	}
-	action := v.Does()
-	if v.Level() == defaultStopLevel {
-		action = strings.Replace(action, " L"+strconv.Itoa(defaultStopLevel), "", 1)
-	}
-	p.row("Action", action)
+	p.row("Action", describeActionRow(v))
 	if f := v.Params.Filter; f != nil {
 		p.row("Prompt from", f.Like)
 		if f.ByName {

@@ -271,13 +271,13 @@ func hits(v *api.Correction, now time.Time) string {
 	case h.Observed > 0:
 		return words.Number(h.Calls) + " (" + words.Number(h.Observed) + " served in observe mode)"
 	case h.Calls == 0 && h.Partial:
-		return "0 in " + words.Span(now.Sub(h.Since))
+		return "none in the last " + words.Span(now.Sub(h.Since))
 	case h.Calls == 0:
 		return "0"
 	case h.Partial:
-		return "at least " + words.Number(h.Calls) + ", " + words.Until(h.Last, now)
+		return "at least " + words.Number(h.Calls) + " (last: " + words.Until(h.Last, now) + ")"
 	default:
-		return words.Number(h.Calls) + ", " + words.Until(h.Last, now)
+		return words.Number(h.Calls) + " (last: " + words.Until(h.Last, now) + ")"
 	}
 }
 
