@@ -102,6 +102,9 @@ func (d describer) describeAction() Wording {
 		}
 		return conjugateVerb("block", "blocked", cmp.Or(callers, "all callers"), on+linked)
 	case ActionAllowOnly:
+		if callers != "" && d.Except == nil { // After "limited to", exempt callers would read as refused.
+			return conjugateVerb("limit", "limited", "access"+addPrefix(" to ", models), " to "+callers)
+		}
 		return conjugateVerb("block", "blocked", "all callers"+addPrefix(" other than ", callers), on)
 	case ActionProhibit:
 		rest := on + whom + addPrefix(", as detected by ", p.Detector)
