@@ -195,7 +195,11 @@ func describeStart(v *api.Filing) string {
 	if v.DueFrom == "" {
 		return ""
 	}
-	return "when " + filing.DescribeStart(v.DueFrom) + " (" + v.DueFrom + ")"
+	start := "when " + filing.DescribeStart(v.DueFrom) + " (" + v.DueFrom + ")"
+	if v.Provisional {
+		return start + ", once you record that time"
+	}
+	return start
 }
 
 func describeRule(rule plan.RegimeDeadline) string {

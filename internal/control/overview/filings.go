@@ -36,7 +36,7 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 			t.Due = f.DueAt
 			t.Late = f.Late && !f.Exercise
 			if f.Provisional {
-				t.Details += " The deadline is provisional."
+				t.Details += " The deadline is provisional, and counts from the first sign of the incident."
 			}
 		}
 		var team plan.Team

@@ -175,7 +175,7 @@ func DescribeDeadline(v api.Filing, now time.Time) string {
 		text += " (" + words.Until(v.DueAt, now) + ")"
 	}
 	if v.Provisional {
-		text += ", provisional"
+		text += ", counted from the first sign of the incident"
 	}
 	return text
 }

@@ -224,3 +224,10 @@ func TestEscapeMarkdown_CopiesInLinearTime(t *testing.T) {
 		t.Errorf("escaping %d lines allocated %d bytes", lines, allocated)
 	}
 }
+
+func TestDescribeDuties_NamesEachPeriodOnce(t *testing.T) {
+	got := describeDuties([]waitingDuty{{"24 hours", "A"}, {"4 hours", "B"}, {"24 hours", "C"}})
+	if want := "within 24 hours under A and C and within 4 hours under B"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

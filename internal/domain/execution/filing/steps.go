@@ -24,7 +24,7 @@ func (g *Group) ListUnstartedDeadlines() (steps []api.Step) {
 		if g.hasAnswered(finding.time) {
 			continue
 		}
-		var duties []string
+		var duties []waitingDuty
 		for _, f := range g.Filings {
 			if g.isRequired(f) {
 				duties = slicesx.AppendUnique(duties, g.listWaitingDuties(f, finding.time)...)
@@ -34,7 +34,7 @@ func (g *Group) ListUnstartedDeadlines() (steps []api.Step) {
 			continue
 		}
 		steps = append(steps, api.Step{
-			Says:   "if " + finding.condition + ", record when you found that, because another report is then due " + words.And(duties),
+			Says:   "if " + finding.condition + ", record when you found that, because another report is then due " + describeDuties(duties),
 			Action: words.SetTime.On(g.ID, finding.time, "now", "--reason", "TEXT"),
 		})
 	}
@@ -51,16 +51,32 @@ func (g *Group) hasAnswered(name string) bool {
 	return false
 }
 
-// listWaitingDuties describes the deadlines that count from a time, for the reports of a filing's regime that have no
-// filing yet: "within 24 hours under California SB 53".
-func (g *Group) listWaitingDuties(f *Filing, from string) (duties []string) {
+// waitingDuty is a deadline that has not started, in words.
+type waitingDuty struct{ period, law string }
+
+// describeDuties names each period once: "within 24 hours under California SB 53 and Illinois SB 315".
+func describeDuties(duties []waitingDuty) string {
+	var periods []string
+	laws := map[string][]string{}
+	for _, duty := range duties {
+		periods = slicesx.AppendUnique(periods, duty.period)
+		laws[duty.period] = append(laws[duty.period], duty.law)
+	}
+	return words.And(slicesx.Map(periods, func(period string) string {
+		return "within " + period + " under " + words.And(laws[period])
+	}))
+}
+
+// listWaitingDuties returns the deadlines that count from a time, for the reports of a filing's regime that have no
+// filing yet.
+func (g *Group) listWaitingDuties(f *Filing, from string) (duties []waitingDuty) {
 	for _, report := range f.Regime.Reports {
 		if g.findOriginal(f.Regime.Name, report.Name, 0) != nil {
 			continue
 		}
 		for _, rule := range report.Due {
 			if rule.From == from && (rule.If == "" || slices.Contains(g.ListHarms(), rule.If)) {
-				duties = append(duties, "within "+DescribePeriod(rule.Within)+" under "+NameLaw(f.Regime.Name))
+				duties = append(duties, waitingDuty{DescribePeriod(rule.Within), NameLaw(f.Regime.Name)})
 			}
 		}
 	}
