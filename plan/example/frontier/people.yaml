@@ -175,7 +175,7 @@ limits:
   - {name: anything-by-one-person, count: 20, per: 1h}
 
 contacts:
-  - {name: safety-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0100"}, {kind: chat, address: "#safety-duty"}]}
+  - {name: safety-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0100"}, {kind: chat, address: "#safety-duty"}, {kind: email, address: safety@acme.example}]}
   - {name: command-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0101"}, {kind: email, address: command@acme.example}]}
   - {name: serving-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0102"}, {kind: email, address: serving@acme.example}]}
   - {name: approvers-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0103"}, {kind: email, address: approvers@acme.example}]}
