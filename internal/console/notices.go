@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -37,7 +36,7 @@ func (noticeChoices) Promises() []choice {
 
 // AudienceLabel returns an audience as a sentence names it.
 func (noticeChoices) AudienceLabel(audience string) string {
-	return cmp.Or(map[string]string{notice.Dependants: "dependent systems", notice.Public: "the public"}[audience], audience)
+	return notice.DescribeAudience(audience)
 }
 
 // noticesData is the list of all notices, or the Notices tab of an incident.

@@ -29,7 +29,7 @@ func audience(contacts int, name string, public bool) string {
 	case name == notice.Named:
 		return "to " + whom
 	default:
-		return "to " + whom + " (" + name + ")"
+		return "to " + whom + " (" + notice.DescribeAudience(name) + ")"
 	}
 }
 

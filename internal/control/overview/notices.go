@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -34,7 +35,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		if slices.ContainsFunc(open.Urgent, func(row api.ToldRow) bool { return row.Draft == n.ID }) {
 			continue
 		}
-		whom := words.Plural(int64(n.Recipients), "contact") + " (" + n.Audience + ")"
+		whom := words.Plural(int64(n.Recipients), "contact") + " (" + notice.DescribeAudience(n.Audience) + ")"
 		if n.Public && n.Recipients == 0 {
 			whom = "the status page"
 		}

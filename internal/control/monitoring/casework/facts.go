@@ -3,6 +3,7 @@ package casework
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -10,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
@@ -24,7 +26,7 @@ import (
 // includes incidents that were merged into it. now is the earliest possible time, see
 // core.Core.Early. The state must not change while the facts are used.
 func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Facts {
-	f := incident.Facts{Again: s.Triage().Again(s.Book(), in)}
+	f := incident.Facts{Again: s.Triage().Again(s.Book(), in), LeadName: nameInCommands(s, in.Lead())}
 	of := map[string]bool{}
 	for _, x := range s.Book().Family(in.ID) {
 		of[x.ID] = true
@@ -253,4 +255,13 @@ func listDisabledPeriods(s *state.State, incidents map[string]bool) (periods []i
 		}
 	}
 	return periods
+}
+
+// nameInCommands returns an operator's name, or the ID if the name is ambiguous or cannot be part of a flag's list.
+func nameInCommands(s *state.State, id string) string {
+	op := s.Operators[id]
+	if op == nil || strings.ContainsAny(op.Name, `,"`) || operators.IDOf(s, op.Name) != id {
+		return id
+	}
+	return op.Name
 }

@@ -34,6 +34,17 @@ const (
 // Audiences lists the audiences by the care that a message to them needs, the least first.
 var Audiences = []string{Staff, Dependants, Named, Customers, Partners, Peers, Public, Authorities}
 
+// DescribeAudience returns an audience as a sentence names it.
+func DescribeAudience(audience string) string {
+	switch audience {
+	case Dependants:
+		return "dependent systems"
+	case Public:
+		return "the public"
+	}
+	return audience
+}
+
 // Addressable lists the audiences that a notice can be addressed to by name.
 var Addressable = slices.DeleteFunc(slices.Clone(Audiences), func(a string) bool { return a == Named })
 

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -31,6 +32,7 @@ type Facts struct {
 	Threat         string // the built-in threat that its signals indicate; "": unknown
 	Reported       bool   // one of its cases has a public report
 	RelatedList    string // an unused name for a list of related callers; "": there is no request to search from
+	LeadName       string // how commands name the incident lead; "": by ID
 	HasEval        bool
 	PendingEval    *PendingEval // nil: all its evals have passed
 	PostmortemDone bool         // completed or waived
@@ -434,7 +436,7 @@ func (f *Facts) close(in *Incident) NextStep {
 			filters = append(filters, c.ID)
 		}
 		if c.Stands && c.Kept && in.Kind == Real || keepsFilter {
-			args = append(args, "--owner", c.ID+"="+in.Lead())
+			args = append(args, "--owner", c.ID+"="+cmp.Or(f.LeadName, in.Lead()))
 		}
 	}
 	n := newStep("incident.close", "", words.CloseIncident.On(in.ID, args...))
