@@ -181,6 +181,7 @@ type RunCorrection struct {
 	ExpiresAt time.Time        `json:"expires_at,omitzero"`
 
 	Ratification *Ratification `json:"ratification,omitempty"` // as in the correction
+	With         string        `json:"with,omitempty"`         // as in the correction
 
 	Says     string    `json:"says,omitempty"`     // what it does, and to whom
 	Warnings []Warning `json:"warnings,omitempty"` // what may be a mistake, while it is in force

@@ -147,7 +147,7 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 	in.addCase()
 	in.addCase("name: moon", "name: second")
 	in.runCase(tokens["oncall-1"], "moon", 403)
-	in.says(in.runCase(other, "moon", 202), "exempt the test requests of andon-eval from c-1", "at most 50 requests and $5 within 1h")
+	in.says(in.runCase(other, "moon", 202), "exempt eval ev-1 (moon, incident i-1) from c-1", "at most 50 requests and $5 within 1h")
 	in.command(other, "POST", "/approvals/a-1/withdraw", `{"reason":"the commander can do it"}`, nil)
 	in.runCase(lead, "moon", 200)
 	in.evaluated("moon", 1, evaluation.Passed, "0 of 20")

@@ -59,7 +59,7 @@ func TestPaging_StatusAndCheckAgree(t *testing.T) {
 		t.Helper()
 		finding := w.readinessFinding("ANDON-PLAN-613", "paging")
 		blocks := finding != nil && finding.Blocks()
-		warns := strings.Contains(jsonText(w.waiting("alerts")), "unable to page")
+		warns := strings.Contains(jsonText(w.waiting("alerts")), "cannot page")
 		if blocks != isUnpageable || warns != isUnpageable {
 			t.Errorf("%s: the check blocks: %t, and the status warns: %t", what, blocks, warns)
 		}

@@ -55,7 +55,7 @@ func overviewWorld(t *testing.T) (*world, map[string]string) {
 
 func TestStatusWarnsIfPagesReachNoOne(t *testing.T) {
 	w, _ := overviewWorld(t)
-	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "unable to page com") || !strings.Contains(got, "control.alerts") {
+	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "cannot page com") || !strings.Contains(got, "control.alerts") {
 		t.Error(got)
 	}
 }

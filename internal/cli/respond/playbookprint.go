@@ -49,12 +49,7 @@ func (c *command) printRun(r *api.Run) error {
 		}
 		c.Printf("%s Exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
 	}
-	for _, k := range r.Corrections {
-		left := term.ToRatify(k.Ratification, k.ID, now)
-		if !left.IsEmpty() && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
-			c.Printf("%s\n", left)
-		}
-	}
+	c.printMissingConfirmations(r, now)
 	c.printPending(r.Pending, r)
 	if r.State == "running" {
 		c.Printf("To pause the run without lifting its corrections: %s\n", words.AdvanceRun.With("pause", r.ID))
@@ -68,6 +63,19 @@ func (c *command) printRun(r *api.Run) error {
 		}
 	}
 	return nil
+}
+
+// printMissingConfirmations prints a line for each confirmation that is due. One confirmation covers all parts of a stop.
+func (c *command) printMissingConfirmations(r *api.Run, now time.Time) {
+	unconfirmed := slicesx.Filter(r.Corrections, func(k api.RunCorrection) bool {
+		return runInForce(k) && !term.ToRatify(k.Ratification, k.ID, now).IsEmpty() && k.Ratification.Approvals > 0
+	})
+	for _, k := range unconfirmed {
+		isCovered := slices.ContainsFunc(unconfirmed, func(lead api.RunCorrection) bool { return lead.ID == k.With })
+		if !isCovered {
+			c.Printf("%s\n", term.ToRatify(k.Ratification, k.ID, now))
+		}
+	}
 }
 
 // printRunHead prints the lines above a run's steps.
@@ -150,18 +158,24 @@ func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
 
 // printRunCorrections prints what the corrections of a run do, when they end, and their warnings.
 func (c *command) printRunCorrections(r *api.Run, now time.Time) {
+	var undecided []string
 	for _, k := range r.Corrections {
 		ends := ""
 		if runInForce(k) && !k.ExpiresAt.IsZero() {
 			ends = "  expires " + words.Until(k.ExpiresAt, now)
 			if g := r.StopGap; g != nil && g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
-				ends = "\n    The correction stays active until an operator decides. If the control plane is down, it expires " + words.Until(k.ExpiresAt, now) + ".\n    Refused callers see that expiry time, but notices say \"until further notice\"."
+				ends = ""
+				undecided = append(undecided, k.ID)
 			}
 		}
-		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), term.Lines(ends))
+		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), ends)
 		for _, w := range k.Warnings {
 			c.PrintWarning("%s", term.Prose(w.Detail))
 		}
+	}
+	if len(undecided) > 0 {
+		c.Printf("If the control plane is down, %s will expire %s. Refused callers see that time, but notices say \"until further notice\".\n",
+			words.And(undecided), words.Until(r.StopGap.ExpiresAt, now))
 	}
 }
 

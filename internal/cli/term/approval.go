@@ -163,7 +163,11 @@ const shownChanges = 25
 
 // PrintChanges prints what a command would change: - ends, + begins, ~ changes.
 func (c *Command) PrintChanges(changes []api.ActChange) {
-	for _, ch := range changes[:min(len(changes), shownChanges)] {
+	for i, ch := range changes[:min(len(changes), shownChanges)] {
+		if i > 0 && ch.Stage != nil && changes[i-1].Stage != nil { // The line above has the callers before this stage.
+			ch.Now = ""
+			ch.Then = "→ " + ch.Then
+		}
 		c.printChange(ch, c.Cut(describeChange(ch), 300))
 	}
 }

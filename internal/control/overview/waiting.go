@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -277,18 +278,36 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 			})
 		}
 	}
-	for _, p := range got.People {
-		if p.Now {
-			out = append(out, m.forAdministrators(api.WaitingItem{
-				Kind:   "on-call",
-				ID:     p.Name,
-				Action: words.ListOperators.With(),
-				Route:  ops.ListOperators.Spec.RequestLine(),
-				Says:   p.Name + " is on call for " + p.Roster + ", but " + p.Trouble,
-			}))
+	return append(out, m.listUnableOnCall(got.People)...), err
+}
+
+// listUnableOnCall returns one item for each reason why people who are on call now could not act.
+func (m *maker) listUnableOnCall(people []api.OnCallPerson) (out []api.WaitingItem) {
+	var firsts []api.OnCallPerson
+	namesByTrouble := map[string][]string{}
+	for _, p := range people {
+		if !p.Now {
+			continue
 		}
+		if namesByTrouble[p.Trouble] == nil {
+			firsts = append(firsts, p)
+		}
+		namesByTrouble[p.Trouble] = slicesx.AppendUnique(namesByTrouble[p.Trouble], p.Name)
 	}
-	return out, err
+	for _, p := range firsts {
+		says := p.Name + " is on call for " + p.Roster + ", but " + p.Trouble
+		if names := namesByTrouble[p.Trouble]; len(names) > 1 {
+			says = "Each of " + words.And(names) + " is on call, but " + p.Trouble
+		}
+		out = append(out, m.forAdministrators(api.WaitingItem{
+			Kind:   "on-call",
+			ID:     p.Name,
+			Action: words.ListOperators.With(),
+			Route:  ops.ListOperators.Spec.RequestLine(),
+			Says:   says,
+		}))
+	}
+	return out
 }
 
 func (m *maker) plan() (out []api.WaitingItem, err error) {
@@ -344,13 +363,14 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		out = append(out, t)
 	}
 	if people := m.duty.Unpageable; err == nil && len(people) > 0 {
-		summary := "Andon is unable to page " + strings.Join(people, ", ") + " (on call)"
+		summary := "Andon cannot page " + words.Either(people) + " (on call)"
 		out = append(out, m.forAdministrators(api.WaitingItem{
 			Kind:    "alerts",
 			Action:  words.ListAlerts.With("--help"),
 			Route:   ops.ListAlerts.Spec.RequestLine(),
 			Summary: summary,
-			Says:    summary + ". Add a contact with that name to the plan, or a working endpoint for \"page\" events to control.alerts",
+			Says:    summary + ". Add them to the plan's contacts, or have an administrator set up \"page\" events in control.alerts",
+			SaysWho: true,
 		}))
 	}
 	return out, err

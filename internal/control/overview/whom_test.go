@@ -82,3 +82,18 @@ func TestADeclinedRequestIsLeftOutOnceTheSameWasCarriedOut(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOnCall_PeopleWithTheSameTroubleShareAnItem(t *testing.T) {
+	const people = `{"people":[{"name":"a","now":true,"trouble":"has no account"},{"name":"b","roster":"lead","now":true,"trouble":"has no role"},
+		{"name":"c","now":true,"trouble":"has no account"},{"name":"d","trouble":"has no account"}]}`
+	var got []string
+	for _, item := range waitingOf(t, map[string]string{"/whoami": `{"id":"op-1"}`, "/plan": `{"plan":{}}`, "/on-call": people}) {
+		if item.Kind == "on-call" {
+			got = append(got, item.Says)
+		}
+	}
+	want := []string{"Each of a and c is on call, but has no account", "b is on call for lead, but has no role"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

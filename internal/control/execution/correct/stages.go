@@ -85,7 +85,13 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 		}
 		served := stage.OpenFor(e.Stages.Steps[:i+1])
 		if i >= e.To {
-			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + describeTerms(&x),
+			terms := describeTerms(&x)
+			hasSameGates := func(earlier stage.Stage) bool { return earlier.Pass == x.Pass && earlier.Breach == x.Breach }
+			if same := slices.IndexFunc(e.Stages.Steps[e.To:i], hasSameGates); same >= 0 {
+				withoutGates := stage.Stage{Soak: x.Soak, Samples: x.Samples}
+				terms = fmt.Sprintf("%s, with the gates of stage %d", withoutGates.Terms(), e.To+same+1)
+			}
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + terms,
 				Stage: &api.RestorationStage{Stage: x, Whom: x.Whom(), State: "closed"}})
 		}
 		now = served

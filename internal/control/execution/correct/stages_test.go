@@ -56,3 +56,16 @@ func TestALiftDoesNotSpeakOfStages(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestAgreement_StatesTheSameGatesOnce(t *testing.T) {
+	usual := stages.Stage{Share: new(1.0), Samples: new(int64(1)), Pass: stages.DefaultPass, Breach: stages.DefaultBreach}
+	looser := usual
+	looser.Breach = ""
+	e := &recovery.Event{Type: recovery.TypeAgreed, To: 1, Stages: &stages.Stages{Steps: []stages.Stage{usual, usual, looser, usual}}}
+	got := describeAgreement(state.New(), e, time.Now())
+	for i, want := range []string{usual.Terms(), looser.Terms(), "1 request, with the gates of stage 2"} {
+		if !strings.HasSuffix(got[i].Then, want) {
+			t.Errorf("%s: %q does not end in %q", got[i].Subject, got[i].Then, want)
+		}
+	}
+}

@@ -48,9 +48,13 @@ func (c *Service) viewRun(st *state.State, r *playbook.Run) api.Run {
 	}
 	for _, id := range r.Corrections() {
 		if k := st.Correction(id); k != nil {
-			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
+			one := api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
 				ExpiresAt: k.ExpiresAt, Says: st.Title(&k.Correction),
-				Ratification: fleet.RatificationOf(st, k, c.EarliestNow())})
+				Ratification: fleet.RatificationOf(st, k, c.EarliestNow())}
+			if lead := fleet.Leads(st, k); lead != k {
+				one.With = lead.ID
+			}
+			v.Corrections = append(v.Corrections, one)
 		}
 	}
 	if r.Gap != nil {

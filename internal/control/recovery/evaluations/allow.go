@@ -18,7 +18,6 @@ import (
 	"andon/internal/lib/blob"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/order"
 	"andon/plan"
 )
 
@@ -134,8 +133,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if strings.TrimSpace(x.Reason) == "" {
 		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
-	w.Says = "exempt the test requests of " + order.EvalOrg + " from " + strings.Join(named, " and ") + " to run eval " + k.ID + " (" + k.Name + ", attached to incident " + k.Incident + "): " +
-		b.describe(k, p)
+	w.Says = "exempt eval " + k.ID + " (" + k.Name + ", incident " + k.Incident + ") from " + strings.Join(named, " and ") + ": " + b.describe(k, p)
 	shared := s.Evaluations.Alone(s.Book().Root(k.Incident).ID)
 	w.Alone = b.CommanderAlone && !b.isOwn && (shared == nil || isEnough(shared)) && c.commandsAlone(s, op, k, except, w.Questions)
 	if w.Alone {

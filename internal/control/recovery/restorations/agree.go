@@ -2,6 +2,7 @@ package restorations
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,11 +35,7 @@ type agreement struct {
 func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb string, glass bool) core.Wanted {
 	a.ID, a.Version = r.ID, r.Version
 	w := core.Wanted{Do: core.DoesRestoration, Subject: r.ID, Subjects: append([]string{r.ID}, r.Corrections...), What: a, Reason: a.Reason, Glass: glass, Questions: loosening(s, r)}
-	var says []string
-	for _, k := range inForce(s, r, c.EarliestNow()) {
-		says = append(says, k.ID+" ("+s.Title(&k.Correction)+")"+correct.UnmetWords(s, k.ID))
-	}
-	what := strings.Join(says, " and ")
+	what := nameCorrections(s, inForce(s, r, c.EarliestNow()))
 	switch next := r.Step() + 1; {
 	case a.Override != nil:
 		w.Skips = entry.CheckUnmet
@@ -61,6 +58,30 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 		w.Says += " [" + why + "]"
 	}
 	return w
+}
+
+// nameCorrections lists corrections with their titles and what is unmet. The stops of dependent systems follow their
+// main stop without a title, unless they have a note of their own.
+func nameCorrections(s *state.State, all []*state.Record) string {
+	var titled []*state.Record
+	parts := map[string][]string{}
+	for _, k := range all {
+		note := correct.UnmetWords(s, k.ID)
+		if slices.Contains(all, s.Correction(k.With)) && (note == "" || note == correct.UnmetWords(s, k.With)) {
+			parts[k.With] = append(parts[k.With], k.ID)
+		} else {
+			titled = append(titled, k)
+		}
+	}
+	var names []string
+	for _, k := range titled {
+		name := k.ID + " (" + s.Title(&k.Correction) + ")" + correct.UnmetWords(s, k.ID)
+		if ids := parts[k.ID]; len(ids) > 0 {
+			name += " with " + words.And(ids) + " (dependent systems)"
+		}
+		names = append(names, name)
+	}
+	return strings.Join(names, " and ")
 }
 
 // loosening returns the questions to the authority rules: those for a lift of each correction.

@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/golden"
 	"andon/recovery/stage"
@@ -290,5 +291,24 @@ func TestExtensions_KeepACorrectionUntilTheLastStage(t *testing.T) {
 			t.Errorf("%s: the correction expires at %v, want %v", tc.name, got, expiry)
 		}
 		golden.Record(t, tc.name, strings.Join(append(before, f.expiryWarnings(f.State, f.record())...), "\n"))
+	}
+}
+
+func TestNameCorrections_GivesAStopOneTitle(t *testing.T) {
+	f := newFixture(t)
+	f.restore(threeSteps)
+	lead := f.State.Correction("c-1")
+	part := &state.Record{Correction: lead.Correction}
+	part.ID = "c-9"
+	part.With = lead.ID
+	f.State.Insert(part)
+	title := " (" + f.State.Title(&lead.Correction) + ")"
+	for want, all := range map[string][]*state.Record{
+		"c-1" + title + " with c-9 (dependent systems)": {part, lead},
+		"c-9" + title: {part},
+	} {
+		if got := nameCorrections(f.State, all); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
