@@ -127,7 +127,7 @@ func (c *command) printRollback(p *api.RollbackPreview, isPreview bool) {
 		c.Printf("%s\n", term.Tidy(p.Tested))
 	}
 	if p.Confirm != "" {
-		c.Printf("The rollback applies to every model. The audit log will record these lines permanently.\n")
+		c.Printf("The rollback applies to every model. If you apply it, the audit log keeps these lines permanently.\n")
 	}
 	c.printRollbackNotes(p.Notes)
 	c.printWarnings(p.Warnings)

@@ -122,7 +122,7 @@ func (e *AlertEndpoint) checkSecret() error {
 		return nil
 	case e.HasSecretURL():
 		if e.Secret != "" && e.Secret != e.findURL() {
-			return errors.New("must be left out if url is set, because a chat's only secret is its URL")
+			return errors.New("a chat's only secret is its URL, so set either url or secret. For a Slack bot token (xoxb-), use the kind slack-app")
 		}
 		return nil
 	case e.Kind == api.AlertPagerDuty:

@@ -362,6 +362,8 @@ func backWords(cor *correction.Correction, whom string) string {
 			text += ", on " + rest.String()
 		}
 		return text
+	case cor.IsFailover():
+		return "requests no longer go to the fallback for " + whom
 	case cor.Action().Refuses():
 		return "requests are served again for " + whom
 	case cor.RollsBack != "":

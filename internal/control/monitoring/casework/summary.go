@@ -3,6 +3,7 @@ package casework
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"andon/api"
 	"andon/authority"
@@ -40,6 +41,9 @@ func (c *Service) SummarizeCase(id string) (triage.Summary, bool) {
 		summary.Marked = triage.IsMarked(b, k)
 		summary.AnonymousHeadline = triage.DescribeAnonymously(b, k)
 		signal := b.FindMainSignal(k)
+		if model := c.findChangedModel(signal); model != "" && !summary.Marked {
+			summary.AnonymousHeadline = "The version of " + model + " changed"
+		}
 		if signal != nil && defaultcase.IsCopy(signal.By, signal.Dedup) && defaultcase.IsAboutAgent(signal.Type) {
 			agentSignal = signal.Dedup
 		}
@@ -117,7 +121,7 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		case len(v.Agents) > 0:
 			return addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
 		}
-		return c.suggestForBypass(s, op, k, suggestInvestigation(s, op, k))
+		return c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k))
 	})
 	if v.Incident != "" {
 		v.Step = c.skipEmptySearch(ctx, op, v.Incident, v.Step)
@@ -127,7 +131,7 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 }
 
 // suggestInvestigation returns the step of an open case for which Andon knows no correction.
-func suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
+func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
 	look := &api.Step{Says: "look at the case", Action: words.ShowCase.On(k.ID)}
 	newest := findNewestSignal(s, op, k, func(*incident.Signal) bool { return true })
 	if newest == nil || !defaultcase.IsCopy(newest.By, newest.Dedup) {
@@ -135,10 +139,30 @@ func suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) 
 	}
 	if newest.Type == signaltype.ModelChanged && len(newest.Subject.Models) > 0 {
 		if t := s.Changes.FindVersion(newest.Subject.Models[0], newest.LastAt); t != nil {
+			if c.isRolledBack(s, op, t.ID) {
+				const says = "the new version has been rolled back, so close the case if nothing is left to do"
+				return addressStep(s, op, api.Step{Says: says, Action: words.CloseCase.On(k.ID, "true_positive")})
+			}
 			return &api.Step{Says: "see who got the new version, and roll it back if it is bad", Action: words.ShowChange.On(t.ID)}
 		}
 	}
 	return cmp.Or(defaultcase.SuggestStep(newest.Type, newest.Request, &newest.Subject), look)
+}
+
+// isRolledBack reports whether an enforced correction that an operator may see undoes a change.
+func (c *Service) isRolledBack(s *state.State, op *state.Operator, changeID string) bool {
+	return slices.ContainsFunc(c.Unended(s), func(r *state.Record) bool {
+		return r.RollsBack == changeID && r.Status(c.EarliestNow()).Enforced() && !s.HiddenFrom(op, r.ID)
+	})
+}
+
+// findChangedModel returns the model whose version a built-in signal reports as changed. It returns "" for any other
+// signal, and for a model that is not configured, because a caller may have chosen its name. The caller holds mu.
+func (c *Service) findChangedModel(signal *incident.Signal) string {
+	if signal == nil || signal.Type != signaltype.ModelChanged || !defaultcase.IsCopy(signal.By, signal.Dedup) || len(signal.Subject.Models) != 1 {
+		return ""
+	}
+	return c.fleet.ModelNamesLocked().Models[signal.Subject.Models[0]].Name
 }
 
 // findNewestSignal returns the newest matching signal of a case that an operator may see, or nil.
