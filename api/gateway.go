@@ -37,6 +37,8 @@ type Model struct {
 
 	Failover *Failover `json:"failover,omitempty"` // missing: no gateway is in a failover of this model
 	Outage   *Outage   `json:"outage,omitempty"`   // missing: no outage has begun, or it has ended
+
+	Simulated bool `json:"-"` // the built-in simulator serves it; only the control plane knows this
 }
 
 // Point is a gateway with its current state.

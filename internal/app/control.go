@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,6 +24,7 @@ import (
 	"andon/internal/domain/people"
 	"andon/internal/domain/people/passkey"
 	"andon/internal/gateway"
+	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/credential"
@@ -211,6 +213,9 @@ func (a *App) models() []api.Model {
 	var out []api.Model
 	for _, m := range a.cfg.Gateway.Models {
 		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases, Price: a.cfg.FindPrice(&m)}
+		i.Simulated = slices.ContainsFunc(a.cfg.Gateway.Upstreams, func(u settings.Upstream) bool {
+			return u.Name == m.Upstream && u.BaseURL == settings.Simulated
+		})
 		for _, v := range m.Versions {
 			if i.Versions == nil {
 				i.Versions = map[string]string{}

@@ -332,3 +332,17 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	rollBack(changeInStatus.FindString(s.mustRun("andon changes show chat-large")), "Test earlier version", "answered a test request", "c-2")
 	w.finish(6)
 }
+
+func TestGuide_ARolledBackVersionIsRetired(t *testing.T) {
+	t.Parallel()
+	s := serveForRelease(t)
+	s.releaseVersion()
+	s.mustRun("andon rollback chat-large --yes")
+	s.awaitOutput("andon status --all", "andon cases close t-1 true_positive")
+
+	s.hasRetired.Store(true)
+	for _, key := range s.keys { // The failures of only one caller are not an outage.
+		s.keepSending(guideRequest{key: key, model: "chat-large", system: goodPrompt})
+	}
+	s.awaitOutput("andon status --all", "retired only the pinned version "+goodVersion)
+}

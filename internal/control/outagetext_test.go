@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/sim/sink"
 )
@@ -51,4 +52,14 @@ func TestOutage_ALiftWarnsIfTestsHaveStopped(t *testing.T) {
 	if warnings := jsonText(w.c.preview.WarnOfEarlyReturn(nil, []string{"c-1"})); !strings.Contains(warnings, "may fail again") {
 		t.Errorf("the lift has the warnings %s", warnings)
 	}
+}
+
+func TestOutage_OffersNoSimulatorToRealCallers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) {
+		c.Models = []api.Model{{Name: "fake", Upstream: "sim", Simulated: true}, {Name: "big", Upstream: "primary"}, {Name: "small", Upstream: "primary"}}
+	})
+	w.reportFailures("gw-1", 1, "big", 30, unavailable)
+	w.awaitOutage("big", true)
+	w.expectOutageCase("t-1", api.OutageFailing, "andon failover big --to small")
 }

@@ -2,7 +2,9 @@ package gateway
 
 import (
 	"cmp"
+	"slices"
 
+	"andon/correction"
 	"andon/internal/wire/fault"
 	"andon/order"
 	"andon/signaltype"
@@ -44,7 +46,7 @@ func (x *exchange) classifyFailure(c *call) string {
 		return signaltype.FaultNoCredit
 	case !isMissing && kind != fault.Limited:
 		return ""
-	case !x.ownKey(c), isMissing && !c.model.IsConfiguredID(c.model.UpstreamModel):
+	case !x.ownKey(c), isMissing && !x.isChosenByOperator(c):
 		return signaltype.FaultRequest
 	case x.findCause(c) == order.CauseWithdrawn:
 		return signaltype.FaultWithdrawn
@@ -52,6 +54,13 @@ func (x *exchange) classifyFailure(c *call) string {
 		return signaltype.FaultRequest
 	}
 	return ""
+}
+
+// isChosenByOperator reports whether the model ID that the provider got comes from the configuration or a rollback.
+func (x *exchange) isChosenByOperator(c *call) bool {
+	id := c.model.UpstreamModel
+	rollsBackToID := func(r *correction.Rule) bool { return r.Correction.Params.Observed && r.Correction.Params.Pin == id }
+	return c.model.IsConfiguredID(id) || slices.ContainsFunc(x.verdict.Pins, rollsBackToID)
 }
 
 // findEntry returns the configured model that has the call, if signals name its base instead.

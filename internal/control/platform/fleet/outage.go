@@ -128,6 +128,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	if figures.Error == outage.ErrorNoCredit {
 		v.Hints = append(v.Hints, api.Step{Says: "add credit or raise the spending cap of your account at provider " + v.Provider})
 	}
+	if v.Cause == order.CauseWithdrawn {
+		v.Hints = append(v.Hints, c.suggestUnpinning(s, op, v.Model)...)
+	}
 	listFailed := words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed)
 	switch {
 	case c.allGatewaysObserve():
@@ -157,13 +160,25 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 			v.Step.Says += ", because the usual fallback " + model.Fallback + " is affected too"
 		}
 		for _, other := range v.Fallbacks[1:] {
-			says := "to use " + other + " instead"
+			says := "you can also use " + other
 			if model.Upstream != "" && c.ModelNamesLocked().Models[other].Upstream == model.Upstream {
 				says += ", which has the same provider and may be failing too"
 			}
 			v.Hints = append(v.Hints, api.Step{Says: says, Action: suggestFailover(v, other)})
 		}
 	}
+}
+
+// suggestUnpinning returns a hint for each pin of a model that seems withdrawn. The caller holds mu.
+func (c *Service) suggestUnpinning(s *state.State, op *state.Operator, model string) (hints []api.Step) {
+	for _, r := range c.Unended(s) {
+		pinsModel := r.Params.Pin != "" && slices.Contains(r.Scope.Models, model)
+		if pinsModel && r.Status(c.EarliestNow()).Enforced() && !s.HiddenFrom(op, r.ID) {
+			says := "the provider may have retired only the pinned version " + r.Params.Pin + ". To use the current version"
+			hints = append(hints, api.Step{Says: says, Action: words.Lift.On(r.ID)})
+		}
+	}
+	return hints
 }
 
 // isProviderDown reports whether the other models of a model's provider must be expected to fail too. They need not if
@@ -276,6 +291,9 @@ func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.
 	var working []string
 	for _, name := range names {
 		m := models[name]
+		if m.Simulated && !failing.Simulated && name != failing.Fallback { // Real callers must not get generated text.
+			continue
+		}
 		hasSameAPI := name == failing.Fallback || m.Wire == failing.Wire || m.Wire == "all"
 		isStoppedToo := name == failing.Name || m.Base == failing.Name || m.SameAs == failing.Name || slices.Contains(failing.StoppedWith, name)
 		isFailingToo := s.Outages[name].IsOpen() || isProviderDown && m.Upstream == failing.Upstream
