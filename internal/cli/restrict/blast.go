@@ -45,12 +45,19 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	isDuplicate := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "duplicate" || w.Code == "already" })
 	switch {
 	case isDuplicate: // The warning names the correction that already has this effect.
+	case proceeds && slices.ContainsFunc(p.Warnings, isAboutUnknownName):
+		c.PrintHint("Check the name in the warning above. If it is correct, repeat the command without --preview.")
 	case proceeds && p.Prompt.OffersCommon():
 		c.offerCommonText(cmd, p.Prompt)
 	case proceeds:
 		c.suggestApplying(cmd)
 	}
 	return nil
+}
+
+// isAboutUnknownName reports whether a warning says that a tool, version or agent session may be mistyped.
+func isAboutUnknownName(w api.Warning) bool {
+	return w.Code == "unknown_tool" || w.Code == "unknown_version" || w.Code == "unknown_session"
 }
 
 // printImpact prints a preview: the impact first, then who is affected, and what is unknown. If the scope names
