@@ -98,7 +98,7 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(nil, append(stop, "--dev", dir)...).want(t, 0, "undo: andon --dev "+dir+" lift c-1\n")
-	run(nil, "approvals", "a-1", "--dev", dir).want(t, 0, "approver to run: andon --server "+f.URL+" approvals approve a-1")
+	run(nil, "approvals", "a-1", "--dev", dir).want(t, 0, "taken by bea.\nnext: andon --server "+f.URL+" approvals approve a-1")
 	if r := run(nil, append(stop, append(flags, "-o", "json")...)...); !strings.Contains(r.out, `"undo":"andon lift c-1"`) {
 		t.Error(r.out)
 	}

@@ -168,7 +168,8 @@ func (c *Service) describeApplied(id string) string {
 		text := s.NameOf(r.CreatedBy) + " applied stop " + id
 		ending := ", which has ended."
 		if r.IsFailover() {
-			text = s.NameOf(r.CreatedBy) + " failed over to " + cmp.Or(r.Fallback, "the fallback") + " (" + id + ")"
+			fallbacks := c.fleet.ModelNamesLocked().Catalog.FallbacksOf(&r.Correction)
+			text = s.NameOf(r.CreatedBy) + " failed over to " + cmp.Or(words.And(fallbacks), "the fallback") + " (" + id + ")"
 			ending = ". The failover has ended."
 		}
 		if r.Status(c.EarliestNow()).Ended() {
