@@ -226,6 +226,13 @@ func (f *frontierSite) expectAuthorityUntold() {
 	}
 }
 
+// frontierVarying matches what differs between runs of the guide.
+var frontierVarying = regexp.MustCompile(strings.Join([]string{
+	`\(SEV-1[^)]*\)|=[a-z]+-\d`, // The lead depends on who is on call at this hour.
+	`\bn-\d+`,
+	`needs confirmation from .* To confirm`, // This changes once Andon has measured the affected traffic.
+}, "|"))
+
 func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	t.Parallel()
 	f := beginFrontier(t)
@@ -236,8 +243,8 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 		page:        withdrawalPage,
 		maxCommands: 51,
 		prepare:     f.prepareCommand,
-		varying:     regexp.MustCompile(`\(SEV-1[^)]*\)`), // The lead depends on who is on call at this hour.
-		unhinted:    []string{"andon "},                   // Five operators take turns, so hints go to others than those who need them.
+		varying:     frontierVarying,
+		unhinted:    []string{"andon "}, // Five operators take turns, so hints go to others than those who need them.
 		unverified: map[string]string{
 			"andon playbooks runs confirm": "andon incidents task",    // The derivative and the partner are real gaps.
 			"andon approvals approve a-4":  "andon restorations show", // Each short stage needs new probes.

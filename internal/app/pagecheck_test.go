@@ -18,6 +18,9 @@ import (
 // repeatableCommand matches commands that change nothing, and so can be repeated until the gateway has reported.
 var repeatableCommand = regexp.MustCompile(`^andon (status$|changes|explain |requests( |$)|agents|approvals held$|[\w ]+ (show|list|check)\b|.* --preview)`)
 
+// forecastFigures matches the figures in the preview of a restoration that depend on how fast a test sends requests.
+const forecastFigures = `applies to \d+ of \d+ recent requests \([\d.]+%\)|\d[sm] \d+ \d+$|expect about \d+ requests?`
+
 // settleTime is how long a repeatable command's output must stay the same before -update writes it to a page. Checks
 // do not depend on it, because they wait for the output that the page shows.
 const settleTime = 5 * time.Second

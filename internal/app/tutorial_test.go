@@ -48,6 +48,7 @@ func TestTutorial_WorksAsWritten(t *testing.T) {
 	var console *browser
 	pictures := 0
 	page := openPageCheck(t, tutorialPage)
+	page.Varying = regexp.MustCompile(forecastFigures)
 	examples := manualtext.ListExamples(page.text)
 	for _, step := range tutorialStep.FindAllStringSubmatch(page.text, -1) {
 		switch kind, text, picture := step[1], step[2], step[3]; {
