@@ -106,7 +106,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		c.addProbeDoubts(&found, r, probed)
 	}
 	enforcing := c.addGatewayDoubts(s, &found, r)
-	c.addHookDoubts(s, &found, r)
+	c.addHookDoubts(s, &found, r, enforcing)
 	if status.Scheduled() {
 		found.MarkPending()
 		return found.conclude()

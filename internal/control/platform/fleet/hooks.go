@@ -60,7 +60,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 }
 
 // addHookDoubts adds the reasons why agents that send checks may escape a correction, other than gaps.
-func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record) {
+func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point) {
 	if text := c.describeUnknownModel(s, &r.Correction); text != "" {
 		found.Add(api.DoubtUnknownModel, text, c.findActionForUnknownModel(r.Correction))
 	}
@@ -68,7 +68,7 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 		found.Add(api.DoubtGatewaySetup, "Because gateway.hooks.precheck is set, the agent hooks leave this correction to the proxy, "+
 			"but no gateway has one. Add upstreams to a gateway, or remove that setting.", words.ListGateways.With())
 	}
-	for _, p := range c.ordered {
+	for _, p := range enforcing {
 		if p.skipsCallsSilently(&r.Correction) {
 			found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" has gateway.hooks.precheck set, and runs an older version of Andon that "+
 				"cannot report agents that escape this correction by avoiding the proxy. Upgrade the gateway.", words.ListGateways.With())

@@ -102,7 +102,7 @@ func TestHookDoubts_AnOlderPrecheckCannotReportAgentsThatAvoidTheProxy(t *testin
 		record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}}
 		record.Scope.All = true
 		var found Findings
-		c.addHookDoubts(state.New(), &found, record)
+		c.addHookDoubts(state.New(), &found, record, c.ordered)
 		if found.Has(api.DoubtOlderGateway) != tc.want {
 			t.Errorf("%s: the doubts are %+v", name, found.doubts)
 		}
