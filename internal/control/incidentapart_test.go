@@ -1,6 +1,7 @@
 package control
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -50,5 +51,30 @@ func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
 				t.Errorf("next step %q, want %q", v.NextStep, want)
 			}
 		})
+	}
+}
+
+func TestLinkSuggestion_LooksOnlyAtTheNewestCorrections(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	block := func(org string) {
+		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["` + org + `"]},"reason":"r"}`)
+	}
+	isSuggested := func() bool {
+		var v api.Incident
+		w.ok(200, "GET", "/incidents/i-1", "", &v)
+		return strings.Contains(v.NextStep, "--correction c-1")
+	}
+	block("acme")
+	w.open(`{"title":"abuse","subject":{"orgs":["acme"]}}`)
+	for i := range 199 {
+		block("globex-" + strconv.Itoa(i))
+	}
+	if !isSuggested() {
+		t.Error("c-1 is among the newest 200 corrections, but is not suggested")
+	}
+	block("initech")
+	if isSuggested() {
+		t.Error("c-1 is suggested, so more than 200 corrections were read")
 	}
 }

@@ -196,12 +196,17 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 	return nil
 }
 
+// maxLinkCandidates is how many of the newest corrections apart looks at. It runs whenever an uncontained incident is
+// shown, and reads ended corrections from disk, so its cost must not grow on a busy day.
+const maxLinkCandidates = 200
+
 // apart returns the newest stop or block of the last day that belongs to no incident, and may have contained
 // in; nil if there is none. It fits what in is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
+	oldest := s.CountCorrections() - maxLinkCandidates
 	for r := range s.CorrectionsBackward() {
-		if now.Sub(r.Created()) > 24*time.Hour {
+		if r.Position() < oldest || now.Sub(r.Created()) > 24*time.Hour {
 			break
 		}
 		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
