@@ -36,10 +36,11 @@ var elsewhere = map[string]string{
 	"auth step-up": "a login",
 	"gateways signing-keys rotate --to agent": "an SSH agent",
 	"gateways signing-keys rotate --to pkcs1": "a PKCS#11 module",
-	"gateways check":                     "another gateway",
-	"plan drills restore --config /etc/": "the package",
-	"serve control --config andon.yaml":  "an address for the bus",
-	"serve gateway --config andon.yaml":  "a provider, and a join token",
+	"config check --config /etc/":             "the package",
+	"gateways check":                          "another gateway",
+	"plan drills restore --config /etc/":      "the package",
+	"serve control --config andon.yaml":       "an address for the bus",
+	"serve gateway --config andon.yaml":       "a provider, and a join token",
 }
 
 // needsSetup matches the errors of commands that need recorded requests, a plan or a database, which this installation lacks.
