@@ -13,7 +13,7 @@ func TestACommandSaysHowMuchOfTheTrafficIsKnown(t *testing.T) {
 	t.Parallel()
 	const cover = `{"live_streams":2,"unknown":[],"coverage":{"basis":"recorded traffic and running requests","points":2,"answered":1,"recorded":1200,"lost":0,"records":[],"notes":[],
 		"dimensions":[{"dimension":"countries","unknown":756,"share":0.63,"rule":"refused"},{"dimension":"use_cases","unknown":0,"share":0,"rule":"excluded"}]}}`
-	const want = `63.0%...no value for "countries"...refused...Only 1 of 2 connected gateways...`
+	const want = `63.0%...no known country...refused...Only 1 of 2 connected gateways...`
 	f := accepted(t).on("POST /corrections/preview", 200, cover)
 	f.run(t, "allow-only", "country=de", "--reason", "r").want(t, 0, want)
 	f.run(t, "block", "--all", "--except", "org=acme", "--reason", "r").want(t, 0, want)

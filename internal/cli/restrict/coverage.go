@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -27,11 +28,18 @@ func coverageLine(v *api.Coverage) string {
 	return term.Tidy(strings.Join(sentences, " "))
 }
 
+// dimensionNouns names one value of each dimension that requests often lack.
+var dimensionNouns = map[string]string{
+	"users": "user", "orgs": "organization", "keys": "API key", "sessions": "session", "tiers": "tier",
+	"countries": "country", "ips": "IP address", "versions": "model version", "surfaces": "surface", "use_cases": "use case",
+}
+
 // describeUnknownValues has a sentence for each condition that cannot be checked for some requests.
 func describeUnknownValues(v *api.Coverage) (sentences []string) {
 	for _, d := range v.Dimensions {
 		if d.Unknown > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s of recent requests have no value for %q. Such requests %s.", term.Percent(d.Share), d.Dimension, rules[d.Rule]))
+			noun := cmp.Or(dimensionNouns[d.Dimension], fmt.Sprintf("value for %q", d.Dimension))
+			sentences = append(sentences, fmt.Sprintf("%s of recent requests have no known %s. Such requests %s.", term.Percent(d.Share), noun, rules[d.Rule]))
 		}
 	}
 	return sentences
