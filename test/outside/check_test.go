@@ -368,10 +368,7 @@ func (k *checker) canMeetGate(c *correction, opening restorationEntry, passed ti
 		var own tally
 		for _, x := range exchanges {
 			own.requests += 1 + x.retries
-			shown := x.before[c]
-			// An error must count only if the gateway had already confirmed that the stage was open.
-			open := shown.isConfirmedBy(x.gateway) && shown.restoration != nil && shown.restoration.State == "running" &&
-				findOpening(shown.restoration.History).Entry == opening.Entry
+			open := x.before[c].isStageOpenAt(x.gateway, opening)
 			failed := x.listDeliveries()[0].status >= http.StatusInternalServerError // also if a fallback then served the client
 			if open && failed && !x.gateway.observes && k.isInStage(c, x, opening.Step) {
 				own.errors++

@@ -140,6 +140,7 @@ type shownCorrection struct {
 	Probes struct{ State string } `json:"verified"`
 
 	restoration *shownRestoration
+	unopenedAt  []string // the gateways that have received the restoration's stage, but wait for a lease to open it
 }
 
 // findCorrection reads a correction's row of the list if it can guess its place. The correction's own page has the
@@ -196,6 +197,15 @@ func (s *shownCorrection) listDoubts() (codes []string) {
 	return codes
 }
 
+// isStageOpenAt reports whether a gateway has opened the stage that began with an entry. Confirming the correction is
+// not enough: a gateway without a lease keeps the callers restricted, and their requests say nothing about the stage.
+func (s *shownCorrection) isStageOpenAt(g *gateway, opening restorationEntry) bool {
+	if !s.isConfirmedBy(g) || s.restoration == nil || slices.Contains(s.unopenedAt, g.name) {
+		return false
+	}
+	return s.restoration.State == "running" && findOpening(s.restoration.History).Entry == opening.Entry
+}
+
 // isConfirmedBy reports whether a gateway has confirmed the correction's last change.
 func (s *shownCorrection) isConfirmedBy(g *gateway) bool {
 	return s != nil && slices.ContainsFunc(s.Effect.Points, func(p listedGateway) bool {
@@ -208,6 +218,7 @@ type shownRestoration struct {
 	Step             int // the widest open stage
 	Steps            []struct{}
 	History          []restorationEntry
+	AwaitsGateways   []string `json:"awaits_gateways"`
 }
 
 type restorationEntry struct {

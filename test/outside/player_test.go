@@ -145,6 +145,22 @@ func (p *player) findCorrection(plan *correctionPlan) *correction {
 	return nil
 }
 
+// listUnopened returns the gateways that wait to open a restoration's stage. It reads the restoration again, so that
+// the answer covers every gateway that has confirmed the stage so far.
+func (p *player) listUnopened(r *shownRestoration) ([]string, error) {
+	if r == nil || r.State != "running" {
+		return nil, nil
+	}
+	var current shownRestoration
+	if err := p.in.operator.call("GET", "/restorations/"+r.ID, nil, &current); err != nil {
+		return nil, err
+	}
+	if len(current.AwaitsGateways) > 0 {
+		p.note("andon restorations show %s   # waiting for %s", r.ID, strings.Join(current.AwaitsGateways, " "))
+	}
+	return current.AwaitsGateways, nil
+}
+
 // look reads what Andon shows about the history's corrections now.
 func (p *player) look() (view, error) {
 	v := view{}
@@ -164,6 +180,9 @@ func (p *player) look() (view, error) {
 			return nil, err
 		}
 		shown.restoration = restoration
+		if shown.unopenedAt, err = p.listUnopened(restoration); err != nil {
+			return nil, err
+		}
 		v[c] = shown
 		if p.last[c].describeVerdict() != shown.describeVerdict() || !slices.Equal(p.last[c].listDoubts(), shown.listDoubts()) {
 			p.note("andon corrections   # %s is %s", c.id, strings.Join(append([]string{shown.describeVerdict()}, shown.listDoubts()...), " "))
