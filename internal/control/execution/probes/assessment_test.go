@@ -64,9 +64,10 @@ func (in *installation) awaitRecorded(requests int64) {
 	})
 }
 
+// apply creates a correction, waits for the gateways to enforce it, and returns its ID.
 func (in *installation) apply(kind, params, scope string) string {
 	body := `{"kind":"` + kind + `","params":` + params + `,"scope":` + scope + `,"reason":"r"}`
-	return ask[api.Correction](in, "POST", "/corrections", jsontext.Value(body)).ID
+	return ask[api.Correction](in, "POST", "/corrections?wait=10s", jsontext.Value(body)).ID
 }
 
 // assess returns a correction's first assessment that is not pending.
