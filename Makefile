@@ -49,11 +49,11 @@ test: ## all but the slow tests, the long ones with fewer rounds; may install th
 
 # Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
 test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages
-	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
+	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
 		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(SLOW_TESTS))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
-	@GO="$(GO)" WANT="$(NODE)" PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
+	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
 
 test-race: PACKAGES ?= ./internal/control/... ./internal/gateway/...
 test-race: ## the short tests of the control plane and the gateway with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
