@@ -34,18 +34,28 @@ keep_failure() {
 	echo "  $1 $2: see $kept" >>"$tmp/failed"
 }
 
-# fuzz_once runs a target of a folder. Go shortens every input that reaches new code, and tries nothing else meanwhile.
-# It gets 100 attempts for that, or long inputs would use up all the time.
+# fuzz_once runs a target of a folder for a time or a number of inputs. Go shortens every input that reaches new code,
+# and tries nothing else meanwhile. It gets 100 attempts for that, or long inputs would use up all the time.
 fuzz_once() {
 	(cd "$1" && "$tmp/program" -test.run '^$' -test.fuzz "^$2\$" -test.fuzzcachedir "$cache/$1" \
-		-test.fuzztime "${FUZZTIME:-20s}" -test.fuzzminimizetime 100x) >"$tmp/log" 2>&1
+		-test.fuzztime "$3" -test.fuzzminimizetime 100x) >"$tmp/log" 2>&1
+}
+
+# fuzz_new_inputs runs a target for FUZZTIME. Go first repeats the inputs that it knows, and reports a pass even if that
+# takes all the time. Such a target runs again, until it has tried 1,000 new inputs.
+fuzz_new_inputs() {
+	fuzz_once "$1" "$2" "${FUZZTIME:-20s}" || return 1
+	known=$(grep '^fuzz: ' "$tmp/log" | sed -n '$s|.*baseline coverage: [0-9]*/\([0-9]*\) .*|\1|p')
+	[ -n "$known" ] || return 0
+	echo "The time ran out before any new input was tried, so the target runs again."
+	fuzz_once "$1" "$2" "$((known + 1000))x"
 }
 
 # fuzz_target runs a target up to three times, because Go sometimes reports the end of FUZZTIME itself as a failure.
 # No other failure is repeated.
 fuzz_target() {
 	for attempt in 1 2 3; do
-		fuzz_once "$1" "$2" && return 0
+		fuzz_new_inputs "$1" "$2" && return 0
 		grep -q 'Failing input written' "$tmp/log" && return 1
 		grep -qx '    context deadline exceeded' "$tmp/log" || return 1
 		echo "Attempt $attempt of 3 has no result, because Go reported the end of its time as a failure."
