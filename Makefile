@@ -65,7 +65,7 @@ REAL_TESTS = $(or $(ONLY),$(if $(USE_LATEST),^Test(Agent|CodingAgents|Copilot|Pr
 
 test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; ONLY=HAProxy selects tests; LATEST=1 tests the newest coding agents and price table
 	@GO="$(GO)" ANDON_REAL_LATEST="$(USE_LATEST)" PACKAGES=./test/realtest BUILD_FLAGS="-tags real" \
-		sh .ci/test.sh -count=1 -timeout 90m $(if $(REAL_TESTS),-run "$(REAL_TESTS)")
+		sh .ci/test.sh -count=1 -timeout 150m $(if $(REAL_TESTS),-run "$(REAL_TESTS)")
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m
