@@ -91,9 +91,22 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 					fmt.Print(line)
 				}
 			}
+			if e.Test == "" {
+				markUnfinished(e.Package, result, output)
+			}
 		}
 	}
 	return seconds, report(result, output) || bad || in.Err() != nil
+}
+
+// markUnfinished records and shows the tests of a failed package that have no result, as after a timeout or a crash.
+func markUnfinished(pkg string, result map[name]string, output map[name][]string) {
+	for n, lines := range output {
+		if n.pkg == pkg && result[n] == "" {
+			result[n] = "unfinished"
+			fmt.Print(strings.Join(lines, ""))
+		}
+	}
 }
 
 func reportSlowest(seconds map[string]float64) {
@@ -131,6 +144,8 @@ func report(result map[name]string, output map[name][]string) (bad bool) {
 		switch r {
 		case "fail":
 			failed = append(failed, n.pkg+" "+n.test)
+		case "unfinished":
+			failed = append(failed, n.pkg+" "+n.test+" (did not finish)")
 		case "skip":
 			skipped[reason(output[n])]++
 		}
