@@ -38,7 +38,7 @@ func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 	in.loadUsers("fraud", "alice", "dave")
 	in.loadUsers("unused", "bob", "dave")
 	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["fraud"],"orgs":["acme"]},"reason":"r"}`)
-	in.says(in.printed("explain", "user=alice"), "sim-large  depends on the org")
+	in.says(in.printed("explain", "user=alice"), "sim-large  depends on the organization")
 	in.says(in.printed("list", "remove", "banned", "alice", "--reason", "r"), "also on the list fraud", "c-1")
 	if out := in.printed("list", "remove", "banned", "bob", "--reason", "r"); strings.Contains(out, "also on") {
 		t.Error(out)

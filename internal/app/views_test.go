@@ -68,7 +68,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	if get("/explain?org=acme&model=sim-large", &e); len(e.Models[0].Refuse) > 0 || len(e.Depends) != 1 || !slices.Contains(e.Depends[0].On, "keys") {
 		t.Errorf("%+v, %+v", e.Models, e.Depends)
 	}
-	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the key and the user")
+	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the API key and the user")
 	in.says(in.printed("dependants"), "on fallback, c-2; access partly restored under c-2")
 	in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
 	in.eventually("the gateway has confirmed the stage in the new policy", func() bool {

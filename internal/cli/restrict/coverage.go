@@ -1,7 +1,6 @@
 package restrict
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 )
 
@@ -28,17 +28,11 @@ func coverageLine(v *api.Coverage) string {
 	return term.Tidy(strings.Join(sentences, " "))
 }
 
-// dimensionNouns names one value of each dimension that requests often lack.
-var dimensionNouns = map[string]string{
-	"users": "user", "orgs": "organization", "keys": "API key", "sessions": "session", "tiers": "tier",
-	"countries": "country", "ips": "IP address", "versions": "model version", "surfaces": "surface", "use_cases": "use case",
-}
-
 // describeUnknownValues has a sentence for each condition that cannot be checked for some requests.
 func describeUnknownValues(v *api.Coverage) (sentences []string) {
 	for _, d := range v.Dimensions {
 		if d.Unknown > 0 {
-			noun := cmp.Or(dimensionNouns[d.Dimension], fmt.Sprintf("value for %q", d.Dimension))
+			noun := effect.NameDimension(d.Dimension)
 			sentences = append(sentences, fmt.Sprintf("%s of recent requests have no known %s. Such requests %s.", term.Percent(d.Share), noun, rules[d.Rule]))
 		}
 	}

@@ -84,10 +84,10 @@ func (c *command) printExplainedCaller(e *api.Explanation) error {
 	}
 	for _, d := range e.Depends {
 		if inStages(e.Corrections, d.ID) {
-			c.Printf("Correction %s is being lifted in stages, so whether it applies depends on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+			c.Printf("Correction %s is being lifted in stages, so whether it applies depends on the %s.\n", d.ID, listDimensions(d.On))
 			continue
 		}
-		c.Printf("Correction %s may also apply to this caller, depending on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+		c.Printf("Correction %s may also apply to this caller, depending on the %s.\n", d.ID, listDimensions(d.On))
 	}
 	if len(e.Corrections) > 0 {
 		c.Printf("\n")
@@ -140,7 +140,7 @@ func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []str
 	if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) == 0 && !staged {
 		return now, ids
 	} else if len(on) <= 2 && !staged {
-		depends = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+		depends = "depends on the " + listDimensions(on)
 	}
 	if m.Outcome == "fallback" {
 		return now + ", or refused: " + depends, ids
@@ -197,14 +197,7 @@ func callerWords(w *api.ExplainedCaller) string {
 	return strings.Join(parts, ", ")
 }
 
-// dimensionWords names dimensions of a scope in the singular.
-func dimensionWords(names []string) (out []string) {
-	for _, name := range names {
-		word := map[string]string{"countries": "country", "ips": "address", "use_cases": "use case that a request declares", "tools": "tools that a request offers"}[name]
-		if word == "" {
-			word = strings.TrimSuffix(name, "s")
-		}
-		out = append(out, word)
-	}
-	return out
+// listDimensions names dimensions of a scope after a "the", as in "API key and the user".
+func listDimensions(names []string) string {
+	return strings.Join(slicesx.Map(names, effect.NameDimension), " and the ")
 }

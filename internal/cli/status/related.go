@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -271,7 +272,7 @@ func (c *command) printNotes(notes []string, missing []api.MissingRecord, lost i
 func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags, since string) error {
 	var lists, rest []string
 	for _, list := range v.Lists {
-		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, words.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
+		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, words.Plural(list.Entries, effect.NameDimension(list.Dimension)))
 		lists = append(lists, "--list", list.Name)
 	}
 	for _, org := range v.Orgs {

@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -43,16 +44,16 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 			if len(blind) < len(live) {
 				who, there = "Some gateways ("+strings.Join(blind, ", ")+") cannot identify ", " there"
 			}
-			effect := "this correction affects no callers"
+			outcome := "this correction affects no callers"
 			switch {
 			case field != "scope":
-				effect = "the exception applies to no callers"
+				outcome = "the exception applies to no callers"
 			case spares:
-				effect = "every caller loses access"
+				outcome = "every caller loses access"
 			case sc.Unknown == "include":
-				effect = "this correction affects every caller that matches the rest of its scope"
+				outcome = "this correction affects every caller that matches the rest of its scope"
 			}
-			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + effect + there + " (" + why + ")."})
+			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + outcome + there + " (" + why + ")."})
 		}
 	}
 	check("scope", &cor.Scope, cor.Action() == correction.ActionAllowOnly)
@@ -80,18 +81,19 @@ type askedFor struct {
 // asked returns the values that a scope uses, also by named lists, and that a gateway may
 // not know.
 func asked(s *state.State, sc *correction.Scope) (out []askedFor) {
-	words := map[string]string{"countries": "the country of a caller", "tiers": "the tier of a caller", "orgs": "the organization of a caller", "keys": "the API key of a caller",
-		"users": "a verified user"}
 	given := map[string]bool{"countries": sc.Countries != nil, "tiers": sc.Tiers != nil, "orgs": sc.Orgs != nil, "keys": sc.Keys != nil, "users": sc.Users != nil}
 	for _, name := range sc.Lists {
 		if l := s.Lists[name]; l != nil {
 			given[l.Dimension] = true
 		}
 	}
-	for _, name := range []string{"countries", "tiers", "orgs", "keys", "users"} {
+	for _, name := range []string{"countries", "tiers", "orgs", "keys"} {
 		if given[name] {
-			out = append(out, askedFor{name: name, words: words[name]})
+			out = append(out, askedFor{name: name, words: "the " + effect.NameDimension(name) + " of a caller"})
 		}
+	}
+	if given["users"] {
+		out = append(out, askedFor{name: "users", words: "a verified user"})
 	}
 	var names []string
 	for _, a := range sc.Attributes {
