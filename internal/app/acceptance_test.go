@@ -290,36 +290,10 @@ func (b *countedBrowser) navigate(selector, label string) {
 	tries[bool](b.browser, "no page follows "+selector+" "+label, `!window.aim && document.readyState === "complete" ? [true] : []`)
 }
 
-// click uses the mouse or a finger. A live update can move the control at the last moment, so a click that misses it
-// is canceled and repeated.
 func (b *countedBrowser) click(selector, label string) {
 	b.t.Helper()
 	b.count.clicks++
-	find, name := findControl(selector, label), selector+" "+label
-	for range 5 {
-		at := tries[float64](b.browser, "cannot reach "+name, `(() => {
-			const e = `+find+`;
-			if (!e) return [];
-			e.scrollIntoView({block: "center", behavior: "instant"});
-			const r = e.getClientRects()[0], x = r.x + r.width / 2, y = r.y + r.height / 2;
-			if (!e.contains(document.elementFromPoint(x, y))) return [];
-			window.aim = "pending";
-			addEventListener("click", (event) => {
-				window.aim = (`+find+` || null)?.contains(event.target) ? "hit" : "missed";
-				if (window.aim === "missed") event.preventDefault();
-			}, {once: true, capture: true});
-			return [x - visualViewport.offsetLeft, y - visualViewport.offsetTop];
-		})()`)
-		if b.how == onPhone {
-			b.do(chromedp.TapXY(at[0], at[1]))
-		} else {
-			b.do(chromedp.MouseClickXY(at[0], at[1]))
-		}
-		if b.how == withoutJS || tries[bool](b.browser, "no click on "+name, `window.aim === "pending" ? [] : [window.aim !== "missed"]`)[0] {
-			return
-		}
-	}
-	b.t.Fatalf("%s keeps moving", name)
+	b.clickControl(findControl(selector, label), selector+" "+label)
 }
 
 // edit focuses a visible field, and runs a script in which it is e.

@@ -176,33 +176,18 @@ func (b *browser) operates(selector, text string) {
 	b.t.Helper()
 	find := `[...document.querySelectorAll(` + quoted(selector) + `)].sort((a, b) => a.matches("label") - b.matches("label"))
 		.find((e) => e.checkVisibility() && !e.disabled && !e.ariaHidden && e.innerText.replace(/\s+/g, " ").includes(` + quoted(text) + `))`
-	at := tries[float64](b, "there is no "+text, `(() => {
-		const e = `+find+`;
-		if (!e || document.readyState !== "complete" || e.closest("[aria-busy]")) return []; // a new preview may move it
-		e.scrollIntoView({block: "center"});
-		const r = e.getClientRects()[0], at = [r.x + r.width / 2, r.y + r.height / 2];
-		if (document.fonts.status !== "loaded") return []; // the layout asks for the font, which can break lines elsewhere
-		const still = window.lookedAt === String(at); // a phone scrolls a field into view after it got the focus
-		window.lookedAt = String(at);
-		return still ? at : [];
-	})()`)
-	switch b.how {
-	case onPhone:
-		// The browser makes a click of the tap later, which would take the focus from the next step.
-		evaluate[bool](b, `(addEventListener("click", () => delete window.tapping, {once: true, capture: true}), window.tapping = true)`)
-		b.do(chromedp.TapXY(at[0], at[1]))
-		tries[bool](b, "the tap on "+text+" is no click", `window.tapping ? [] : [true]`)
-	case withKeyboard:
-		for tabs := 0; !evaluate[bool](b, find+" === document.activeElement"); tabs++ {
-			if tabs == 100 {
-				b.t.Fatal("Tab does not reach ", text)
-			}
-			b.do(chromedp.KeyEvent(kb.Tab))
-		}
-		b.do(chromedp.KeyEvent(kb.Enter))
-	default:
-		b.do(chromedp.MouseClickXY(at[0], at[1]))
+	if b.how != withKeyboard {
+		b.clickControl(find, selector+" "+text)
+		return
 	}
+	b.locateControl(find, selector+" "+text)
+	for tabs := 0; !evaluate[bool](b, find+" === document.activeElement"); tabs++ {
+		if tabs == 100 {
+			b.t.Fatal("Tab does not reach ", text)
+		}
+		b.do(chromedp.KeyEvent(kb.Tab))
+	}
+	b.do(chromedp.KeyEvent(kb.Enter))
 }
 
 // types enters text into the field that matches a selector, once the page has loaded. It finds the field with a script,
