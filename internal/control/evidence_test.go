@@ -209,8 +209,8 @@ func TestEvidenceThatIsSkippedIsRecorded(t *testing.T) {
 	w.bad(404, "not_found", "GET", "/evidence/e-3", "")
 }
 
+// This test does not run in parallel, because a response of 8 MiB must arrive within evidence.Time.
 func TestEvidenceSaysWhatIsMissing(t *testing.T) {
-	t.Parallel()
 	w := withEvidence(t)
 	prompt := `"p"`
 	w.gate("gw-1", true).snapshots(honest("gw-1", prompt))
