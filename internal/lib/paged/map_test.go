@@ -81,3 +81,24 @@ func TestPager_BoundsTheMemoryOfAllMapsTogether(t *testing.T) {
 		t.Errorf("the first Map still lists %d values that were freed", left)
 	}
 }
+
+func TestMap_RemembersMissingKeysWithinItsBound(t *testing.T) {
+	const room, lastKey = 10, 1000
+	var root struct{ Texts Map[uint64, string] }
+	pager := Attach(&root)
+	pager.Read = func(string) ([]byte, error) { return nil, nil }
+	pager.RecentBytes = room * bytesPerMissingKey
+	Set(&root.Texts, lastKey, new("text"))
+	stored := &Image{Rows: map[string][]byte{}}
+	root.Texts.table.save(newEncoder(), stored)
+	pager.Evict(stored)
+
+	most := 0
+	for key := range uint64(lastKey) {
+		Get(&root.Texts, key)
+		most = max(most, len(root.Texts.table.missing))
+	}
+	if most != room {
+		t.Errorf("up to %d missing keys were remembered, want %d", most, room)
+	}
+}

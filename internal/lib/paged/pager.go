@@ -18,7 +18,8 @@ type Pager struct {
 	Unsaved
 	// Read returns a row, or nil if it is certain that there is none.
 	Read func(key string) ([]byte, error)
-	// RecentBytes is about how much memory the values that were last read from rows may keep.
+	// RecentBytes is about how much memory the values that were last read from rows may keep. It also limits how
+	// many keys are remembered to have no row.
 	RecentBytes int
 
 	recent recentValues

@@ -9,8 +9,9 @@ import (
 	"weak"
 )
 
-// missingKeys is how many keys without a value a table remembers.
-const missingKeys = 16 << 10
+// bytesPerMissingKey is how many of the Pager's RecentBytes let each table remember one key without a value. Such a
+// key takes about 64 bytes, and a root has dozens of tables.
+const bytesPerMissingKey = 2 << 10
 
 // table holds the contents of a Map that has a Pager. Its keys come from encodeKey.
 type table struct {
@@ -95,7 +96,7 @@ func (t *table) readRow(key string) unsafe.Pointer {
 		panic(err)
 	}
 	if data == nil {
-		if len(t.missing) == missingKeys {
+		if len(t.missing) >= t.pager.RecentBytes/bytesPerMissingKey {
 			clear(t.missing)
 		}
 		t.missing[key] = true
