@@ -3,9 +3,16 @@ package counts
 import (
 	"bytes"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
+)
+
+// A full book has megabytes of sessions. Short lines in a buffer of the right size avoid several copies of them.
+const (
+	sessionsPerLine   = 256
+	usualSessionBytes = 140
 )
 
 // line is one line of a stored book. Later lines replace what earlier ones say about the same record or status.
@@ -32,7 +39,11 @@ func (c Changes) Encode() []byte {
 	if len(c.sessions) == 0 {
 		return c.lines
 	}
-	return appendLine(c.lines, line{Sessions: c.sessions})
+	data := slices.Grow(c.lines, len(c.sessions)*usualSessionBytes)
+	for sessions := range slices.Chunk(c.sessions, sessionsPerLine) {
+		data = appendLine(data, line{Sessions: sessions})
+	}
+	return data
 }
 
 func appendLine(data []byte, l line) []byte {

@@ -2,6 +2,7 @@ package counts
 
 import (
 	"bytes"
+	"maps"
 	"testing"
 	"time"
 )
@@ -58,5 +59,17 @@ func TestDecodeBook_ReportsDamage(t *testing.T) {
 		"a bad line before one cut short": "x\n" + `{"holder":"gw`,
 	} {
 		checkEqual(t, name, DecodeBook([]byte(file), now).ListLosses(), []Loss{{Cause: CauseDamaged, At: now}})
+	}
+}
+
+func TestBook_StoresSessionsThatNeedSeveralLines(t *testing.T) {
+	t.Parallel()
+	b := NewBook()
+	for id := range uint64(2*sessionsPerLine + 1) {
+		b.putSession(Session{ID: id, Steps: int64(id)})
+	}
+	stored := DecodeBook(b.TakeChanges(true).Encode(), start)
+	if !maps.Equal(stored.sessions, b.sessions) {
+		t.Errorf("the %d stored sessions differ from the book's %d", len(stored.sessions), len(b.sessions))
 	}
 }
