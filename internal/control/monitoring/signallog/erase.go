@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -66,7 +67,8 @@ func (s *Store) closeFor(erasure time.Time) error {
 func (s *Store) eraseIn(g *segment, erased map[string]time.Time, newest time.Time) error {
 	data, err := s.readFile(g.name()+logSuffix, g.Size)
 	if err == nil && mentions(data, erased) {
-		err = s.replace(g, func(records []Record) []Record {
+		err = s.replace(g, func(stored iter.Seq[Record]) []Record {
+			records := slices.Collect(stored)
 			for i := range records {
 				r := &records[i]
 				had := len(r.Subject.Users)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -89,20 +90,13 @@ func (s *Store) trim(closed []*segment, oldest time.Time) error {
 }
 
 // replace rewrites the records of a closed file. change keeps their order. rewrite is held.
-func (s *Store) replace(g *segment, change func([]Record) []Record, folded bool) error {
+func (s *Store) replace(g *segment, change func(iter.Seq[Record]) []Record, folded bool) error {
 	path := g.name()
 	data, err := s.readFile(path+logSuffix, g.Size)
 	if err != nil {
 		return err
 	}
-	var records []Record
-	read := new(Filter).reader()
-	for line := range bytes.Lines(data) {
-		if r, ok := read(line); ok {
-			records = append(records, r)
-		}
-	}
-	records = change(records)
+	records := change(parseRecords(data))
 	next := &segment{begun: g.begun, first: g.first}
 	commits := []commit{{At: g.To, Gaps: g.Gaps}}
 	for i := range g.Batches {
@@ -151,15 +145,28 @@ func (s *Store) reloadUnsure() error {
 	return nil
 }
 
+// parseRecords yields the records of a file one by one, because together they take many times the file's size.
+func parseRecords(data []byte) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		read := new(Filter).reader()
+		for line := range bytes.Lines(data) {
+			if r, ok := read(line); ok && !yield(r) {
+				return
+			}
+		}
+	}
+}
+
 // foldCalls adds up the traffic.calls of gateways by minute, without users. A sum keeps the number
 // and the times of its first record.
-func foldCalls(records []Record) []Record {
+func foldCalls(records iter.Seq[Record]) []Record {
 	type key struct {
 		minute int64
 		rest   string
 	}
-	out, at := records[:0], map[key]int{}
-	for _, r := range records {
+	var out []Record
+	at := map[key]int{}
+	for r := range records {
 		if r.Type != signaltype.TrafficCalls || r.Gateway() == "" {
 			out = append(out, r)
 			continue
