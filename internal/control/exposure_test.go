@@ -23,14 +23,19 @@ type exposureWorld struct {
 }
 
 func newExposureWorld(t *testing.T) *exposureWorld {
-	w := &exposureWorld{world: newWorld(t, func(c *core.Config) { c.Lease = time.Hour }), asked: map[int64][]string{}}
+	w := &exposureWorld{world: newWorld(t, func(c *core.Config) { c.Lease = time.Hour })}
+	w.connectGateway()
+	return w
+}
+
+func (w *exposureWorld) connectGateway() {
+	w.asked = map[int64][]string{}
 	w.gate("gw-1", true).recorder(func(q *order.RequestsAsk) *order.Requests {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.asked[q.Since.Unix()] = append(w.asked[q.Since.Unix()], q.Model+"/"+q.Org+"/"+q.Who)
 		return &order.Requests{Gateway: "gw-1"}
 	}, noTraffic)
-	return w
 }
 
 // contain opens incident n with a signal that is n minutes old, and applies a correction with these JSON members.
@@ -110,4 +115,26 @@ func TestExposure_AStopThatWasSplitIsCountedExactly(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestExposure_IsMeasuredAgainAfterAClosedIncidentHasLeftMemory(t *testing.T) {
+	t.Parallel()
+	w := &exposureWorld{world: newWorld(t, func(c *core.Config) { c.Lease = time.Hour })}
+	w.stop()
+	w.cached = true
+	w.start()
+	w.connectGateway()
+	const block = `"kind":"access","params":{"mode":"block"},`
+	id := w.contain(1, block+`"scope":{"orgs":["acme"]}`)
+	w.awaitQuestions(id)
+	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
+	w.closesAs(id, incident.CloseResolved)
+	must(t, w.state.Save())
+	w.awaitQuestions(w.contain(2, block+`"scope":{"orgs":["globex"]}`)) // The job has now seen the closed incident too.
+
+	earlier := w.c.Started.Add(-time.Hour).UTC().Truncate(time.Second)
+	w.ok(200, "POST", "/incidents/"+id+"/times", `{"name":"first_signal_at","value":"`+earlier.Format(time.RFC3339)+`","reason":"r"}`, nil)
+	soon(t, "the exposure counts from the earlier signal", func() bool {
+		return core.Read(w.c.Core, func(s *state.State) bool { return s.Measures.Exposure(id).From.Equal(earlier) })
+	})
 }

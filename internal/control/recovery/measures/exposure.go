@@ -41,7 +41,7 @@ func (c *Service) measureExposures(ctx context.Context) {
 			if s.Size != seen || !retry.IsZero() && time.Now().After(retry) {
 				seen, retry = s.Size, time.Time{}
 				var scheduled bool
-				if all, scheduled = dueExposures(s, c.EarliestNow()); scheduled {
+				if all, scheduled = c.dueExposures(s, c.EarliestNow()); scheduled {
 					retry = time.Now().Add(retryAfter)
 				}
 			}
@@ -57,15 +57,15 @@ func (c *Service) measureExposures(ctx context.Context) {
 
 // dueExposures returns what can be measured now, and whether more can be when a scheduled
 // restriction has started.
-func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
-	for _, in := range s.Book().OpenSince(now.Add(-measure.ExposureWithin)) {
-		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 {
+func (c *Service) dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
+	for _, position := range s.Book().PositionsOpenSince(now.Add(-measure.ExposureWithin)) {
+		if !c.lacksExposure(s, position, now) {
 			continue
 		}
-		facts := IncidentFacts(s, in, now)
-		r, from, until := facts.Exposed()
+		in := s.Book().IncidentAt(position)
+		r, from, until := IncidentFacts(s, in, now).Exposed()
 		switch {
-		case r == nil || facts.Measured() || now.Sub(until) > measure.ExposureWithin:
+		case r == nil || now.Sub(until) > measure.ExposureWithin:
 		case r.From.After(now):
 			scheduled = true
 		default:

@@ -14,6 +14,7 @@ type memos struct {
 	cases       state.Memo[citedCase]
 	incidents   state.Memo[citedIncident]
 	corrections state.Memo[citedRestriction]
+	unmeasured  state.Memo[bool] // by incident
 }
 
 // RecallIncident returns the facts of the incident at a position, which the caller must not change. It returns nil if
@@ -29,6 +30,18 @@ func (c *Service) recallCitedIncident(s *state.State, reader incident.Reader, po
 			return citedIncident{}
 		}
 		return citeIncident(s, facts)
+	})
+}
+
+// lacksExposure reports whether the incident at a position has a period of exposure that has not been measured.
+func (c *Service) lacksExposure(s *state.State, position int, now time.Time) bool {
+	return state.RecallIncident(&c.memos.unmeasured, s, incident.Reader{}, position, func(in *incident.Incident) bool {
+		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 {
+			return false
+		}
+		facts := IncidentFacts(s, in, now)
+		containing, _, _ := facts.Exposed()
+		return containing != nil && !facts.Measured()
 	})
 }
 

@@ -64,8 +64,21 @@ func (b *Book) WithFiles() []*Incident { return slicesx.Map(b.current.withFiles,
 
 // OpenSince returns the incidents that were not closed before t, oldest first.
 func (b *Book) OpenSince(t time.Time) []*Incident {
-	if c := b.current.closings; len(c) > 0 && c[len(c)-1].at.Sub(t) > closingsKept {
+	if b.mayLackClosingsSince(t) {
 		return slicesx.Filter(b.Incidents(), func(in *Incident) bool { return in.ClosedAt.IsZero() || !in.ClosedAt.Before(t) })
+	}
+	return slicesx.Map(b.PositionsOpenSince(t), b.IncidentAt)
+}
+
+func (b *Book) mayLackClosingsSince(t time.Time) bool {
+	closings := b.current.closings
+	return len(closings) > 0 && closings[len(closings)-1].at.Sub(t) > closingsKept
+}
+
+// PositionsOpenSince returns the positions of the incidents of [Book.OpenSince]. For a recent time, it loads none of them.
+func (b *Book) PositionsOpenSince(t time.Time) []int {
+	if b.mayLackClosingsSince(t) {
+		return slicesx.Map(b.OpenSince(t), (*Incident).Position)
 	}
 	positions := slicesx.Map(b.current.unclosed, (*Incident).Position)
 	for _, c := range slices.Backward(b.current.closings) {
@@ -75,7 +88,7 @@ func (b *Book) OpenSince(t time.Time) []*Incident {
 		positions = append(positions, c.position)
 	}
 	slices.Sort(positions)
-	return slicesx.Map(slices.Compact(positions), b.IncidentAt)
+	return slices.Compact(positions)
 }
 
 // ListFamilyIDs returns the IDs of the incidents that Family returns.
