@@ -415,3 +415,23 @@ func TestPostmortem_StaysOverdueLongAfterItWasReopened(t *testing.T) {
 		})
 	}
 }
+
+func TestAfterAction_ListOmitsWhatTheReaderMayNotSee(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	tokens := w.rules(house, nil)
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	w.open(`{"title":"misuse","severity":"SEV-2"}`)
+	w.step("i-1/marking", `{"marking":{"need_to_know":{"roles":["commander"]}},"reason":"r"}`)
+	for reader, want := range map[string][]string{"com": {"i-1", "i-2"}, "res": {"i-2"}} {
+		var list api.AfterActionList
+		w.good(tokens[reader], "GET", "/after-actions", "", &list)
+		var got []string
+		for _, row := range list.Reviews {
+			got = append(got, row.ID)
+		}
+		if !slices.Equal(got, want) || list.Total != len(want) {
+			t.Errorf("%s sees %q of %d postmortems, want %q", reader, got, list.Total, want)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/ops"
 )
@@ -36,9 +37,19 @@ type listing struct {
 	rows []listed
 }
 
+// listed is a row of a listing. It has only its subject's ID, or it would keep weeks of history in memory.
 type listed struct {
-	subject
-	row *api.AfterActionRow
+	id          string
+	isSeenByAll bool
+	row         *api.AfterActionRow
+}
+
+func (l listed) seenBy(s *state.State, reader incident.Reader) bool {
+	if l.isSeenByAll {
+		return true
+	}
+	x, ok := subjectOf(s, l.id)
+	return ok && x.seenBy(s, reader)
 }
 
 // listings has the last list of all reviews, and of those that wait.
@@ -70,7 +81,7 @@ func listReviews(s *state.State, waiting bool, now time.Time) (all []listed) {
 		}
 		v := x.row(s, now)
 		if waiting && (!v.Due.IsZero() || late(v.DisclosureDue, now)) || !waiting && (len(v.Reasons) > 0 || s.AfterActions.Has(x.id)) {
-			all = append(all, listed{x, new(v)})
+			all = append(all, listed{id: x.id, isSeenByAll: !x.isNeedToKnow(s), row: new(v)})
 		}
 	}
 	rank := func(v *api.AfterActionRow) int {

@@ -51,14 +51,24 @@ func (x subject) partOf(s *state.State) string {
 }
 
 func (x subject) seenBy(s *state.State, r incident.Reader) bool {
+	return !slices.ContainsFunc(x.listDecidingIncidents(s), func(in *incident.Incident) bool { return !s.Book().Sees(r, in) })
+}
+
+// isNeedToKnow reports whether the subject may be hidden from some readers.
+func (x subject) isNeedToKnow(s *state.State) bool {
+	return slices.ContainsFunc(x.listDecidingIncidents(s), (*incident.Incident).NeedToKnow)
+}
+
+// listDecidingIncidents returns the incidents whose markings decide who sees the subject.
+func (x subject) listDecidingIncidents(s *state.State) []*incident.Incident {
 	if x.incident != nil {
-		return s.Book().Sees(r, x.incident)
+		return []*incident.Incident{x.incident}
 	}
 	records := []string{x.id} // Its postmortem may have begun before it was added to an incident.
 	if x.glass != nil {
 		records = s.Mentions.OfReview(x.glass)
 	}
-	return !slices.ContainsFunc(s.RestrictedIncidents(records...), func(in *incident.Incident) bool { return !s.Book().Sees(r, in) })
+	return s.RestrictedIncidents(records...)
 }
 
 // seen returns a subject that an operator may see.
