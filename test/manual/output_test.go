@@ -11,6 +11,7 @@ func TestComparison_IgnoresOnlyWhatVaries(t *testing.T) {
 		{"t-1  now     open", "t-1  2m5s ago  open", true},
 		{"since 23:59:58 UTC", "since 2030-01-31 23:59:58 UTC", true},
 		{"From: 1 Jan 2030, 00:01 UTC", "From: 28 Feb 2031, 12:00 UTC", true},
+		{"From: 00:01 UTC", "From: 00:01 UTC (when the first restriction starts; the last starts at 1 Jan 2030, 00:02 UTC)", true},
 		{"It began now and\n    lasts.", "It began 12s ago\n    and lasts.", true},
 		{"expires in 6d23h.", "expires in 7d.", true},
 		{"user ~c5f0deaee2318f1e", "user ~132aadc19644bd9b", true},
