@@ -25,9 +25,18 @@ func TestAssessment_ASearchWithoutACheckIsAGap(t *testing.T) {
 	prompt("gpt-5.5")
 	in.awaitVerdict(search, api.VerdictDoubtful)
 	in.expectDoubts(search, api.DoubtEndpointGap)
-	in.expectDoubts(in.apply("capability", `{"disable":["tools"]}`, `{"all":true}`), api.DoubtEndpointGap)
-	in.expectDoubts(in.apply("capability", `{"disable":["shell"]}`, `{"all":true}`))
-	in.expectDoubts(in.apply("capability", `{"disable":["web_search"]}`, `{"models":["sim-large"]}`))
+	in.lift(search)
+
+	// Each correction is active alone, so that no other masks its probes or competes with them for time.
+	expectAlone := func(params, scope string, want ...api.DoubtCode) {
+		t.Helper()
+		id := in.apply("capability", params, scope)
+		in.expectDoubts(id, want...)
+		in.lift(id)
+	}
+	expectAlone(`{"disable":["tools"]}`, `{"all":true}`, api.DoubtEndpointGap)
+	expectAlone(`{"disable":["shell"]}`, `{"all":true}`)
+	expectAlone(`{"disable":["web_search"]}`, `{"models":["sim-large"]}`)
 }
 
 func TestAssessment_AnUnlistedToolIsADoubtUntilItIsDisabled(t *testing.T) {

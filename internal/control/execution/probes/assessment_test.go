@@ -70,12 +70,19 @@ func (in *installation) apply(kind, params, scope string) string {
 	return ask[api.Correction](in, "POST", "/corrections?wait=10s", jsontext.Value(body)).ID
 }
 
-// assess returns a correction's first assessment that is not pending.
+// lift ends a correction, and returns it with its last assessment.
+func (in *installation) lift(id string) api.Correction {
+	return ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+}
+
+// assess returns a correction's first assessment that is not pending. On a busy machine, rounds of probes can time out
+// for longer than a verdict stays pending, so it also waits for an automatic round that the gateways have answered.
 func (in *installation) assess(id string) (a *api.Assessment) {
 	in.t.Helper()
 	in.await("a verdict about "+id, func() bool {
 		a = ask[api.Correction](in, "GET", "/corrections/"+id, nil).Assessment
-		return a.Verdict != api.VerdictPending
+		awaitsRound := in.config.Probes.Every > 0 && a.HasDoubt(api.DoubtNotProbed)
+		return a.Verdict != api.VerdictPending && !awaitsRound
 	})
 	return a
 }
@@ -119,7 +126,7 @@ func TestAssessment_OrdinaryCorrectionsHaveNoDoubt(t *testing.T) {
 		id := in.apply(c[0], c[1], c[2])
 		in.expectDoubts(id)
 		// A lift probes again for at most a second, so the verdict can be pending on a slow machine.
-		lifted := ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+		lifted := in.lift(id)
 		if lifted.Assessment == nil || len(lifted.Assessment.Doubts) > 0 {
 			t.Errorf("after its lift, %s has the assessment %+v", id, lifted.Assessment)
 		}
@@ -267,7 +274,7 @@ func TestAssessment_ObservingGateway(t *testing.T) {
 	in.mode = settings.Observe
 	in.gateways("gw-2")
 	in.expectDoubts(id, api.DoubtObserving)
-	lifted := ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	lifted := in.lift(id)
 	if !lifted.Assessment.HasDoubt(api.DoubtObserving) {
 		t.Errorf("the lift has removed the doubt: %+v", lifted.Assessment)
 	}

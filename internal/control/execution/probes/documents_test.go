@@ -63,7 +63,7 @@ func TestDocuments_UnenforcedStopOutlivesARestart(t *testing.T) {
 	in.expectDocument("/filings/f-1", "this measure was not enforced, "+reason, "Correction c-1 is not verified, "+reason, "!still in place")
 
 	in.awaitEntries("effect.measured", 1)
-	ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	in.lift(id)
 	in.awaitEntries(assessment.TypeChanged, 1)
 	in.restartControl()
 	in.expectDoubts(id, api.DoubtObserving)
@@ -109,7 +109,7 @@ func TestDocuments_HealthyStopHasNoCaveat(t *testing.T) {
 	in.restartControl() // With this long lease, the stop is doubtful for a while.
 	in.awaitVerdict(id, api.VerdictVerified)
 	in.expectDocument("/filings/f-1", "We stopped the model sim-large. This measure is still in place.", "!Check what the filing says")
-	ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	in.lift(id)
 	in.restartControl()
 	in.expectDocument("/after-actions/i-1", "The correction was verified when it ended.", "!not verified")
 	if entries := in.awaitEntries(assessment.TypeChanged, 0); len(entries) > 0 {

@@ -226,16 +226,15 @@ func TestAnOlderEndedCorrectionKeepsItsVerdictWithoutDetails(t *testing.T) {
 	t.Parallel()
 	in := install(t, controlconfig.Probes{Every: time.Second, Networks: loopback})
 	in.gateways("gw-1", "gw-2")
-	lift := func(id string) { ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"}) }
 	active, older, newer := in.block("initech", ""), in.block("acme", ""), in.block("globex", "")
 	for _, id := range []string{active, older, newer} {
 		in.await(id+" to be probed at both gateways", func() bool { return in.verdict(id, verdict.Effective).Effective == 2 })
 	}
-	lift(older)
+	in.lift(older)
 	before := in.verdict(older, verdict.Effective)
-	lift(newer)
+	in.lift(newer)
 	for range 99 { // With newer, these are the 100 that keep their details.
-		lift(in.block("acme", ""))
+		in.lift(in.block("acme", ""))
 	}
 
 	in.await("the details to be dropped", func() bool { return len(in.verdict(older, verdict.Effective).Points) == 0 })
@@ -333,7 +332,7 @@ func TestProbesRunBeforeAccessIsRestored(t *testing.T) {
 	f.leadTo(in.gateways("gw-1")[0])
 	for _, restore := range []func(id string){
 		func(id string) {
-			if v := ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"}); v.Verified.State == verdict.Ineffective && len(v.Warnings) == 0 {
+			if v := in.lift(id); v.Verified.State == verdict.Ineffective && len(v.Warnings) == 0 {
 				t.Errorf("the lift has no warning: %+v", v)
 			}
 		},
@@ -443,7 +442,7 @@ func BenchmarkVerdictOf100Gateways(b *testing.B) {
 				})
 				worst = max(worst, time.Since(began))
 				b.StopTimer()
-				ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+				in.lift(id)
 				b.StartTimer()
 			}
 			b.ReportMetric(float64(worst.Milliseconds()), "worst-ms")

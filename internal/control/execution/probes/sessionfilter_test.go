@@ -100,7 +100,7 @@ func TestAssessment_UsesTheRealReviewsOfASessionFilter(t *testing.T) {
 	in.restartControl()
 	in.gateways("gw-1") // It has a new disk.
 	in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
-	ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	in.lift(id)
 	in.awaitAlert(entry.TypeFilterSettled, "is over")
 }
 
@@ -136,7 +136,7 @@ func TestLift_SaysThatPausedSessionsContinue(t *testing.T) {
 	}
 	in.await("the pause", func() bool { return len(listPaused()) == 1 })
 
-	ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
+	in.lift(id)
 	in.awaitAlert(entry.TypeLifted, "1 paused agent session will continue. To stop")
 	in.awaitAlert(entry.TypeHoldEnded, "will continue unless it is stopped")
 	if paused := listPaused(); len(paused) != 1 || !strings.Contains(paused[0].Stop.Command(), "s-1") {
