@@ -26,6 +26,8 @@ sh .ci/compile.sh list -v -export -deps -test ${BUILD_FLAGS:-} $packages || exit
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
 
 echo "running the tests"
-# Many tests wait for a timer or another process, so two more packages run than there are processors.
-jobs=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
+# Many tests wait for a timer or another process, so two more packages run than there are processors. The race detector
+# keeps the processors busy anyway, and more packages would only make the program's own timeouts expire.
+jobs=$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2)
+case " ${BUILD_FLAGS:-} " in *" -race "*) ;; *) jobs=$((jobs + 2)) ;; esac
 "$tmp/summary" -started "$start" "$GO" test -vet=off -p "$jobs" -json ${BUILD_FLAGS:-} $packages "$@"
