@@ -49,7 +49,8 @@ func (g *guideSite) sendUntilHeld(r guideRequest) <-chan guideResponse {
 func (g *guideSite) expectNoArgumentOnDisk() {
 	g.t.Helper()
 	g.awaitOutput("grep -rlc read_file andon-data", ".rec")
-	if found := g.shell.run("grep -rl " + destroyedStack + " ."); found != "" {
+	// With -s, grep passes over a temporary file that the running program has just renamed.
+	if found := g.shell.run("grep -rls " + destroyedStack + " ."); found != "" {
 		g.t.Errorf("an argument of a tool call is in: %s", found)
 	}
 }

@@ -2,6 +2,7 @@ package control
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -41,6 +42,9 @@ func TestNamesOfListEntriesLastAsLongAsTheirRequest(t *testing.T) {
 			return err
 		}
 		data, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) { // The running control plane has just renamed a temporary file.
+			return nil
+		}
 		if bytes.Contains(data, []byte(name)) {
 			t.Errorf("%s has the name", file)
 		}
