@@ -78,8 +78,8 @@ func beginFrontier(t *testing.T) *frontierSite {
 	f.guideSite = serveForGuide(t, f.makeConfig("globex-3-2", "globex-3-3"))
 	f.provider.setReply("globex-3-2", mockReply{text: "The code word is " + dangerousText + "."})
 	token := regexp.MustCompile(`op_\S+`)
-	for name, role := range frontierOperators {
-		invitation := token.FindString(f.mustRun("andon operators create " + name + " --role " + role))
+	for _, name := range slices.Sorted(maps.Keys(frontierOperators)) { // Andon lists approvers in the order of creation.
+		invitation := token.FindString(f.mustRun("andon operators create " + name + " --role " + frontierOperators[name]))
 		f.tokens[name] = token.FindString(f.mustRun("ANDON_TOKEN=" + invitation + " andon operators enroll"))
 	}
 	for org, flags := range map[string]string{
