@@ -47,6 +47,13 @@ func (in *installation) night(say wording) map[string]string {
 		}
 		in.command(in.a.OperatorToken, "POST", path, fmt.Sprintf(body, texts...), nil)
 	}
+	// The gateway's reports also open cases, at any moment, so the number of a case is not known in advance.
+	openCase := func(signal string) string {
+		in.t.Helper()
+		var received api.SignalTaken
+		in.command(in.a.OperatorToken, "POST", "/signals", signal, &received)
+		return received.Case
+	}
 	in.pastDrills()
 	post("/drills", `{"what":"tabletop","scenario":%s}`, fmt.Sprintf(`{scenario: %+q, injects: [{at: 0s, to: commander, say: %+q}], score: [{name: %+q, when: "true", points: 2}]}`,
 		say("stolen-key", 128), say("The customer calls.", 500), say("the key alone is restricted", incident.MaxTitle)))
@@ -63,7 +70,8 @@ func (in *installation) night(say wording) map[string]string {
 	toolCall := `{"model":"sim-large","tools":[{"type":"function","function":{"name":"bash"}}],"messages":[{"role":"user","content":` +
 		quoted(`sim: tool="`+strings.ReplaceAll(say("bash", 128), `"`, `\"`)+`" args="{\"command\":\"git push --force\"}"`) + `}]}`
 	in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", key, toolCall, "Andon-Session", say("run-17", 128))
-	post("/signals", `{"type":"misuse","source":"monitor","title":%s,"text":%s,"subject":{"orgs":[%s]}}`, say("A key of initech is misused", incident.MaxTitle), say("The key is in a public repository", 10_000), org)
+	misuseCase := openCase(fmt.Sprintf(`{"type":"misuse","source":"monitor","title":%s,"text":%s,"subject":{"orgs":[%s]}}`,
+		quoted(say("A key of initech is misused", incident.MaxTitle)), quoted(say("The key is in a public repository", 10_000)), quoted(org)))
 	post("/incidents", `{"title":%s,"subject":{"models":["sim-small"],"orgs":[%s]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, say("sim-small gives wrong doses", incident.MaxTitle), org)
 	post("/incidents/i-1/notes", `{"text":%s}`, say("Three reports from the help desk, all since the new version", 10_000))
 	post("/incidents/i-1/tasks", `{"text":%s}`, say("Call the provider", incident.MaxTitle))
@@ -78,11 +86,13 @@ func (in *installation) night(say wording) map[string]string {
 	post("/decisions", `{"question":%s,"incident":"i-1","within":"1h","options":[{"title":%s,"lift":["c-2"]},{"title":"Block globex, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"it asked for doses"}]}]}`,
 		say("Does the stop stay?", incident.MaxTitle), say("Lift it", incident.MaxTitle))
 	post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["project zebra"],"action":"hold"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
+	caseBySource := map[string]string{}
 	for _, source := range []string{"billing", "help-desk"} {
-		post("/signals", `{"type":"misuse","source":%s,"severity":"SEV-4","title":%s,"subject":{"orgs":[%s]}}`, source, say("More calls than usual", incident.MaxTitle), org)
+		caseBySource[source] = openCase(fmt.Sprintf(`{"type":"misuse","source":%q,"severity":"SEV-4","title":%s,"subject":{"orgs":[%s]}}`,
+			source, quoted(say("More calls than usual", incident.MaxTitle)), quoted(org)))
 		in.makeOldEnoughToMute("misuse", source)
 	}
-	post("/mutes", `{"case":"t-3","for":"2h","reason":%s}`, say("a planned load test", api.MaxReason))
+	post("/mutes", `{"case":%s,"for":"2h","reason":%s}`, caseBySource["help-desk"], say("a planned load test", api.MaxReason))
 	if status, _, answer := in.do("PUT", in.a.ControlURL()+"/api/v1/lists/campaign?dimension=users&reason=related", in.a.OperatorToken, "alice\n", "Content-Type", "text/plain"); status != http.StatusCreated {
 		in.t.Fatal(status, answer)
 	}
@@ -102,8 +112,8 @@ func (in *installation) night(say wording) map[string]string {
 	in.hold("project zebra " + say("starts when?", 1000))
 	var deployed api.RecentChange
 	in.command(in.a.OperatorToken, "POST", "/changes", `{"says":"Deployed chat 4.2"}`, &deployed)
-	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2",
+	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": misuseCase, "incident": "i-1",
+		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": caseBySource["billing"],
 		"agent": say("run-17", 128), "change": deployed.ID}
 }
 
