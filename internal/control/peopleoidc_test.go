@@ -459,7 +459,10 @@ func TestDeviceLogInsAreFlooded(t *testing.T) {
 		req.Header.Set("X-Forwarded-For", addr)
 		resp, err := http.DefaultTransport.RoundTrip(req)
 		if err != nil {
-			return 0 // ctx has ended
+			if ctx.Err() == nil {
+				t.Errorf("POST %s: %v", path, err)
+			}
+			return 0
 		}
 		defer resp.Body.Close()
 		data, err := io.ReadAll(resp.Body)
@@ -486,15 +489,25 @@ func TestDeviceLogInsAreFlooded(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var waiting sync.WaitGroup
-	var turned atomic.Int32
-	for i := range 200 {
+	defer waiting.Wait()
+	defer cancel()
+	// Twice as many programs poll as one address may have. Half of them keep their places, and the others are refused.
+	var refusedPolls atomic.Int32
+	for i := range 2 * operators.MaxPollsBySource {
 		waiting.Go(func() {
-			if from(ctx, "10.1.1.1", "/oidc/device/token", fmt.Sprintf(`{"handle":%q}`, flood[i%len(flood)].Handle), nil) == 429 {
-				turned.Add(1)
+			poll := fmt.Sprintf(`{"handle":%q}`, flood[i%len(flood)].Handle)
+			status := http.StatusAccepted
+			for status == http.StatusAccepted {
+				status = from(ctx, "10.1.1.1", "/oidc/device/token", poll, nil)
+			}
+			if status == http.StatusTooManyRequests {
+				refusedPolls.Add(1)
+			} else if ctx.Err() == nil {
+				t.Errorf("a poll ended with status %d, want it to wait or to be refused", status)
 			}
 		})
 	}
-	o.eventually(func() bool { return turned.Load() >= 200-2*operators.MaxPollsBySource }) // the others wait, or were told to slow down
+	soon(t, "half of the polls are refused", func() bool { return refusedPolls.Load() == operators.MaxPollsBySource })
 	var d api.Device
 	if status := from(t.Context(), "10.2.2.2", "/oidc/device", `{}`, &d); status != 200 {
 		t.Fatal("the on-call cannot begin:", status)
