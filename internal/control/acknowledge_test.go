@@ -85,7 +85,7 @@ func TestWarnings(t *testing.T) {
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	b := order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: []string{"access", "stop", "capability.filter", "capability.pin", "use.declared"},
-		Detectors: []string{"guard"}, Versions: map[string][]string{"sim-large": {"v1", "v2"}}, Revision: g.f.State().Revision, Head: g.f.State().Head}
+		Detectors: []string{"guard"}, Versions: map[string][]string{"sim-large": {"v1", "v2"}}, Revision: g.state().Revision, Head: g.state().Head}
 	data, err := json.Marshal(b)
 	must(t, err)
 	_, err = g.bus.Request(t.Context(), order.SubjectBeat, data)

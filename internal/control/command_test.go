@@ -103,7 +103,7 @@ func TestOrdersAreTheSameAfterARestart(t *testing.T) {
 	before := full()
 	// The state that a gateway has built from single orders is identical to the control
 	// plane's.
-	if diff := cmp.Diff(before, *g.f.State()); diff != "" {
+	if diff := cmp.Diff(before, *g.state()); diff != "" {
 		t.Fatal("gateway and control disagree:", diff)
 	}
 	w.restart()
@@ -197,7 +197,7 @@ func TestKilledBetweenAppendAndPublish(t *testing.T) {
 		t.Fatalf("%+v", l)
 	}
 	g.sync()
-	if l := g.beat(); l.Revision != 3 || l.Head != g.f.State().Head || g.revision() != 3 || len(g.f.State().Corrections) != 3 {
+	if l := g.beat(); l.Revision != 3 || l.Head != g.state().Head || g.revision() != 3 || len(g.state().Corrections) != 3 {
 		t.Fatal("not in sync", l)
 	}
 	if v := w.get("c-3"); v.Effect.Enforcing != 1 {

@@ -19,7 +19,7 @@ const startCheck = `{"url":"http://localhost:4000/v1"}`
 
 // serveCheckModel makes a gateway report the model of conformance checks.
 func (g *gate) serveCheckModel() {
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 		Models: []string{conformance.Model}, Knows: &order.Knows{Requests: true}})
 }
 

@@ -356,11 +356,14 @@ func (g *gate) send(a order.Ack) {
 	g.bus.Publish(order.SubjectAck, data)
 }
 
-func (g *gate) revision() uint64 {
+// state returns the policy that the gateway has now. An order can replace it at any moment.
+func (g *gate) state() *order.State {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.f.State().Revision
+	return g.f.State()
 }
+
+func (g *gate) revision() uint64 { return g.state().Revision }
 
 // beat sends a heartbeat with the gateway's state and returns the lease.
 func (g *gate) beat() order.Lease {

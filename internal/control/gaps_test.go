@@ -152,7 +152,7 @@ func TestGaps_AConformanceCheckRemovesCapabilitiesUntilTheNextOne(t *testing.T) 
 	w := newLongLeaseWorld(t)
 	g := w.gate("gw-1", true)
 	g.recorder(func(*order.RequestsAsk) *order.Requests { return &order.Requests{Gateway: "gw-1", Total: 9} }, noTraffic)
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 		Models: []string{"big", conformance.Model}, Knows: &order.Knows{Requests: true}})
 	w.ok(201, "POST", "/corrections", stopBigAtOnce, nil)
 	for level, missing := range [][]order.Capability{{order.CanRefuse}, {order.CanEndStreams}, nil} {

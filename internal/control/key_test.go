@@ -25,12 +25,12 @@ func TestKeys(t *testing.T) {
 	if k.ID != "k-1" || !strings.HasPrefix(k.Secret, "ak_") || len(k.Secret) != 46 || strings.Join(k.Attributes, " ") != "a=1 b=2" {
 		t.Fatalf("%+v", k)
 	}
-	if g.next() != order.Applied || len(g.f.State().Keys) != 1 || g.f.State().Keys[0].Hash == "" {
-		t.Fatalf("%+v", g.f.State())
+	if g.next() != order.Applied || len(g.state().Keys) != 1 || g.state().Keys[0].Hash == "" {
+		t.Fatalf("%+v", g.state())
 	}
 	resp := w.do("GET", apiRoot+"/keys", "", nil)
 	data, _ := io.ReadAll(resp.Body)
-	if strings.Contains(string(data), k.Secret) || strings.Contains(string(data), g.f.State().Keys[0].Hash) {
+	if strings.Contains(string(data), k.Secret) || strings.Contains(string(data), g.state().Keys[0].Hash) {
 		t.Error("the list shows a secret")
 	}
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
@@ -69,7 +69,7 @@ func TestKeys(t *testing.T) {
 	if k.RevokedAt.IsZero() || k.Secret != "" {
 		t.Fatalf("%+v", k)
 	}
-	if g.next() != order.Applied || len(g.f.State().Keys) != 0 {
+	if g.next() != order.Applied || len(g.state().Keys) != 0 {
 		t.Fatal("still in the order")
 	}
 	g.send(order.Ack{Revision: 2, Phase: order.PhaseAccepted})

@@ -52,7 +52,7 @@ func TestEffectWaitsForTheList(t *testing.T) {
 	g.next()
 	says := func(h map[string]order.ListHeld, state, point string) api.Correction {
 		t.Helper()
-		s := g.f.State()
+		s := g.state()
 		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: []string{"sim-large", "sim-small"}, Version: "test", Lists: h})
 		got := w.get(one.ID)
 		if p := got.Effect.Points[0]; p.State != state || (state == fleet.PointSent) != (p.Error != "") || (state == fleet.PointSynced) != (got.TimeToEffect != nil) {

@@ -103,7 +103,7 @@ func TestListIsLoadedReplacedAndRemoved(t *testing.T) {
 		first.Source != fmt.Sprintf("%x", sha256.Sum256([]byte("# of today\nalice\nbob\nalice\n"))) || len(first.Points) != 1 || first.Points[0].State != namedlist.ListUnknown {
 		t.Errorf("%+v", first)
 	}
-	if refs := g.f.State().Lists; len(refs) != 1 || refs[0] != (order.ListRef{Name: "banned", Dimension: "users", Digest: first.Digest, Entries: 2, Bytes: first.Bytes}) {
+	if refs := g.state().Lists; len(refs) != 1 || refs[0] != (order.ListRef{Name: "banned", Dimension: "users", Digest: first.Digest, Entries: 2, Bytes: first.Bytes}) {
 		t.Errorf("%+v", refs)
 	}
 	set, _ := g.fetch(first.Digest)

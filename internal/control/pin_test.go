@@ -14,7 +14,7 @@ func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
-	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
+	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 		Models: []string{"sim-large", "sim-small"}, Version: "test", Versions: map[string][]string{"sim-large": {"v1", "v2"}}})
 	pin := func(version, more string) string {
 		return `{"kind":"capability","params":{"pin":"` + version + `"},"scope":{"models":["sim-large"]` + more + `},"reason":"r"}`
@@ -26,7 +26,7 @@ func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
 	var v api.Correction
 	w.ok(201, "POST", "/corrections", pin("v2", ""), &v)
 	g.next()
-	if s := g.f.State(); s.Revision != 3 || len(s.Corrections) != 2 || s.Corrections[1].Params.Pin != "v2" {
+	if s := g.state(); s.Revision != 3 || len(s.Corrections) != 2 || s.Corrections[1].Params.Pin != "v2" {
 		t.Errorf("the gateway has %+v", s)
 	}
 	if !strings.Contains(jsonText(v.Warnings), "replaces correction c-1") {
@@ -54,7 +54,7 @@ func TestAPinToThePreviousVersion(t *testing.T) {
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	serve := func(versions ...string) {
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
+		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head,
 			Models: []string{"sim-large"}, Version: "test", Versions: map[string][]string{"sim-large": versions}})
 	}
 	const body = `{"kind":"capability","params":{"pin":"previous"},"scope":{"models":["sim-large"]},"reason":"r"}`
@@ -70,7 +70,7 @@ func TestAPinToThePreviousVersion(t *testing.T) {
 		var v api.Correction
 		w.ok(201, "POST", "/corrections", body, &v)
 		g.next()
-		if got := g.f.State().Corrections[len(g.f.State().Corrections)-1].Params.Pin; got != tc.want || v.Params.Pin != tc.want {
+		if got := g.state().Corrections[len(g.state().Corrections)-1].Params.Pin; got != tc.want || v.Params.Pin != tc.want {
 			t.Errorf("%s: pinned to %q, and the answer says %q; want %q", tc.versions, got, v.Params.Pin, tc.want)
 		}
 		if tc.want != "previous" && (len(v.Named) != 1 || v.Named[0].Version != tc.want) {

@@ -298,7 +298,7 @@ func TestAPlaybookThatCannotBeEnforced(t *testing.T) {
 	t.Parallel()
 	w := playWorld(t, book)
 	g := w.gate("gw-old", true)
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head, Models: []string{"sim-large"}, Features: []string{"access", "rate"}})
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Models: []string{"sim-large"}, Features: []string{"access", "rate"}})
 	p := w.bad(422, "not_enforceable", "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"r"}`)
 	if p.Field != "steps[4].correction" || !strings.Contains(p.Detail, `step "stop"`) || !strings.Contains(p.Detail, "gw-old lacks stop") {
 		t.Errorf("%+v", p)

@@ -168,7 +168,7 @@ func TestTwoGatewaysOfOneName(t *testing.T) {
 	w := frozen(t)
 	g := w.gate("gw-1", false)
 	beat := func(boot string) {
-		g.beatWith(order.Beat{Gateway: "gw-1", Boot: boot, Nonce: "n", Revision: g.revision(), Head: g.f.State().Head})
+		g.beatWith(order.Beat{Gateway: "gw-1", Boot: boot, Nonce: "n", Revision: g.revision(), Head: g.state().Head})
 	}
 	beat("boot-2")
 	if p := w.points()["gw-1"]; p.State != fleet.PointSynced {
@@ -246,7 +246,7 @@ func TestEmergencyIsAdoptedOnce(t *testing.T) {
 	if s := g.next(); s != order.Applied {
 		t.Fatal(s)
 	}
-	st := g.f.State()
+	st := g.state()
 	if len(st.Adopted) != 2 || st.Adopted[0] != e.ID || st.Adopted[1] != e.ContentID() || len(st.Corrections) != 1 || st.Corrections[0].ID != e.ID+"-1" || st.Corrections[0].ReviewBy.IsZero() {
 		t.Fatalf("%+v", st)
 	}

@@ -140,7 +140,7 @@ func TestACorrectionShowsItsHits(t *testing.T) {
 	w.create(stopLarge)
 	for i, name := range []string{"gw-1", "gw-2"} {
 		g := w.gate(name, true)
-		g.beatWith(order.Beat{Gateway: name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Shadows: map[string]int64{"c-1": int64(i + 3)},
+		g.beatWith(order.Beat{Gateway: name, Boot: "boot-1", Nonce: "n", Revision: g.state().Revision, Head: g.state().Head, Shadows: map[string]int64{"c-1": int64(i + 3)},
 			Hits: map[string]order.Hits{"c-2": {Calls: 10, Users: int64(i), Last: last.Add(time.Duration(i) * time.Minute)}}, Started: last.Add(time.Duration(-i) * time.Hour)})
 	}
 	if v := w.get("c-1"); v.Counted == nil || *v.Counted != 7 {

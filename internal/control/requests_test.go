@@ -19,7 +19,7 @@ import (
 // recorder adds answers about recorded requests to a gateway of a test.
 func (g *gate) recorder(requests func(*order.RequestsAsk) *order.Requests, traffic func(*order.TrafficAsk) *order.Traffic) {
 	g.w.t.Helper()
-	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head, Knows: &order.Knows{Requests: true}})
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.state().Head, Knows: &order.Knows{Requests: true}})
 	hear(g, order.SubjectRequests, requests)
 	hear(g, order.SubjectTraffic, traffic)
 	must(g.w.t, g.bus.Flush(g.w.t.Context()))

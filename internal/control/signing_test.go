@@ -156,7 +156,7 @@ func TestRotatingTheSigningKey(t *testing.T) {
 		t.Fatal(followed, err)
 	}
 	must(t, asleep.tryResync())
-	if asleep.revision() != 3 || len(asleep.f.State().Corrections) != 3 {
+	if asleep.revision() != 3 || len(asleep.state().Corrections) != 3 {
 		t.Fatal("a correction was lost:", asleep.revision())
 	}
 	// Orders are signed by a key of this process. The agent is asked twice a day.
