@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -142,17 +141,19 @@ func TestAReleasedTextStaysReleased(t *testing.T) {
 	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
-	asked := make(chan order.Hold, 100)
+	var asked atomic.Int32
+	seen := map[string]bool{} // A gateway announces a hold again until it is decided.
 	var decide atomic.Bool
 	p.bus.Subscribe(order.SubjectHold, func(m bus.Msg) {
 		var h order.Hold
 		if err := json.Unmarshal(m.Data, &h); err != nil {
 			t.Error(err)
 		}
-		if h.Over() {
+		if h.Over() || seen[h.ID] {
 			return
 		}
-		asked <- h
+		seen[h.ID] = true
+		asked.Add(1)
 		g.holds.Settle(h.ID, decide.Load())
 	})
 	decide.Store(true)
@@ -166,16 +167,7 @@ func TestAReleasedTextStaysReleased(t *testing.T) {
 		if a.status != status {
 			t.Errorf("%s: %d, want %d: %s", what, a.status, status, a.body)
 		}
-		n := 0
-		for wait := time.After(100 * time.Millisecond); ; n++ {
-			select {
-			case <-asked:
-				continue
-			case <-wait:
-			}
-			break
-		}
-		if n != want {
+		if n := int(asked.Swap(0)); n != want {
 			t.Errorf("%s: a person was asked %d times, want %d", what, n, want)
 		}
 	}
