@@ -491,9 +491,10 @@ func TestDeviceLogInsAreFlooded(t *testing.T) {
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
 	defer cancel()
-	// Twice as many programs poll as one address may have. Half of them keep their places, and the others are refused.
+	// The first polls keep the places that one address may have, and all others are refused.
+	const polls = 200
 	var refusedPolls atomic.Int32
-	for i := range 2 * operators.MaxPollsBySource {
+	for i := range polls {
 		waiting.Go(func() {
 			poll := fmt.Sprintf(`{"handle":%q}`, flood[i%len(flood)].Handle)
 			status := http.StatusAccepted
@@ -507,7 +508,7 @@ func TestDeviceLogInsAreFlooded(t *testing.T) {
 			}
 		})
 	}
-	soon(t, "half of the polls are refused", func() bool { return refusedPolls.Load() == operators.MaxPollsBySource })
+	soon(t, "the polls above the limit are refused", func() bool { return refusedPolls.Load() == polls-operators.MaxPollsBySource })
 	var d api.Device
 	if status := from(t.Context(), "10.2.2.2", "/oidc/device", `{}`, &d); status != 200 {
 		t.Fatal("the on-call cannot begin:", status)
