@@ -9,8 +9,8 @@ export GOFLAGS := -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-race test-real test-long test-mutants test-packages test-suites test-agents
-.PHONY: golden docs screenshots lint check bench soak fuzz shots suites agents
+.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-mutants test-packages test-suites test-agents
+.PHONY: golden docs screenshots formatting vet lint check bench soak fuzz shots suites agents
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -39,26 +39,39 @@ BROWSER := chromium=chromium
 DB      := initdb=postgresql
 POOLER  := pgbouncer=pgbouncer
 
-# make test-slow runs only the tests in files with the build tag slow, because make test has run the others.
-SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
-SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
+# make test leaves out the files with the build tag slow. make test-slow runs their tests, except for these long random
+# runs, measurements and tools, which only make test-long runs.
+LONG_FILES := test/outside/% test/bench/% packaging/% internal/domain/% internal/gateway/% internal/lib/sensitive/% \
+	cmd/andon/soak_% cmd/andon/crash_% cmd/andon/notices_% cmd/andon/related_% cmd/andon/replacement%
+TAGGED_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
+SLOW_FILES = $(filter-out $(LONG_FILES),$(TAGGED_FILES))
+list_tests = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(1))
+SLOW_TESTS = $(call list_tests,$(SLOW_FILES))
+LONG_TESTS = $(call list_tests,$(filter $(LONG_FILES),$(TAGGED_FILES)))
 
 test: ## all but the slow tests, the long ones with fewer rounds; may install the Debian packages postgresql and softhsm2
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 20m
-	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
+	@echo "not run  $(words $(SLOW_TESTS)) (in make test-slow), $(words $(LONG_TESTS)) (in make test-long), the providers' Go and Python SDKs (in make test-sdks)"
 
 # Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
-test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages
+test-slow: ## a browser, the npm SDKs, real processes and clusters, earlier releases, and the manual's commands
 	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
-		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(SLOW_TESTS))$$'
+		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
 
-test-race: PACKAGES ?= ./internal/control/... ./internal/gateway/...
+test-race: PACKAGES ?= ./internal/control/... ./internal/gateway/... ./internal/app/apptest
 test-race: ## the short tests of the control plane and the gateway with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
+
+test-stress: ## the tests of make test beside a busy processor, paused at random for up to 3 s; options: PACKAGES=./ledger/... ONLY=Hold COUNT=10
+	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" STRESS=1 \
+		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
+
+test-release: ## what a release needs besides make check: long runs, stress, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
+	@GO="$(GO)" sh .ci/parts.sh test-long test-stress fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
 
 USE_LATEST = $(filter-out 0,$(LATEST))
 REAL_TESTS = $(or $(ONLY),$(if $(USE_LATEST),^Test(Agent|CodingAgents|Copilot|Prices)))
@@ -104,10 +117,17 @@ else
 	@$(GO) test -count=1 -run '^TestRecording_' ./test/manual -update
 endif
 
+formatting: ## checks that gofmt would change nothing
+	@files=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || find . -name '*.go')) && [ -z "$$files" ] || \
+		{ echo "These files are not formatted. Run gofmt -w on them:"; echo "$$files"; exit 1; }
+
+vet: ## go vet over code and tests
+	@$(GO) vet -tags gosdk,slow,real ./...
+
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
 	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
 
-check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, test-race, and a tree that stays clean
+check: ## what CI runs: formatting, build, test, vet, lint, test-sdks, test-slow, test-race, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
 bench: ## measures Andon next to nginx, HAProxy and Envoy, and rewrites the published tables (see test/bench/README.md); options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)

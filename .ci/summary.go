@@ -73,6 +73,10 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 		switch e.Action {
 		case "build-output":
 			fmt.Print(e.Output)
+		case "run":
+			if result[n] != "fail" { // With -count, this run may not finish although the previous one has.
+				delete(result, n)
+			}
 		case "output":
 			output[n] = append(output[n], e.Output)
 			namesVersion := strings.HasPrefix(e.Output, "latest   ") // from make test-real LATEST=1
@@ -80,7 +84,9 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 				fmt.Print(e.Output)
 			}
 		case "pass", "skip":
-			result[n] = e.Action
+			if result[n] != "fail" { // With -count, a later run must not hide a failure.
+				result[n] = e.Action
+			}
 			if e.Action == "pass" {
 				delete(output, n)
 			}
@@ -94,6 +100,7 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 			if e.Test == "" {
 				markUnfinished(e.Package, result, output)
 			}
+			delete(output, n)
 		}
 	}
 	return seconds, report(result, output) || bad || in.Err() != nil
@@ -157,6 +164,10 @@ func report(result map[name]string, output map[name][]string) (bad bool) {
 	}
 	for _, why := range slices.Sorted(maps.Keys(skipped)) {
 		fmt.Printf("not run  %d (%s)\n", skipped[why], why)
+	}
+	if len(failed) == 0 && count["pass"]+count["skip"] == 0 {
+		fmt.Println("No test has run. Check the options, such as PACKAGES, ONLY and COUNT.")
+		return true
 	}
 	return len(failed) > 0
 }

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs tests, and ends with what ran and what did not. No test is skipped in silence.
 # Arguments are flags of go test, and BUILD_FLAGS are those that also affect compiling, such as -tags. PACKAGES selects
-# packages, and WANT names programs for want.sh to install first. vet is left to make check.
+# packages, and WANT names programs for want.sh to install first. STRESS runs the tests through test/stress.
+# vet is left to make check.
 set -u
 GO=${GO:-go}
 start=$(date +%s)
@@ -30,4 +31,8 @@ echo "running the tests"
 # keeps the processors busy anyway, and more packages would only make the program's own timeouts expire.
 jobs=$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2)
 case " ${BUILD_FLAGS:-} " in *" -race "*) ;; *) jobs=$((jobs + 2)) ;; esac
-"$tmp/summary" -started "$start" "$GO" test -vet=off -p "$jobs" -json ${BUILD_FLAGS:-} $packages "$@"
+if [ -n "${STRESS:-}" ]; then
+	"$GO" build -o "$tmp/stress" ./test/stress || exit 1
+	jobs=$((jobs * 2)) # Each program is paused for more than half of the time.
+fi
+"$tmp/summary" -started "$start" ${STRESS:+"$tmp/stress"} "$GO" test -vet=off -p "$jobs" -json ${BUILD_FLAGS:-} $packages "$@"
