@@ -59,6 +59,14 @@ type Trusted = credential.Trusted
 // down or frozen. It repeats a request only if that is safe: a read, a new correction with [Once], or
 // a command that reached no leader.
 func New(address, token string, ca *credential.Trusted) (*Client, error) {
+	return NewWithDialer(address, token, ca, new(net.Dialer).DialContext)
+}
+
+// dialTimeout limits how long a client tries to open one connection.
+const dialTimeout = 10 * time.Second
+
+// NewWithDialer is like [New], but the client opens its connections with dial, including those to a proxy.
+func NewWithDialer(address, token string, ca *credential.Trusted, dial func(ctx context.Context, network, address string) (net.Conn, error)) (*Client, error) {
 	c := &Client{Base: address, Token: token, HTTP: HTTP(), From: address}
 	scheme := "http://"
 	if ca != nil {
@@ -66,7 +74,11 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 		c.HTTP.Transport.(*http.Transport).TLSClientConfig = ca.Client(nil, nil)
 	}
 	transport := c.HTTP.Transport.(*http.Transport)
-	direct := transport.DialContext
+	direct := func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return dial(ctx, network, address)
+	}
 	tunnels := map[string]func(context.Context, string, string) (net.Conn, error){} // by host and port
 	var bases []string
 	for base := range strings.SplitSeq(address, ",") {
@@ -103,7 +115,7 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 // HTTP returns the http.Client that a Client starts from: it uses no proxy and does not follow redirects.
 func HTTP() *http.Client {
 	return &http.Client{
-		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4,
+		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4,
 			IdleConnTimeout: 5 * time.Second}, // less than the control plane waits, so that no command is sent just as it closes
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse

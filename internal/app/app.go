@@ -32,6 +32,7 @@ import (
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/store"
 	"andon/internal/sim"
 	"andon/ledger"
@@ -53,6 +54,10 @@ type App struct {
 	parts Parts
 	log   *slog.Logger
 	store store.Store // the control plane's files and keys; by default the data folder
+
+	// Network has the listeners and connections of all parts. The default is the operating system's, which
+	// PostgreSQL, tracing and the clouds' credentials always use. Set it before Start.
+	Network netx.Network
 
 	// OperatorToken is the token of the first operator. It is set by Start, and is "" if this
 	// process has no control plane, or that operator was removed.
@@ -211,7 +216,7 @@ func (a *App) startSim(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s, err := sim.New(sim.Config{Listen: a.cfg.Sim.Listen, TLS: protected, Logger: a.log})
+	s, err := sim.New(sim.Config{Network: a.Network, Listen: a.cfg.Sim.Listen, TLS: protected, Logger: a.log})
 	if err != nil {
 		return err
 	}

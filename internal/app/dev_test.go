@@ -8,6 +8,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestDev_TheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
@@ -17,7 +18,7 @@ func TestDev_TheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 		t.Errorf("in the first run: %q", got)
 	}
 	// A fixed port could be taken at any moment, so the free address has port 0, and the other one is invalid.
-	first, err := listenPreferring(t.Context(), "127.0.0.1:0", "no address")
+	first, err := listenPreferring(t.Context(), bubble.Network(t), "127.0.0.1:0", "no address")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +30,7 @@ func TestDev_TheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 	if last != first.Addr().String() {
 		t.Errorf("after a run on %s: %q", first.Addr(), last)
 	}
-	second, err := listenPreferring(t.Context(), last, "127.0.0.1:0")
+	second, err := listenPreferring(t.Context(), bubble.Network(t), last, "127.0.0.1:0")
 	if err != nil {
 		t.Fatalf("with the last address in use: %v", err)
 	}

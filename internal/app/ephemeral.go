@@ -61,7 +61,7 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	}
 	var proof credential.PinProof
 	unverified := &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true} // The proof authenticates the response.
-	if err := callControl(ctx, a.cfg.Gateway.JoinURL, ops.ProveJoinPin.Spec, unverified, body, &proof); err != nil {
+	if err := a.callControl(ctx, a.cfg.Gateway.JoinURL, ops.ProveJoinPin.Spec, unverified, body, &proof); err != nil {
 		return nil, err
 	}
 	if !proof.Verify(secret, nonce) {
@@ -74,7 +74,7 @@ func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joine
 	var grant credential.Grant
 	var vouched []*x509.Certificate
 	pinned := credential.Trusted{Pin: proof.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
-	if err := callControl(ctx, a.cfg.Gateway.JoinURL, ops.JoinGateway.Spec, pinned, body, &grant); err != nil {
+	if err := a.callControl(ctx, a.cfg.Gateway.JoinURL, ops.JoinGateway.Spec, pinned, body, &grant); err != nil {
 		return nil, err
 	}
 	return credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)

@@ -52,7 +52,7 @@ func TestEphemeralGateway(t *testing.T) {
 	check(err)
 	eventually(t, "the gateway is ready", func() bool { ready, _ := pod.gateway.Ready(); return ready })
 
-	check(callControl(bounded(t), s.a.ControlURL(), ops.LeaveFleet.Spec, pod.joined.Client(), []byte("{}"), nil))
+	check(pod.callControl(bounded(t), s.a.ControlURL(), ops.LeaveFleet.Spec, pod.joined.Client(), []byte("{}"), nil))
 	eventually(t, "a forgotten gateway joins again", func() bool { all := listed(); return len(all) == 1 && all[0].State == "synced" })
 
 	s.ok("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)

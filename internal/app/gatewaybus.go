@@ -49,24 +49,24 @@ func (a *App) dialGatewayBus(urls, name string) (*bus.Bus, error) {
 	c := &a.cfg.Gateway
 	switch {
 	case a.joined != nil:
-		return bus.DialAs(urls, name, c.Name, a.joined.Client())
+		return bus.DialAs(a.Network, urls, name, c.Name, a.joined.Client())
 	case a.cfg.Control.BusClient != config.BusClient{}:
 		return a.dialExternalBus(urls, name, c.CA)
 	case c.CA == "":
-		return bus.Dial(urls, name, a.cfg.Control.Token)
+		return bus.Dial(a.Network, urls, name, a.cfg.Control.Token)
 	}
 	pool, err := credential.WatchPool(c.CA, a.alarm("gateway.ca")) // the installation's authority can be replaced
 	if err != nil {
 		return nil, fmt.Errorf("gateway.ca: %w", err)
 	}
 	trusted := func() credential.Trusted { p := pool(); return credential.Trusted{CA: p, Others: p} }
-	return bus.DialTLS(urls, name, a.cfg.Control.Token, credential.ClientOf(trusted, nil, nil))
+	return bus.DialTLS(a.Network, urls, name, a.cfg.Control.Token, credential.ClientOf(trusted, nil, nil))
 }
 
 // dialExternalBus connects to NATS servers with the settings in control.bus_client.
 func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
 	c := a.cfg.Control.BusClient
-	b, err := bus.DialAccount(urls, name, bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
+	b, err := bus.DialAccount(a.Network, urls, name, bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
 		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token})
 	if err != nil {
 		return nil, fmt.Errorf("%w. Check the settings in control.bus_client", err)
@@ -140,7 +140,7 @@ func (a *App) callAnyControl(ctx context.Context, operation *ops.Spec, body []by
 		if len(errs) > 0 && !strings.HasPrefix(base, "https://") {
 			continue // only TLS proves where the answer comes from
 		}
-		err := callControl(ctx, base, operation, a.joined.Client(), body, out)
+		err := a.callControl(ctx, base, operation, a.joined.Client(), body, out)
 		if err == nil {
 			return nil
 		}

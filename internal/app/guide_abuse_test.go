@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/netx"
 )
 
 // abuseSite is an installation on which five users of acme pass a template around, and someone has reported it.
@@ -58,7 +59,7 @@ func beginAbuse(t *testing.T) *abuseSite {
 }
 
 func startMailServer(t *testing.T) *simMail {
-	mail, err := listenForMail(t.Context(), "127.0.0.1:0", "127.0.0.1:0")
+	mail, err := listenForMail(t.Context(), netx.Network{}, "127.0.0.1:0", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

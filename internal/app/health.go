@@ -104,6 +104,7 @@ func (a *App) watchOutages(ctx context.Context, find func(context.Context) alert
 		Data:     store.Dir(a.cfg.Data),
 		Notes:    store.Dir(filepath.Dir(a.cfg.Layout().StateCache())),
 		Private:  a.cfg.Notices().Private,
+		Network:  a.Network,
 		Log:      a.log,
 	}
 	watch.Configure(a.cfg.Control.Endpoints())

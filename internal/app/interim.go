@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -130,7 +129,7 @@ func (a *App) startGatewayEarly(ctx context.Context) {
 // listenEarly opens the API of a control plane on SQLite before its state is ready, and changes cc to match. Requests
 // wait in the router while nobody leads it.
 func (a *App) listenEarly(ctx context.Context, cc *core.Config) (*peer.Router, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", cc.Listen)
+	listener, err := a.Network.Listen(ctx, cc.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the control plane: %w", err)
 	}

@@ -109,7 +109,7 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
 	for {
 		var g credential.Grant
-		err := callControl(ctx, t.Control, ops.JoinGateway.Spec, dial, body, &g)
+		err := a.callControl(ctx, t.Control, ops.JoinGateway.Spec, dial, body, &g)
 		if err == nil {
 			j, err := credential.Keep(dir, g, key, t, vouched)
 			if err == nil {
@@ -234,10 +234,10 @@ func (a *App) withAdvice(err error) error {
 }
 
 // callControl sends one request and decodes the answer into out. It does not follow redirects.
-func callControl(ctx context.Context, base string, operation *ops.Spec, c *tls.Config, body []byte, out any) error {
+func (a *App) callControl(ctx context.Context, base string, operation *ops.Spec, c *tls.Config, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTime)
 	defer cancel()
-	tr := &http.Transport{TLSClientConfig: c, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext}
+	tr := &http.Transport{TLSClientConfig: c, DisableKeepAlives: true, DialContext: a.Network.Dialer(net.Dialer{Timeout: 5 * time.Second})}
 	client := &http.Client{Transport: tr, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	req, err := http.NewRequestWithContext(ctx, operation.Method(), base+operation.URL(), bytes.NewReader(body))
 	if err != nil {

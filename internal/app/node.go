@@ -147,7 +147,7 @@ func (a *App) openNode(ctx context.Context) (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", a.cfg.Control.Listen)
+	listener, err := a.Network.Listen(ctx, a.cfg.Control.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the control plane: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"andon/internal/console/reportform"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/netx"
 )
 
 // maxReporters bounds the connections to the report form, which shares the process and its file
@@ -46,15 +47,14 @@ func (a *App) newReportForm() (http.Handler, error) {
 }
 
 // listenPreferring listens on the preferred address if there is one and it is free, and otherwise on the other.
-func listenPreferring(ctx context.Context, preferred, other string) (net.Listener, error) {
-	var config net.ListenConfig
+func listenPreferring(ctx context.Context, network netx.Network, preferred, other string) (net.Listener, error) {
 	if preferred != "" {
-		listener, err := config.Listen(ctx, "tcp", preferred)
+		listener, err := network.Listen(ctx, preferred)
 		if err == nil {
 			return listener, nil
 		}
 	}
-	return config.Listen(ctx, "tcp", other)
+	return network.Listen(ctx, other)
 }
 
 func (a *App) serveReports(ctx context.Context, form http.Handler) error {
@@ -63,7 +63,7 @@ func (a *App) serveReports(ctx context.Context, form http.Handler) error {
 	if err != nil {
 		return err
 	}
-	l, err := listenPreferring(ctx, a.preferredReports, c.Listen)
+	l, err := listenPreferring(ctx, a.Network, a.preferredReports, c.Listen)
 	if err != nil {
 		return fmt.Errorf("cannot start the public report form: %w", err)
 	}

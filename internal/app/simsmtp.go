@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/lib/netx"
 	"andon/internal/sim/mailbox"
 )
 
@@ -19,12 +20,12 @@ type simMail struct {
 	smtp, http net.Listener
 }
 
-func listenForMail(ctx context.Context, smtp, http string) (m *simMail, err error) {
+func listenForMail(ctx context.Context, network netx.Network, smtp, http string) (m *simMail, err error) {
 	m = &simMail{}
-	if m.smtp, err = (&net.ListenConfig{}).Listen(ctx, "tcp", smtp); err != nil {
+	if m.smtp, err = network.Listen(ctx, smtp); err != nil {
 		return nil, fmt.Errorf("cannot start the simulated mail server: %w", err)
 	}
-	if m.http, err = (&net.ListenConfig{}).Listen(ctx, "tcp", http); err != nil {
+	if m.http, err = network.Listen(ctx, http); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start the simulated mail server: %w", err), m.smtp.Close())
 	}
 	return m, nil
@@ -47,7 +48,7 @@ func (m *simMail) serve(ctx context.Context) error {
 
 // RunSimSMTP runs a simulated mail server until ctx ends, and prints a line for each mail.
 func RunSimSMTP(ctx context.Context, listen, http string, out io.Writer) error {
-	m, err := listenForMail(ctx, listen, http)
+	m, err := listenForMail(ctx, netx.Network{}, listen, http)
 	if err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ func RunSimSMTP(ctx context.Context, listen, http string, out io.Writer) error {
 
 // startSimMail starts the mail server of `make run`, and returns its settings.
 func (a *App) startSimMail(ctx context.Context) (*channel.SMTP, error) {
-	m, err := listenForMail(ctx, "127.0.0.1:0", "127.0.0.1:0")
+	m, err := listenForMail(ctx, a.Network, "127.0.0.1:0", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}

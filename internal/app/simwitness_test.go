@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/lib/netx"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 	"andon/ledger/ledgertest"
@@ -50,7 +51,7 @@ func TestRunSimWitness(t *testing.T) {
 			t.Fatal("it does not say where it is")
 		}
 	}
-	c, err := witness.NewClient(m[1], m[2])
+	c, err := witness.NewClient(netx.Network{}, m[1], m[2])
 	if err != nil {
 		t.Fatal(err)
 	}

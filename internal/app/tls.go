@@ -192,7 +192,7 @@ func (a *App) controlTLS(cc *core.Config) error {
 // busOptions returns the embedded bus's options: its TLS, and which clients it accepts.
 func (a *App) busOptions() (embedded.Options, error) {
 	c := &a.cfg.Control
-	o := embedded.Options{Listen: c.BusListen, Token: c.Token, Logger: a.log}
+	o := embedded.Options{Network: a.Network, Listen: c.BusListen, Token: c.Token, Logger: a.log}
 	if c.BusListen == "" || c.BusTLS.Mode == "off" {
 		if c.Token != "" {
 			o.Shared = sharedPermissions()

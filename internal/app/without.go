@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/netx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -144,11 +144,11 @@ func (a *App) standIn(why error) {
 	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil {
 		a.missing.tls = secure
 	}
-	a.missing.answer(c.Listen)
+	a.missing.answer(a.Network, c.Listen)
 }
 
-func (m *missing) answer(address string) {
-	l, err := net.Listen("tcp", address)
+func (m *missing) answer(network netx.Network, address string) {
+	l, err := network.Listen(context.Background(), address)
 	if err != nil {
 		return
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -154,7 +153,7 @@ func (c *Control) recall(s *state.State) {
 func (c *Control) Start(ctx context.Context) error {
 	var err error
 	if !c.Cfg.Served {
-		if c.Listener, err = (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen); err != nil {
+		if c.Listener, err = c.Cfg.Network.Listen(ctx, c.Cfg.Listen); err != nil {
 			return fmt.Errorf("cannot start the control plane: %w", err)
 		}
 	}

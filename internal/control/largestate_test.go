@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
@@ -28,13 +29,13 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		t.Fatal("the server is not ready")
 	}
 	w := newWorld(t, func(c *core.Config) {
-		b, err := bus.Dial(ns.ClientURL(), "control", "")
+		b, err := bus.Dial(netx.Network{}, ns.ClientURL(), "control", "")
 		must(t, err)
 		t.Cleanup(b.Close)
 		soon(t, "the bus is there", b.Connected)
 		c.Bus = b
 	})
-	gw, err := bus.Dial(ns.ClientURL(), "gw", "")
+	gw, err := bus.Dial(netx.Network{}, ns.ClientURL(), "gw", "")
 	must(t, err)
 	t.Cleanup(gw.Close)
 	soon(t, "the bus is there", gw.Connected)

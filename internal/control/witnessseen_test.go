@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/audit"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/witness"
 	"andon/internal/lib/words/wordstest"
 	"andon/internal/sim/tlogwitness"
@@ -303,7 +304,7 @@ func TestOutsideWitness(t *testing.T) {
 		t.Fatalf("the record names %q as its key", got)
 	}
 	w.create(stopLarge)
-	c2, err := witness.NewClient(srv.URL, out.Key()) // the background work's client is not shared
+	c2, err := witness.NewClient(bubble.Network(t), srv.URL, out.Key()) // the background work's client is not shared
 	must(t, err)
 	v := w.witnesses()
 	await("a cosignature of every entry", func() bool { // A background job can add an entry after the checkpoint.

@@ -26,11 +26,11 @@ type envoyEndpoint struct {
 }
 
 // listenForEnvoy opens the address gateway.ext_proc.listen, if there is one.
-func (g *Gateway) listenForEnvoy() (err error) {
+func (g *Gateway) listenForEnvoy(ctx context.Context) (err error) {
 	if g.cfg.ExtProc.Listen == "" {
 		return nil
 	}
-	if g.envoy.listener, err = net.Listen("tcp", g.cfg.ExtProc.Listen); err != nil {
+	if g.envoy.listener, err = g.cfg.Network.Listen(ctx, g.cfg.ExtProc.Listen); err != nil {
 		return fmt.Errorf("cannot start the gateway's listener for Envoy: %w", err)
 	}
 	return nil

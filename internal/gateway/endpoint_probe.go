@@ -177,7 +177,7 @@ func (p *probes) sweep(rl *ruleset.Ruleset) {
 
 // listening notes the address of the callers' listener. It is called before the first heartbeat.
 func (p *probes) listening(l net.Listener) {
-	p.listener = probing.Listener{Addr: l.Addr().(*net.TCPAddr).AddrPort(), TLS: p.g.cfg.TLS, Handler: p.g}
+	p.listener = probing.Listener{Network: p.g.cfg.Network, Addr: l.Addr().(*net.TCPAddr).AddrPort(), TLS: p.g.cfg.TLS, Handler: p.g}
 	p.announced = p.Announce(&p.listener)
 }
 

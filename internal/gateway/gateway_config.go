@@ -13,6 +13,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
@@ -29,6 +30,8 @@ type Config struct {
 	AdminTLS   *tls.Config // of the admin listener; nil: plaintext
 	ExtProcTLS *tls.Config // of the listener for Envoy; nil: plaintext
 	Balanced   bool        // Drain assumes a load balancer, even if none has checked /readyz
+
+	Network netx.Network // for all listeners and connections; by default the operating system's
 
 	Simulator string // The address of the simulated provider, which has no routes of self-hosted servers. It may be empty.
 

@@ -75,6 +75,7 @@ func (g *Gateway) catalog() *catalog.Catalog { return g.offer.Load() }
 func (g *Gateway) buildCatalog(source *catalog.Source, before *catalog.Catalog) (*catalog.Catalog, error) {
 	builder := catalog.Builder{
 		Started:    &g.cfg.Gateway,
+		Network:    g.cfg.Network,
 		Simulator:  g.cfg.Simulator,
 		PromptRoom: &g.promptRoom,
 		Failovers:  g.failovers,

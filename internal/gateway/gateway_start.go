@@ -18,14 +18,14 @@ import (
 // Start opens the listeners and, if there is a bus, follows the control plane.
 func (g *Gateway) Start(ctx context.Context) error {
 	var err error
-	if g.data, err = net.Listen("tcp", g.cfg.Listen); err != nil {
+	if g.data, err = g.cfg.Network.Listen(ctx, g.cfg.Listen); err != nil {
 		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
-	if g.admin, err = net.Listen("tcp", g.cfg.Admin); err != nil {
+	if g.admin, err = g.cfg.Network.Listen(ctx, g.cfg.Admin); err != nil {
 		g.data.Close()
 		return fmt.Errorf("cannot start the gateway's admin listener: %w", err)
 	}
-	if err = g.listenForEnvoy(); err != nil {
+	if err = g.listenForEnvoy(ctx); err != nil {
 		g.data.Close()
 		g.admin.Close()
 		return err

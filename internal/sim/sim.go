@@ -29,6 +29,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 // Config configures a Sim. The zero value is usable.
@@ -55,6 +57,9 @@ type Config struct {
 	// Models are the models in the model lists. Nil means sim-large and sim-small. Requests
 	// for other models are answered as well.
 	Models []string
+
+	// Network is where the simulator listens. The default is the operating system's.
+	Network netx.Network
 
 	// Now is the clock for timestamps in answers and in the journal. The pace of answers
 	// always uses real time. Nil means time.Now.
@@ -115,8 +120,7 @@ func (s *Sim) Start(ctx context.Context) error {
 	if s.srv != nil {
 		return errors.New("the simulated provider is already running")
 	}
-	var lc net.ListenConfig
-	ln, err := lc.Listen(ctx, "tcp", s.cfg.Listen)
+	ln, err := s.cfg.Network.Listen(ctx, s.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("cannot start the simulated provider: %w", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/headroom"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
@@ -39,7 +40,7 @@ func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 	if err := json.Unmarshal(cfg, &c); err != nil {
 		return nil, nil, err
 	}
-	b, err := bus.Dial(c.Bus, c.Name, c.Token)
+	b, err := bus.Dial(netx.Network{}, c.Bus, c.Name, c.Token)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/lib/bus"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
@@ -89,7 +90,7 @@ func (b *bench) listBudgets(t *target) ([]budget, error) {
 	if t.bus == "" {
 		return nil, nil
 	}
-	connection, err := bus.Dial(t.bus, "bench", "")
+	connection, err := bus.Dial(netx.Network{}, t.bus, "bench", "")
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"andon/internal/domain/monitoring/usagesource"
+	"andon/internal/lib/netx"
 )
 
 // startLlamaRouter starts llama.cpp in router mode with the models first and second, and returns its URL.
@@ -37,7 +38,7 @@ func TestLlamaCpp_RouterLoadsNoModelForMetrics(t *testing.T) {
 	expect := func(page string, counted map[string]int64, unloaded int) {
 		t.Helper()
 		settings := usagesource.Settings{Type: usagesource.Metrics, URLs: []string{base + page}}
-		counters, err := usagesource.NewReader(settings).ReadCounters(t.Context())
+		counters, err := usagesource.NewReader(netx.Network{}, settings).ReadCounters(t.Context())
 		if err != nil {
 			t.Fatalf("%s: %v", page, err)
 		}

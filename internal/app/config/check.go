@@ -11,6 +11,7 @@ import (
 
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/witness"
 	"andon/internal/lib/yamlfile"
 )
@@ -121,7 +122,7 @@ func (k *checker) common() {
 		k.fail("control.origin", "the audit log needs a name without spaces or plus signs, such as example.com/andon")
 	}
 	for i, w := range c.Control.Witnesses {
-		if _, err := witness.NewClient(w.URL, w.Key); err != nil {
+		if _, err := witness.NewClient(netx.Network{}, w.URL, w.Key); err != nil {
 			k.fail(fmt.Sprintf("control.witnesses[%d]", i), err.Error())
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/actuator/driver"
+	"andon/internal/lib/netx"
 	"andon/internal/sim"
 	"andon/test/manual"
 )
@@ -130,7 +131,7 @@ func TestActuators_ManualExamplesCloseProviders(t *testing.T) {
 			server := httptest.NewServer(provider.Handler())
 			defer server.Close()
 			settings := loadBypassExample(t, c.block, c.host, server.URL, c.variable, "TOKEN").Control.Actuators[0]
-			actuator := driver.New(&settings)
+			actuator := driver.New(netx.Network{}, &settings)
 			expect := func(actionErr error, state api.ActuatorState, status int) {
 				t.Helper()
 				body := `{"model":"` + c.model + `","max_tokens":5,"messages":[{"role":"user","content":"Hello"}]}`

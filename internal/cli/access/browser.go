@@ -26,7 +26,7 @@ type browserGrant struct{ text, verifier string }
 // awaitGrant prints a link, and waits on a local port until a browser on this machine comes back with a grant. purpose
 // completes the words "To", as in "log in".
 func (c *command) awaitGrant(ctx context.Context, purpose string, makeLink func(port, state, challenge string) string) (browserGrant, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	listener, err := c.Network.Listen(ctx, "127.0.0.1:0")
 	if err != nil {
 		return browserGrant{}, fmt.Errorf("cannot open a local port for the browser login: %w", err)
 	}

@@ -109,9 +109,9 @@ func (c *command) runCheck(ctx context.Context, url, apiKey, listen string, minL
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{RootCAs: authorities}}
+	transport := &http.Transport{DialContext: c.Network.DialContext, Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{RootCAs: authorities}}
 	defer transport.CloseIdleConnections()
-	provider, err := outside.Listen(listen)
+	provider, err := outside.Listen(ctx, c.Network, listen)
 	if err != nil {
 		return nil, term.WithHint(err, "Choose a free address with --provider-listen, and point the model "+conformance.Model+" at it.")
 	}

@@ -156,7 +156,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		return term.Usagef(runFallbackDrill.With(model, "--gateway", "http://10.0.0.5:8080"), "This drill needs a gateway URL in --gateway and an API key in ANDON_CALLER_KEY.")
 	}
 	pool, err := c.Authorities()
-	l.http = term.SecuredGateway(apiclient.HTTP(), pool)
+	l.http = c.SecuredGateway(apiclient.HTTP(), pool)
 	return err
 }
 

@@ -110,7 +110,7 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 	if err != nil {
 		return err
 	}
-	h := term.SecuredGateway(apiclient.HTTP(), pool)
+	h := c.SecuredGateway(apiclient.HTTP(), pool)
 	results := make([]sendResult, len(to))
 	done := make(chan int)
 	for i, addr := range to {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -72,7 +71,7 @@ func (c *command) serveStatusPage(ctx context.Context, o serveOptions) error {
 
 // serve serves a folder until ctx ends.
 func (c *command) serve(ctx context.Context, dir, listen, cert, key string) error {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
+	l, err := c.Network.Listen(ctx, listen)
 	if err != nil {
 		return term.WithHint(fmt.Errorf("cannot serve the status page: %w", err), "Choose another address with --listen.")
 	}

@@ -41,8 +41,8 @@ func (s *sender) open(c *command, cl *term.Client) error {
 	}
 	s.control, s.now = cl, c.Now
 	s.client = &http.Client{Timeout: answerWithin, Transport: eitherAuthority{
-		own:    &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}},
-		system: &http.Transport{Proxy: http.ProxyFromEnvironment}}}
+		own:    &http.Transport{DialContext: c.Network.DialContext, Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: roots}},
+		system: &http.Transport{DialContext: c.Network.DialContext, Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}}}
 	return nil
 }
 

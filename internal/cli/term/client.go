@@ -94,7 +94,7 @@ func (c *Command) Reach() (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := apiclient.New(base, token, known)
+	found, err := apiclient.NewWithDialer(base, token, known, c.Network.DialContext)
 	if err != nil && strings.Contains(base, ",") {
 		return nil, Usagef("--server https://control-1:7070,https://control-2:7070", "The list of control planes, which comes from %s, must have at most %d valid URLs, separated by commas.", from, apiclient.MaxServers)
 	}

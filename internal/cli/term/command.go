@@ -21,6 +21,7 @@ import (
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/words"
 )
 
@@ -32,8 +33,9 @@ type Env struct {
 	Lookup         func(string) (string, bool) // environment variables
 	Environ        []string                    // the same as a list of name=value
 	Now            func() time.Time
-	Terminal       bool // stdout is a terminal: colour and refreshed views are welcome
-	Interactive    bool // the user can answer questions
+	Network        netx.Network // default: the operating system's
+	Terminal       bool         // stdout is a terminal: colour and refreshed views are welcome
+	Interactive    bool         // the user can answer questions
 	Version        string
 	Commit         string // that the program was built from; "" if only the build information may have it
 	Daemons        Daemons

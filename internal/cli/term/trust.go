@@ -5,9 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"net"
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"andon/internal/lib/credential"
 	"andon/internal/lib/keyfile"
@@ -63,8 +65,10 @@ func (c *Command) trustedRoots(base string, here *Here, kept *KeptLogin) (*crede
 }
 
 // SecuredGateway returns a client for a gateway, whose certificate must match the host name.
-func SecuredGateway(h *http.Client, pool *x509.CertPool) *http.Client {
-	h.Transport.(*http.Transport).TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
+func (c *Command) SecuredGateway(h *http.Client, pool *x509.CertPool) *http.Client {
+	transport := h.Transport.(*http.Transport)
+	transport.DialContext = c.Network.Dialer(net.Dialer{Timeout: 10 * time.Second})
+	transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	return h
 }
 

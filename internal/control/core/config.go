@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/people"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
@@ -31,6 +32,8 @@ type Config struct {
 	Bus    *bus.Bus    // to the gateways; nil: there are none. Its owner closes it, after Stop
 	Log    ledger.Log  // required. Its owner closes it, after Stop
 	Store  store.Store // everything else that must outlive the process; nil: lists, attachments, evidence and notices are disabled
+
+	Network netx.Network // for all listeners and connections; by default the operating system's
 
 	LedgerFile  string // the database behind Log; "": the ledger cannot be verified on request
 	Evidence    bool   // snapshots of evidence are taken; it needs Store

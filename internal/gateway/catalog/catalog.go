@@ -33,6 +33,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/netx"
 	"andon/internal/wire/wires"
 )
 
@@ -73,6 +74,7 @@ type Source struct {
 // Builder has what all catalogs of one gateway share.
 type Builder struct {
 	Started    *settings.Gateway // the settings of the start, for those that a reload does not change
+	Network    netx.Network      // for connections to upstreams and detectors
 	Simulator  string            // the address of the simulated provider, or ""
 	PromptRoom *atomic.Int64     // bytes of system prompts that can still be stored
 

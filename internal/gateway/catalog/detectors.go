@@ -21,7 +21,7 @@ func (b *Builder) addDetectors(k *Catalog) error {
 		if d.Type == settings.Builtin {
 			continue
 		}
-		classifier, err := newClassifier(&d)
+		classifier, err := b.newClassifier(&d)
 		if err != nil {
 			return fmt.Errorf("cannot set up detector %s: %w", d.Name, err)
 		}
@@ -45,7 +45,7 @@ func (b *Builder) addDetectors(k *Catalog) error {
 	return nil
 }
 
-func newClassifier(d *settings.Detector) (filter.Scorer, error) {
+func (b *Builder) newClassifier(d *settings.Detector) (filter.Scorer, error) {
 	cfg := detect.Config{
 		Type:     d.Type,
 		URL:      d.URL,
@@ -57,6 +57,7 @@ func newClassifier(d *settings.Detector) (filter.Scorer, error) {
 		Sees:     d.Sees,
 		Timeout:  d.Timeout,
 		MaxInput: int(d.MaxInput),
+		Network:  b.Network,
 	}
 	if u, err := url.Parse(d.URL); err == nil && isAzureHost(u.Hostname()) {
 		cfg.Header = "Api-Key"

@@ -18,6 +18,7 @@ import (
 	"andon/internal/gateway/upstream"
 	"andon/internal/gateway/warning"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -68,7 +69,7 @@ func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, prev
 	e.PassesAccount = e.Account == "pass" || e.Account == "" && passesCallersKeys && !e.ChatOnly
 	e.AccountRules = newAccountRules(&configured, issuesKeys)
 	e.mayBeAzure = e.KeyHeader == "Api-Key" || e.Auth.Type == settings.AuthAzure || passesCallersKeys
-	if err := e.setHost(previous); err != nil {
+	if err := e.setHost(b.Network, previous); err != nil {
 		return nil, err
 	}
 	if e.Auth.Type != "" && e.Credentials == nil {
@@ -78,13 +79,13 @@ func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, prev
 }
 
 // setHost takes over the previous endpoint's connections if their settings are the same, and otherwise creates a host.
-func (e *Endpoint) setHost(previous *Endpoint) error {
+func (e *Endpoint) setHost(network netx.Network, previous *Endpoint) error {
 	if previous != nil && previous.BaseURL == e.BaseURL && previous.AnswerWithin == e.AnswerWithin &&
 		previous.mayBeAzure == e.mayBeAzure && previous.authorities.Equal(e.authorities) {
 		e.Host = previous.Host
 		return nil
 	}
-	host, err := upstream.New(e.BaseURL)
+	host, err := upstream.New(network, e.BaseURL)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ import (
 
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/netx"
 	"andon/internal/sim"
 )
 
@@ -65,7 +66,7 @@ func startProvider(t *testing.T, auth settings.Auth, clockAhead time.Duration) *
 }
 
 func (p *provider) converse(t *testing.T, model, query string) (status int, err error) {
-	req := &upstream.Outbound{Host: must(upstream.New(p.url)), Method: "POST", Path: []byte("/model/" + model + "/converse"), Query: query,
+	req := &upstream.Outbound{Host: must(upstream.New(netx.Network{}, p.url)), Method: "POST", Path: []byte("/model/" + model + "/converse"), Query: query,
 		Body: []byte(`{"messages":[{"role":"user","content":[{"text":"hello"}]}]}`), Credentials: p.credentials}
 	defer req.Host.CloseIdle()
 	req.AddHeader("Content-Type", "application/json")

@@ -31,6 +31,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"andon/internal/gateway/socket"
@@ -63,8 +64,8 @@ type Server struct {
 	proxyTimeout  time.Duration // replaces headTimeout for the PROXY header; 0: it does not
 
 	began   time.Time
-	watcher *socket.Watcher
-	closed  atomic.Bool // set under mu
+	watcher *socket.Watcher // nil: a goroutine watches each connection
+	closed  atomic.Bool     // set under mu
 
 	mu     sync.Mutex // requests do not take it
 	conns  map[*conn]struct{}
@@ -85,7 +86,10 @@ func (s *Server) Serve(l net.Listener) error {
 		return http.ErrServerClosed
 	}
 	s.l, s.conns, s.empty = l, map[*conn]struct{}{}, make(chan struct{})
-	s.began, s.watcher = time.Now(), socket.NewWatcher()
+	s.began = time.Now()
+	if _, hasSockets := l.(syscall.Conn); hasSockets {
+		s.watcher = socket.NewWatcher()
+	}
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
 	s.twos = &handedOver{addr: l.Addr(), conns: make(chan net.Conn), done: make(chan struct{})}

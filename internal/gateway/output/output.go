@@ -24,7 +24,7 @@ type Counter struct {
 	lastEnd   atomic.Int64 // nanoseconds after epoch; 0: no attempt has ended
 }
 
-// epoch turns the monotonic clock into a number.
+// epoch turns the monotonic clock into a number. Only differences matter, so the number may be negative.
 var epoch = time.Now()
 
 // maxAttemptTokens keeps an upstream's absurd usage from overflowing a total.
@@ -52,7 +52,7 @@ func (c *Counter) Cancel() {
 // exceeds Tokens.
 func (c *Counter) describe(row *order.ModelOutput) {
 	row.Running = c.running.Load()
-	if lastEnd := time.Duration(c.lastEnd.Load()); lastEnd > 0 {
+	if lastEnd := time.Duration(c.lastEnd.Load()); lastEnd != 0 {
 		row.IdleMS = (time.Since(epoch) - lastEnd).Milliseconds()
 	}
 	row.Ended = c.ended.Load()

@@ -17,11 +17,13 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/execution/probe/call"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
 // Listener is a gateway's callers' listener.
 type Listener struct {
+	Network netx.Network
 	Addr    netip.AddrPort
 	TLS     *tls.Config // nil: plaintext
 	Handler http.Handler
@@ -136,7 +138,8 @@ func (l *Listener) Relay(data []byte) ([]byte, error) {
 func (l *Listener) begin(s *call.Signed) call.RelayAnswer {
 	ctx, end := context.WithTimeout(context.Background(), relayFor)
 	// The certificate is for the names that callers use, and the peer is this process.
-	t, base := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}, l.local()
+	t := &http.Transport{DialContext: l.Network.DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+	base := l.local()
 	if l.TLS != nil && l.TLS.ClientAuth != tls.NoClientCert {
 		inMemory := serve(l.Handler)
 		context.AfterFunc(ctx, inMemory.Close)

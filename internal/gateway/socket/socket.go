@@ -82,9 +82,13 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 }
 
 // Silent reports whether the connection is open and has nothing to read. It reports false for a
-// socket that cannot be asked without blocking, and true for a connection in memory.
+// socket that cannot be asked without blocking. A connection in memory counts as silent, unless it
+// has this method too.
 func (c *Conn) Silent() bool {
 	if c.sys == nil {
+		if peeker, ok := c.Conn.(interface{ Silent() bool }); ok {
+			return peeker.Silent()
+		}
 		_, socket := c.Conn.(syscall.Conn)
 		return !socket
 	}

@@ -3,7 +3,6 @@ package transcript
 import (
 	"encoding/binary"
 	"slices"
-	"sync"
 
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
@@ -15,24 +14,23 @@ import (
 
 const lengthSize = 4
 
-var compressor = sync.OnceValue(func() *zstd.Encoder {
+// newCompressor returns the encoder for one writer. It allocates its window when it is first used.
+func newCompressor() *zstd.Encoder {
 	encoder, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), // The options are valid.
 		zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20))
 	return encoder
-})
+}
 
-var decompressor = sync.OnceValue(func() *zstd.Decoder {
-	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxFrameBytes)) // The options are valid.
-	return decoder
-})
+// decompressor is shared by all reads. It holds a channel, so it must not be created inside the bubble of a test.
+var decompressor, _ = zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxFrameBytes)) // The options are valid.
 
 // appendCompressed appends the content of a frame.
-func appendCompressed(dst []byte, b *batch) []byte {
+func appendCompressed(dst []byte, compressor *zstd.Encoder, b *batch) []byte {
 	dst = slices.Grow(dst, lengthSize+s2.MaxEncodedLen(len(b.records.data)))
 	records := s2.Encode(dst[len(dst)+lengthSize:cap(dst)], b.records.data)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(records)))
 	dst = append(dst, records...) // They are in this place already.
-	return compressor().EncodeAll(b.values.data, dst)
+	return compressor.EncodeAll(b.values.data, dst)
 }
 
 // unpacked has the decompressed parts of one frame at a time.
@@ -57,6 +55,6 @@ func (u *unpacked) unpack(content []byte, withJSON bool) error {
 	if err != nil || !withJSON {
 		return err
 	}
-	u.values, err = decompressor().DecodeAll(content[length:], u.values)
+	u.values, err = decompressor.DecodeAll(content[length:], u.values)
 	return err
 }

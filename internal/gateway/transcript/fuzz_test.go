@@ -73,7 +73,7 @@ func FuzzStoredMessage(f *testing.F) {
 		var b batch
 		b.putMessage(1, stored)
 		var frame unpacked
-		err := frame.unpack(appendCompressed(nil, &b), true)
+		err := frame.unpack(appendCompressed(nil, newCompressor(), &b), true)
 		read := map[int]*Message{}
 		isComplete := (&Store{}).newReading(Session{}).readFrame(&segment{}, frame, read)
 		if err != nil || !isComplete || !reflect.DeepEqual(read[1], stored) {

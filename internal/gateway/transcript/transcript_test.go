@@ -468,7 +468,7 @@ func FuzzRecord(f *testing.F) {
 			t.Fatalf("the same body has the messages %v, and then %v", first, second)
 		}
 		o.batch.records.putRequest(&storedRequest{Facts: Facts{Path: "/"}, sent: second})
-		err := frame.unpack(appendCompressed(nil, &o.batch), true)
+		err := frame.unpack(appendCompressed(nil, newCompressor(), &o.batch), true)
 		r := (&Store{}).newReading(Session{})
 		if err != nil || !r.readFrame(&segment{}, frame, map[int]*Message{}) {
 			t.Fatal("the frame cannot be read")

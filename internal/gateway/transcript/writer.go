@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"hash/maphash"
 	"time"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 const (
@@ -18,6 +20,7 @@ const (
 // writer appends records to segments. Store.work guards it.
 type writer struct {
 	store      *Store
+	compressor *zstd.Encoder
 	nextNumber uint64
 	splitter   splitter
 	open       map[string]*openSegment // by origin
@@ -54,7 +57,7 @@ type pieceKey struct {
 }
 
 func newWriter(s *Store, firstNumber uint64) writer {
-	return writer{store: s, nextNumber: firstNumber, splitter: splitter{seed: maphash.MakeSeed()}, open: map[string]*openSegment{}}
+	return writer{store: s, compressor: newCompressor(), nextNumber: firstNumber, splitter: splitter{seed: maphash.MakeSeed()}, open: map[string]*openSegment{}}
 }
 
 // add encodes a record for the next frame of its segment.
@@ -182,7 +185,7 @@ func (w *writer) write(o *openSegment) {
 	s := w.store
 	requests := o.requests
 	isNew := o.start != nil
-	w.compressed = appendCompressed(w.compressed[:0], &o.batch)
+	w.compressed = appendCompressed(w.compressed[:0], w.compressor, &o.batch)
 	w.frame = append(w.frame[:0], o.start...)
 	w.frame = appendFrame(w.frame, o.aead, o.size+int64(len(o.start)), w.compressed)
 	o.plainBytes += o.batch.countBytes()

@@ -1,6 +1,10 @@
 package upstream
 
-import "testing"
+import (
+	"testing"
+
+	"andon/internal/lib/netx"
+)
 
 func TestOnlyAzureGetsItsKeyHeader(t *testing.T) {
 	t.Parallel()
@@ -19,7 +23,7 @@ func TestOnlyAzureGetsItsKeyHeader(t *testing.T) {
 		{"https://acme.azure-api.net/openai/v1", current, current, true},
 		{"https://acme.openai.azure.com", "/v1/chat/completions", current, true},
 	} {
-		h, err := New(tc.base)
+		h, err := New(netx.Network{}, tc.base)
 		if err != nil {
 			t.Fatal(err)
 		}

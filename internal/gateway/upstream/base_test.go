@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/netx"
 	"andon/internal/lib/words/wordstest"
 )
 
@@ -33,7 +34,7 @@ func TestAVersionInTheBaseURLTakesThePlaceOfTheCallers(t *testing.T) {
 		{"https://x.example/v1beta", "/upload/v1beta/files", "/upload/v1beta/files"},
 		{"https://x.example/v1/projects/p/locations/l/endpoints/openapi", "/v1/chat/completions", "/v1/projects/p/locations/l/endpoints/openapi/chat/completions"},
 	} {
-		h, err := New(c.base)
+		h, err := New(netx.Network{}, c.base)
 		if err != nil {
 			t.Fatal(err)
 		}

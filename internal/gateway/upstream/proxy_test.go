@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 // These tests set environment variables, so they cannot run in parallel.
@@ -27,7 +28,7 @@ func setProxyVariables(t *testing.T, proxy, exceptions string) {
 func behindProxy(t *testing.T, base, proxy string) *Host {
 	t.Helper()
 	setProxyVariables(t, proxy, "other.test")
-	h, err := New(base)
+	h, err := New(netx.Network{}, base)
 	if err == nil {
 		h.Proxy, err = netproxy.For(base)
 	}

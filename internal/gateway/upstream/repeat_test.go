@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"andon/internal/gateway/head"
+	"andon/internal/lib/netx"
 )
 
 // hostOf returns the host of a test server, which may use TLS.
 func hostOf(t *testing.T, server *httptest.Server) *Host {
 	t.Helper()
 	t.Cleanup(server.Close)
-	h, err := New(server.URL)
+	h, err := New(netx.Network{}, server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,6 +30,7 @@ import (
 	"andon/internal/gateway/head"
 	"andon/internal/gateway/socket"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 const (
@@ -63,8 +64,8 @@ type Host struct {
 
 	Proxy *netproxy.Proxy // nil: connections are direct. It must be set before the first exchange
 
-	// DialContext connects. Tests may replace it before the first exchange.
-	DialContext func(ctx context.Context, network, addr string) (net.Conn, error)
+	// DialContext connects. A probe's sandbox replaces it before the first exchange.
+	DialContext netx.DialFunc
 
 	kept    [slots]atomic.Pointer[Conn]
 	retired atomic.Bool // no connection is kept any more
@@ -72,7 +73,7 @@ type Host struct {
 
 // New returns the host of a base URL: http or https, a host, and optionally a port and a path.
 // It does not connect.
-func New(base string) (*Host, error) {
+func New(network netx.Network, base string) (*Host, error) {
 	u, err := url.Parse(base)
 	if err != nil {
 		return nil, fmt.Errorf("cannot parse the base URL: %w", err)
@@ -95,7 +96,7 @@ func New(base string) (*Host, error) {
 		return nil, fmt.Errorf("the scheme of the base URL must be http or https, not %q", u.Scheme)
 	}
 	h.addr = net.JoinHostPort(u.Hostname(), port)
-	h.DialContext = (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext
+	h.DialContext = network.Dialer(net.Dialer{KeepAlive: 30 * time.Second})
 	return h, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/head"
+	"andon/internal/lib/netx"
 )
 
 func exchange(h *Host, c *Conn, body string) (*http.Response, string, error) {
@@ -46,7 +47,7 @@ func TestConnectionsAreReusedOverTLSToo(t *testing.T) {
 	defer plain.Close()
 	defer secure.Close()
 	for _, srv := range []*httptest.Server{plain, secure} {
-		h, err := New(srv.URL + "/base/")
+		h, err := New(netx.Network{}, srv.URL+"/base/")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +117,7 @@ func raw(t *testing.T, f func(net.Conn)) (*Host, func()) {
 			}()
 		}
 	}()
-	h, err := New("http://" + l.Addr().String())
+	h, err := New(netx.Network{}, "http://"+l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +151,7 @@ func TestInterruptWakesAReaderAtOnce(t *testing.T) {
 func TestDeadKeptConnectionsAreNotGivenOut(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "ok") }))
 	defer srv.Close()
-	h, err := New(srv.URL)
+	h, err := New(netx.Network{}, srv.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -214,13 +215,13 @@ func TestInterimAnswersAndOddHeads(t *testing.T) {
 
 func TestBaseURLs(t *testing.T) {
 	for _, bad := range []string{"ftp://x", "://", "x"} {
-		if _, err := New(bad); err == nil {
+		if _, err := New(netx.Network{}, bad); err == nil {
 			t.Errorf("%q was taken", bad)
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	h, err := New("http://127.0.0.1:9")
+	h, err := New(netx.Network{}, "http://127.0.0.1:9")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
+	"andon/internal/lib/netx"
 )
 
 // authority issues certificates for tests of authentication.
@@ -108,7 +109,7 @@ func (g *guarded) config(cert ...tls.Certificate) *tls.Config {
 
 func (g *guarded) own(name string) *bus.Bus {
 	g.Helper()
-	b, err := bus.DialAs(g.server.URL(), "gateway "+name, name, g.config(g.ca.issue(g.T, name, time.Now().Add(time.Hour))))
+	b, err := bus.DialAs(netx.Network{}, g.server.URL(), "gateway "+name, name, g.config(g.ca.issue(g.T, name, time.Now().Add(time.Hour))))
 	if err != nil {
 		g.Fatal(err)
 	}
@@ -233,7 +234,7 @@ func TestWhoIsKeptOut(t *testing.T) {
 		"another authority": stranger.issue(t, "a", time.Now().Add(time.Hour)),
 		"expired":           g.ca.issue(t, "a", time.Now().Add(-time.Minute)),
 	} {
-		b, err := bus.DialAs(g.server.URL(), name, "a", g.config(cert))
+		b, err := bus.DialAs(netx.Network{}, g.server.URL(), name, "a", g.config(cert))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -243,11 +244,11 @@ func TestWhoIsKeptOut(t *testing.T) {
 		b.Close()
 	}
 	for name, dial := range map[string]func() (*bus.Bus, error){
-		"neither":     func() (*bus.Bus, error) { return bus.DialTLS(g.server.URL(), "x", "", g.config()) },
-		"wrong token": func() (*bus.Bus, error) { return bus.DialTLS(g.server.URL(), "x", "other", g.config()) },
-		"plaintext":   func() (*bus.Bus, error) { return bus.Dial("nats://"+g.server.Addr(), "x", "shared") },
+		"neither":     func() (*bus.Bus, error) { return bus.DialTLS(netx.Network{}, g.server.URL(), "x", "", g.config()) },
+		"wrong token": func() (*bus.Bus, error) { return bus.DialTLS(netx.Network{}, g.server.URL(), "x", "other", g.config()) },
+		"plaintext":   func() (*bus.Bus, error) { return bus.Dial(netx.Network{}, "nats://"+g.server.Addr(), "x", "shared") },
 		"a server of another name": func() (*bus.Bus, error) {
-			return bus.DialTLS(g.server.URL(), "x", "shared", &tls.Config{RootCAs: g.ca.pool(), ServerName: "else"})
+			return bus.DialTLS(netx.Network{}, g.server.URL(), "x", "shared", &tls.Config{RootCAs: g.ca.pool(), ServerName: "else"})
 		},
 	} {
 		b, err := dial()
@@ -259,7 +260,7 @@ func TestWhoIsKeptOut(t *testing.T) {
 		}
 		b.Close()
 	}
-	b, err := bus.DialTLS(g.server.URL(), "x", "shared", g.config())
+	b, err := bus.DialTLS(netx.Network{}, g.server.URL(), "x", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,7 +286,7 @@ func TestOptionalTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	if c, err := bus.DialTLS(plain.URL(), "x", "shared", g.config()); err == nil {
+	if c, err := bus.DialTLS(netx.Network{}, plain.URL(), "x", "shared", g.config()); err == nil {
 		if connected(c, 700*time.Millisecond) {
 			t.Error("a server without TLS was taken for one with it")
 		}
@@ -334,7 +335,7 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	var b *bus.Bus
 	for life := 3 * time.Second; ; life *= 2 { // a slow machine may need longer than that to connect
 		var err error
-		if b, err = bus.DialAs(g.server.URL(), "a", "a", g.config(g.ca.issue(t, "a", time.Now().Add(life)))); err != nil {
+		if b, err = bus.DialAs(netx.Network{}, g.server.URL(), "a", "a", g.config(g.ca.issue(t, "a", time.Now().Add(life)))); err != nil {
 			t.Fatal(err)
 		}
 		defer b.Close()
@@ -357,7 +358,7 @@ func TestNobodySlipsInWhileANameIsShutOut(t *testing.T) {
 	cert := g.ca.issue(t, "a", time.Now().Add(time.Hour))
 	all := make([]*bus.Bus, 24)
 	for i := range all {
-		b, err := bus.DialAs(g.server.URL(), "a", "a", g.config(cert))
+		b, err := bus.DialAs(netx.Network{}, g.server.URL(), "a", "a", g.config(cert))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -398,7 +399,7 @@ func TestAnswersGoToInboxesAlone(t *testing.T) {
 	}
 	heard := make(chan string, 8)
 	a, b := g.own("a"), g.own("b")
-	shared, err := bus.DialTLS(g.server.URL(), "old", "shared", g.config())
+	shared, err := bus.DialTLS(netx.Network{}, g.server.URL(), "old", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -474,7 +475,7 @@ func TestNobodyCrowdsOutOthers(t *testing.T) {
 // such clients.
 func TestTheSharedTokenHearsNoAnswers(t *testing.T) {
 	g := newGuarded(t, false)
-	shared, err := bus.DialTLS(g.server.URL(), "old", "shared", g.config())
+	shared, err := bus.DialTLS(netx.Network{}, g.server.URL(), "old", "shared", g.config())
 	if err != nil {
 		t.Fatal(err)
 	}

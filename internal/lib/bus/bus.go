@@ -23,6 +23,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/netx"
 )
 
 // MaxPayload is the largest message, in bytes. Responses of that size also arrive if the
@@ -89,8 +91,9 @@ type Bus struct {
 	refused atomic.Pointer[error] // why the last attempt to connect failed
 }
 
-func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
+func connect(network netx.Network, url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 	b := &Bus{as: as, pending: pendingBytes, closed: make(chan struct{}), loss: make(chan struct{}, 1)}
+	b.dialer.network = network
 	b.dialer.several.Store(len(splitServers(url)) > 1)
 	opts := append([]nats.Option{
 		nats.Name(name),
@@ -136,19 +139,21 @@ func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 // Dial connects to a server or a cluster: "nats://a:4222,nats://b:4222". It returns at once,
 // connected or not, and keeps trying to connect, also after each loss of the connection; see
 // [Bus.Connected]. It returns an error only if the url is invalid.
-func Dial(url, name, token string) (*Bus, error) { return connect(url, name, "", token) }
+func Dial(network netx.Network, url, name, token string) (*Bus, error) {
+	return connect(network, url, name, "", token)
+}
 
 // DialTLS is [Dial] with TLS required.
-func DialTLS(url, name, token string, c *tls.Config) (*Bus, error) {
-	return connect(url, name, "", token, nats.Secure(c))
+func DialTLS(network netx.Network, url, name, token string, c *tls.Config) (*Bus, error) {
+	return connect(network, url, name, "", token, nats.Secure(c))
 }
 
 // DialAs is [Dial] with the client certificate in c instead of a token. as is the name in that
 // certificate. The connection appends it to each subject on which it publishes
 // ("andon.beat.gw-2"), also for requests and responses, so that the server can limit each
 // client to its own subjects.
-func DialAs(url, name, as string, c *tls.Config) (*Bus, error) {
-	return connect(url, name, as, "", nats.Secure(c), nats.CustomInboxPrefix("_INBOX."+as))
+func DialAs(network netx.Network, url, name, as string, c *tls.Config) (*Bus, error) {
+	return connect(network, url, name, as, "", nats.Secure(c), nats.CustomInboxPrefix("_INBOX."+as))
 }
 
 // spoken returns the subject on which this connection publishes.

@@ -15,6 +15,7 @@ import (
 
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
+	"andon/internal/lib/netx"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -54,7 +55,7 @@ func each(t *testing.T, test func(t *testing.T, w world)) {
 func dial(t *testing.T, url, name, token string) *bus.Bus {
 	t.Helper()
 	up := make(chan struct{}, 1)
-	b, err := bus.Dial(url, name, token)
+	b, err := bus.Dial(netx.Network{}, url, name, token)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -303,7 +304,7 @@ func TestDialBeforeTheServerIsThere(t *testing.T) {
 	}
 	addr := l.Addr().String()
 	l.Close()
-	b, err := bus.Dial("nats://"+addr, "gw", "")
+	b, err := bus.Dial(netx.Network{}, "nats://"+addr, "gw", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -339,7 +340,7 @@ func TestWrongTokenIsKeptOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	b, err := bus.Dial(s.URL(), "stranger", "wrong")
+	b, err := bus.Dial(netx.Network{}, s.URL(), "stranger", "wrong")
 	if err == nil {
 		defer b.Close()
 		c, cancel := context.WithTimeout(t.Context(), time.Second)

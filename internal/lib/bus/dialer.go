@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"andon/internal/lib/netx"
+	"andon/internal/lib/slicesx"
 )
 
 // A frozen server closes no connection and still accepts new ones, so only its silence gives it away.
@@ -25,6 +29,7 @@ const (
 
 // dialer opens the network connections of one Bus. The client library calls Dial once at a time.
 type dialer struct {
+	network   netx.Network
 	several   atomic.Bool               // there is another server to move to
 	searching atomic.Bool               // no server has greeted since Dial was last called
 	since     atomic.Pointer[time.Time] // the first Dial since the bus was last connected
@@ -49,9 +54,11 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	}
 	hosts := []string{host}
 	if host != "" {
-		if hosts, err = net.DefaultResolver.LookupHost(ctx, host); err != nil {
+		ips, err := d.network.LookupIP(ctx, host)
+		if err != nil {
 			return nil, err
 		}
+		hosts = slicesx.Map(ips, func(ip netip.Addr) string { return ip.Unmap().String() })
 	}
 	for tried, i := range rand.Perm(len(hosts)) {
 		share := time.Until(deadline) / time.Duration(len(hosts)-tried)
@@ -66,7 +73,9 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 }
 
 func (d *dialer) openLink(network, address string, deadline time.Time) (*link, error) {
-	conn, err := (&net.Dialer{Deadline: deadline}).Dial(network, address)
+	ctx, cancel := context.WithDeadline(context.Background(), deadline)
+	defer cancel()
+	conn, err := d.network.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

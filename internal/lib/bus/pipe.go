@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/netx"
 )
 
 // Pipe opens a raw connection to a server without a socket of its own.
@@ -18,11 +20,11 @@ func (p Pipe) InProcessConn() (net.Conn, error) { return p() }
 // [DialAs], or "" for the control plane.
 func ConnectInProcess(open Pipe, name, as, token string) (*Bus, error) {
 	inbox := "_INBOX." + cmp.Or(as, "control")
-	return connect("", name, as, token, nats.InProcessServer(open), nats.RetryOnFailedConnect(false), nats.CustomInboxPrefix(inbox))
+	return connect(netx.Network{}, "", name, as, token, nats.InProcessServer(open), nats.RetryOnFailedConnect(false), nats.CustomInboxPrefix(inbox))
 }
 
 // DialPipe is [DialAs] with a token, to whichever server open reaches each time that the client reconnects.
 func DialPipe(open Pipe, name, as, token string) (*Bus, error) {
 	delay := func(int) time.Duration { return 50 * time.Millisecond }
-	return connect("", name, as, token, nats.InProcessServer(open), nats.CustomInboxPrefix("_INBOX."+as), nats.CustomReconnectDelay(delay))
+	return connect(netx.Network{}, "", name, as, token, nats.InProcessServer(open), nats.CustomInboxPrefix("_INBOX."+as), nats.CustomReconnectDelay(delay))
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/netx"
 )
 
 // Account says how a client connects to NATS servers that Andon does not run. The files are read
@@ -20,7 +22,7 @@ type Account struct {
 }
 
 // DialAccount is [Dial] with an account. It also fails if one of the account's files is unusable.
-func DialAccount(urls, name string, a Account) (*Bus, error) {
+func DialAccount(network netx.Network, urls, name string, a Account) (*Bus, error) {
 	var opts []nats.Option
 	if a.CA != "" {
 		opts = append(opts, nats.RootCAs(a.CA))
@@ -36,7 +38,7 @@ func DialAccount(urls, name string, a Account) (*Bus, error) {
 	default:
 		opts = append(opts, nats.Token(a.Token))
 	}
-	return connect(urls, name, "", "", opts...)
+	return connect(network, urls, name, "", "", opts...)
 }
 
 // AppendServers adds servers to a list in the form that Dial takes. It skips invalid URLs and servers

@@ -19,6 +19,7 @@ import (
 
 	"andon/internal/lib/guard"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 // Types of classifier.
@@ -53,6 +54,7 @@ type Config struct {
 	Sees     string        // SeesAll or SeesLatest; empty: SeesAll
 	Timeout  time.Duration // for a whole text; 0: DefaultTimeout; at most MaxTimeout
 	MaxInput int           // Chat: bytes of the steps in one review; 0: DefaultMaxInput
+	Network  netx.Network  // default: the operating system's
 }
 
 // Classifier asks an endpoint how well a text matches a category or policy. It is safe for
@@ -136,6 +138,7 @@ func NewClassifier(c Config) (*Classifier, error) {
 	return &Classifier{config: c, url: u.JoinPath(path).String(), client: &http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
+			DialContext:            c.Network.DialContext,
 			Proxy:                  http.ProxyFromEnvironment,
 			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
 			ForceAttemptHTTP2:      true,

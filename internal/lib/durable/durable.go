@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+	"time"
 
 	"github.com/go-json-experiment/json"
 )
@@ -77,7 +78,7 @@ func Create(name string, perm fs.FileMode) (*File, error) {
 // Commit closes the file and puts it in place. If only the folder cannot be synced, it returns
 // an error although the new content is already in place.
 func (f *File) Commit() error {
-	err := errors.Join(f.Sync(), f.Close())
+	err := f.finishWriting()
 	if err == nil {
 		err = os.Rename(f.File.Name(), f.name)
 	}
@@ -93,7 +94,7 @@ func (f *File) Commit() error {
 // once, one succeeds; the others get an error that wraps [fs.ErrExist].
 func (f *File) CommitNew() error {
 	defer f.Discard()
-	err := errors.Join(f.Sync(), f.Close())
+	err := f.finishWriting()
 	if err == nil {
 		err = os.Link(f.File.Name(), f.name)
 	}
@@ -101,6 +102,13 @@ func (f *File) CommitNew() error {
 		return fmt.Errorf("cannot write %s: %w", f.name, err)
 	}
 	return SyncDir(filepath.Dir(f.name))
+}
+
+// finishWriting syncs and closes the file. It dates the file by this process's clock, because Andon compares the times
+// of its files with that clock, and the file system may have another.
+func (f *File) finishWriting() error {
+	_ = os.Chtimes(f.File.Name(), time.Time{}, time.Now()) // If this fails, the file system's time stays.
+	return errors.Join(f.Sync(), f.Close())
 }
 
 // Discard deletes the new content. It does nothing after Commit, so it can be deferred.

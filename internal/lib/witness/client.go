@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 const (
@@ -43,7 +45,7 @@ type Client struct {
 
 // NewClient returns a client for the witness with this submission prefix. key is the public key
 // that verifies its cosignatures.
-func NewClient(address, key string) (*Client, error) {
+func NewClient(network netx.Network, address, key string) (*Client, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
 		return nil, fmt.Errorf("the witness server URL %.200q must consist of only http:// or https://, a host and a path", address)
@@ -53,7 +55,9 @@ func NewClient(address, key string) (*Client, error) {
 		return nil, err
 	}
 	return &Client{url: strings.TrimSuffix(u.String(), "/") + "/add-checkpoint", verifier: v, http: &http.Client{
-		Timeout: 30 * time.Second,
+		// Without idle connections, a Client needs no Close.
+		Transport: &http.Transport{DialContext: network.DialContext, Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, DisableKeepAlives: true},
+		Timeout:   30 * time.Second,
 		// A redirect would send the checkpoint to an address that is not configured.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil

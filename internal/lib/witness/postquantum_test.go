@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/mldsa"
 
+	"andon/internal/lib/netx"
 	"andon/internal/lib/witness"
 )
 
@@ -42,7 +43,7 @@ func TestAWitnessWithAPostQuantumKey(t *testing.T) {
 	good := cosign(5, cp.Root[:], 1_800_000_000)
 	for what, line := range map[string]string{"": good, "another size": cosign(4, cp.Root[:], 1_800_000_000), "another root": cosign(5, make([]byte, 32), 1_800_000_000), "no time": cosign(5, cp.Root[:], 0)} {
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, line) }))
-		c, err := witness.NewClient(srv.URL, vkey)
+		c, err := witness.NewClient(netx.Network{}, srv.URL, vkey)
 		ok(t, err)
 		got, err := c.Submit(t.Context(), l.at(5), l.prove)
 		if what == "" && (err != nil || got != line) || what != "" && err == nil {

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"andon/internal/lib/netx"
 	"andon/internal/lib/witness"
 	"andon/internal/sim/tlogwitness"
 )
@@ -320,7 +321,7 @@ func TestClient(t *testing.T) {
 	ok(t, err)
 	srv := httptest.NewServer(w)
 	defer srv.Close()
-	c, err := witness.NewClient(srv.URL+"/prefix/", w.Key())
+	c, err := witness.NewClient(netx.Network{}, srv.URL+"/prefix/", w.Key())
 	ok(t, err)
 	defer c.Close()
 	submit := func(l *tree, size int64) (string, error) { return c.Submit(context.Background(), l.at(size), l.prove) }
@@ -339,7 +340,7 @@ func TestClient(t *testing.T) {
 	}
 	// Another client has submitted before: the witness returns its size, and the proof starts
 	// there.
-	c2, err := witness.NewClient(srv.URL, w.Key())
+	c2, err := witness.NewClient(netx.Network{}, srv.URL, w.Key())
 	ok(t, err)
 	defer c2.Close()
 	if _, err := c2.Submit(t.Context(), l.at(40), l.prove); err != nil {
@@ -412,7 +413,7 @@ func TestClientHostile(t *testing.T) {
 		"an error":            {func(rw http.ResponseWriter) { rw.WriteHeader(500) }, "HTTP 500"},
 		"too many":            {func(rw http.ResponseWriter) { rw.WriteHeader(429) }, "rate limit"},
 	} {
-		client, err := witness.NewClient(srv.URL, w.Key())
+		client, err := witness.NewClient(netx.Network{}, srv.URL, w.Key())
 		ok(t, err)
 		w.Misbehave(func(rw http.ResponseWriter, _ *http.Request) bool { c.answer(rw); return true })
 		if line, err := client.Submit(t.Context(), l.at(9), l.prove); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -425,7 +426,7 @@ func TestClientHostile(t *testing.T) {
 		client.Close()
 	}
 	for _, bad := range []string{"", "ftp://x", "https://", "https://u:p@x", "https://x?y", "::"} {
-		if _, err := witness.NewClient(bad, w.Key()); err == nil {
+		if _, err := witness.NewClient(netx.Network{}, bad, w.Key()); err == nil {
 			t.Errorf("%q was taken for a witness's address", bad)
 		}
 	}

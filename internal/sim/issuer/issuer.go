@@ -24,6 +24,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 // Config configures an Issuer. The zero value is usable.
@@ -34,6 +36,8 @@ type Config struct {
 	People []Person
 	Logger *slog.Logger     // nil: no log
 	Now    func() time.Time // default time.Now
+
+	Network netx.Network // default: the operating system's
 }
 
 // Person is a person who can log in.
@@ -111,7 +115,7 @@ func (i *Issuer) Put(p Person) {
 
 // Start starts to listen, and returns once the issuer accepts connections.
 func (i *Issuer) Start(ctx context.Context) error {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", i.cfg.Listen)
+	l, err := i.cfg.Network.Listen(ctx, i.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("start issuer: %w", err)
 	}

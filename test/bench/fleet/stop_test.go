@@ -26,6 +26,7 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
@@ -108,7 +109,7 @@ func startFleet(b *testing.B, size int) *client.Client {
 	agents := make([]*follow.Agent, size)
 	for i := range agents {
 		name := fmt.Sprint("gw-", i)
-		conn := must(bus.Dial(server.URL(), name, token))
+		conn := must(bus.Dial(netx.Network{}, server.URL(), name, token))
 		b.Cleanup(conn.Close)
 		agents[i] = openGateway(b, name, withoutGossip{conn}, order.Trust{Control: []order.PublicKey{signer.Public()}})
 	}

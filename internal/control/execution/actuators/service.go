@@ -31,7 +31,7 @@ type Service struct {
 func New(c *core.Core, correct *correct.Service, fleet *fleet.Service) *Service {
 	service := &Service{Core: c, correct: correct, fleet: fleet}
 	for _, s := range c.Cfg.Actuators {
-		service.targets = append(service.targets, &target{Settings: s, core: c, driver: driver.New(&s), commanded: make(chan struct{}, 1)})
+		service.targets = append(service.targets, &target{Settings: s, core: c, driver: driver.New(c.Cfg.Network, &s), commanded: make(chan struct{}, 1)})
 	}
 	return service
 }

@@ -58,7 +58,7 @@ type Service struct {
 // New returns the service.
 func New(c *core.Core, alerts *alerts.Service, fleet *fleet.Service, preview *preview.Service) *Service {
 	service := &Service{Core: c, alerts: alerts, fleet: fleet, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
-	client := egress.Policy{Private: c.Cfg.Notices.Private}.Client(channel.Timeout)
+	client := egress.Policy{Private: c.Cfg.Notices.Private, Network: c.Cfg.Network}.Client(channel.Timeout)
 	service.sender.Store(&channel.Sender{HTTP: client, Now: c.Cfg.Now})
 	return service
 }
@@ -69,7 +69,9 @@ func (c *Service) ConfigureMail(server *channel.SMTP) error {
 	previous := sender.Mail
 	sender.Mail = nil
 	if server != nil {
-		mailer, err := channel.NewMailer(*server)
+		settings := *server
+		settings.Network = c.Cfg.Network
+		mailer, err := channel.NewMailer(settings)
 		if err != nil {
 			return fmt.Errorf("control.notices.smtp.%w", err)
 		}

@@ -190,12 +190,12 @@ func (c *Service) signer() order.Signer {
 // newClient returns the client for gateways and surfaces. It trusts the system's certificate authorities and
 // the installation's own, and uses no proxy.
 func (c *Service) newClient() *http.Client {
-	dial := arrival.Dial(&net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
+	dial := arrival.Dial(c.Cfg.Network.Dialer(net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
 		if at, err := netip.ParseAddrPort(to); err != nil || egress.Never(at.Addr()) {
 			return fmt.Errorf("cannot send test requests to %s, because link-local, multicast and unspecified addresses are not allowed", to)
 		}
 		return nil
-	}})
+	}}))
 	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: atOnce, IdleConnTimeout: 5 * time.Second,
 		DialTLSContext: func(ctx context.Context, network, to string) (net.Conn, error) {
 			host, _, _ := net.SplitHostPort(to)

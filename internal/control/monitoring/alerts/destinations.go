@@ -176,7 +176,7 @@ func (c *Service) updateDestinationsLocked() {
 
 // openDestination returns a destination with its stored progress.
 func (c *Service) openDestination(settings controlconfig.AlertEndpoint) *destination {
-	e := &destination{receiver: newReceiver(settings, c.Cfg.Notices.Private, c.Cfg.Now)}
+	e := &destination{receiver: newReceiver(settings, c.Cfg.Network, c.Cfg.Notices.Private, c.Cfg.Now)}
 	size := core.Read(c.Core, func(s *state.State) uint64 { return s.Size })
 	next, known := c.cursors.of(e.Name)
 	if next > size {

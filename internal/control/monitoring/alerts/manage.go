@@ -29,7 +29,7 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	if err := c.checkRoom(settings.Name); err != nil {
 		return change, err
 	}
-	tested := newReceiver(settings.WithDefaults(), c.Cfg.Notices.Private, c.Cfg.Now)
+	tested := newReceiver(settings.WithDefaults(), c.Cfg.Network, c.Cfg.Notices.Private, c.Cfg.Now)
 	defer tested.close()
 	change.Message = c.sendTest(cl, tested)
 	if !change.Message.Delivered {

@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
@@ -36,6 +37,7 @@ type OutageWatch struct {
 	Notes    store.Store                  // on the local disk, for open alerts, so that the next process can end them
 	Data     store.Store                  // the local data folder, which has DestinationsFile
 	Private  []netip.Prefix               // control.private_networks
+	Network  netx.Network
 	Log      *slog.Logger
 
 	mu         sync.Mutex
@@ -97,7 +99,7 @@ func (w *OutageWatch) updateReceivers(ctx context.Context, before []*informedRec
 		r := slicesx.Find(before, func(r *informedReceiver) bool { return r.hasSettings(settings) })
 		if r == nil {
 			informing, stop := context.WithCancel(ctx)
-			r = &informedReceiver{receiver: newReceiver(settings, w.Private, time.Now), stop: stop}
+			r = &informedReceiver{receiver: newReceiver(settings, w.Network, w.Private, time.Now), stop: stop}
 			senders.Go(func() { w.keepInformed(informing, r.receiver) })
 		}
 		now = append(now, r)

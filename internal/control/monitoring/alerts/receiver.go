@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/words"
 )
 
@@ -30,8 +31,8 @@ type receiver struct {
 	app    *slackapp.Client // nil unless it is a Slack app
 }
 
-func newReceiver(settings controlconfig.AlertEndpoint, private []netip.Prefix, now func() time.Time) *receiver {
-	policy := egress.Policy{Private: private, Configured: settings.IsConfigured()}
+func newReceiver(settings controlconfig.AlertEndpoint, network netx.Network, private []netip.Prefix, now func() time.Time) *receiver {
+	policy := egress.Policy{Private: private, Configured: settings.IsConfigured(), Network: network}
 	r := &receiver{
 		AlertEndpoint: settings,
 		digest:        blob.Digest([]byte(settings.URL)),

@@ -39,7 +39,7 @@ type Service struct {
 // New returns the service.
 func New(c *core.Core, correct *correct.Service, inbox *casework.Inbox) *Service {
 	return &Service{Core: c, correct: correct, inbox: inbox, uploads: make(chan struct{}, maxUploads),
-		client: egress.Policy{Private: c.Cfg.Notices.Private}.Client(channel.Timeout)}
+		client: egress.Policy{Private: c.Cfg.Notices.Private, Network: c.Cfg.Network}.Client(channel.Timeout)}
 }
 
 // Module returns the package's routes and jobs. The inbox has another listener, and is not among them.

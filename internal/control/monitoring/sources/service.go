@@ -55,7 +55,7 @@ func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
 	for _, settings := range c.Cfg.UsageSources {
 		s.sources = append(s.sources, &source{
 			Settings: settings,
-			reader:   usagesource.NewReader(settings),
+			reader:   usagesource.NewReader(c.Cfg.Network, settings),
 			wake:     make(chan struct{}, 1),
 			monitor:  bypass.NewMonitor(settings, c.Cfg.Now()),
 		})

@@ -22,7 +22,7 @@ const (
 // OpenWitnesses prepares the configured external witnesses.
 func (c *Service) OpenWitnesses() error {
 	for _, w := range c.Cfg.Witnesses {
-		cl, err := witness.NewClient(w.URL, w.Key)
+		cl, err := witness.NewClient(c.Cfg.Network, w.URL, w.Key)
 		if err != nil {
 			return err
 		}

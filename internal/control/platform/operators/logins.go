@@ -125,7 +125,7 @@ func (c *Service) OpenLogins(actions []string) error {
 		return err
 	}
 	if cfg.OIDC != nil {
-		if d.Issuer, err = newIssuer(cfg.OIDC); err != nil {
+		if d.Issuer, err = newIssuer(cfg.Network, cfg.OIDC); err != nil {
 			return err
 		}
 	}

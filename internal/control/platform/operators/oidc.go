@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
 )
 
@@ -59,12 +60,13 @@ type discovery struct {
 	AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
 }
 
-func newIssuer(o *controlconfig.OIDC) (*issuer, error) {
+func newIssuer(network netx.Network, o *controlconfig.OIDC) (*issuer, error) {
 	for field, err := range controlconfig.CheckOIDC(o) {
 		return nil, fmt.Errorf("the single sign-on setting %s is not valid: %w", field, err)
 	}
 	return &issuer{OIDC: *o, http: &http.Client{
-		Transport: bounded{&http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSHandshakeTimeout: issuerTimeout}},
+		Transport: bounded{&http.Transport{DialContext: network.DialContext, ForceAttemptHTTP2: true,
+			Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSHandshakeTimeout: issuerTimeout}},
 		// Only the endpoints in the provider's configuration are used, so that no redirect
 		// can send the client secret elsewhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

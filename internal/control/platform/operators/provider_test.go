@@ -16,6 +16,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/controlconfig"
+	"andon/internal/lib/netx"
 )
 
 const providerURL = "https://login.acme.example"
@@ -60,7 +61,7 @@ func newProvider(t *testing.T) *provider {
 		"/userinfo": {"sub": "subject-1"},
 		"/device":   {"device_code": "device", "user_code": "user"},
 	}
-	issuer, err := newIssuer(&controlconfig.OIDC{
+	issuer, err := newIssuer(netx.Network{}, &controlconfig.OIDC{
 		Issuer:      providerURL,
 		ClientID:    "andon",
 		RedirectURL: "https://andon.acme.example/api/v1/oidc/callback",

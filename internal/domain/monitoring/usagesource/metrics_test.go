@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 func serve(t *testing.T, handler http.HandlerFunc) string {
@@ -30,7 +32,7 @@ func readPages(t *testing.T, pages ...string) *Counters {
 	for _, page := range pages {
 		settings.URLs = append(settings.URLs, servePage(t, page))
 	}
-	counters, err := NewReader(settings).ReadCounters(t.Context())
+	counters, err := NewReader(netx.Network{}, settings).ReadCounters(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +121,7 @@ func TestCounters_NamesOfEachServer(t *testing.T) {
 func TestCounters_UnknownNameIsShown(t *testing.T) {
 	t.Parallel()
 	address := servePage(t, "# TYPE acme_output_tokens_total counter\nacme_requests_total 1\nacme_output_tokens_total{model_name=\"m\"} 5\n")
-	_, err := NewReader(Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
+	_, err := NewReader(netx.Network{}, Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
 	if !errors.Is(err, ErrNoCounters) || !strings.Contains(err.Error(), "does not know its counter acme_output_tokens_total") {
 		t.Error(err)
 	}
@@ -132,7 +134,7 @@ func TestCounters_RestartOfLlamaCpp(t *testing.T) {
 			w.Header().Set(startHeader, started)
 			io.WriteString(w, "llamacpp:tokens_predicted_total 0\n")
 		})
-		counters, err := NewReader(Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
+		counters, err := NewReader(netx.Network{}, Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +176,7 @@ func TestCounters_BadPagesAreFailures(t *testing.T) {
 		strings.Repeat(vllm("a", 1), maxSeries+1):    "more than 20000",
 		vllm("a", 1) + strings.Repeat("#", maxBytes): "16 MiB",
 	} {
-		reader := NewReader(Settings{Type: Metrics, URLs: []string{good, servePage(t, page) + "/metrics?token=SECRET"}})
+		reader := NewReader(netx.Network{}, Settings{Type: Metrics, URLs: []string{good, servePage(t, page) + "/metrics?token=SECRET"}})
 		_, err := reader.ReadCounters(t.Context())
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SECRET") {
 			t.Errorf("%.60q: got %v, want %q", page, err, want)

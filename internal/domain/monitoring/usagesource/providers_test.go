@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/lib/netx"
 	"andon/internal/sim"
 )
 
@@ -43,7 +44,7 @@ func TestReadUsage_FollowsPagesThatArriveLate(t *testing.T) {
 			r.URL.RawQuery = query.Encode()
 			provider.Handler().ServeHTTP(w, r)
 		})
-		reader := NewReader(Settings{Type: sourceType, Key: "admin", BaseURL: address + "/v1/"})
+		reader := NewReader(netx.Network{}, Settings{Type: sourceType, Key: "admin", BaseURL: address + "/v1/"})
 		all := []Usage{{minute(0), "key_a", "m", Counts{Output: 7}}, {minute(0), NoKey, "m", Counts{Output: 5}}, {minute(7), "key_b", "m", Counts{Output: 6}}}
 		hasSameOutput := func(a, b Usage) bool {
 			a.Counts = Counts{Output: a.Output}
@@ -75,7 +76,7 @@ func readReports(t *testing.T, rows map[string]string) *Report {
 		}
 		io.WriteString(w, report(own))
 	})
-	got, err := NewReader(Settings{Type: OpenAI, BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
+	got, err := NewReader(netx.Network{}, Settings{Type: OpenAI, BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,7 +152,7 @@ func TestReadUsage_BadPagesAreFailures(t *testing.T) {
 
 		`{"data":[],"has_more":true,"next_page":"a"}` + strings.Repeat(" ", maxBytes/2): "16 MiB",
 	} {
-		_, err := NewReader(Settings{Type: OpenAI, BaseURL: servePage(t, page)}).ReadUsage(t.Context(), minute(0), minute(1))
+		_, err := NewReader(netx.Network{}, Settings{Type: OpenAI, BaseURL: servePage(t, page)}).ReadUsage(t.Context(), minute(0), minute(1))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: got %v, want %q", page, err, want)
 		}
@@ -171,8 +172,8 @@ func TestReader_Refusals(t *testing.T) {
 			w.WriteHeader(status)
 			io.WriteString(w, "The key SECRET is wrong.")
 		})
-		_, ofMetrics := NewReader(Settings{Type: Metrics, Key: "SECRET", URLs: []string{address}}).ReadCounters(t.Context())
-		_, ofProvider := NewReader(Settings{Type: Anthropic, Key: "SECRET", BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
+		_, ofMetrics := NewReader(netx.Network{}, Settings{Type: Metrics, Key: "SECRET", URLs: []string{address}}).ReadCounters(t.Context())
+		_, ofProvider := NewReader(netx.Network{}, Settings{Type: Anthropic, Key: "SECRET", BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
 		for _, err := range []error{ofMetrics, ofProvider} {
 			if err == nil || RetryAfter(err) != wait || strings.Contains(err.Error(), "SECRET") {
 				t.Errorf("status %d: got %v and a wait of %v", status, err, RetryAfter(err))
@@ -192,7 +193,7 @@ func TestReader_BrokenServerCannotEchoTheKey(t *testing.T) {
 		defer conn.Close()
 		fmt.Fprintf(conn, "%s\r\n\r\n", r.Header.Get("Authorization"))
 	})
-	_, err := NewReader(Settings{Type: OpenAI, Key: "SECRET", BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
+	_, err := NewReader(netx.Network{}, Settings{Type: OpenAI, Key: "SECRET", BaseURL: address}).ReadUsage(t.Context(), minute(0), minute(1))
 	if err == nil || strings.Contains(err.Error(), "SECRET") {
 		t.Error(err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 const (
@@ -31,9 +32,15 @@ type Reader struct {
 }
 
 // NewReader returns a Reader for settings that have passed Check.
-func NewReader(settings Settings) *Reader {
+func NewReader(network netx.Network, settings Settings) *Reader {
 	// Without idle connections, a Reader needs no Close.
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10}
+	transport := &http.Transport{
+		DialContext:            network.DialContext,
+		Proxy:                  http.ProxyFromEnvironment,
+		ForceAttemptHTTP2:      true,
+		DisableKeepAlives:      true,
+		MaxResponseHeaderBytes: 64 << 10,
+	}
 	client := &http.Client{
 		Transport:     transport,
 		Timeout:       requestTimeout,

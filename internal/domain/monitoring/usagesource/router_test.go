@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/netx"
 )
 
 // serveRouter answers as llama.cpp does in router mode, and fails the test if a request would load a model.
@@ -43,7 +45,7 @@ func TestRouter_ReadsOnlyRunningModels(t *testing.T) {
 		page + "?model=asleep":          {},
 		withoutList + "?model=a":        {"a": {Output: 5}},
 	} {
-		counters, err := NewReader(Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
+		counters, err := NewReader(netx.Network{}, Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
 		if err != nil {
 			t.Fatalf("%s: %v", address, err)
 		}
@@ -62,7 +64,7 @@ func TestRouter_Failures(t *testing.T) {
 		withoutList:                "status 400",
 		withoutList + "?model=off": "status 400",
 	} {
-		_, err := NewReader(Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
+		_, err := NewReader(netx.Network{}, Settings{Type: Metrics, URLs: []string{address}}).ReadCounters(t.Context())
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SECRET") {
 			t.Errorf("%s: got %v, want %q", address, err, want)
 		}

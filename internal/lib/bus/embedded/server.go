@@ -17,6 +17,7 @@ import (
 
 	"andon/internal/lib/bus"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 // Options configure an embedded server. With the zero value it only serves this process.
@@ -25,6 +26,8 @@ type Options struct {
 	Later   bool   // the port is only opened by Server.Listen, so that this process can use the bus before
 	Standby bool   // the server starts as after Server.SetStandby(true)
 	Token   string // shared secret for clients; "": tokens are not accepted
+
+	Network netx.Network // on which Listen is opened; default: the operating system's
 
 	NodeToken string // secret of connections with all permissions, see Server.ConnectThrough; "": a random one
 
@@ -54,6 +57,9 @@ type Server struct {
 	tls    bool
 	listen string                 // the address that Listen will open; "": none
 	addr   atomic.Pointer[string] // address of the open listener; nil: none
+
+	network netx.Network
+	relayed net.Listener // nil unless the port is open on a network that NATS cannot use itself
 }
 
 // tlsTimeout limits a TLS handshake.
@@ -69,7 +75,7 @@ func Start(o Options) (*Server, error) {
 		MaxPayload:    bus.MaxPayload,
 		MaxPending:    4 * bus.MaxPayload, // unsent data for one client, before it is disconnected as too slow
 		WriteDeadline: 10 * time.Second,
-		DontListen:    o.Listen == "" || o.Later,
+		DontListen:    true, // Server.Listen opens the port.
 		// These are not used, and each would open a file or a port.
 		JetStream: false,
 		HTTPPort:  0,
@@ -90,11 +96,6 @@ func Start(o Options) (*Server, error) {
 		if n == 0 {
 			so.Port = server.RANDOM_PORT
 		}
-		if !o.Later {
-			if err := free(o.Listen); err != nil {
-				return nil, err
-			}
-		}
 	}
 	d := newAuthenticator(o)
 	so.CustomClientAuthentication = d
@@ -112,49 +113,15 @@ func Start(o Options) (*Server, error) {
 		ns.Shutdown()
 		return nil, fmt.Errorf("cannot start the message bus: %w", errors.Join(errors.New("the server was not ready after 10 seconds"), log.get()))
 	}
-	s := &Server{ns: ns, door: d, log: log, tls: so.TLS && !o.Optional}
+	s := &Server{ns: ns, door: d, log: log, tls: so.TLS && !o.Optional, network: o.Network, listen: o.Listen}
 	if o.Later {
-		s.listen = o.Listen
-	} else if o.Listen != "" {
-		s.listens()
+		return s, nil
+	}
+	if err := s.Listen(); err != nil {
+		s.Close()
+		return nil, err
 	}
 	return s, nil
-}
-
-// free checks that an address can be listened on, since the NATS server only logs that
-// failure.
-func free(address string) error {
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		return fmt.Errorf("cannot start the message bus: %w", err)
-	}
-	return l.Close()
-}
-
-// Listen opens the port that Options.Later has postponed. If that fails, it returns an error
-// and can be called again. It does nothing if the port is open or none is configured. It is
-// not safe for concurrent use.
-func (s *Server) Listen() error {
-	if s.listen == "" {
-		return nil
-	}
-	if err := free(s.listen); err != nil {
-		return err
-	}
-	opened := make(chan struct{})
-	s.ns.AcceptLoop(opened)
-	<-opened
-	if s.ns.Addr() == nil {
-		return fmt.Errorf("cannot start the message bus: %w", errors.Join(errors.New("the server could not open its port"), s.log.get()))
-	}
-	s.listen = ""
-	s.listens()
-	return nil
-}
-
-func (s *Server) listens() {
-	addr := s.ns.Addr().String()
-	s.addr.Store(&addr)
 }
 
 // Addr returns the address for other processes, host:port; "" if the server is in-process
@@ -210,6 +177,9 @@ func (s *Server) Disconnect(name string) {
 
 // Close stops the server, waits until it has stopped, and closes all connections to it.
 func (s *Server) Close() {
+	if s.relayed != nil {
+		s.relayed.Close()
+	}
 	s.ns.Shutdown()
 	s.ns.WaitForShutdown()
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/netx"
 )
 
 // Driver switches one target. Disable and Enable are idempotent, and their success proves nothing. All retries of one
@@ -35,12 +36,12 @@ var (
 const callLimit = 10 * time.Second
 
 // New returns the driver for settings that have passed Check. It does no I/O.
-func New(s *Settings) Driver {
+func New(network netx.Network, s *Settings) Driver {
 	switch s.Kind() {
 	case "kubernetes":
-		return newWorkload(s.Kubernetes)
+		return newWorkload(network, s.Kubernetes)
 	case "http":
-		return &webhook{s.HTTP}
+		return &webhook{network: network, settings: s.HTTP}
 	}
 	return &program{s.Command}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/netx"
 )
 
 func TestHTTP_ReportsOnlyWhatItCanTell(t *testing.T) {
@@ -30,7 +31,7 @@ func TestHTTP_ReportsOnlyWhatItCanTell(t *testing.T) {
 	for path, want := range map[string]api.ActuatorState{"off": "disabled", "live": "enabled",
 		"off-live": "unknown", "neither": "unknown", "redirect": "unknown", "broken": "unknown", "huge": "unknown"} {
 		r := Request{URL: server.URL + "/" + path + "?key=SECRET", Headers: map[string]string{"authorization": "SECRET"}}
-		d := New(&Settings{HTTP: HTTP{Disable: r, Check: r, DisabledWhen: `status == 200 && body.contains("off")`, EnabledWhen: `body.contains("live")`}})
+		d := New(netx.Network{}, &Settings{HTTP: HTTP{Disable: r, Check: r, DisabledWhen: `status == 200 && body.contains("off")`, EnabledWhen: `body.contains("live")`}})
 		got, _, err := d.Observe(t.Context(), nil)
 		if got != want || (err != nil) != (want == "unknown") || err != nil && strings.Contains(err.Error(), "SECRET") {
 			t.Errorf("%s: got %s, %v; want %s", path, got, err, want)
@@ -53,7 +54,7 @@ func TestHTTP_UsesTheOutgoingProxy(t *testing.T) {
 	t.Setenv("HTTP_PROXY", proxy.URL)
 	t.Setenv("NO_PROXY", "none.invalid")
 	for host, want := range map[string]api.ActuatorState{"flags.acme.invalid": "disabled", "other.acme.invalid": "unknown"} {
-		d := New(&Settings{HTTP: HTTP{Check: Request{URL: "http://" + host}, DisabledWhen: "status != 200", EnabledWhen: "status == 200"}})
+		d := New(netx.Network{}, &Settings{HTTP: HTTP{Check: Request{URL: "http://" + host}, DisabledWhen: "status != 200", EnabledWhen: "status == 200"}})
 		got, _, err := d.Observe(t.Context(), nil)
 		if got != want || err != nil && !strings.Contains(err.Error(), "NO_PROXY") {
 			t.Errorf("%s: got %s, %v; want %s", host, got, err, want)
@@ -71,7 +72,7 @@ func TestCommand_StateAndSnapshot(t *testing.T) {
 		{"echo not disabled", "unknown", ""},
 	} {
 		file := filepath.Join(t.TempDir(), "input")
-		d := New(&Settings{Command: Command{Check: []string{"/bin/sh", "-c", c.script}, Enable: []string{"tee", file}}})
+		d := New(netx.Network{}, &Settings{Command: Command{Check: []string{"/bin/sh", "-c", c.script}, Enable: []string{"tee", file}}})
 		state, snapshot, _ := d.Observe(t.Context(), nil)
 		err := d.Enable(t.Context(), "", snapshot)
 		if input, _ := os.ReadFile(file); err != nil || string(state) != c.state || string(input) != c.snapshot {

@@ -20,6 +20,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 const maxResponse = 4 << 20
@@ -80,7 +81,7 @@ func sendThroughProxy(ctx context.Context, r Request, key string, transport *htt
 	if isForwarded {
 		transport.Proxy = func(*http.Request) (*url.URL, error) { return httpproxy.FromEnvironment().ProxyFunc()(target) }
 	} else {
-		transport.DialContext = proxy.TunnelOr(new(net.Dialer).DialContext)
+		transport.DialContext = proxy.TunnelOr(transport.DialContext)
 	}
 	status, body, err := send(ctx, r, key, transport)
 	if err != nil {
@@ -135,10 +136,17 @@ func evaluateCondition(text string, variables map[string]any) (holds, ok bool) {
 	return err == nil && result.Value() == true, err == nil
 }
 
-type webhook struct{ settings HTTP }
+type webhook struct {
+	network  netx.Network
+	settings HTTP
+}
+
+func (w *webhook) newTransport() *http.Transport {
+	return &http.Transport{DialContext: w.network.DialContext, ForceAttemptHTTP2: true}
+}
 
 func (w *webhook) Observe(ctx context.Context, _ []byte) (api.ActuatorState, []byte, error) {
-	status, body, err := sendThroughProxy(ctx, w.settings.Check, "", &http.Transport{})
+	status, body, err := sendThroughProxy(ctx, w.settings.Check, "", w.newTransport())
 	if err != nil {
 		return api.ActuatorUnknown, nil, err
 	}
@@ -163,16 +171,16 @@ func (w *webhook) Observe(ctx context.Context, _ []byte) (api.ActuatorState, []b
 }
 
 func (w *webhook) Disable(ctx context.Context, key string) error {
-	return sendAction(ctx, w.settings.Disable, key)
+	return w.sendAction(ctx, w.settings.Disable, key)
 }
 
 func (w *webhook) Enable(ctx context.Context, key string, _ []byte) error {
-	return sendAction(ctx, w.settings.Enable, key)
+	return w.sendAction(ctx, w.settings.Enable, key)
 }
 
-func sendAction(ctx context.Context, r Request, key string) error {
+func (w *webhook) sendAction(ctx context.Context, r Request, key string) error {
 	r.Method = cmp.Or(r.Method, http.MethodPost)
-	status, _, err := sendThroughProxy(ctx, r, key, &http.Transport{})
+	status, _, err := sendThroughProxy(ctx, r, key, w.newTransport())
 	switch {
 	case err != nil || status/100 == 2:
 		return err

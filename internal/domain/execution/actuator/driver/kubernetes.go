@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/lib/netx"
 )
 
 const (
@@ -27,6 +28,7 @@ const (
 
 // workload is the driver for a Deployment, a StatefulSet or a LeaderWorkerSet.
 type workload struct {
+	network  netx.Network
 	settings *Kubernetes
 	kind     string
 	group    string // the API group and version of the kind
@@ -43,7 +45,11 @@ func (k *Kubernetes) listWorkloads() []workload {
 	return slices.DeleteFunc(all, func(w workload) bool { return w.name == "" })
 }
 
-func newWorkload(settings Kubernetes) *workload { return &settings.listWorkloads()[0] }
+func newWorkload(network netx.Network, settings Kubernetes) *workload {
+	w := settings.listWorkloads()[0]
+	w.network = network
+	return &w
+}
 
 // priorState is the snapshot of a workload. It is stored in the ledger.
 type priorState struct {
@@ -103,7 +109,7 @@ func (w *workload) readState(ctx context.Context) (priorState, error) {
 			Selector labelSelector `json:"selector"`
 		} `json:"spec"`
 	}
-	if err := w.settings.call(ctx, "get", w.path(), "", &object); err != nil {
+	if err := w.call(ctx, "get", w.path(), "", &object); err != nil {
 		return priorState{}, err
 	}
 	if object.Spec.Replicas == nil {
@@ -130,7 +136,7 @@ func (w *workload) readAnnotations(ctx context.Context, p Pause) (annotations, e
 			Annotations map[string]*string `json:"annotations"`
 		} `json:"metadata"`
 	}
-	err := w.settings.call(ctx, "get", p.Path, "", &object)
+	err := w.call(ctx, "get", p.Path, "", &object)
 	if err != nil && !errors.Is(err, errNoObject) {
 		return annotations{}, err
 	}
@@ -172,7 +178,7 @@ func (w *workload) observePods(ctx context.Context, selector, condition string) 
 	}
 	for range maxPodPages {
 		var page podList
-		err := w.settings.call(ctx, "list", "/api/v1/namespaces/"+w.settings.Namespace+"/pods?"+query.Encode(), "", &page)
+		err := w.call(ctx, "list", "/api/v1/namespaces/"+w.settings.Namespace+"/pods?"+query.Encode(), "", &page)
 		if err != nil {
 			return api.ActuatorUnknown, err
 		}
@@ -205,13 +211,13 @@ type podList struct {
 }
 
 func (w *workload) scale(ctx context.Context, replicas int) error {
-	return w.settings.call(ctx, "patch", w.path()+"/scale", fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas), nil)
+	return w.call(ctx, "patch", w.path()+"/scale", fmt.Sprintf(`{"spec":{"replicas":%d}}`, replicas), nil)
 }
 
 func (w *workload) annotate(ctx context.Context, path string, values any) error {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": values}})
 	if err == nil {
-		err = w.settings.call(ctx, "patch", path, string(patch), nil)
+		err = w.call(ctx, "patch", path, string(patch), nil)
 	}
 	if err != nil {
 		return fmt.Errorf("%w, because Andon cannot update the pause annotations: %w", ErrIncomplete, err)

@@ -41,7 +41,8 @@ func (k *Kubernetes) loadCredentials() (server, token string, authorities *x509.
 }
 
 // call sends a request that needs the permission verb: get, list or patch.
-func (k *Kubernetes) call(ctx context.Context, verb, path, patch string, into any) error {
+func (w *workload) call(ctx context.Context, verb, path, patch string, into any) error {
+	k := w.settings
 	server, token, authorities, err := k.loadCredentials()
 	if err != nil {
 		return err
@@ -54,7 +55,7 @@ func (k *Kubernetes) call(ctx context.Context, verb, path, patch string, into an
 	if k.Server == "" { // The pod's own API server is never behind the outgoing proxy.
 		sendRequest = send
 	}
-	status, body, err := sendRequest(ctx, r, "", &http.Transport{TLSClientConfig: &tls.Config{RootCAs: authorities}})
+	status, body, err := sendRequest(ctx, r, "", &http.Transport{DialContext: w.network.DialContext, TLSClientConfig: &tls.Config{RootCAs: authorities}})
 	switch {
 	case err != nil:
 		return err

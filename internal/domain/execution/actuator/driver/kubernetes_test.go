@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/netx"
 )
 
 // cluster is an API server with one workload. It ignores field selectors, and lists one pod on each page.
@@ -46,7 +47,7 @@ func (c *cluster) start(t *testing.T, settings Kubernetes) Driver {
 	t.Cleanup(server.Close)
 	settings.Server = server.URL
 	settings.Namespace = "serving"
-	return New(&Settings{Kubernetes: settings})
+	return New(netx.Network{}, &Settings{Kubernetes: settings})
 }
 
 func expectState(t *testing.T, d Driver, saved []byte, want api.ActuatorState, when string) (snapshot []byte) {

@@ -3,7 +3,6 @@ package channel
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"mime"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 )
 
 // How the connection to a mail server is protected.
@@ -34,6 +34,8 @@ type SMTP struct {
 	OAuth    OAuth       // instead of Password; Username then defaults to the address of From
 	TLS      string      // default: StartTLS, and NoTLS on loopback
 	Trust    *tls.Config // default: the system's roots
+
+	Network netx.Network // default: the operating system's
 }
 
 // maxSessions bounds the connections to the server, for urgent messages and for the others each. A session that has
@@ -47,7 +49,7 @@ type Mailer struct {
 	from         *mail.Address
 	sessions     map[bool]chan struct{} // by Message.Urgent
 	tokens       *tokenCache            // nil without OAuth
-	dial         func(ctx context.Context, network, address string) (net.Conn, error)
+	dial         netx.DialFunc
 }
 
 // SettingError says which setting of SMTP is wrong.
@@ -92,7 +94,7 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	s.Bounces, s.Trust = back.Address, s.Trust.Clone()
 	s.Trust.ServerName = host
 	return &Mailer{SMTP: s, host: host, domain: from.Address[strings.LastIndex(from.Address, "@")+1:], from: from,
-		tokens: tokens, dial: (&net.Dialer{Timeout: Timeout}).DialContext,
+		tokens: tokens, dial: s.Network.Dialer(net.Dialer{Timeout: Timeout}),
 		sessions: map[bool]chan struct{}{false: make(chan struct{}, maxSessions), true: make(chan struct{}, maxSessions)}}, nil
 }
 

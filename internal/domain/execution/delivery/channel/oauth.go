@@ -53,7 +53,7 @@ func newTokenCache(s *SMTP, host string) (*tokenCache, error) {
 	if strings.HasSuffix(host, ".office365.com") || strings.HasSuffix(host, ".outlook.com") {
 		o.Scope = cmp.Or(o.Scope, exchangeScope)
 	}
-	return &tokenCache{client: egress.Policy{Configured: true}.Client(Timeout), settings: o}, nil
+	return &tokenCache{client: egress.Policy{Configured: true, Network: s.Network}.Client(Timeout), settings: o}, nil
 }
 
 // get returns a valid access token. Its errors are temporary, so that mail is kept until the settings work.

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
 )
 
@@ -34,11 +35,9 @@ type Policy struct {
 	// private networks are allowed, and a proxy gets the name, which it alone may be able to resolve.
 	Configured bool
 
-	// The network. Tests replace it.
-	Lookup func(ctx context.Context, host string) ([]netip.Addr, error) // default: the system's resolver
-	Dial   func(ctx context.Context, address string) (net.Conn, error)  // default: TCP
-	Proxy  func(*http.Request) (*url.URL, error)                        // default: HTTPS_PROXY and NO_PROXY
-	TLS    *tls.Config                                                  // default: the system's roots
+	Network netx.Network                          // default: the operating system's
+	Proxy   func(*http.Request) (*url.URL, error) // default: HTTPS_PROXY and NO_PROXY
+	TLS     *tls.Config                           // default: the system's roots
 }
 
 // Refused is the error for an address that a Policy does not allow.
@@ -103,7 +102,7 @@ func (p *Policy) allowed(ctx context.Context, host string, plain bool) (out []ne
 		all = append(all, a)
 	} else if Example(host) && !p.Configured {
 		return nil, &Refused{host + " is an example host, so replace it with the real address in the plan"}
-	} else if all, err = p.Lookup(ctx, host); err != nil {
+	} else if all, err = p.Network.LookupIP(ctx, host); err != nil {
 		return nil, err
 	}
 	err = errors.New("the host name does not resolve to an IP address")
@@ -121,16 +120,6 @@ func (p *Policy) allowed(ctx context.Context, host string, plain bool) (out []ne
 }
 
 func (p *Policy) setDefaults() {
-	if p.Lookup == nil {
-		p.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
-			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-		}
-	}
-	if p.Dial == nil {
-		p.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", address)
-		}
-	}
 	if p.Proxy == nil {
 		p.Proxy = http.ProxyFromEnvironment
 	}
@@ -162,7 +151,7 @@ func (p *Policy) direct(plain bool) *http.Transport {
 		all, err := p.allowed(ctx, host, plain)
 		for _, a := range all {
 			one, cancel := context.WithTimeout(ctx, connectTime/time.Duration(min(len(all), 4)))
-			conn, err = p.Dial(one, net.JoinHostPort(a.String(), port))
+			conn, err = p.Network.DialContext(one, "tcp", net.JoinHostPort(a.String(), port))
 			if cancel(); err == nil {
 				break
 			}
@@ -209,14 +198,14 @@ func (r *router) route(req *http.Request) (*http.Response, error) {
 	}
 	t := r.transport()
 	t.Proxy, t.DisableKeepAlives = http.ProxyURL(proxy), true
-	t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return r.Dial(ctx, address) }
+	t.DialContext = r.Network.DialContext
 	if !r.Configured { // the proxy gets the checked address, so that it does not resolve the name again
 		req = req.Clone(req.Context())
 		port := cmp.Or(req.URL.Port(), "443")
 		req.Host, req.URL.Host = req.URL.Host, net.JoinHostPort(slices.MinFunc(all, netip.Addr.Compare).String(), port)
 		t.TLSClientConfig.ServerName = name
 		t.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) { // a proxy with https has its own name
-			conn, err := r.Dial(ctx, address)
+			conn, err := r.Network.DialContext(ctx, "tcp", address)
 			if err != nil {
 				return nil, err
 			}

@@ -14,10 +14,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 // network is a fake: it opens no socket, except to the listener in to.
 type network struct {
+	netx.Stack // A policy never listens.
+
 	mu      sync.Mutex
 	answers []string // of the resolver, one for each lookup
 	dialled []string
@@ -26,27 +30,30 @@ type network struct {
 
 var errFake = errors.New("the fake network has no such host")
 
+func (n *network) LookupIP(context.Context, string) (out []netip.Addr, err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.answers) == 0 {
+		return nil, errFake
+	}
+	for text := range strings.FieldsSeq(n.answers[0]) {
+		out = append(out, netip.MustParseAddr(text))
+	}
+	n.answers = n.answers[1:]
+	return out, nil
+}
+
+func (n *network) Dial(_ context.Context, _ *net.Dialer, _, address string) (net.Conn, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.dialled = append(n.dialled, address); n.to == "" {
+		return nil, errFake
+	}
+	return net.Dial("tcp", n.to)
+}
+
 func (n *network) policy(p Policy) *http.Client {
-	p.Lookup = func(context.Context, string) (out []netip.Addr, err error) {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if len(n.answers) == 0 {
-			return nil, errFake
-		}
-		for text := range strings.FieldsSeq(n.answers[0]) {
-			out = append(out, netip.MustParseAddr(text))
-		}
-		n.answers = n.answers[1:]
-		return out, nil
-	}
-	p.Dial = func(_ context.Context, address string) (net.Conn, error) {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if n.dialled = append(n.dialled, address); n.to == "" {
-			return nil, errFake
-		}
-		return net.Dial("tcp", n.to)
-	}
+	p.Network = netx.New(n)
 	if p.Proxy == nil {
 		p.Proxy = http.ProxyURL(nil)
 	}

@@ -44,7 +44,7 @@ func (d *SocketDialer) ChooseProxy(handshake *http.Request) (*url.URL, error) {
 // Dial connects to the chosen proxy, or else to an address of the host that the policy allows.
 func (d *SocketDialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if d.usesProxy {
-		return d.policy.Dial(ctx, address)
+		return d.policy.Network.DialContext(ctx, network, address)
 	}
 	return d.policy.direct(d.isPlain).DialContext(ctx, network, address)
 }

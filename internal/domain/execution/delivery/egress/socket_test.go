@@ -1,12 +1,12 @@
 package egress
 
 import (
-	"context"
-	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"testing"
+
+	"andon/internal/lib/netx"
 )
 
 func TestSocketDialer_ObeysThePolicy(t *testing.T) {
@@ -18,16 +18,13 @@ func TestSocketDialer_ObeysThePolicy(t *testing.T) {
 			private   []netip.Prefix
 			isAllowed bool
 		}{{"https", nil, false}, {"https", listed, true}, {"http", listed, false}} {
-			hasDialed := false
-			dial := func(context.Context, string) (net.Conn, error) { // It makes no connection.
-				hasDialed = true
-				return nil, nil
-			}
-			dialer := Policy{Private: test.private, Proxy: http.ProxyURL(proxy), Dial: dial}.NewSocketDialer()
+			fake := &network{} // It makes no connection.
+			dialer := Policy{Private: test.private, Proxy: http.ProxyURL(proxy), Network: netx.New(fake)}.NewSocketDialer()
 			_, err := dialer.ChooseProxy(&http.Request{URL: &url.URL{Scheme: test.scheme, Host: "10.0.0.1"}})
 			if err == nil {
 				_, err = dialer.Dial(t.Context(), "tcp", "10.0.0.1:443")
 			}
+			hasDialed := len(fake.dialled) > 0
 			if hasDialed != test.isAllowed {
 				t.Errorf("%+v with proxy %v: dialed is %t, error %v", test, proxy, hasDialed, err)
 			}

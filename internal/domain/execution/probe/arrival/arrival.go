@@ -12,6 +12,8 @@ import (
 	"net/http/httptrace"
 	"sync/atomic"
 	"time"
+
+	"andon/internal/lib/netx"
 )
 
 // conn notes when the last bytes that were read had arrived.
@@ -22,9 +24,9 @@ type conn struct {
 }
 
 // Dial returns a function for http.Transport.DialContext whose connections can tell the time of arrival.
-func Dial(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+func Dial(dial netx.DialFunc) netx.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := d.DialContext(ctx, network, address)
+		c, err := dial(ctx, network, address)
 		if tcp, ok := c.(*net.TCPConn); ok {
 			return &conn{TCPConn: tcp}, nil
 		}

@@ -24,7 +24,7 @@ func TestArrival_ALateReadDoesNotCount(t *testing.T) {
 	}))
 	defer s.Close()
 	defer close(write)
-	transport := &http.Transport{DialContext: arrival.Dial(&net.Dialer{})}
+	transport := &http.Transport{DialContext: arrival.Dial(new(net.Dialer).DialContext)}
 	defer transport.CloseIdleConnections()
 	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL, nil)
 	resp, err := arrival.RoundTrip(transport, r)

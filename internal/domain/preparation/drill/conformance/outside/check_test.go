@@ -18,6 +18,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/preparation/drill/conformance"
+	"andon/internal/lib/testx/bubble"
 )
 
 const (
@@ -143,7 +144,7 @@ func (g *mockGateway) relayStream(upstream context.Context, w http.ResponseWrite
 // newCheck starts a mock gateway, and returns a check of it with generous time limits.
 func newCheck(t *testing.T, f flaws) (Check, *mockGateway) {
 	t.Helper()
-	provider, err := Listen("127.0.0.1:0")
+	provider, err := Listen(t.Context(), bubble.Network(t), "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}

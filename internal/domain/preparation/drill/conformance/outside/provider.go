@@ -2,6 +2,7 @@ package outside
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"andon/internal/domain/preparation/drill/conformance"
+	"andon/internal/lib/netx"
 	"andon/internal/sim"
 )
 
@@ -41,13 +43,13 @@ type arrivals struct {
 }
 
 // Listen starts a Provider on a TCP address. The caller must close it.
-func Listen(address string) (*Provider, error) {
+func Listen(ctx context.Context, network netx.Network, address string) (*Provider, error) {
 	// The simulator keeps no journal, because it would show the gateway's provider key to anyone who can connect.
 	simulator, err := sim.New(sim.Config{Journal: -1, Models: []string{conformance.Model}})
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", address)
+	listener, err := network.Listen(ctx, address)
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the simulated provider: %w", err)
 	}
