@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"andon/internal/lib/testx"
 )
 
 // rawCall returns a request for a plain connection, so that the client costs little compared
@@ -142,7 +144,7 @@ func BenchmarkManyStreams(b *testing.B) {
 			}
 		})
 	}
-	await(b, "all streams to be open", func() bool { n, _ := s.Active(); return n == many })
+	testx.WaitFor(b, "all streams to be open", func() bool { n, _ := s.Active(); return n == many })
 	said := func() (n int64) {
 		for _, e := range s.journal.list(0, many) {
 			n += e.tokens.Load()
@@ -164,5 +166,5 @@ func BenchmarkManyStreams(b *testing.B) {
 		conn.Close()
 	}
 	stop.Wait()
-	await(b, "all streams to be given up", func() bool { n, _ := s.Active(); return n == 0 })
+	testx.WaitFor(b, "all streams to be given up", func() bool { n, _ := s.Active(); return n == 0 })
 }

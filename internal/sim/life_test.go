@@ -14,6 +14,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"andon/internal/lib/testx"
 )
 
 // closing sends a POST on its own connection, which leave closes.
@@ -58,7 +60,7 @@ func TestStreamsStopWhenTheClientLeaves(t *testing.T) {
 					t.Errorf("%d streams and %d plain calls counted, want 1 and 0", n, m)
 				}
 				leave()
-				await(t, "the stream to be given up", func() bool { n, _ := s.Active(); return n == 0 })
+				testx.WaitFor(t, "the stream to be given up", func() bool { n, _ := s.Active(); return n == 0 })
 				list := journalOf(t, s)
 				if len(list) != 1 || list[0].Ended != "client_gone" || list[0].Status != 200 || list[0].Tokens >= 100000 {
 					t.Errorf("journal: %+v", list)
@@ -73,9 +75,9 @@ func TestPlainCallsStopWhenTheClientLeaves(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			s := start(t, Config{})
 			_, leave := closing(t, s, path, fmt.Sprintf(ask, "sim: tokens=100000 interval=1s first=1m"))
-			await(t, "the call to wait", func() bool { n, m := s.Active(); return n == 0 && m == 1 })
+			testx.WaitFor(t, "the call to wait", func() bool { n, m := s.Active(); return n == 0 && m == 1 })
 			leave()
-			await(t, "the call to be given up", func() bool { _, m := s.Active(); return m == 0 })
+			testx.WaitFor(t, "the call to be given up", func() bool { _, m := s.Active(); return m == 0 })
 			if list := journalOf(t, s); len(list) != 1 || list[0].Ended != "client_gone" || list[0].Status != 0 {
 				t.Errorf("journal: %+v", list)
 			}
@@ -157,7 +159,7 @@ func TestCut(t *testing.T) {
 			t.Errorf("%s ended %q", e.Path, e.Ended)
 		}
 	}
-	await(t, "nothing to be open", func() bool { n, m := s.Active(); return n == 0 && m == 0 })
+	testx.WaitFor(t, "nothing to be open", func() bool { n, m := s.Active(); return n == 0 && m == 0 })
 }
 
 func TestErrorsInsideStreams(t *testing.T) {
@@ -304,9 +306,9 @@ func TestH2C(t *testing.T) {
 			res.Body.Close()
 		})
 	}
-	await(t, "all streams to be open", func() bool { n, _ := s.Active(); return n == many })
+	testx.WaitFor(t, "all streams to be open", func() bool { n, _ := s.Active(); return n == many })
 	answered.Wait()
 	leave()
 	wg.Wait()
-	await(t, "all streams to be given up", func() bool { n, _ := s.Active(); return n == 0 })
+	testx.WaitFor(t, "all streams to be given up", func() bool { n, _ := s.Active(); return n == 0 })
 }

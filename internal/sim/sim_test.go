@@ -137,17 +137,6 @@ func journalOf(t testing.TB, s *Sim) (list []journalled) {
 	return list
 }
 
-// await polls the simulation until ok returns true. It fails only when the time of the test is
-// over.
-func await(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !ok(); time.Sleep(200 * time.Microsecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("still waiting for " + what)
-		}
-	}
-}
-
 func chatBody(text string, more string) string {
 	q, _ := json.Marshal(text)
 	return `{"model":"sim-large","messages":[{"role":"user","content":` + string(q) + `}]` + more + `}`

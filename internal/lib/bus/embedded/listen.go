@@ -26,6 +26,10 @@ func (s *Server) Listen() error {
 }
 
 // openPort always listens itself first, because the NATS server only logs why it cannot listen.
+//
+// The NATS server cannot be given a listener, so connections from a network other than the system's are relayed to
+// it. It checks their tokens and certificates as usual. But it takes them for local ones, so it does not insist on
+// TLS, and SetStandby does not close them.
 func (s *Server) openPort() (net.Addr, error) {
 	listener, err := s.network.Listen(context.Background(), s.listen)
 	if err != nil {
@@ -33,7 +37,7 @@ func (s *Server) openPort() (net.Addr, error) {
 	}
 	if !s.network.IsSystem() {
 		s.relayed = listener
-		go s.relayConnections()
+		go netx.RelayAll(listener, s.OpenPipe)
 		return listener.Addr(), nil
 	}
 	if err := listener.Close(); err != nil {
@@ -46,22 +50,4 @@ func (s *Server) openPort() (net.Addr, error) {
 		return nil, errors.Join(errors.New("the server could not open its port"), s.log.get())
 	}
 	return s.ns.Addr(), nil
-}
-
-// relayConnections passes each connection to the NATS server, which cannot be given a listener. The server checks
-// tokens and certificates as usual. But it takes these connections for local ones, so it does not insist on TLS, and
-// SetStandby does not close them.
-func (s *Server) relayConnections() {
-	for {
-		client, err := s.relayed.Accept()
-		if err != nil {
-			return
-		}
-		pipe, err := s.OpenPipe()
-		if err != nil { // The server is shutting down.
-			client.Close()
-			return
-		}
-		go netx.Relay(client, pipe)
-	}
 }

@@ -18,7 +18,8 @@
 //
 //   - Call t.Parallel and t.Run outside the bubble.
 //   - The clock stands still while a goroutine waits for a real socket, a process or a mutex, or loops without
-//     waiting. If a test hangs, look for a goroutine that sleeps while it holds a mutex.
+//     waiting. If a test hangs, look for a goroutine that sleeps while it holds a sync.Mutex, and use a
+//     syncx.LongMutex there.
 //   - Work takes no time, so a bubble cannot test overload or speed.
 //   - A channel or a timer must not be shared with another bubble, for example through a global pool. The
 //     decoders of zstd bodies are in such a pool, so test those bodies on the real clock.
@@ -37,7 +38,7 @@ import (
 
 // start is when every test begins, on a Monday morning. Package synctest begins in 2000, before the laws that Andon
 // knows and before the dates in its examples.
-var start = time.Date(2026, time.November, 2, 9, 0, 0, 0, time.UTC)
+var start = time.Date(2026, time.December, 7, 9, 0, 0, 0, time.UTC)
 
 // windDown is the time after a test in which goroutines can end that only wait for a timeout.
 const windDown = 10 * time.Minute
@@ -68,6 +69,19 @@ func Run(t *testing.T, test func(*testing.T)) {
 		})
 		test(t)
 	})
+}
+
+// Case runs one row of a table whose rows share what the bubble has started, and names the row if it is the first to
+// fail. It takes the place of t.Run, which a bubble does not allow. Give independent rows a bubble each instead.
+func Case(t *testing.T, name string, check func(*testing.T)) {
+	t.Helper()
+	hadFailed := t.Failed()
+	defer func() {
+		if t.Failed() && !hadFailed {
+			t.Logf("the failure above is in the case %q", name)
+		}
+	}()
+	check(t)
 }
 
 // Hosts returns the bubble's whole network, to add hosts and to cut or delay their links.

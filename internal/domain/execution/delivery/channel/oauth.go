@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/syncx"
 )
 
 // OAuth says how to get access tokens for a mail server.
@@ -32,7 +32,7 @@ const exchangeScope = "https://outlook.office365.com/.default"
 type tokenCache struct {
 	client *http.Client
 
-	mu       sync.Mutex
+	mu       syncx.LongMutex
 	settings OAuth // with the newest refresh token, since an endpoint can replace it
 	token    *oauth2.Token
 }
