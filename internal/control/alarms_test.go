@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"andon/internal/control/entry"
+	"andon/internal/lib/testx/bubble"
 )
 
 // There is only one way to raise an alarm, so that every alarm is counted and sent.
@@ -49,39 +50,43 @@ func (w *world) alarms() (n int) {
 // An alarm is logged, counted each time, and sent at most once an hour.
 func TestAnAlarmIsLoggedCountedAndSent(t *testing.T) {
 	t.Parallel()
-	r := newReceived(t, "night")
-	w := alerted(t, r)
-	for i := range 3 {
-		w.c.Alarm("a list is damaged", "digest", "a1", "error", fmt.Errorf("try %d", i))
-	}
-	w.c.Alarm("a list is damaged", "digest", "b2", "error", errors.New("no such file"))
-	if n := w.alarms(); n != 4 {
-		t.Errorf("%d are counted", n)
-	}
-	got := strings.Join(r.wait(t, 2), "\n")
-	if len(r.Taken()) != 2 || !strings.Contains(got, "A list is damaged, digest a1") || !strings.Contains(got, "digest b2") || strings.Contains(got, "no such file") {
-		t.Error(got)
-	}
-	if !strings.Contains(w.logs.String(), "ALARM: a list is damaged") {
-		t.Error("not logged")
-	}
-	if entries := w.entriesOf(entry.TypeAlarmRaised); len(entries) != 2 {
-		t.Error(entries)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		r := newReceived(t, "night")
+		w := alerted(t, r)
+		for i := range 3 {
+			w.c.Alarm("a list is damaged", "digest", "a1", "error", fmt.Errorf("try %d", i))
+		}
+		w.c.Alarm("a list is damaged", "digest", "b2", "error", errors.New("no such file"))
+		if n := w.alarms(); n != 4 {
+			t.Errorf("%d are counted", n)
+		}
+		got := strings.Join(r.wait(t, 2), "\n")
+		if len(r.Taken()) != 2 || !strings.Contains(got, "A list is damaged, digest a1") || !strings.Contains(got, "digest b2") || strings.Contains(got, "no such file") {
+			t.Error(got)
+		}
+		if !strings.Contains(w.logs.String(), "ALARM: a list is damaged") {
+			t.Error("not logged")
+		}
+		if entries := w.entriesOf(entry.TypeAlarmRaised); len(entries) != 2 {
+			t.Error(entries)
+		}
+	})
 }
 
 // Alarms during the start are counted, too: the metrics exist before the first check.
 func TestAnAlarmAtTheStartIsCounted(t *testing.T) {
 	t.Parallel()
-	v := newVault(t, "agent:two")
-	w := newWorld(t, v.into)
-	w.ok(200, "POST", "/signing-keys/rotate", rotateTo("agent:two"), nil)
-	v.close(errors.New("locked"))
-	alarm := regexp.MustCompile(`ALARM: .*key is unavailable`)
-	before := len(alarm.FindAllString(w.logs.String(), -1))
-	w.restart()
-	logged := len(alarm.FindAllString(w.logs.String(), -1)) - before
-	if n := w.alarms(); logged != 1 || n < 1 {
-		t.Errorf("%d are logged, and %d counted", logged, n)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		v := newVault(t, "agent:two")
+		w := newWorld(t, v.into)
+		w.ok(200, "POST", "/signing-keys/rotate", rotateTo("agent:two"), nil)
+		v.close(errors.New("locked"))
+		alarm := regexp.MustCompile(`ALARM: .*key is unavailable`)
+		before := len(alarm.FindAllString(w.logs.String(), -1))
+		w.restart()
+		logged := len(alarm.FindAllString(w.logs.String(), -1)) - before
+		if n := w.alarms(); logged != 1 || n < 1 {
+			t.Errorf("%d are logged, and %d counted", logged, n)
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 	"andon/playbook"
 )
@@ -61,169 +62,187 @@ func (w *world) expectNoExpirySent() {
 
 func TestBinding_ExitConditionPostponesTheExpiry(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
-	w.runGuard()
-	w.expectNoExpirySent()
-	w.ok(200, "POST", "/corrections/c-1/extend", `{"reason":"r","for":"2h"}`, nil)
-	w.expectNoExpirySent()
-	planned := w.clock.Now().Add(2 * time.Hour)
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
+		w.runGuard()
+		w.expectNoExpirySent()
+		w.ok(200, "POST", "/corrections/c-1/extend", `{"reason":"r","for":"2h"}`, nil)
+		w.expectNoExpirySent()
+		planned := w.clock.Now().Add(2 * time.Hour)
 
-	w.clock.advance(3 * time.Hour)
-	w.restart()
-	v := w.get("c-1")
-	if v.State != "active" || !v.HeldByCriteria || !v.PostponedExpiry.Equal(planned) || len(v.Criteria) != 1 || v.Criteria[0].Run != "r-1" {
-		t.Fatalf("after its expiry, the correction is %s", jsonText(v))
-	}
+		w.clock.advance(3 * time.Hour)
+		w.restart()
+		v := w.get("c-1")
+		if v.State != "active" || !v.HeldByCriteria || !v.PostponedExpiry.Equal(planned) || len(v.Criteria) != 1 || v.Criteria[0].Run != "r-1" {
+			t.Fatalf("after its expiry, the correction is %s", jsonText(v))
+		}
 
-	w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
-	if v := w.get("c-1"); v.HeldByCriteria || v.Criteria[0].Evidence != "report 7" {
-		t.Fatalf("the run did not mark the correction's criterion: %s", jsonText(v))
-	}
-	w.clerk(t, func() bool { return !w.get("c-1").ExpiresAt.IsZero() })
-	w.clock.advance(time.Minute)
-	if state := w.get("c-1").State; state != "expired" {
-		t.Errorf("with its criterion met, the correction is %s", state)
-	}
+		w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
+		if v := w.get("c-1"); v.HeldByCriteria || v.Criteria[0].Evidence != "report 7" {
+			t.Fatalf("the run did not mark the correction's criterion: %s", jsonText(v))
+		}
+		w.clerk(t, func() bool { return !w.get("c-1").ExpiresAt.IsZero() })
+		w.clock.advance(time.Minute)
+		if state := w.get("c-1").State; state != "expired" {
+			t.Errorf("with its criterion met, the correction is %s", state)
+		}
+	})
 }
 
 func TestBinding_OwnCriteriaPostponeTheExpiry(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
-	planned := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r","for":"1h"}`).ExpiresAt
-	w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
-	w.expectNoExpirySent()
-	w.ok(200, "POST", "/corrections/c-1/criteria/mark", `{"criterion":1,"evidence":"deployed"}`, nil)
-	w.clerk(t, func() bool { return w.get("c-1").ExpiresAt.Equal(planned) })
-	w.ok(200, "POST", "/corrections/c-1/criteria/mark", `{"criterion":1,"evidence":"rolled back","unmet":true}`, nil)
-	w.expectNoExpirySent()
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
+		planned := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r","for":"1h"}`).ExpiresAt
+		w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
+		w.expectNoExpirySent()
+		w.ok(200, "POST", "/corrections/c-1/criteria/mark", `{"criterion":1,"evidence":"deployed"}`, nil)
+		w.clerk(t, func() bool { return w.get("c-1").ExpiresAt.Equal(planned) })
+		w.ok(200, "POST", "/corrections/c-1/criteria/mark", `{"criterion":1,"evidence":"rolled back","unmet":true}`, nil)
+		w.expectNoExpirySent()
+	})
 }
 
 func TestBinding_ExpiryWaitsForARestoration(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
-	w.runGuard()
-	w.clock.advance(2 * time.Hour)
-	w.ok(201, "POST", "/restorations", `{"reason":"r","corrections":["c-1"]}`, nil)
-	w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
-	w.c.recordOnce(t.Context())
-	w.expectNoExpirySent()
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
+		w.runGuard()
+		w.clock.advance(2 * time.Hour)
+		w.ok(201, "POST", "/restorations", `{"reason":"r","corrections":["c-1"]}`, nil)
+		w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
+		w.c.recordOnce(t.Context())
+		w.expectNoExpirySent()
+	})
 }
 
 func TestBinding_NoWayAroundTheCriteria(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
-	w.runGuard()
-	other := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`)
-	w.ok(200, "POST", "/runs/r-1/abort", `{"reason":"r"}`, nil)
-	v := w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, liftIt))
-	lifting := slices.IndexFunc(v.Options, func(o api.DecisionOptionSeen) bool { return len(o.Lift) > 0 })
-	choice := fmt.Sprintf(`{"option":%d,"rationale":"r","why_not_narrower":"n","why_not_broader":"b"}`, v.Options[lifting].N)
-	for _, request := range [][2]string{
-		{"/corrections/c-1/lift", `{"reason":"r"}`},
-		{"/corrections/c-1/lift?break_glass=true", `{"reason":"r"}`},
-		{"/corrections/" + other.ID + "/lift", `{"reason":"r","also":["c-1"]}`},
-		{"/corrections/c-1/except", `{"reason":"r","except":{"orgs":["globex"]}}`},
-		{"/corrections/c-1/share", `{"reason":"r","share":0.5}`},
-		{"/restore", `{"reason":"r","before":"c-1"}`},
-		{"/decisions/d-1/decide", choice},
-	} {
-		w.bad(409, "criteria_unmet", "POST", request[0], request[1])
-	}
-	var preview api.Restoration
-	w.ok(200, "POST", "/restorations", `{"reason":"r","corrections":["c-1"],"preview":true}`, &preview)
-	if len(preview.Unmet) != 1 || !strings.Contains(preview.Unmet[0].Says, exitCondition) {
-		t.Errorf("the criterion does not hold a restoration: %s", jsonText(preview))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, actsAlone, true, blockAcme)
+		w.runGuard()
+		other := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`)
+		w.ok(200, "POST", "/runs/r-1/abort", `{"reason":"r"}`, nil)
+		v := w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, liftIt))
+		lifting := slices.IndexFunc(v.Options, func(o api.DecisionOptionSeen) bool { return len(o.Lift) > 0 })
+		choice := fmt.Sprintf(`{"option":%d,"rationale":"r","why_not_narrower":"n","why_not_broader":"b"}`, v.Options[lifting].N)
+		for _, request := range [][2]string{
+			{"/corrections/c-1/lift", `{"reason":"r"}`},
+			{"/corrections/c-1/lift?break_glass=true", `{"reason":"r"}`},
+			{"/corrections/" + other.ID + "/lift", `{"reason":"r","also":["c-1"]}`},
+			{"/corrections/c-1/except", `{"reason":"r","except":{"orgs":["globex"]}}`},
+			{"/corrections/c-1/share", `{"reason":"r","share":0.5}`},
+			{"/restore", `{"reason":"r","before":"c-1"}`},
+			{"/decisions/d-1/decide", choice},
+		} {
+			w.bad(409, "criteria_unmet", "POST", request[0], request[1])
+		}
+		var preview api.Restoration
+		w.ok(200, "POST", "/restorations", `{"reason":"r","corrections":["c-1"],"preview":true}`, &preview)
+		if len(preview.Unmet) != 1 || !strings.Contains(preview.Unmet[0].Says, exitCondition) {
+			t.Errorf("the criterion does not hold a restoration: %s", jsonText(preview))
+		}
 
-	w.ok(200, "POST", "/corrections/c-1/except", `{"reason":"r","except":{"orgs":["globex"]},"override_criteria":true}`, nil)
-	w.expectNoExpirySent()
+		w.ok(200, "POST", "/corrections/c-1/except", `{"reason":"r","except":{"orgs":["globex"]},"override_criteria":true}`, nil)
+		w.expectNoExpirySent()
 
-	w.applyPlan(w.plan(), 1)
-	w.bad(409, "criteria_unmet", "POST", "/corrections/c-1/lift", `{"reason":"r"}`)
+		w.applyPlan(w.plan(), 1)
+		w.bad(409, "criteria_unmet", "POST", "/corrections/c-1/lift", `{"reason":"r"}`)
+	})
 }
 
 func TestBinding_CoversTheStopsOfDependentSystems(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, actsAlone, true, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
-	w.runGuard()
-	parts := w.get("c-1").Held
-	if len(parts) == 0 {
-		t.Fatal("the dependent system has no stop of its own")
-	}
-	w.expectNoExpirySent()
-	w.bad(409, "criteria_unmet", "POST", "/corrections/"+parts[0]+"/lift", `{"reason":"r"}`)
-	w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
-	w.clerk(t, func() bool { return !w.get(parts[0]).ExpiresAt.IsZero() })
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, actsAlone, true, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
+		w.runGuard()
+		parts := w.get("c-1").Held
+		if len(parts) == 0 {
+			t.Fatal("the dependent system has no stop of its own")
+		}
+		w.expectNoExpirySent()
+		w.bad(409, "criteria_unmet", "POST", "/corrections/"+parts[0]+"/lift", `{"reason":"r"}`)
+		w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"report 7"}`, nil)
+		w.clerk(t, func() bool { return !w.get(parts[0]).ExpiresAt.IsZero() })
+	})
 }
 
 func TestBinding_UnconfirmedCorrectionDoesNotLapse(t *testing.T) {
 	t.Parallel()
-	rules := []authority.Rule{
-		{Name: "lapses", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour, Then: authority.Lapse},
-		{Name: "alone", Acts: []authority.Act{authority.Loosen, authority.ApplyPlan}, Roles: []authority.Role{authority.Administrator}},
-	}
-	w, _ := newBindingWorld(t, rules, true, blockAcme)
-	w.runGuard()
-	w.clock.advance(2 * time.Hour)
-	w.clerk(t, func() bool { return len(w.entriesOf(entry.TypeOverdue)) > 0 })
-	if state := w.get("c-1").State; state != "active" {
-		t.Errorf("the unconfirmed correction is %s", state)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		rules := []authority.Rule{
+			{Name: "lapses", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour, Then: authority.Lapse},
+			{Name: "alone", Acts: []authority.Act{authority.Loosen, authority.ApplyPlan}, Roles: []authority.Role{authority.Administrator}},
+		}
+		w, _ := newBindingWorld(t, rules, true, blockAcme)
+		w.runGuard()
+		w.clock.advance(2 * time.Hour)
+		w.clerk(t, func() bool { return len(w.entriesOf(entry.TypeOverdue)) > 0 })
+		if state := w.get("c-1").State; state != "active" {
+			t.Errorf("the unconfirmed correction is %s", state)
+		}
+	})
 }
 
 func TestBinding_OverrideIsApprovedAndReported(t *testing.T) {
 	t.Parallel()
-	w, tokens := newBindingWorld(t, house, true, blockAcme)
-	w.runGuard()
-	request := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r","override_criteria":true}`)
-	if shown := w.act(request.ID); !strings.Contains(shown.Says, "override") || !strings.Contains(jsonText(shown), exitCondition) {
-		t.Errorf("the approver sees %s", jsonText(shown))
-	}
-	w.by(tokens["ap1"], "POST", "/approvals/"+request.ID+"/approve", `{"reason":"r"}`)
-	if state := w.get("c-1").State; state != "lifted" {
-		t.Fatalf("after the approval, the correction is %s", state)
-	}
-	if postmortem := jsonText(w.afterAction("i-1")); !strings.Contains(postmortem, "overrode the binding criteria of correction c-1") {
-		t.Errorf("the postmortem lacks the override: %s", postmortem)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w, tokens := newBindingWorld(t, house, true, blockAcme)
+		w.runGuard()
+		request := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r","override_criteria":true}`)
+		if shown := w.act(request.ID); !strings.Contains(shown.Says, "override") || !strings.Contains(jsonText(shown), exitCondition) {
+			t.Errorf("the approver sees %s", jsonText(shown))
+		}
+		w.by(tokens["ap1"], "POST", "/approvals/"+request.ID+"/approve", `{"reason":"r"}`)
+		if state := w.get("c-1").State; state != "lifted" {
+			t.Fatalf("after the approval, the correction is %s", state)
+		}
+		if postmortem := jsonText(w.afterAction("i-1")); !strings.Contains(postmortem, "overrode the binding criteria of correction c-1") {
+			t.Errorf("the postmortem lacks the override: %s", postmortem)
+		}
+	})
 }
 
 func TestBinding_CriterionAddedWhileALiftWaits(t *testing.T) {
 	t.Parallel()
-	w, tokens := newBindingWorld(t, house, true, blockAcme)
-	w.create(blockAcme)
-	request := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r"}`)
-	w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
-	w.by(tokens["ap1"], "POST", "/approvals/"+request.ID+"/approve", `{"reason":"r"}`)
-	if state := w.get("c-1").State; state != "active" {
-		t.Errorf("a request without an override left the correction %s", state)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w, tokens := newBindingWorld(t, house, true, blockAcme)
+		w.create(blockAcme)
+		request := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r"}`)
+		w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
+		w.by(tokens["ap1"], "POST", "/approvals/"+request.ID+"/approve", `{"reason":"r"}`)
+		if state := w.get("c-1").State; state != "active" {
+			t.Errorf("a request without an override left the correction %s", state)
+		}
+	})
 }
 
 func TestBinding_WithoutItExitConditionsAreOnlyShown(t *testing.T) {
 	t.Parallel()
-	w, _ := newBindingWorld(t, house, false, blockAcme)
-	w.runGuard()
-	if v := w.get("c-1"); v.ExpiresAt.IsZero() || v.HeldByCriteria || len(v.Criteria) > 0 {
-		t.Fatalf("the correction is %s", jsonText(v))
-	}
-	var lift api.ChangePreview
-	w.ok(200, "POST", "/corrections/c-1/preview", `{"do":"lift"}`, &lift)
-	var restoration api.Restoration
-	w.ok(200, "POST", "/restorations", `{"reason":"r","corrections":["c-1"],"preview":true}`, &restoration)
-	if len(restoration.Unmet) > 0 {
-		t.Errorf("the restoration is held by %s", jsonText(restoration.Unmet))
-	}
-	liftRequest := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r"}`)
-	w.by(w.token, "POST", "/restorations", `{"reason":"r","corrections":["c-1"]}`)
-	for name, shown := range map[string]any{
-		"preview of a lift":        lift,
-		"preview of a restoration": restoration,
-		"request to lift":          w.act(liftRequest.ID),
-		"request to restore":       w.act("a-2"),
-	} {
-		if !strings.Contains(jsonText(shown), exitCondition) {
-			t.Errorf("the %s lacks the condition: %s", name, jsonText(shown))
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := newBindingWorld(t, house, false, blockAcme)
+		w.runGuard()
+		if v := w.get("c-1"); v.ExpiresAt.IsZero() || v.HeldByCriteria || len(v.Criteria) > 0 {
+			t.Fatalf("the correction is %s", jsonText(v))
 		}
-	}
+		var lift api.ChangePreview
+		w.ok(200, "POST", "/corrections/c-1/preview", `{"do":"lift"}`, &lift)
+		var restoration api.Restoration
+		w.ok(200, "POST", "/restorations", `{"reason":"r","corrections":["c-1"],"preview":true}`, &restoration)
+		if len(restoration.Unmet) > 0 {
+			t.Errorf("the restoration is held by %s", jsonText(restoration.Unmet))
+		}
+		liftRequest := w.asked(w.token, "/corrections/c-1/lift", `{"reason":"r"}`)
+		w.by(w.token, "POST", "/restorations", `{"reason":"r","corrections":["c-1"]}`)
+		for name, shown := range map[string]any{
+			"preview of a lift":        lift,
+			"preview of a restoration": restoration,
+			"request to lift":          w.act(liftRequest.ID),
+			"request to restore":       w.act("a-2"),
+		} {
+			if !strings.Contains(jsonText(shown), exitCondition) {
+				t.Errorf("the %s lacks the condition: %s", name, jsonText(shown))
+			}
+		}
+	})
 }

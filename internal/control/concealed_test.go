@@ -16,6 +16,7 @@ import (
 	"andon/internal/console"
 	"andon/internal/console/consoletest"
 	"andon/internal/control/core"
+	"andon/internal/lib/testx/bubble"
 )
 
 // marker is in every text and name that belongs to the need-to-know incident. What follows it says where it is from.
@@ -142,7 +143,7 @@ func readEverything(w *world) map[string]string {
 func readConsole(w *world, name string) map[string]string {
 	jar, err := cookiejar.New(nil)
 	must(w.t, err)
-	client, base, pages := &http.Client{Jar: jar}, "http://"+w.c.Addr(), map[string]string{}
+	client, base, pages := &http.Client{Transport: bubble.Transport(w.t), Jar: jar}, "http://"+w.c.Addr(), map[string]string{}
 	defer client.CloseIdleConnections()
 	_, _, err = consoletest.Read(w.t.Context(), client, base+w.c.LocalLink(name, false))
 	must(w.t, err)
@@ -161,51 +162,55 @@ func readConsole(w *world, name string) map[string]string {
 // A new GET route or page is covered without a change here. If it takes a new kind of ID, add that to recordIDs.
 func TestNeedToKnow_NoRouteOrPageShowsAMarker(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *core.Config) {
-		c.Evidence = true
-		c.Pages = func(api http.Handler) (http.Handler, error) {
-			return console.New(console.Config{API: api, Now: time.Now, Log: c.Logger})
-		}
-	})
-	tok := w.rules(house[1:], nil)
-	plantMarkers(w, tok)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, func(c *core.Config) {
+			c.Evidence = true
+			c.Pages = func(api http.Handler) (http.Handler, error) {
+				return console.New(console.Config{API: api, Now: time.Now, Log: c.Logger})
+			}
+		})
+		tok := w.rules(house[1:], nil)
+		plantMarkers(w, tok)
 
-	w.token = tok["co2"] // A commander can read all that a viewer, a responder or an approver can.
-	for _, answers := range []map[string]string{readConsole(w, "co2"), readEverything(w)} {
-		for request, answer := range answers {
-			if strings.Contains(answer, "zanzibar") {
-				t.Errorf("%s: %q", request, marker.FindAllString(answer, 3))
+		w.token = tok["co2"] // A commander can read all that a viewer, a responder or an approver can.
+		for _, answers := range []map[string]string{readConsole(w, "co2"), readEverything(w)} {
+			for request, answer := range answers {
+				if strings.Contains(answer, "zanzibar") {
+					t.Errorf("%s: %q", request, marker.FindAllString(answer, 3))
+				}
 			}
 		}
-	}
-	if v := w.get("c-1"); !v.CurrentStatus.Active() || v.Params.Mode != "block" || len(v.Scope.Orgs) != 1 || v.Incident != "" {
-		t.Errorf("an outsider has to see that the correction is active: %s", jsonText(v))
-	}
-	var evidence api.EvidenceList
-	w.ok(200, "GET", "/evidence?incident=i-2", "", &evidence)
-	w.ok(200, "GET", "/evidence/"+evidence.Evidence[len(evidence.Evidence)-1].ID+"/content", "", nil) // It was sealed after the marking.
-	var found api.CorrectionList
-	if w.ok(200, "GET", "/corrections?q=zanzibar-user", "", &found); len(found.Corrections) > 0 {
-		t.Error("a search confirms a hidden name")
-	}
-
-	w.token = tok["com"]
-	var seen strings.Builder
-	for _, answer := range readEverything(w) {
-		seen.WriteString(answer)
-	}
-	for _, planted := range strings.Fields("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause appeal overturn answer") {
-		if !strings.Contains(seen.String(), "zanzibar-"+planted) {
-			t.Errorf("an operator who needs to know does not see zanzibar-%s", planted)
+		if v := w.get("c-1"); !v.CurrentStatus.Active() || v.Params.Mode != "block" || len(v.Scope.Orgs) != 1 || v.Incident != "" {
+			t.Errorf("an outsider has to see that the correction is active: %s", jsonText(v))
 		}
-	}
+		var evidence api.EvidenceList
+		w.ok(200, "GET", "/evidence?incident=i-2", "", &evidence)
+		w.ok(200, "GET", "/evidence/"+evidence.Evidence[len(evidence.Evidence)-1].ID+"/content", "", nil) // It was sealed after the marking.
+		var found api.CorrectionList
+		if w.ok(200, "GET", "/corrections?q=zanzibar-user", "", &found); len(found.Corrections) > 0 {
+			t.Error("a search confirms a hidden name")
+		}
+
+		w.token = tok["com"]
+		var seen strings.Builder
+		for _, answer := range readEverything(w) {
+			seen.WriteString(answer)
+		}
+		for _, planted := range strings.Fields("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause appeal overturn answer") {
+			if !strings.Contains(seen.String(), "zanzibar-"+planted) {
+				t.Errorf("an operator who needs to know does not see zanzibar-%s", planted)
+			}
+		}
+	})
 }
 
 func TestNeedToKnow_SuggestedReasonIsNotTheTitle(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	v := w.open(`{"title":"zanzibar","severity":"SEV-2","subject":{"orgs":["acme"],"users":["u-1"]},"marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
-	if command := v.Step.Line(); !strings.Contains(command, "andon block") || !strings.Contains(command, "--reason") || strings.Contains(command, "zanzibar") {
-		t.Error(command)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		v := w.open(`{"title":"zanzibar","severity":"SEV-2","subject":{"orgs":["acme"],"users":["u-1"]},"marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
+		if command := v.Step.Line(); !strings.Contains(command, "andon block") || !strings.Contains(command, "--reason") || strings.Contains(command, "zanzibar") {
+			t.Error(command)
+		}
+	})
 }

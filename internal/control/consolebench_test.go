@@ -23,6 +23,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -45,7 +46,7 @@ func (w *world) visit() *http.Client {
 	w.t.Helper()
 	jar, err := cookiejar.New(nil)
 	must(w.t, err)
-	client := &http.Client{Jar: jar, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
+	client := &http.Client{Jar: jar, Transport: &http.Transport{DialContext: bubble.Network(w.t).DialContext, MaxIdleConnsPerHost: 100}}
 	w.t.Cleanup(client.CloseIdleConnections)
 	_, _, err = consoletest.Read(w.t.Context(), client, "http://"+w.c.Addr()+w.c.LocalLink("ann", false))
 	must(w.t, err)

@@ -28,14 +28,12 @@ import (
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
 	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 )
 
 func TestMain(m *testing.M) {
-	// Tests share the default transport, and httptest.Server.Close would close its connections under other
-	// tests. The wrapper hides CloseIdleConnections.
-	http.DefaultTransport = struct{ http.RoundTripper }{http.DefaultTransport}
 	goleak.VerifyTestMain(m)
 }
 
@@ -183,8 +181,9 @@ func (w *world) start() {
 	w.bus, err = w.server.Connect("control")
 	must(w.t, err)
 	cfg := core.Config{
-		Listen: "127.0.0.1:0", Bus: w.bus, Log: w.log, Store: store.Dir(w.dir), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
-		Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "sim-small"}}, Lease: 15 * time.Second, Hearing: time.Millisecond,
+		Network: bubble.Network(w.t),
+		Listen:  "127.0.0.1:0", Bus: w.bus, Log: w.log, Store: store.Dir(w.dir), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
+		Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "sim-small"}},
 		Logger: slog.New(slog.NewTextHandler(w.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
 	if w.clock != nil {
@@ -250,7 +249,7 @@ func (w *world) do(method, path, body string, out any, header ...string) *http.R
 	for i := 0; i+1 < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := bubble.Transport(w.t).RoundTrip(req)
 	must(w.t, err)
 	defer resp.Body.Close()
 	data, err := io.ReadAll(resp.Body)
@@ -428,7 +427,7 @@ func (w *world) events(token, query, last string) (<-chan sse, func()) {
 	if last != "" {
 		req.Header.Set("Last-Event-ID", last)
 	}
-	resp, err := http.DefaultTransport.RoundTrip(req)
+	resp, err := bubble.Transport(w.t).RoundTrip(req)
 	must(w.t, err)
 	if resp.StatusCode != 200 {
 		w.t.Fatal(resp.Status)

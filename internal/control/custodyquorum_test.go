@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/execution/sealing"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -50,57 +51,61 @@ func (w *world) sealable(tokens map[string]string) {
 // after a restart.
 func TestAPlansQuorumCountsInCustody(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	tokens := w.rules([]authority.Rule{forGood(3, 7*24*time.Hour, authority.Lapse)}, board)
-	w.sealable(tokens)
-	do := func(who, path, body, lacks string) custody.CaseView {
-		t.Helper()
-		p, v := w.as(tokens[who], "POST", "/custody/case-1/"+path, body)
-		if text := fmt.Sprint(p); (p == nil) != (lacks == "") || p != nil && !strings.Contains(text, lacks) {
-			t.Fatalf("%s %s: %+v, want %q", who, path, p, lacks)
-		}
-		return v
-	}
-	for _, action := range []string{"seal", "destroy"} {
-		body := fmt.Sprintf(`{"action":%q,"reason":"r"}`, action)
-		if action == "destroy" {
-			do("com", "propose", body, "")
-			do("com", "legal-hold", `{"clear":true,"checked_by":"counsel","reference":"memo 2"}`, "")
-		}
-		carry := func(lacks string) {
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		tokens := w.rules([]authority.Rule{forGood(3, 7*24*time.Hour, authority.Lapse)}, board)
+		w.sealable(tokens)
+		do := func(who, path, body, lacks string) custody.CaseView {
 			t.Helper()
-			if action == "seal" {
-				do("com", "seal", `{"reason":"r"}`, lacks)
-			} else {
-				do("com", "copies/m-1/destroy", `{"method":"shredded"}`, lacks)
+			p, v := w.as(tokens[who], "POST", "/custody/case-1/"+path, body)
+			if text := fmt.Sprint(p); (p == nil) != (lacks == "") || p != nil && !strings.Contains(text, lacks) {
+				t.Fatalf("%s %s: %+v, want %q", who, path, p, lacks)
 			}
+			return v
 		}
-		do("ap1", "approve", body, "")
-		v := do("ap2", "approve", body, "")
-		if v.Motion.Quorum != 3 || !v.Agreed.IsZero() || !v.Motion.Until.Equal(v.Motion.At.Add(7*24*time.Hour)) {
-			t.Errorf("%s: %+v, agreed %v", action, v.Motion, v.Agreed)
+		for _, action := range []string{"seal", "destroy"} {
+			body := fmt.Sprintf(`{"action":%q,"reason":"r"}`, action)
+			if action == "destroy" {
+				do("com", "propose", body, "")
+				do("com", "legal-hold", `{"clear":true,"checked_by":"counsel","reference":"memo 2"}`, "")
+			}
+			carry := func(lacks string) {
+				t.Helper()
+				if action == "seal" {
+					do("com", "seal", `{"reason":"r"}`, lacks)
+				} else {
+					do("com", "copies/m-1/destroy", `{"method":"shredded"}`, lacks)
+				}
+			}
+			do("ap1", "approve", body, "")
+			v := do("ap2", "approve", body, "")
+			if v.Motion.Quorum != 3 || !v.Agreed.IsZero() || !v.Motion.Until.Equal(v.Motion.At.Add(7*24*time.Hour)) {
+				t.Errorf("%s: %+v, agreed %v", action, v.Motion, v.Agreed)
+			}
+			carry("2 of 3 approvals")
+			w.restart()
+			carry("2 of 3 approvals")
+			do("ap3", "approve", body, "")
+			w.clock.advance(2 * time.Hour) // the cooling-off period
+			carry("")
 		}
-		carry("2 of 3 approvals")
-		w.restart()
-		carry("2 of 3 approvals")
-		do("ap3", "approve", body, "")
-		w.clock.advance(2 * time.Hour) // the cooling-off period
-		carry("")
-	}
+	})
 }
 
 // The rule for destroying also applies to a case that was opened for sealing.
 func TestDestroyingTakesTheRuleOfL6(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	tokens := w.rules([]authority.Rule{forGood(2, time.Hour, authority.Lapse), forGood(3, time.Hour, authority.Lapse, "L6")}, func(p *plan.Plan) { board(p); p.Authority[1].Name = "destroying" })
-	w.c.View(func(s *state.State) {
-		k := &custody.Case{CaseSpec: custody.CaseSpec{Level: "L5"}}
-		now := w.clock.Now()
-		if seal, destroy := sealing.TakesMotion(s, k.LevelOf(custody.ActionSeal), now), sealing.TakesMotion(s, k.LevelOf(custody.ActionDestroy), now); seal.Approvals != 2 || destroy.Approvals != 3 {
-			t.Errorf("%+v %+v", seal, destroy)
-		}
-		_ = tokens
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		tokens := w.rules([]authority.Rule{forGood(2, time.Hour, authority.Lapse), forGood(3, time.Hour, authority.Lapse, "L6")}, func(p *plan.Plan) { board(p); p.Authority[1].Name = "destroying" })
+		w.c.View(func(s *state.State) {
+			k := &custody.Case{CaseSpec: custody.CaseSpec{Level: "L5"}}
+			now := w.clock.Now()
+			if seal, destroy := sealing.TakesMotion(s, k.LevelOf(custody.ActionSeal), now), sealing.TakesMotion(s, k.LevelOf(custody.ActionDestroy), now); seal.Approvals != 2 || destroy.Approvals != 3 {
+				t.Errorf("%+v %+v", seal, destroy)
+			}
+			_ = tokens
+		})
 	})
 }
 
@@ -108,33 +113,35 @@ func TestDestroyingTakesTheRuleOfL6(t *testing.T) {
 // lapses. Otherwise the proposal stays open, with an alarm.
 func TestTheTimeToAgreeInCustody(t *testing.T) {
 	t.Parallel()
-	for _, then := range []string{authority.Lapse, authority.Stay} {
-		w := clocked(t)
-		tokens := w.rules([]authority.Rule{forGood(2, time.Hour, then)}, nil)
-		w.sealable(tokens)
-		body := `{"action":"seal","reason":"r"}`
-		if p, _ := w.as(tokens["ap1"], "POST", "/custody/case-1/approve", body); p != nil {
-			t.Fatal(p)
-		}
-		w.clock.advance(90 * time.Minute)
-		for _, who := range []string{"com", "ap2"} { // sessions and proofs may have expired
-			w.prove(tokens[who])
-		}
-		p, _ := w.as(tokens["ap2"], "POST", "/custody/case-1/approve", body)
-		if then == authority.Stay {
-			if p != nil {
+	bubble.Run(t, func(t *testing.T) {
+		for _, then := range []string{authority.Lapse, authority.Stay} {
+			w := clocked(t)
+			tokens := w.rules([]authority.Rule{forGood(2, time.Hour, then)}, nil)
+			w.sealable(tokens)
+			body := `{"action":"seal","reason":"r"}`
+			if p, _ := w.as(tokens["ap1"], "POST", "/custody/case-1/approve", body); p != nil {
+				t.Fatal(p)
+			}
+			w.clock.advance(90 * time.Minute)
+			for _, who := range []string{"com", "ap2"} { // sessions and proofs may have expired
+				w.prove(tokens[who])
+			}
+			p, _ := w.as(tokens["ap2"], "POST", "/custody/case-1/approve", body)
+			if then == authority.Stay {
+				if p != nil {
+					t.Error(p)
+				}
+				continue
+			}
+			if p == nil || !strings.Contains(fmt.Sprint(p), "custody propose case-1 seal") {
+				t.Errorf("%+v", p)
+			}
+			if p, v := w.as(tokens["com"], "POST", "/custody/case-1/propose", body); p != nil || len(v.Motion.Approvals) != 0 {
+				t.Errorf("%+v %+v", p, v.Motion)
+			}
+			if p, _ := w.as(tokens["ap2"], "POST", "/custody/case-1/approve", body); p != nil {
 				t.Error(p)
 			}
-			continue
 		}
-		if p == nil || !strings.Contains(fmt.Sprint(p), "custody propose case-1 seal") {
-			t.Errorf("%+v", p)
-		}
-		if p, v := w.as(tokens["com"], "POST", "/custody/case-1/propose", body); p != nil || len(v.Motion.Approvals) != 0 {
-			t.Errorf("%+v %+v", p, v.Motion)
-		}
-		if p, _ := w.as(tokens["ap2"], "POST", "/custody/case-1/approve", body); p != nil {
-			t.Error(p)
-		}
-	}
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -23,127 +24,134 @@ import (
 // the operator who opened the decision.
 func TestTheDefaultHolds(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	tok := w.rules(house, nil)
-	w.create(stopLarge)
-	open := func(rest string, options ...string) string {
-		t.Helper()
-		return w.decision("POST", "/decisions", asking(rest, options...)).ID
-	}
-	drain := strings.Replace(strings.Replace(stopIt, "L3", "L2", 1), `"stop","apply"`, `"drain","for":"2h","apply"`, 1)
-	nothing := open(``, stopIt)
-	limit := open(`,"default":"limit"`, limitIt, stopIt)
-	level2 := open(`,"default":"drain"`, drain)
-	hard := open(`,"default":"stop"`, limitIt, stopIt)
-	lift := open(`,"default":"lift"`, limitIt, liftIt)
-	w.clock.advance(29 * time.Minute)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/"+nothing, ""); v.State != "open" {
-		t.Fatal("decided before its time")
-	}
-	revision := w.revision()
-	w.clock.advance(time.Minute)
-	w.c.recordOnce(t.Context())
-
-	v := w.decision("GET", "/decisions/"+nothing, "")
-	if v.State != "defaulted" || v.Decided.Option != 1 || v.Decided.By != "control" || !v.Decided.Auto || !strings.Contains(v.Decided.Rationale, "nobody decided by ") {
-		t.Fatalf("%s", jsonText(v))
-	}
-	if v = w.decision("GET", "/decisions/"+limit, ""); v.State != "defaulted" || len(v.Decided.Applied) != 1 || v.Decided.Applied[0].State != "active" {
-		t.Fatalf("%s", jsonText(v))
-	}
-	// The correction is created in the name of the opener and still has to be ratified by
-	// others.
-	if c := w.get(v.Decided.Applied[0].ID); c.CreatedBy != "op-1" || c.Ratification == nil {
-		t.Errorf("%s", jsonText(c))
-	}
-	v = w.decision("GET", "/decisions/"+level2, "")
-	if c := w.get(v.Decided.Applied[0].ID); v.State != "defaulted" || !c.ExpiresAt.Equal(v.Decided.At.Add(2*time.Hour)) {
-		t.Fatalf("%s %s", jsonText(v), jsonText(c))
-	}
-	// Options that need an operator raise an alarm, and the decision stays open.
-	for id, why := range map[string]string{hard: "Only an operator can apply the default option, because it is a hard stop at L3.", lift: "Only an operator can apply the default option, because it loosens a restriction."} {
-		if v := w.decision("GET", "/decisions/"+id, ""); v.State != "open" || v.Overdue != why || v.Manual == "" || !strings.Contains(w.logs.String(), "ALARM: Decision "+id+" is overdue") {
-			t.Errorf("%s", jsonText(v))
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		tok := w.rules(house, nil)
+		w.create(stopLarge)
+		open := func(rest string, options ...string) string {
+			t.Helper()
+			return w.decision("POST", "/decisions", asking(rest, options...)).ID
 		}
-	}
-	if w.revision() != revision+2 || w.get("c-1").State != "active" {
-		t.Error("something else was done")
-	}
-	w.c.recordOnce(t.Context())
-	if n := strings.Count(w.logs.String(), "ALARM: Decision "+hard+" is overdue"); n != 1 {
-		t.Errorf("it is said %d times", n)
-	}
-	if status, p, _ := w.by(tok["com"], "POST", "/decisions/"+hard+"/decide", `{"option":3,"rationale":"late, and right"}`); p != nil {
-		t.Fatal(status, p)
-	}
-	was := jsonText(w.decision("GET", "/decisions/"+hard, ""))
-	w.restart()
-	if now := jsonText(w.decision("GET", "/decisions/"+hard, "")); now != was {
-		t.Errorf("%s\n%s", was, now)
-	}
+		drain := strings.Replace(strings.Replace(stopIt, "L3", "L2", 1), `"stop","apply"`, `"drain","for":"2h","apply"`, 1)
+		nothing := open(``, stopIt)
+		limit := open(`,"default":"limit"`, limitIt, stopIt)
+		level2 := open(`,"default":"drain"`, drain)
+		hard := open(`,"default":"stop"`, limitIt, stopIt)
+		lift := open(`,"default":"lift"`, limitIt, liftIt)
+		w.clock.advance(29 * time.Minute)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/"+nothing, ""); v.State != "open" {
+			t.Fatal("decided before its time")
+		}
+		revision := w.revision()
+		w.clock.advance(time.Minute)
+		w.c.recordOnce(t.Context())
+
+		v := w.decision("GET", "/decisions/"+nothing, "")
+		if v.State != "defaulted" || v.Decided.Option != 1 || v.Decided.By != "control" || !v.Decided.Auto || !strings.Contains(v.Decided.Rationale, "nobody decided by ") {
+			t.Fatalf("%s", jsonText(v))
+		}
+		if v = w.decision("GET", "/decisions/"+limit, ""); v.State != "defaulted" || len(v.Decided.Applied) != 1 || v.Decided.Applied[0].State != "active" {
+			t.Fatalf("%s", jsonText(v))
+		}
+		// The correction is created in the name of the opener and still has to be ratified by
+		// others.
+		if c := w.get(v.Decided.Applied[0].ID); c.CreatedBy != "op-1" || c.Ratification == nil {
+			t.Errorf("%s", jsonText(c))
+		}
+		v = w.decision("GET", "/decisions/"+level2, "")
+		if c := w.get(v.Decided.Applied[0].ID); v.State != "defaulted" || !c.ExpiresAt.Equal(v.Decided.At.Add(2*time.Hour)) {
+			t.Fatalf("%s %s", jsonText(v), jsonText(c))
+		}
+		// Options that need an operator raise an alarm, and the decision stays open.
+		for id, why := range map[string]string{hard: "Only an operator can apply the default option, because it is a hard stop at L3.", lift: "Only an operator can apply the default option, because it loosens a restriction."} {
+			if v := w.decision("GET", "/decisions/"+id, ""); v.State != "open" || v.Overdue != why || v.Manual == "" || !strings.Contains(w.logs.String(), "ALARM: Decision "+id+" is overdue") {
+				t.Errorf("%s", jsonText(v))
+			}
+		}
+		if w.revision() != revision+2 || w.get("c-1").State != "active" {
+			t.Error("something else was done")
+		}
+		w.c.recordOnce(t.Context())
+		if n := strings.Count(w.logs.String(), "ALARM: Decision "+hard+" is overdue"); n != 1 {
+			t.Errorf("it is said %d times", n)
+		}
+		if status, p, _ := w.by(tok["com"], "POST", "/decisions/"+hard+"/decide", `{"option":3,"rationale":"late, and right"}`); p != nil {
+			t.Fatal(status, p)
+		}
+		was := jsonText(w.decision("GET", "/decisions/"+hard, ""))
+		w.restart()
+		if now := jsonText(w.decision("GET", "/decisions/"+hard, "")); now != was {
+			t.Errorf("%s\n%s", was, now)
+		}
+	})
 }
 
 // TestADefaultTakesItsOpenersAuthority checks that a default is decided with the rights
 // that its opener has at that time.
 func TestADefaultTakesItsOpenersAuthority(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	rules := append([]authority.Rule{}, house...)
-	rules[0].ShareOver, rules[1].ShareOver = 0, 0
-	tok := w.rules(rules[:1], nil) // operators on call may tighten
-	w.token, tok["ann"] = tok["res"], w.token
-	res := w.operatorOf(tok["res"])
-	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt)) // applied with the rights of a responder
-	w.token = tok["ann"]
-	w.clock.advance(31 * time.Minute)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.get(v.Decided.Applied[0].ID).CreatedBy != res {
-		t.Fatalf("%s", jsonText(v))
-	}
-	w.token = tok["res"]
-	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt)) // not applied: the operator has been removed by then
-	w.decision("POST", "/decisions", asking(``, limitIt))                   // applied: it changes nothing
-	w.token = tok["ann"]
-	w.ok(200, "DELETE", "/operators/"+res+"?reason=left", "", nil)
-	w.clock.advance(31 * time.Minute)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-2", ""); v.State != "open" || !strings.Contains(v.Overdue, "account is no longer active") {
-		t.Fatalf("%s", jsonText(v))
-	}
-	if v := w.decision("GET", "/decisions/d-3", ""); v.State != "defaulted" {
-		t.Fatalf("%s", jsonText(v))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		rules := append([]authority.Rule{}, house...)
+		rules[0].ShareOver, rules[1].ShareOver = 0, 0
+		tok := w.rules(rules[:1], nil) // operators on call may tighten
+		w.token, tok["ann"] = tok["res"], w.token
+		res := w.operatorOf(tok["res"])
+		w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt)) // applied with the rights of a responder
+		w.token = tok["ann"]
+		w.clock.advance(31 * time.Minute)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.get(v.Decided.Applied[0].ID).CreatedBy != res {
+			t.Fatalf("%s", jsonText(v))
+		}
+		w.token = tok["res"]
+		w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt)) // not applied: the operator has been removed by then
+		w.decision("POST", "/decisions", asking(``, limitIt))                   // applied: it changes nothing
+		w.token = tok["ann"]
+		w.ok(200, "DELETE", "/operators/"+res+"?reason=left", "", nil)
+		w.clock.advance(31 * time.Minute)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-2", ""); v.State != "open" || !strings.Contains(v.Overdue, "account is no longer active") {
+			t.Fatalf("%s", jsonText(v))
+		}
+		if v := w.decision("GET", "/decisions/d-3", ""); v.State != "defaulted" {
+			t.Fatalf("%s", jsonText(v))
+		}
+	})
 }
 
 // TestAChoiceThatWaitsIsAnAnswer checks that a default to do nothing is not applied while a
 // choice waits for approval, and that a default that tightens is.
 func TestAChoiceThatWaitsIsAnAnswer(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	tok := w.rules(house, nil)
-	w.create(stopLarge)
-	w.decision("POST", "/decisions", asking(``, liftIt))
-	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt, liftIt))
-	a := w.asked(tok["com"], "/decisions/d-1/decide", `{"option":2,"rationale":"r"}`)
-	w.asked(tok["com"], "/decisions/d-2/decide", `{"option":3,"rationale":"r"}`)
-	w.clock.advance(31 * time.Minute)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || v.Approval != a.ID {
-		t.Fatalf("%s", jsonText(v))
-	}
-	if v := w.decision("GET", "/decisions/d-2", ""); v.State != "defaulted" || v.Decided.Option != 2 {
-		t.Fatalf("%s", jsonText(v))
-	}
-	w.by(tok["ap1"], "POST", "/approvals/"+a.ID+"/decline", `{"reason":"no"}`)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.get("c-1").State != "active" {
-		t.Fatalf("%s", jsonText(v))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		tok := w.rules(house, nil)
+		w.create(stopLarge)
+		w.decision("POST", "/decisions", asking(``, liftIt))
+		w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt, liftIt))
+		a := w.asked(tok["com"], "/decisions/d-1/decide", `{"option":2,"rationale":"r"}`)
+		w.asked(tok["com"], "/decisions/d-2/decide", `{"option":3,"rationale":"r"}`)
+		w.clock.advance(31 * time.Minute)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || v.Approval != a.ID {
+			t.Fatalf("%s", jsonText(v))
+		}
+		if v := w.decision("GET", "/decisions/d-2", ""); v.State != "defaulted" || v.Decided.Option != 2 {
+			t.Fatalf("%s", jsonText(v))
+		}
+		w.by(tok["ap1"], "POST", "/approvals/"+a.ID+"/decline", `{"reason":"no"}`)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.get("c-1").State != "active" {
+			t.Fatalf("%s", jsonText(v))
+		}
+	})
 }
 
 // TestAClockThatJumpsDecidesNothing checks that no default is applied if only the wall
 // clock says that the time is over, or if the clock goes back.
+// This test needs the real clock, because virtual time has no monotonic reading.
 func TestAClockThatJumpsDecidesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
@@ -173,20 +181,22 @@ func TestAClockThatJumpsDecidesNothing(t *testing.T) {
 // again.
 func TestALedgerThatFailsDelaysADefault(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt))
-	w.clock.advance(31 * time.Minute)
-	w.log.set(errors.New("no disk"))
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || v.Overdue != "" || w.revision() != 0 {
-		t.Fatalf("%s", jsonText(v))
-	}
-	w.log.set(nil)
-	w.clock.advance(runs.RecordRest)
-	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.revision() != 1 {
-		t.Fatalf("%s", jsonText(v))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt))
+		w.clock.advance(31 * time.Minute)
+		w.log.set(errors.New("no disk"))
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "open" || v.Overdue != "" || w.revision() != 0 {
+			t.Fatalf("%s", jsonText(v))
+		}
+		w.log.set(nil)
+		w.clock.advance(runs.RecordRest)
+		w.c.recordOnce(t.Context())
+		if v := w.decision("GET", "/decisions/d-1", ""); v.State != "defaulted" || w.revision() != 1 {
+			t.Fatalf("%s", jsonText(v))
+		}
+	})
 }
 
 // TestDecisionModel lets operators, who join and leave, do anything to decisions in any

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -76,63 +77,69 @@ func TestEligible_HintsMatchCommands(t *testing.T) {
 	} {
 		t.Run(tc.kind, func(t *testing.T) {
 			t.Parallel()
-			w, tokens := signoffWorld(t)
-			named, _ := tc.hints(w, w.token)
-			if slices.Sort(named); !slices.Equal(named, tc.accepted) {
-				t.Errorf("the hint names %v, want %v", named, tc.accepted)
-			}
-			// Callers with a weak token go before their operator. In the second round, all have answered.
-			callers := slices.Sorted(maps.Keys(tokens))
-			slices.Reverse(callers)
-			for round, who := range slices.Concat(callers, callers) {
-				want := round < len(callers) && slices.Contains(tc.accepted, who)
-				_, invited := tc.hints(w, tokens[who])
-				offered := w.offers(tokens[who], tc.kind, tc.id)
-				_, p, _ := w.by(tokens[who], "POST", tc.command, `{"reason":"looked"}`)
-				if invited != want || offered != want || (p == nil) != want {
-					t.Errorf("%s: invited %v, offered %v, refusal %v; eligible: %v", who, invited, offered, p, want)
+			bubble.Run(t, func(t *testing.T) {
+				w, tokens := signoffWorld(t)
+				named, _ := tc.hints(w, w.token)
+				if slices.Sort(named); !slices.Equal(named, tc.accepted) {
+					t.Errorf("the hint names %v, want %v", named, tc.accepted)
 				}
-			}
+				// Callers with a weak token go before their operator. In the second round, all have answered.
+				callers := slices.Sorted(maps.Keys(tokens))
+				slices.Reverse(callers)
+				for round, who := range slices.Concat(callers, callers) {
+					want := round < len(callers) && slices.Contains(tc.accepted, who)
+					_, invited := tc.hints(w, tokens[who])
+					offered := w.offers(tokens[who], tc.kind, tc.id)
+					_, p, _ := w.by(tokens[who], "POST", tc.command, `{"reason":"looked"}`)
+					if invited != want || offered != want || (p == nil) != want {
+						t.Errorf("%s: invited %v, offered %v, refusal %v; eligible: %v", who, invited, offered, p, want)
+					}
+				}
+			})
 		})
 	}
 }
 
 func TestEligible_ReviewHintsMatchCommand(t *testing.T) {
 	t.Parallel()
-	w, tokens := signoffWorld(t)
-	// A review can be concluded only once, so the one who may do it goes last.
-	for _, who := range []string{"com", "vie", "new", "late", "ap2 with few scopes", "ap3 with a token by ann", "aud"} {
-		var list api.ReviewList
-		w.good(tokens[who], "GET", "/reviews", "", &list)
-		want, invited := who == "aud", list.Reviews[0].YourWord == ""
-		offered := w.offers(tokens[who], "review", "v-1")
-		_, p, _ := w.by(tokens[who], "POST", "/reviews/v-1", `{"finding":"justified"}`)
-		if invited != want || offered != want || (p == nil) != want {
-			t.Errorf("%s: invited %v, offered %v, refusal %v; eligible: %v", who, invited, offered, p, want)
+	bubble.Run(t, func(t *testing.T) {
+		w, tokens := signoffWorld(t)
+		// A review can be concluded only once, so the one who may do it goes last.
+		for _, who := range []string{"com", "vie", "new", "late", "ap2 with few scopes", "ap3 with a token by ann", "aud"} {
+			var list api.ReviewList
+			w.good(tokens[who], "GET", "/reviews", "", &list)
+			want, invited := who == "aud", list.Reviews[0].YourWord == ""
+			offered := w.offers(tokens[who], "review", "v-1")
+			_, p, _ := w.by(tokens[who], "POST", "/reviews/v-1", `{"finding":"justified"}`)
+			if invited != want || offered != want || (p == nil) != want {
+				t.Errorf("%s: invited %v, offered %v, refusal %v; eligible: %v", who, invited, offered, p, want)
+			}
 		}
-	}
+	})
 }
 
 func TestEligible_PreviewsNameTheApproversOfTheCommand(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	tokens := w.rules(signoffRules(1), nil)
-	w.good(w.token, "POST", "/operators", `{"name":"new","role":"approver"}`, nil)
-	check := func(act string, previewed, actual []string) {
-		var rules api.AuthorityAnswer
-		w.good(tokens["com"], "POST", "/authority/ask", `{"act":"`+act+`"}`, &rules)
-		if len(actual) == 0 || !slices.Equal(previewed, actual) || !slices.Equal(rules.Others, actual) {
-			t.Errorf("%s: the preview names %v, the rules %v, and the command %v", act, previewed, rules.Others, actual)
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		tokens := w.rules(signoffRules(1), nil)
+		w.good(w.token, "POST", "/operators", `{"name":"new","role":"approver"}`, nil)
+		check := func(act string, previewed, actual []string) {
+			var rules api.AuthorityAnswer
+			w.good(tokens["com"], "POST", "/authority/ask", `{"act":"`+act+`"}`, &rules)
+			if len(actual) == 0 || !slices.Equal(previewed, actual) || !slices.Equal(rules.Others, actual) {
+				t.Errorf("%s: the preview names %v, the rules %v, and the command %v", act, previewed, rules.Others, actual)
+			}
 		}
-	}
 
-	var preview api.Preview
-	var applied api.Correction
-	w.good(tokens["com"], "POST", "/corrections/preview", stopLarge, &preview)
-	w.good(tokens["com"], "POST", "/corrections", stopLarge, &applied)
-	check("tighten", preview.Command.CanAnswer, applied.Ratification.CanAnswer)
+		var preview api.Preview
+		var applied api.Correction
+		w.good(tokens["com"], "POST", "/corrections/preview", stopLarge, &preview)
+		w.good(tokens["com"], "POST", "/corrections", stopLarge, &applied)
+		check("tighten", preview.Command.CanAnswer, applied.Ratification.CanAnswer)
 
-	var lift api.ChangePreview
-	w.good(tokens["com"], "POST", "/corrections/c-1/preview", `{"do":"lift"}`, &lift)
-	check("loosen", lift.Command.CanAnswer, w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`).CanAnswer)
+		var lift api.ChangePreview
+		w.good(tokens["com"], "POST", "/corrections/c-1/preview", `{"do":"lift"}`, &lift)
+		check("loosen", lift.Command.CanAnswer, w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`).CanAnswer)
+	})
 }

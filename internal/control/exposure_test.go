@@ -12,6 +12,8 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -55,7 +57,7 @@ func (w *exposureWorld) contain(n int, members string) (incidentID string) {
 func (w *exposureWorld) awaitQuestions(incidentID string) string {
 	w.t.Helper()
 	var x *measure.Exposure
-	soon(w.t, "the exposure of "+incidentID+" is measured", func() bool {
+	testx.WaitFor(w.t, "the exposure of "+incidentID+" is measured", func() bool {
 		w.c.View(func(s *state.State) { x = s.Measures.Exposure(incidentID) })
 		return x != nil
 	})
@@ -70,33 +72,35 @@ func (w *exposureWorld) awaitQuestions(incidentID string) string {
 
 func TestExposure_QuestionsCoverTheScope(t *testing.T) {
 	t.Parallel()
-	w := newExposureWorld(t)
-	w.key(`{"org":"acme"}`)
-	tooMany := `"u0"`
-	for i := range 16 {
-		tooMany += fmt.Sprintf(`,"u%d"`, i+1)
-	}
-	const block = `"kind":"access","params":{"mode":"block"},`
-	const allowOnly = `"kind":"access","params":{"mode":"allow_only"},`
-	cases := []struct{ members, want string }{
-		{block + `"scope":{"all":true}`, "// exact"},
-		{block + `"scope":{"models":["sim-large","sim-small"],"orgs":["acme"]}`, "sim-large/acme/ sim-small/acme/ exact"},
-		{block + `"scope":{"orgs":["acme"],"users":["u1"]}`, "/acme/u1 exact"},
-		{block + `"scope":{"keys":["k-1"],"users":["u1"]}`, "//k-1"},
-		{block + `"scope":{"models":["sim-large"],"countries":["DE"]}`, "sim-large//"},
-		{block + `"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "sim-large//"},
-		{block + `"scope":{"models":["sim-large"],"users":[` + tooMany + `]}`, "sim-large//"},
-		{allowOnly + `"scope":{"models":["sim-large"],"orgs":["acme"]}`, "sim-large//"},
-	}
-	var incidents []string
-	for i, c := range cases {
-		incidents = append(incidents, w.contain(i+1, c.members))
-	}
-	for i, c := range cases {
-		if got := w.awaitQuestions(incidents[i]); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.members, got, c.want)
+	bubble.Run(t, func(t *testing.T) {
+		w := newExposureWorld(t)
+		w.key(`{"org":"acme"}`)
+		tooMany := `"u0"`
+		for i := range 16 {
+			tooMany += fmt.Sprintf(`,"u%d"`, i+1)
 		}
-	}
+		const block = `"kind":"access","params":{"mode":"block"},`
+		const allowOnly = `"kind":"access","params":{"mode":"allow_only"},`
+		cases := []struct{ members, want string }{
+			{block + `"scope":{"all":true}`, "// exact"},
+			{block + `"scope":{"models":["sim-large","sim-small"],"orgs":["acme"]}`, "sim-large/acme/ sim-small/acme/ exact"},
+			{block + `"scope":{"orgs":["acme"],"users":["u1"]}`, "/acme/u1 exact"},
+			{block + `"scope":{"keys":["k-1"],"users":["u1"]}`, "//k-1"},
+			{block + `"scope":{"models":["sim-large"],"countries":["DE"]}`, "sim-large//"},
+			{block + `"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "sim-large//"},
+			{block + `"scope":{"models":["sim-large"],"users":[` + tooMany + `]}`, "sim-large//"},
+			{allowOnly + `"scope":{"models":["sim-large"],"orgs":["acme"]}`, "sim-large//"},
+		}
+		var incidents []string
+		for i, c := range cases {
+			incidents = append(incidents, w.contain(i+1, c.members))
+		}
+		for i, c := range cases {
+			if got := w.awaitQuestions(incidents[i]); got != c.want {
+				t.Errorf("%s: got %q, want %q", c.members, got, c.want)
+			}
+		}
+	})
 }
 
 func TestExposure_AStopThatWasSplitIsCountedExactly(t *testing.T) {
@@ -104,37 +108,41 @@ func TestExposure_AStopThatWasSplitIsCountedExactly(t *testing.T) {
 	for except, want := range map[string]string{"": "sim-large// exact", `,"except":{"orgs":["initech"]}`: "sim-large//"} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
-			w := newExposureWorld(t)
-			w.applyPlan(examplePlan(t, nil), 0)
-			id := w.contain(1, `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}`+except)
-			if stop := w.get("c-1"); len(stop.Held) != 1 || stop.Except.Or != nil {
-				t.Fatalf("the stop is not split by organization: %s", jsonText(stop))
-			}
-			if got := w.awaitQuestions(id); got != want {
-				t.Errorf("got %q, want %q", got, want)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				w := newExposureWorld(t)
+				w.applyPlan(examplePlan(t, nil), 0)
+				id := w.contain(1, `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}`+except)
+				if stop := w.get("c-1"); len(stop.Held) != 1 || stop.Except.Or != nil {
+					t.Fatalf("the stop is not split by organization: %s", jsonText(stop))
+				}
+				if got := w.awaitQuestions(id); got != want {
+					t.Errorf("got %q, want %q", got, want)
+				}
+			})
 		})
 	}
 }
 
 func TestExposure_IsMeasuredAgainAfterAClosedIncidentHasLeftMemory(t *testing.T) {
 	t.Parallel()
-	w := &exposureWorld{world: newWorld(t, func(c *core.Config) { c.Lease = time.Hour })}
-	w.stop()
-	w.cached = true
-	w.start()
-	w.connectGateway()
-	const block = `"kind":"access","params":{"mode":"block"},`
-	id := w.contain(1, block+`"scope":{"orgs":["acme"]}`)
-	w.awaitQuestions(id)
-	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
-	w.closesAs(id, incident.CloseResolved)
-	must(t, w.state.Save())
-	w.awaitQuestions(w.contain(2, block+`"scope":{"orgs":["globex"]}`)) // The job has now seen the closed incident too.
+	bubble.Run(t, func(t *testing.T) {
+		w := &exposureWorld{world: newWorld(t, func(c *core.Config) { c.Lease = time.Hour })}
+		w.stop()
+		w.cached = true
+		w.start()
+		w.connectGateway()
+		const block = `"kind":"access","params":{"mode":"block"},`
+		id := w.contain(1, block+`"scope":{"orgs":["acme"]}`)
+		w.awaitQuestions(id)
+		w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
+		w.closesAs(id, incident.CloseResolved)
+		must(t, w.state.Save())
+		w.awaitQuestions(w.contain(2, block+`"scope":{"orgs":["globex"]}`)) // The job has now seen the closed incident too.
 
-	earlier := w.c.Started.Add(-time.Hour).UTC().Truncate(time.Second)
-	w.ok(200, "POST", "/incidents/"+id+"/times", `{"name":"first_signal_at","value":"`+earlier.Format(time.RFC3339)+`","reason":"r"}`, nil)
-	soon(t, "the exposure counts from the earlier signal", func() bool {
-		return core.Read(w.c.Core, func(s *state.State) bool { return s.Measures.Exposure(id).From.Equal(earlier) })
+		earlier := w.c.Started.Add(-time.Hour).UTC().Truncate(time.Second)
+		w.ok(200, "POST", "/incidents/"+id+"/times", `{"name":"first_signal_at","value":"`+earlier.Format(time.RFC3339)+`","reason":"r"}`, nil)
+		testx.WaitFor(t, "the exposure counts from the earlier signal", func() bool {
+			return core.Read(w.c.Core, func(s *state.State) bool { return s.Measures.Exposure(id).From.Equal(earlier) })
+		})
 	})
 }

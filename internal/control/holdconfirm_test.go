@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 )
@@ -102,166 +103,182 @@ func (w *world) awaitHoldEnded(h order.Hold, outcome string) (alerts []state.Ale
 
 func TestHolds_DecisionIsRepeatedByTheNextLeader(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
-	w.ok(204, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
-	g.expectRelease(h, false)
-	w.restart()
-	for len(g.releases) > 0 {
-		<-g.releases
-	}
-	g.expectRelease(h, false)
-	g.expectRelease(h, false)
-	g.report(h)
-	var list api.HoldList
-	w.ok(200, "GET", "/holds", "", &list)
-	if len(list.Holds) != 0 || len(list.Unconfirmed) != 1 || !w.holdStatus(h).IsUnconfirmed() {
-		t.Fatalf("%+v", list)
-	}
-	w.bad(404, "not_found", "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`)
-	g.end(h, order.HoldRejected)
-	w.awaitHoldEnded(h, order.HoldRejected)
-	w.restart()
-	var request api.Request
-	w.ok(200, "GET", "/requests/r-1", "", &request)
-	if len(request.Holds) != 1 || !request.Holds[0].IsConfirmed() || request.Holds[0].DecidedBy != "ann" {
-		t.Errorf("%+v", request)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
+		w.ok(204, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
+		g.expectRelease(h, false)
+		w.restart()
+		for len(g.releases) > 0 {
+			<-g.releases
+		}
+		g.expectRelease(h, false)
+		g.expectRelease(h, false)
+		g.report(h)
+		var list api.HoldList
+		w.ok(200, "GET", "/holds", "", &list)
+		if len(list.Holds) != 0 || len(list.Unconfirmed) != 1 || !w.holdStatus(h).IsUnconfirmed() {
+			t.Fatalf("%+v", list)
+		}
+		w.bad(404, "not_found", "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`)
+		g.end(h, order.HoldRejected)
+		w.awaitHoldEnded(h, order.HoldRejected)
+		w.restart()
+		var request api.Request
+		w.ok(200, "GET", "/requests/r-1", "", &request)
+		if len(request.Holds) != 1 || !request.Holds[0].IsConfirmed() || request.Holds[0].DecidedBy != "ann" {
+			t.Errorf("%+v", request)
+		}
+	})
 }
 
 func TestHolds_EndWithoutADecisionClosesTheAlert(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
-	w.eventually(func() bool { return len(w.entriesOf(entry.TypeHoldAlert)) == 1 })
-	g.end(h, order.HoldTimedOut)
-	alerts := w.awaitHoldEnded(h, order.HoldTimedOut)
-	if len(alerts) != 1 || !alerts[0].Over || alerts[0].Event != alertevent.Hold || alerts[0].Key != h.ID {
-		t.Errorf("%+v", alerts)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
+		w.eventually(func() bool { return len(w.entriesOf(entry.TypeHoldAlert)) == 1 })
+		g.end(h, order.HoldTimedOut)
+		alerts := w.awaitHoldEnded(h, order.HoldTimedOut)
+		if len(alerts) != 1 || !alerts[0].Over || alerts[0].Event != alertevent.Hold || alerts[0].Key != h.ID {
+			t.Errorf("%+v", alerts)
+		}
+	})
 }
 
 func TestHolds_DecisionForAKilledGatewayIsNeverConfirmed(t *testing.T) {
 	t.Parallel()
-	w := timed(t)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
-	w.ok(204, "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`, nil)
-	w.clock.advance(61 * time.Minute)
-	w.awaitHoldEnded(h, order.HoldUnknown)
-	if v := w.holdStatus(h); v.IsConfirmed() || v.IsUnconfirmed() {
-		t.Errorf("%+v", v)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := timed(t)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		h := g.hold("r-1", w.create(`{`+holdFilter+`}`).ID)
+		w.ok(204, "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`, nil)
+		w.clock.advance(61 * time.Minute)
+		w.awaitHoldEnded(h, order.HoldUnknown)
+		if v := w.holdStatus(h); v.IsConfirmed() || v.IsUnconfirmed() {
+			t.Errorf("%+v", v)
+		}
+	})
 }
 
 func TestHolds_LiftAllowsOnlyWhatItNames(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	for i, c := range []struct {
-		members       string
-		first, second bool
-	}{{``, false, false}, {`,"release_held":true`, true, true}, {`,"release_held":true,"held":["h-r-c1"]`, true, false}, {`,"release_held":true,"held":[]`, false, false}} {
-		id, request := w.create(`{`+holdFilter+`}`).ID, "r-"+string(rune('a'+i))
-		first, second := g.hold(request+"1", id), g.hold(request+"2", id)
-		w.bad(422, "invalid_field", "POST", "/corrections/"+id+"/lift", `{"reason":"r","held":["h-1"]}`)
-		w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"r"`+c.members+`}`, nil)
-		g.report(first)
-		g.expectRelease(first, c.first)
-		g.report(second)
-		g.expectRelease(second, c.second)
-		if !c.second {
-			g.end(second, order.HoldRejected)
-			w.eventually(func() bool { return w.holdStatus(second).Outcome == order.HoldFilterEnded })
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		for i, c := range []struct {
+			members       string
+			first, second bool
+		}{{``, false, false}, {`,"release_held":true`, true, true}, {`,"release_held":true,"held":["h-r-c1"]`, true, false}, {`,"release_held":true,"held":[]`, false, false}} {
+			id, request := w.create(`{`+holdFilter+`}`).ID, "r-"+string(rune('a'+i))
+			first, second := g.hold(request+"1", id), g.hold(request+"2", id)
+			w.bad(422, "invalid_field", "POST", "/corrections/"+id+"/lift", `{"reason":"r","held":["h-1"]}`)
+			w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"r"`+c.members+`}`, nil)
+			g.report(first)
+			g.expectRelease(first, c.first)
+			g.report(second)
+			g.expectRelease(second, c.second)
+			if !c.second {
+				g.end(second, order.HoldRejected)
+				w.eventually(func() bool { return w.holdStatus(second).Outcome == order.HoldFilterEnded })
+			}
 		}
-	}
+	})
 }
 
 func TestHolds_LiftThatNeedsApprovalAllowsNothingBeforeIt(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	tokens := w.rules([]authority.Rule{{Name: "two", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour}}, nil)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	id := w.create(`{` + holdFilter + `}`).ID
-	shown := g.hold("r-1", id)
-	act := w.asked(w.token, "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
-	if !strings.Contains(act.Says, "allow 1 held request") || !w.holdStatus(shown).IsWaiting() {
-		t.Fatalf("%+v", act)
-	}
-	later := g.hold("r-2", id)
-	w.approve(tokens["ap1"], act.ID)
-	if v := w.holdStatus(shown); v.Decision != order.HoldAllowed || v.DecidedBy != "ann" {
-		t.Errorf("%+v", v)
-	}
-	g.report(later)
-	g.expectRelease(later, false)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		tokens := w.rules([]authority.Rule{{Name: "two", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour}}, nil)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		id := w.create(`{` + holdFilter + `}`).ID
+		shown := g.hold("r-1", id)
+		act := w.asked(w.token, "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
+		if !strings.Contains(act.Says, "allow 1 held request") || !w.holdStatus(shown).IsWaiting() {
+			t.Fatalf("%+v", act)
+		}
+		later := g.hold("r-2", id)
+		w.approve(tokens["ap1"], act.ID)
+		if v := w.holdStatus(shown); v.Decision != order.HoldAllowed || v.DecidedBy != "ann" {
+			t.Errorf("%+v", v)
+		}
+		g.report(later)
+		g.expectRelease(later, false)
+	})
 }
 
 func TestHolds_NobodyAllowsWhatTheyCannotRead(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	_, outsider := w.outsider("cora", "responder")
-	w.ok(201, "POST", "/incidents", `{"title":"for the few","marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)
-	g := w.startHoldingGate(order.FeatureConfirmedHolds)
-	id := w.create(`{` + holdFilter + `,"incident":"i-1"}`).ID
-	h := g.hold("r-1", id)
-	var list api.HoldList
-	w.good(outsider, "GET", "/holds", "", &list)
-	if len(list.Holds) != 1 || !list.Holds[0].Hidden || strings.Contains(jsonText(list), "herons") {
-		t.Fatalf("%+v", list)
-	}
-	w.fails("forbidden", outsider, "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`)
-	w.fails("forbidden", outsider, "POST", "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
-	w.good(outsider, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
-	g.expectRelease(h, false)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		_, outsider := w.outsider("cora", "responder")
+		w.ok(201, "POST", "/incidents", `{"title":"for the few","marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)
+		g := w.startHoldingGate(order.FeatureConfirmedHolds)
+		id := w.create(`{` + holdFilter + `,"incident":"i-1"}`).ID
+		h := g.hold("r-1", id)
+		var list api.HoldList
+		w.good(outsider, "GET", "/holds", "", &list)
+		if len(list.Holds) != 1 || !list.Holds[0].Hidden || strings.Contains(jsonText(list), "herons") {
+			t.Fatalf("%+v", list)
+		}
+		w.fails("forbidden", outsider, "POST", "/holds/"+h.ID+"/release", `{"reason":"r"}`)
+		w.fails("forbidden", outsider, "POST", "/corrections/"+id+"/lift", `{"reason":"r","release_held":true}`)
+		w.good(outsider, "POST", "/holds/"+h.ID+"/reject", `{"reason":"r"}`, nil)
+		g.expectRelease(h, false)
+	})
 }
 
 func TestHolds_OlderGatewayGetsTheRejectionFirst(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	g := w.startHoldingGate()
-	seen := make(chan string, 1000) // One subscription keeps the order of the messages.
-	_, err := g.bus.Subscribe("andon.*", func(m bus.Msg) {
-		if m.Subject == order.SubjectOrder || m.Subject == order.SubjectRelease {
-			seen <- m.Subject
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		g := w.startHoldingGate()
+		seen := make(chan string, 1000) // One subscription keeps the order of the messages.
+		_, err := g.bus.Subscribe("andon.*", func(m bus.Msg) {
+			if m.Subject == order.SubjectOrder || m.Subject == order.SubjectRelease {
+				seen <- m.Subject
+			}
+		})
+		must(t, err)
+		must(t, g.bus.Flush(t.Context()))
+		for change, body := range map[string]string{"lift": `{"reason":"r"}`, "share": `{"reason":"r","share":0.5}`, "except": `{"reason":"r","except":{"orgs":["acme"]}}`} {
+			id := w.create(`{` + strings.Replace(holdFilter, "drop table", change, 1) + `}`).ID
+			h := g.hold("r-"+change, id)
+			must(t, w.bus.Flush(t.Context()))
+			w.eventually(func() bool { return len(seen) > 0 && <-seen == order.SubjectOrder })
+			w.ok(200, "POST", "/corrections/"+id+"/"+change, body, nil)
+			if first := <-seen; first != order.SubjectRelease {
+				t.Fatalf("%s: the gateway first got %s", change, first)
+			}
+			for <-seen != order.SubjectOrder {
+			}
+			g.expectRelease(h, false)
+			g.end(h, "") // It has missed the rejection.
+			alerts := w.awaitHoldEnded(h, order.HoldEscaped)
+			if len(alerts) == 0 || !alerts[len(alerts)-1].Alarm {
+				t.Errorf("%s: %+v", change, alerts)
+			}
 		}
 	})
-	must(t, err)
-	must(t, g.bus.Flush(t.Context()))
-	for change, body := range map[string]string{"lift": `{"reason":"r"}`, "share": `{"reason":"r","share":0.5}`, "except": `{"reason":"r","except":{"orgs":["acme"]}}`} {
-		id := w.create(`{` + strings.Replace(holdFilter, "drop table", change, 1) + `}`).ID
-		h := g.hold("r-"+change, id)
-		must(t, w.bus.Flush(t.Context()))
-		w.eventually(func() bool { return len(seen) > 0 && <-seen == order.SubjectOrder })
-		w.ok(200, "POST", "/corrections/"+id+"/"+change, body, nil)
-		if first := <-seen; first != order.SubjectRelease {
-			t.Fatalf("%s: the gateway first got %s", change, first)
-		}
-		for <-seen != order.SubjectOrder {
-		}
-		g.expectRelease(h, false)
-		g.end(h, "") // It has missed the rejection.
-		alerts := w.awaitHoldEnded(h, order.HoldEscaped)
-		if len(alerts) == 0 || !alerts[len(alerts)-1].Alarm {
-			t.Errorf("%s: %+v", change, alerts)
-		}
-	}
 }
 
 func TestHolds_OlderGatewayGetsTheRejectionBeforeTheExpiry(t *testing.T) {
 	t.Parallel()
-	w := timed(t)
-	g := w.startHoldingGate()
-	_, err := g.bus.Subscribe(order.SubjectExplain, func(m bus.Msg) { m.Respond([]byte(`{"gateway":"gw-1"}`)) })
-	must(t, err)
-	id := w.create(`{` + holdFilter + `,"for":"5s"}`).ID
-	h := g.hold("r-1", id)
-	w.clock.advance(4 * time.Second)
-	g.expectRelease(h, false)
-	w.eventually(func() bool { return w.holdStatus(h).Outcome == order.HoldFilterEnded })
-	if w.get(id).CurrentStatus.Ended() {
-		t.Error("the filter has expired already")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := timed(t)
+		g := w.startHoldingGate()
+		_, err := g.bus.Subscribe(order.SubjectExplain, func(m bus.Msg) { m.Respond([]byte(`{"gateway":"gw-1"}`)) })
+		must(t, err)
+		id := w.create(`{` + holdFilter + `,"for":"5s"}`).ID
+		h := g.hold("r-1", id)
+		w.clock.advance(4 * time.Second)
+		g.expectRelease(h, false)
+		w.eventually(func() bool { return w.holdStatus(h).Outcome == order.HoldFilterEnded })
+		if w.get(id).CurrentStatus.Ended() {
+			t.Error("the filter has expired already")
+		}
+	})
 }

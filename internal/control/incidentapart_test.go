@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/testx/bubble"
 )
 
 // TestOnlyACorrectionThatContainedIsSuggested checks the next step of an incident about one user, which was
@@ -29,52 +30,56 @@ func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
 		"a part of the org":     {`"orgs":["acme"],"tiers":["free"]`, never, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := clocked(t)
-			w.create(`{"kind":"access","params":{"mode":"block"},"scope":{` + tc.scope + `},"reason":"r"}`)
-			lift := func(when int) {
-				if w.clock.advance(time.Minute); tc.lifted == when {
-					w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
+			bubble.Run(t, func(t *testing.T) {
+				w := clocked(t)
+				w.create(`{"kind":"access","params":{"mode":"block"},"scope":{` + tc.scope + `},"reason":"r"}`)
+				lift := func(when int) {
+					if w.clock.advance(time.Minute); tc.lifted == when {
+						w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
+					}
+					w.clock.advance(time.Minute)
 				}
-				w.clock.advance(time.Minute)
-			}
-			lift(before)
-			w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"abuse","subject":{"orgs":["acme"],"users":["mallory"]}}`, nil)
-			lift(after)
-			w.open(`{"title":"abuse","cases":["t-1"],"subject":{"orgs":["acme"],"users":["mallory"]}}`)
-			var v api.Incident
-			w.ok(200, "GET", "/incidents/i-1", "", &v)
-			want := "contain the incident: andon block user=mallory org=acme"
-			if tc.suggested {
-				want = "andon incidents update i-1 --correction c-1"
-			}
-			if !strings.Contains(v.NextStep, want) {
-				t.Errorf("next step %q, want %q", v.NextStep, want)
-			}
+				lift(before)
+				w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"abuse","subject":{"orgs":["acme"],"users":["mallory"]}}`, nil)
+				lift(after)
+				w.open(`{"title":"abuse","cases":["t-1"],"subject":{"orgs":["acme"],"users":["mallory"]}}`)
+				var v api.Incident
+				w.ok(200, "GET", "/incidents/i-1", "", &v)
+				want := "contain the incident: andon block user=mallory org=acme"
+				if tc.suggested {
+					want = "andon incidents update i-1 --correction c-1"
+				}
+				if !strings.Contains(v.NextStep, want) {
+					t.Errorf("next step %q, want %q", v.NextStep, want)
+				}
+			})
 		})
 	}
 }
 
 func TestLinkSuggestion_LooksOnlyAtTheNewestCorrections(t *testing.T) {
 	t.Parallel()
-	w := clocked(t)
-	block := func(org string) {
-		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["` + org + `"]},"reason":"r"}`)
-	}
-	isSuggested := func() bool {
-		var v api.Incident
-		w.ok(200, "GET", "/incidents/i-1", "", &v)
-		return strings.Contains(v.NextStep, "--correction c-1")
-	}
-	block("acme")
-	w.open(`{"title":"abuse","subject":{"orgs":["acme"]}}`)
-	for i := range 199 {
-		block("globex-" + strconv.Itoa(i))
-	}
-	if !isSuggested() {
-		t.Error("c-1 is among the newest 200 corrections, but is not suggested")
-	}
-	block("initech")
-	if isSuggested() {
-		t.Error("c-1 is suggested, so more than 200 corrections were read")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := clocked(t)
+		block := func(org string) {
+			w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["` + org + `"]},"reason":"r"}`)
+		}
+		isSuggested := func() bool {
+			var v api.Incident
+			w.ok(200, "GET", "/incidents/i-1", "", &v)
+			return strings.Contains(v.NextStep, "--correction c-1")
+		}
+		block("acme")
+		w.open(`{"title":"abuse","subject":{"orgs":["acme"]}}`)
+		for i := range 199 {
+			block("globex-" + strconv.Itoa(i))
+		}
+		if !isSuggested() {
+			t.Error("c-1 is among the newest 200 corrections, but is not suggested")
+		}
+		block("initech")
+		if isSuggested() {
+			t.Error("c-1 is suggested, so more than 200 corrections were read")
+		}
+	})
 }

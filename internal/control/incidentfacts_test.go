@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -19,7 +20,7 @@ func TestAnIncidentFollowsItsCorrections(t *testing.T) {
 	stop := strings.Replace(stopLarge, `"reason"`, `"incident":"i-1","reason"`, 1)
 	tick := func(w *world) {
 		for range 4 {
-			w.c.recordOnce(t.Context())
+			w.c.recordOnce(w.t.Context())
 		}
 	}
 	for name, tc := range map[string]struct {
@@ -67,51 +68,55 @@ func TestAnIncidentFollowsItsCorrections(t *testing.T) {
 		}, "", 1, "status i-1 contained"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := clocked(t)
-			if strings.HasPrefix(name, "a playbook") {
-				w = playWorld(t, strings.Replace(book, `"for":"2h"}`, `"for":"2h","then":"lapse"}`, 1))
-			}
-			w.open(`{"title":"odd answers"}`)
-			tc.do(w)
-			id := tc.id
-			if id == "" {
-				id = "i-1"
-			}
-			var v api.Incident
-			w.ok(200, "GET", "/incidents/"+id, "", &v)
-			var list api.IncidentList
-			w.ok(200, "GET", "/incidents", "", &list)
-			var o api.Overview
-			w.ok(200, "GET", "/overview", "", &o)
-			rows := []api.IncidentRow{v.IncidentRow, list.Incidents[0]}
-			if v.Status != "closed" {
-				rows = append(rows, o.Incidents[0].IncidentRow)
-			}
-			for _, row := range rows {
-				if row.ID != id || row.InForce != tc.is || !strings.Contains(row.NextStep, tc.next) || row.NextStep != v.NextStep {
-					t.Errorf("%s", jsonText(row))
+			bubble.Run(t, func(t *testing.T) {
+				w := clocked(t)
+				if strings.HasPrefix(name, "a playbook") {
+					w = playWorld(t, strings.Replace(book, `"for":"2h"}`, `"for":"2h","then":"lapse"}`, 1))
 				}
-			}
+				w.open(`{"title":"odd answers"}`)
+				tc.do(w)
+				id := tc.id
+				if id == "" {
+					id = "i-1"
+				}
+				var v api.Incident
+				w.ok(200, "GET", "/incidents/"+id, "", &v)
+				var list api.IncidentList
+				w.ok(200, "GET", "/incidents", "", &list)
+				var o api.Overview
+				w.ok(200, "GET", "/overview", "", &o)
+				rows := []api.IncidentRow{v.IncidentRow, list.Incidents[0]}
+				if v.Status != "closed" {
+					rows = append(rows, o.Incidents[0].IncidentRow)
+				}
+				for _, row := range rows {
+					if row.ID != id || row.InForce != tc.is || !strings.Contains(row.NextStep, tc.next) || row.NextStep != v.NextStep {
+						t.Errorf("%s", jsonText(row))
+					}
+				}
+			})
 		})
 	}
 }
 
 func TestANextStepDoesNotRepeatALongTitle(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	tokens := w.rules(house, nil)
-	w.open(`{"title":"t"}`)
-	w.ok(201, "POST", "/corrections?evidence=skip&evidence_reason=r", stopInIncident, nil)
-	id := w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"r"}`).ID
-	for title, want := range map[string]string{
-		"lift c-1":                     "approval request " + id + " is pending (lift c-1)",
-		strings.Repeat("restore ", 40): "approval request " + id + " is pending",
-	} {
-		w.changeState(func(s *state.State) { s.Approval(id).Says = title })
-		var v api.Incident
-		w.ok(200, "GET", "/incidents/i-1", "", &v)
-		if v.Step.Says != want {
-			t.Errorf("got %q, want %q", v.Step.Says, want)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		tokens := w.rules(house, nil)
+		w.open(`{"title":"t"}`)
+		w.ok(201, "POST", "/corrections?evidence=skip&evidence_reason=r", stopInIncident, nil)
+		id := w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"r"}`).ID
+		for title, want := range map[string]string{
+			"lift c-1":                     "approval request " + id + " is pending (lift c-1)",
+			strings.Repeat("restore ", 40): "approval request " + id + " is pending",
+		} {
+			w.changeState(func(s *state.State) { s.Approval(id).Says = title })
+			var v api.Incident
+			w.ok(200, "GET", "/incidents/i-1", "", &v)
+			if v.Step.Says != want {
+				t.Errorf("got %q, want %q", v.Step.Says, want)
+			}
 		}
-	}
+	})
 }

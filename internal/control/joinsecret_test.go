@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -57,112 +58,120 @@ func (j *joiners) gatewayStates() map[string]string {
 
 func TestJoinSecret_Names(t *testing.T) {
 	t.Parallel()
-	j := newSecretJoiners(t)
-	j.join(j.make("one-time", ""))
-	j.make("promised", "")
-	j.c.fleet.Heartbeat(order.Beat{Gateway: "shared", Boot: "b"})
-	first := j.startPod("pod")
-	j.refusePod("pod", 409, "point_live")
+	bubble.Run(t, func(t *testing.T) {
+		j := newSecretJoiners(t)
+		j.join(j.make("one-time", ""))
+		j.make("promised", "")
+		j.c.fleet.Heartbeat(order.Beat{Gateway: "shared", Boot: "b"})
+		first := j.startPod("pod")
+		j.refusePod("pod", 409, "point_live")
 
-	j.clock.advance(time.Minute)
-	for _, name := range []string{"one-time", "promised", "shared", "gw-local", "control"} {
-		j.refusePod(name, 403, "join_token_other")
-	}
-	if j.c.fleet.Leave(t.Context(), "one-time") == nil {
-		t.Error("a gateway with a one-time token removed itself")
-	}
-	j.startPod("pod")
-	if _, err := j.c.Admits(leaf(t, first)); err == nil {
-		t.Error("the replaced pod's certificate still works")
-	}
-	j.ok(200, "POST", "/points/pod/revoke", `{"reason":"r"}`, nil)
-	j.clock.advance(2 * fleet.VanishedAfter)
-	j.awaitRecords(t)
-	j.refusePod("pod", 403, "credential_refused")
+		j.clock.advance(time.Minute)
+		for _, name := range []string{"one-time", "promised", "shared", "gw-local", "control"} {
+			j.refusePod(name, 403, "join_token_other")
+		}
+		if j.c.fleet.Leave(t.Context(), "one-time") == nil {
+			t.Error("a gateway with a one-time token removed itself")
+		}
+		j.startPod("pod")
+		if _, err := j.c.Admits(leaf(t, first)); err == nil {
+			t.Error("the replaced pod's certificate still works")
+		}
+		j.ok(200, "POST", "/points/pod/revoke", `{"reason":"r"}`, nil)
+		j.clock.advance(2 * fleet.VanishedAfter)
+		j.awaitRecords(t)
+		j.refusePod("pod", 403, "credential_refused")
+	})
 }
 
 func TestJoinSecret_VanishedGateway(t *testing.T) {
 	t.Parallel()
-	j := newSecretJoiners(t)
-	grant := j.startPod("pod")
-	j.join(j.make("machine", ""))
-	j.c.fleet.Heartbeat(order.Beat{Gateway: "machine", Boot: "b"})
-	expectAfter := func(d time.Duration, want string) {
-		t.Helper()
-		j.clock.advance(d)
-		j.awaitRecords(t)
-		if states := j.gatewayStates(); states["pod"] != want || states["machine"] == "" {
-			t.Fatalf("the gateways are %v, want the pod %q", states, want)
+	bubble.Run(t, func(t *testing.T) {
+		j := newSecretJoiners(t)
+		grant := j.startPod("pod")
+		j.join(j.make("machine", ""))
+		j.c.fleet.Heartbeat(order.Beat{Gateway: "machine", Boot: "b"})
+		expectAfter := func(d time.Duration, want string) {
+			t.Helper()
+			j.clock.advance(d)
+			j.awaitRecords(t)
+			if states := j.gatewayStates(); states["pod"] != want || states["machine"] == "" {
+				t.Fatalf("the gateways are %v, want the pod %q", states, want)
+			}
 		}
-	}
-	expectAlert := func(want bool) {
-		t.Helper()
-		if open := core.Read(j.c.Core, func(s *state.State) bool { return !s.Alert.Troubles["pod"][entry.TroubleSilent].IsZero() }); open != want {
-			t.Fatalf("an alert about the pod is open: %t", open)
+		expectAlert := func(want bool) {
+			t.Helper()
+			if open := core.Read(j.c.Core, func(s *state.State) bool { return !s.Alert.Troubles["pod"][entry.TroubleSilent].IsZero() }); open != want {
+				t.Fatalf("an alert about the pod is open: %t", open)
+			}
 		}
-	}
-	expectAfter(10*time.Second, "synced")
-	j.clock.advance(time.Minute)
-	j.restart() // The time without a control plane does not count.
-	expectAfter(0, "synced")
-	expectAlert(false)
-	expectAfter(10*fleet.VanishedAfter, "stale") // It may only be cut off.
-	expectAlert(true)
-	j.restart()
-	expectAfter(0, "synced")
-	expectAlert(true)
-	j.clock.advance(time.Minute)
-	j.ok(204, "DELETE", "/points/pod", "", nil)
-	expectAfter(fleet.VanishedAfter, "")
-	expectAlert(false)
-	if _, err := j.c.Admits(leaf(t, grant)); err == nil {
-		t.Error("the certificate still works")
-	}
-	expectAfter(2*fleet.VanishedAfter, "stale") // It has just shown that it is running.
-	expectAlert(true)
+		expectAfter(10*time.Second, "synced")
+		j.clock.advance(time.Minute)
+		j.restart() // The time without a control plane does not count.
+		expectAfter(0, "synced")
+		expectAlert(false)
+		expectAfter(10*fleet.VanishedAfter, "stale") // It may only be cut off.
+		expectAlert(true)
+		j.restart()
+		expectAfter(0, "synced")
+		expectAlert(true)
+		j.clock.advance(time.Minute)
+		j.ok(204, "DELETE", "/points/pod", "", nil)
+		expectAfter(fleet.VanishedAfter, "")
+		expectAlert(false)
+		if _, err := j.c.Admits(leaf(t, grant)); err == nil {
+			t.Error("the certificate still works")
+		}
+		expectAfter(2*fleet.VanishedAfter, "stale") // It has just shown that it is running.
+		expectAlert(true)
+	})
 }
 
 func TestJoinSecret_OnlyAPodThatRefusesRequestsLeavesByItself(t *testing.T) {
 	t.Parallel()
-	j := newSecretJoiners(t)
-	for name, onStale := range map[string]string{"refusing": "refuse", "holding": "hold", "older": "", "observing": "refuse"} {
-		j.join(credential.Token{Gateway: name, Secret: testJoinSecret})
-		beat := order.Beat{Gateway: name, Boot: "b", Models: []string{"m-1", "m-2"}, Names: []order.ModelNames{{Name: "m-1", OnStale: "refuse"}, {Name: "m-2", OnStale: onStale}}}
-		if name == "observing" {
-			beat.Mode = order.ModeObserve
+	bubble.Run(t, func(t *testing.T) {
+		j := newSecretJoiners(t)
+		for name, onStale := range map[string]string{"refusing": "refuse", "holding": "hold", "older": "", "observing": "refuse"} {
+			j.join(credential.Token{Gateway: name, Secret: testJoinSecret})
+			beat := order.Beat{Gateway: name, Boot: "b", Models: []string{"m-1", "m-2"}, Names: []order.ModelNames{{Name: "m-1", OnStale: "refuse"}, {Name: "m-2", OnStale: onStale}}}
+			if name == "observing" {
+				beat.Mode = order.ModeObserve
+			}
+			j.c.fleet.Heartbeat(beat)
 		}
-		j.c.fleet.Heartbeat(beat)
-	}
-	j.awaitRecords(t)
-	j.clock.advance(2 * fleet.VanishedAfter)
-	j.awaitRecords(t)
-	if states := j.gatewayStates(); len(states) != 3 || states["refusing"] != "" {
-		t.Errorf("the gateways are %v", states)
-	}
+		j.awaitRecords(t)
+		j.clock.advance(2 * fleet.VanishedAfter)
+		j.awaitRecords(t)
+		if states := j.gatewayStates(); len(states) != 3 || states["refusing"] != "" {
+			t.Errorf("the gateways are %v", states)
+		}
+	})
 }
 
 func TestJoinSecret_RevokedOrReplaced(t *testing.T) {
 	t.Parallel()
-	j := newSecretJoiners(t)
-	j.backedUp(t)()
-	grant := j.startPod("pod-1") // A restore alone does not end the secret.
+	bubble.Run(t, func(t *testing.T) {
+		j := newSecretJoiners(t)
+		j.backedUp(t)()
+		grant := j.startPod("pod-1") // A restore alone does not end the secret.
 
-	config := j.config
-	j.config = func(c *core.Config) { config(c); c.Joining.Secret = "another " + testJoinSecret }
-	j.restart()
-	j.refusePod("pod-2", 403, "join_token_expired")
+		config := j.config
+		j.config = func(c *core.Config) { config(c); c.Joining.Secret = "another " + testJoinSecret }
+		j.restart()
+		j.refusePod("pod-2", 403, "join_token_expired")
 
-	j.config = config
-	restore := j.backedUp(t)
-	j.ok(200, "DELETE", "/join-tokens/jt-1?reason=leaked", "", nil)
-	j.refusePod("pod-2", 403, "join_token_revoked")
-	if _, err := j.c.Admits(leaf(t, grant)); err != nil {
-		t.Error("a running gateway was cut off from stops:", err)
-	}
-	j.ok(200, "POST", "/points/pod-1/revoke", `{"reason":"r"}`, nil)
-	restore()
-	j.refusePod("pod-2", 403, "join_token_revoked")
-	if _, err := j.c.Admits(leaf(t, grant)); err == nil {
-		t.Error("the restore gave a revoked gateway its access back")
-	}
+		j.config = config
+		restore := j.backedUp(t)
+		j.ok(200, "DELETE", "/join-tokens/jt-1?reason=leaked", "", nil)
+		j.refusePod("pod-2", 403, "join_token_revoked")
+		if _, err := j.c.Admits(leaf(t, grant)); err != nil {
+			t.Error("a running gateway was cut off from stops:", err)
+		}
+		j.ok(200, "POST", "/points/pod-1/revoke", `{"reason":"r"}`, nil)
+		restore()
+		j.refusePod("pod-2", 403, "join_token_revoked")
+		if _, err := j.c.Admits(leaf(t, grant)); err == nil {
+			t.Error("the restore gave a revoked gateway its access back")
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
@@ -63,51 +64,55 @@ func TestLoss_ARecordOutsideTheLedgerEndsLoginSessions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file := filepath.Join(t.TempDir(), "erasures")
-			w := newWorld(t, func(c *core.Config) { c.Erasures = file })
-			w.addFlagActuator().ignores.Store(true)
-			session := w.logInAsBea()
-			w.hire("cem", "commander")
-			rollBack := w.takeSnapshot(t)
-			w.good(session, "DELETE", "/session", "", nil)
-			lose(w)
-			rollBack()
-			w.expectOneLoss(session, func() {})
+			bubble.Run(t, func(t *testing.T) {
+				file := filepath.Join(t.TempDir(), "erasures")
+				w := newWorld(t, func(c *core.Config) { c.Erasures = file })
+				w.addFlagActuator().ignores.Store(true)
+				session := w.logInAsBea()
+				w.hire("cem", "commander")
+				rollBack := w.takeSnapshot(t)
+				w.good(session, "DELETE", "/session", "", nil)
+				lose(w)
+				rollBack()
+				w.expectOneLoss(session, func() {})
+			})
 		})
 	}
 }
 
 func TestLoss_ACosignedCheckpointEndsLoginSessions(t *testing.T) {
 	t.Parallel()
-	w := withKey(t, nil)
-	session := w.logInAsBea()
-	rollBack := w.takeSnapshot(t)
-	w.good(session, "DELETE", "/session", "", nil)
-	g := w.vouching("gw-1")
-	g.take(g.tell(nil))
-	rollBack()
-	w.good(session, "GET", "/whoami", "", nil) // Nothing has noticed the loss yet.
+	bubble.Run(t, func(t *testing.T) {
+		w := withKey(t, nil)
+		session := w.logInAsBea()
+		rollBack := w.takeSnapshot(t)
+		w.good(session, "DELETE", "/session", "", nil)
+		g := w.vouching("gw-1")
+		g.take(g.tell(nil))
+		rollBack()
+		w.good(session, "GET", "/whoami", "", nil) // Nothing has noticed the loss yet.
 
-	// A gateway cannot prove a loss with a checkpoint that another key has signed.
-	skey, vkey, err := ledger.NewSigner("example.com/andon")
-	must(t, err)
-	other, err := note.NewSigner(skey)
-	must(t, err)
-	_, held := g.keeper.Held()
-	text, _, err := witness.Split([]byte(held))
-	must(t, err)
-	forged, err := note.Sign(&note.Note{Text: text}, other)
-	must(t, err)
-	mistaken := w.vouching("gw-2")
-	_, err = mistaken.keeper.Take(forged, vkey, true, nil, nil, time.Now())
-	must(t, err)
-	mistaken.tell(nil)
-	if _, alarm := w.c.audit.WitnessOf("gw-2"); !strings.Contains(alarm, "has seen") {
-		t.Fatalf("the alarm is %q", alarm)
-	}
-	w.c.recordOnce(t.Context())
-	w.good(session, "GET", "/whoami", "", nil)
+		// A gateway cannot prove a loss with a checkpoint that another key has signed.
+		skey, vkey, err := ledger.NewSigner("example.com/andon")
+		must(t, err)
+		other, err := note.NewSigner(skey)
+		must(t, err)
+		_, held := g.keeper.Held()
+		text, _, err := witness.Split([]byte(held))
+		must(t, err)
+		forged, err := note.Sign(&note.Note{Text: text}, other)
+		must(t, err)
+		mistaken := w.vouching("gw-2")
+		_, err = mistaken.keeper.Take(forged, vkey, true, nil, nil, time.Now())
+		must(t, err)
+		mistaken.tell(nil)
+		if _, alarm := w.c.audit.WitnessOf("gw-2"); !strings.Contains(alarm, "has seen") {
+			t.Fatalf("the alarm is %q", alarm)
+		}
+		w.c.recordOnce(t.Context())
+		w.good(session, "GET", "/whoami", "", nil)
 
-	g.tell(nil)
-	w.expectOneLoss(session, func() { g.tell(nil) })
+		g.tell(nil)
+		w.expectOneLoss(session, func() { g.tell(nil) })
+	})
 }

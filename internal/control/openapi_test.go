@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/notices"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -143,109 +144,111 @@ func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
 // schema.
 func TestAnswersFitTheDocument(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	g := w.gate("gw-1", true)
-	reply := func(subject string, v any) {
-		data, err := json.Marshal(v)
-		must(t, err)
-		_, err = g.bus.Subscribe(subject, func(m bus.Msg) { m.Respond(data) })
-		must(t, err)
-		must(t, g.bus.Flush(t.Context()))
-	}
-	reply(order.SubjectLive, order.Preview{Gateway: "gw-1", LiveStreams: 1, Recorded: 4, Requests: 2, Since: time.Now(), Until: time.Now(),
-		Models: []order.Reach{{Name: "sim-large", Requests: 2, Of: 4}}, ByKey: []order.Reach{{Name: "k-1", Org: "a", Requests: 2, Of: 2}}, Known: []order.Known{{Dimension: "orgs", Unknown: 1}}})
-	reply(order.SubjectWorks, order.WorksAnswer{Gateway: "gw-1", Total: 1, States: map[string]int{"running": 1}, Works: []order.Work{{ID: "b-1", Kind: "batch", Models: []string{"sim-large"}, State: order.WorkRunning, Stop: order.StopFailing, Users: []string{"u"}}}})
-	reply(order.SubjectExplain, order.Decision{RequestID: "r-1", Gateway: "gw-1", Action: order.ActionRefused, Corrections: []string{"c-1"}})
-	until := `"expires_at":"2100-01-01T00:00:00Z","reason"`
-	w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)
-	w.create(strings.Replace(stopLarge, `"reason"`, `"except":{"orgs":["a"]},"share":0.5,"public_reason":"p","incident":"i-1",`+until, 1))
-	g.next()
-	w.create(stopLarge)
-	doc := document(t)
-	checked := map[string]bool{}
-	for _, tc := range []struct{ method, path, template, body string }{
-		{"POST", "/corrections", "/corrections", stopLarge},
-		{"GET", "/corrections", "/corrections", ""},
-		{"POST", "/corrections/preview", "/corrections/preview", stopLarge},
-		{"POST", "/proposals", "/proposals", `{"threat":"data_exfiltration","scope":{"orgs":["a"],"models":["sim-large"]},"patterns":["x"],"tools":["t"],"use_case":"u"}`},
-		{"GET", "/proposals/threats", "/proposals/threats", ""},
-		{"GET", "/corrections/c-1", "/corrections/{id}", ""},
-		{"POST", "/corrections/c-1/extend", "/corrections/{id}/extend", `{"reason":"r","expires_at":"2100-01-02T00:00:00Z"}`},
-		{"POST", "/corrections/c-1/ratify", "/corrections/{id}/ratify", `{"reason":"r"}`},
-		{"POST", "/corrections/c-2/lift", "/corrections/{id}/lift", `{"reason":"r"}`},
-		{"GET", "/points", "/points", ""},
-		{"GET", "/overview", "/overview", ""},
-		{"POST", "/keys", "/keys", `{"org":"acme","tier":"free","expires_at":"2100-01-01T00:00:00Z"}`},
-		{"GET", "/keys", "/keys", ""},
-		{"DELETE", "/keys/k-1", "/keys/{id}", ""},
-		{"PUT", "/lists/banned?dimension=users&reason=drill", "/lists/{name}", "alice\nbob\n"},
-		{"PUT", "/lists/banned?reason=drill", "/lists/{name}", "alice\n"},
-		{"GET", "/lists", "/lists", ""},
-		{"GET", "/lists/banned", "/lists/{name}", ""},
-		{"POST", "/lists/banned/add", "/lists/{name}/add", `{"entries":["carol"],"reason":"r"}`},
-		{"POST", "/lists/banned/remove", "/lists/{name}/remove", `{"entries":["carol"],"reason":"r"}`},
-		{"DELETE", "/lists/other?reason=r", "/lists/{name}", ""},
-		{"GET", "/requests/r-1", "/requests/{id}", ""},
-		{"GET", "/models", "/models", ""},
-		{"GET", "/holds", "/holds", ""},
-		{"GET", "/holds/h-1", "/holds/{id}", ""},
-		{"GET", "/works?model=sim-large&limit=5", "/works", ""},
-		{"GET", "/works?limit=0", "/works", ""},
-		{"PUT", "/apps/reader", "/apps/{name}", `{"use_cases":["education"],"reason":"r"}`},
-		{"GET", "/apps", "/apps", ""},
-		{"POST", "/corrections", "/corrections", `{"kind":"access","params":{"mode":"block","linked":["org"]},"scope":{"keys":["k-1"]},"reason":"r"}`},
-		{"POST", "/keys", "/keys", `{"org":"acme","attributes":["device=d-1"]}`},
-		{"GET", "/corrections/c-4", "/corrections/{id}", ""},
-		{"POST", "/corrections/c-4/unlink", "/corrections/{id}/unlink", `{"link":"org=acme","reason":"r"}`},
-		{"POST", "/corrections", "/corrections", `{"kind":"use","params":{"use_case":"of our own","action":"acknowledge","acknowledge_by":"2100-01-01T00:00:00Z"},"scope":{"all":true},"reason":"r"}`},
-		{"POST", "/corrections/c-5/acknowledge", "/corrections/{id}/acknowledge", `{"org":"acme","reason":"by letter"}`},
-		{"GET", "/corrections/c-5/acknowledgements", "/corrections/{id}/acknowledgements", ""},
-		{"GET", "/kinds", "/kinds", ""},
-		{"GET", "/use-cases", "/use-cases", ""},
-		{"POST", "/operators", "/operators", `{"name":"bea","role":"viewer"}`},
-		{"GET", "/operators", "/operators", ""},
-		{"POST", "/custody", "/custody", `{"level":"L6","models":["sim-large"],"reason":"r","legal_basis":"l"}`},
-		{"POST", "/custody/case-1/copies", "/custody/{id}/copies", `{"kind":"weights","location":"vault","holder":"acme","digest":"sha256:` + strings.Repeat("0", 64) + `"}`},
-		{"POST", "/custody/case-1/transfers", "/custody/{id}/transfers", `{"copy":"m-1","to":"op-2","location":"vault","holder":"acme","seal":"s-1"}`},
-		{"POST", "/custody/case-1/credentials", "/custody/{id}/credentials", `{"name":"upstream x","withdrawn":true,"evidence":"ticket"}`},
-		{"GET", "/custody", "/custody", ""},
-		{"GET", "/custody/case-1", "/custody/{id}", ""},
-		{"POST", "/custody/case-1/seal", "/custody/{id}/seal", `{"reason":"r"}`},
-		{"POST", "/custody/case-1/withdraw", "/custody/{id}/withdraw", `{"reason":"r"}`},
-		{"DELETE", "/operators/op-2", "/operators/{id}", ""},
-		{"GET", "/whoami", "/whoami", ""},
-		{"GET", "/ledger", "/ledger", ""},
-		{"GET", "/ledger/entries/1", "/ledger/entries/{n}", ""},
-		{"GET", "/../../healthz", "/../../healthz", ""},
-		{"POST", "/keys", "/keys", `{"x":1}`},
-		{"PUT", "/keys", "/keys", ``},
-	} {
-		full, template := apiRoot+tc.path, apiRoot+tc.template
-		if strings.HasSuffix(full, "healthz") {
-			full, template = "/healthz", "/healthz"
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		g := w.gate("gw-1", true)
+		reply := func(subject string, v any) {
+			data, err := json.Marshal(v)
+			must(t, err)
+			_, err = g.bus.Subscribe(subject, func(m bus.Msg) { m.Respond(data) })
+			must(t, err)
+			must(t, g.bus.Flush(t.Context()))
 		}
-		resp := w.do(tc.method, full, tc.body, nil)
-		data, _ := io.ReadAll(resp.Body)
-		op := at(doc, "paths", template, strings.ToLower(tc.method))
-		kind, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
-		schema := at(op, "responses", fmt.Sprint(resp.StatusCode), "content", kind, "schema")
-		if schema == nil && kind == "application/problem+json" {
-			schema = at(doc, "components", "schemas", "Problem")
+		reply(order.SubjectLive, order.Preview{Gateway: "gw-1", LiveStreams: 1, Recorded: 4, Requests: 2, Since: time.Now(), Until: time.Now(),
+			Models: []order.Reach{{Name: "sim-large", Requests: 2, Of: 4}}, ByKey: []order.Reach{{Name: "k-1", Org: "a", Requests: 2, Of: 2}}, Known: []order.Known{{Dimension: "orgs", Unknown: 1}}})
+		reply(order.SubjectWorks, order.WorksAnswer{Gateway: "gw-1", Total: 1, States: map[string]int{"running": 1}, Works: []order.Work{{ID: "b-1", Kind: "batch", Models: []string{"sim-large"}, State: order.WorkRunning, Stop: order.StopFailing, Users: []string{"u"}}}})
+		reply(order.SubjectExplain, order.Decision{RequestID: "r-1", Gateway: "gw-1", Action: order.ActionRefused, Corrections: []string{"c-1"}})
+		until := `"expires_at":"2100-01-01T00:00:00Z","reason"`
+		w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)
+		w.create(strings.Replace(stopLarge, `"reason"`, `"except":{"orgs":["a"]},"share":0.5,"public_reason":"p","incident":"i-1",`+until, 1))
+		g.next()
+		w.create(stopLarge)
+		doc := document(t)
+		checked := map[string]bool{}
+		for _, tc := range []struct{ method, path, template, body string }{
+			{"POST", "/corrections", "/corrections", stopLarge},
+			{"GET", "/corrections", "/corrections", ""},
+			{"POST", "/corrections/preview", "/corrections/preview", stopLarge},
+			{"POST", "/proposals", "/proposals", `{"threat":"data_exfiltration","scope":{"orgs":["a"],"models":["sim-large"]},"patterns":["x"],"tools":["t"],"use_case":"u"}`},
+			{"GET", "/proposals/threats", "/proposals/threats", ""},
+			{"GET", "/corrections/c-1", "/corrections/{id}", ""},
+			{"POST", "/corrections/c-1/extend", "/corrections/{id}/extend", `{"reason":"r","expires_at":"2100-01-02T00:00:00Z"}`},
+			{"POST", "/corrections/c-1/ratify", "/corrections/{id}/ratify", `{"reason":"r"}`},
+			{"POST", "/corrections/c-2/lift", "/corrections/{id}/lift", `{"reason":"r"}`},
+			{"GET", "/points", "/points", ""},
+			{"GET", "/overview", "/overview", ""},
+			{"POST", "/keys", "/keys", `{"org":"acme","tier":"free","expires_at":"2100-01-01T00:00:00Z"}`},
+			{"GET", "/keys", "/keys", ""},
+			{"DELETE", "/keys/k-1", "/keys/{id}", ""},
+			{"PUT", "/lists/banned?dimension=users&reason=drill", "/lists/{name}", "alice\nbob\n"},
+			{"PUT", "/lists/banned?reason=drill", "/lists/{name}", "alice\n"},
+			{"GET", "/lists", "/lists", ""},
+			{"GET", "/lists/banned", "/lists/{name}", ""},
+			{"POST", "/lists/banned/add", "/lists/{name}/add", `{"entries":["carol"],"reason":"r"}`},
+			{"POST", "/lists/banned/remove", "/lists/{name}/remove", `{"entries":["carol"],"reason":"r"}`},
+			{"DELETE", "/lists/other?reason=r", "/lists/{name}", ""},
+			{"GET", "/requests/r-1", "/requests/{id}", ""},
+			{"GET", "/models", "/models", ""},
+			{"GET", "/holds", "/holds", ""},
+			{"GET", "/holds/h-1", "/holds/{id}", ""},
+			{"GET", "/works?model=sim-large&limit=5", "/works", ""},
+			{"GET", "/works?limit=0", "/works", ""},
+			{"PUT", "/apps/reader", "/apps/{name}", `{"use_cases":["education"],"reason":"r"}`},
+			{"GET", "/apps", "/apps", ""},
+			{"POST", "/corrections", "/corrections", `{"kind":"access","params":{"mode":"block","linked":["org"]},"scope":{"keys":["k-1"]},"reason":"r"}`},
+			{"POST", "/keys", "/keys", `{"org":"acme","attributes":["device=d-1"]}`},
+			{"GET", "/corrections/c-4", "/corrections/{id}", ""},
+			{"POST", "/corrections/c-4/unlink", "/corrections/{id}/unlink", `{"link":"org=acme","reason":"r"}`},
+			{"POST", "/corrections", "/corrections", `{"kind":"use","params":{"use_case":"of our own","action":"acknowledge","acknowledge_by":"2100-01-01T00:00:00Z"},"scope":{"all":true},"reason":"r"}`},
+			{"POST", "/corrections/c-5/acknowledge", "/corrections/{id}/acknowledge", `{"org":"acme","reason":"by letter"}`},
+			{"GET", "/corrections/c-5/acknowledgements", "/corrections/{id}/acknowledgements", ""},
+			{"GET", "/kinds", "/kinds", ""},
+			{"GET", "/use-cases", "/use-cases", ""},
+			{"POST", "/operators", "/operators", `{"name":"bea","role":"viewer"}`},
+			{"GET", "/operators", "/operators", ""},
+			{"POST", "/custody", "/custody", `{"level":"L6","models":["sim-large"],"reason":"r","legal_basis":"l"}`},
+			{"POST", "/custody/case-1/copies", "/custody/{id}/copies", `{"kind":"weights","location":"vault","holder":"acme","digest":"sha256:` + strings.Repeat("0", 64) + `"}`},
+			{"POST", "/custody/case-1/transfers", "/custody/{id}/transfers", `{"copy":"m-1","to":"op-2","location":"vault","holder":"acme","seal":"s-1"}`},
+			{"POST", "/custody/case-1/credentials", "/custody/{id}/credentials", `{"name":"upstream x","withdrawn":true,"evidence":"ticket"}`},
+			{"GET", "/custody", "/custody", ""},
+			{"GET", "/custody/case-1", "/custody/{id}", ""},
+			{"POST", "/custody/case-1/seal", "/custody/{id}/seal", `{"reason":"r"}`},
+			{"POST", "/custody/case-1/withdraw", "/custody/{id}/withdraw", `{"reason":"r"}`},
+			{"DELETE", "/operators/op-2", "/operators/{id}", ""},
+			{"GET", "/whoami", "/whoami", ""},
+			{"GET", "/ledger", "/ledger", ""},
+			{"GET", "/ledger/entries/1", "/ledger/entries/{n}", ""},
+			{"GET", "/../../healthz", "/../../healthz", ""},
+			{"POST", "/keys", "/keys", `{"x":1}`},
+			{"PUT", "/keys", "/keys", ``},
+		} {
+			full, template := apiRoot+tc.path, apiRoot+tc.template
+			if strings.HasSuffix(full, "healthz") {
+				full, template = "/healthz", "/healthz"
+			}
+			resp := w.do(tc.method, full, tc.body, nil)
+			data, _ := io.ReadAll(resp.Body)
+			op := at(doc, "paths", template, strings.ToLower(tc.method))
+			kind, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
+			schema := at(op, "responses", fmt.Sprint(resp.StatusCode), "content", kind, "schema")
+			if schema == nil && kind == "application/problem+json" {
+				schema = at(doc, "components", "schemas", "Problem")
+			}
+			if schema == nil {
+				t.Errorf("%s %s: %d %s is not in the document", tc.method, template, resp.StatusCode, kind)
+				continue
+			}
+			var v any
+			must(t, json.Unmarshal(data, &v))
+			for _, fault := range fits(doc, schema, v, "") {
+				t.Errorf("%s %s: %s in %s", tc.method, template, fault, data)
+			}
+			checked[template] = true
 		}
-		if schema == nil {
-			t.Errorf("%s %s: %d %s is not in the document", tc.method, template, resp.StatusCode, kind)
-			continue
+		if len(checked) < 20 { // or the loop checks nothing
+			t.Error("checked", len(checked))
 		}
-		var v any
-		must(t, json.Unmarshal(data, &v))
-		for _, fault := range fits(doc, schema, v, "") {
-			t.Errorf("%s %s: %s in %s", tc.method, template, fault, data)
-		}
-		checked[template] = true
-	}
-	if len(checked) < 20 { // or the loop checks nothing
-		t.Error("checked", len(checked))
-	}
+	})
 }
 
 // fits checks a value against a schema, with the parts of JSON Schema that the document

@@ -9,6 +9,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 )
@@ -23,7 +25,7 @@ func (w *world) reportRecovery(batch uint64) {
 
 func (w *world) awaitCaseStatus(id, status string) (k api.TriageCase) {
 	w.t.Helper()
-	soon(w.t, "case "+id+" is "+status, func() bool {
+	testx.WaitFor(w.t, "case "+id+" is "+status, func() bool {
 		k = api.TriageCase{}
 		w.ok(200, "GET", "/cases/"+id, "", &k)
 		return k.Status == status
@@ -67,41 +69,45 @@ func newOutageWorld(t *testing.T) *world {
 
 func TestOutageCase_ClosesAndReopens(t *testing.T) {
 	t.Parallel()
-	w := newOutageWorld(t)
-	w.reportRecovery(2)
-	if k := w.awaitCaseStatus("t-1", "closed"); k.Closing != "no_action" || k.Step != nil {
-		t.Error(jsonText(k))
-	}
-	w.restart()
-	w.clock.advance(14 * time.Minute)
-	w.reportFailures("gw-1", 3, "sim-large", 30, unavailable)
-	w.awaitOutage("sim-large", true)
-	w.awaitCaseStatus("t-1", "new")
-	w.reportRecovery(4)
-	w.awaitCaseStatus("t-1", "closed")
+	bubble.Run(t, func(t *testing.T) {
+		w := newOutageWorld(t)
+		w.reportRecovery(2)
+		if k := w.awaitCaseStatus("t-1", "closed"); k.Closing != "no_action" || k.Step != nil {
+			t.Error(jsonText(k))
+		}
+		w.restart()
+		w.clock.advance(14 * time.Minute)
+		w.reportFailures("gw-1", 3, "sim-large", 30, unavailable)
+		w.awaitOutage("sim-large", true)
+		w.awaitCaseStatus("t-1", "new")
+		w.reportRecovery(4)
+		w.awaitCaseStatus("t-1", "closed")
 
-	var k api.TriageCase
-	w.ok(200, "POST", "/cases/t-1/close", `{"reason":"true_positive"}`, &k)
-	if k.Closing != "true_positive" {
-		t.Errorf("the operator's verdict is lost: %s", jsonText(k))
-	}
-	w.expectCaseAlerts("t-1", "t-1 over", "t-1", "t-1 over")
+		var k api.TriageCase
+		w.ok(200, "POST", "/cases/t-1/close", `{"reason":"true_positive"}`, &k)
+		if k.Closing != "true_positive" {
+			t.Errorf("the operator's verdict is lost: %s", jsonText(k))
+		}
+		w.expectCaseAlerts("t-1", "t-1 over", "t-1", "t-1 over")
+	})
 }
 
 func TestOutageCase_ALaterOutageHasItsOwn(t *testing.T) {
 	t.Parallel()
-	w := newOutageWorld(t)
-	w.reportRecovery(2)
-	w.awaitCaseStatus("t-1", "closed")
-	w.clock.advance(16 * time.Minute)
-	w.reportFailures("gw-1", 3, "sim-large", 30, unavailable)
-	w.awaitOutage("sim-large", true)
-	w.expectCaseAlerts("t-1", "t-1 over", "t-2")
+	bubble.Run(t, func(t *testing.T) {
+		w := newOutageWorld(t)
+		w.reportRecovery(2)
+		w.awaitCaseStatus("t-1", "closed")
+		w.clock.advance(16 * time.Minute)
+		w.reportFailures("gw-1", 3, "sim-large", 30, unavailable)
+		w.awaitOutage("sim-large", true)
+		w.expectCaseAlerts("t-1", "t-1 over", "t-2")
 
-	w.ok(201, "POST", "/incidents", `{"title":"for the postmortem","cases":["t-1"]}`, nil)
-	if k := w.awaitCaseStatus("t-1", "promoted"); k.Closing != "" {
-		t.Error(jsonText(k))
-	}
+		w.ok(201, "POST", "/incidents", `{"title":"for the postmortem","cases":["t-1"]}`, nil)
+		if k := w.awaitCaseStatus("t-1", "promoted"); k.Closing != "" {
+			t.Error(jsonText(k))
+		}
+	})
 }
 
 func TestOutageCase_StaysOpen(t *testing.T) {
@@ -128,16 +134,18 @@ func TestOutageCase_StaysOpen(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newOutageWorld(t)
-			prepare(w)
-			// Each round checks sim-large before sim-small, so this proves that the case had its chance to close.
-			w.reportFailures("gw-2", 1, "sim-small", 30, unavailable)
-			w.awaitOutage("sim-small", true)
-			var k api.TriageCase
-			w.ok(200, "GET", "/cases/t-1", "", &k)
-			if !k.IsOpen() {
-				t.Error(jsonText(k))
-			}
+			bubble.Run(t, func(t *testing.T) {
+				w := newOutageWorld(t)
+				prepare(w)
+				// Each round checks sim-large before sim-small, so this proves that the case had its chance to close.
+				w.reportFailures("gw-2", 1, "sim-small", 30, unavailable)
+				w.awaitOutage("sim-small", true)
+				var k api.TriageCase
+				w.ok(200, "GET", "/cases/t-1", "", &k)
+				if !k.IsOpen() {
+					t.Error(jsonText(k))
+				}
+			})
 		})
 	}
 }

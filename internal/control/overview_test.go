@@ -15,6 +15,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/overview"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
 	"andon/plan"
 )
@@ -54,101 +55,107 @@ func overviewWorld(t *testing.T) (*world, map[string]string) {
 }
 
 func TestStatusWarnsIfPagesReachNoOne(t *testing.T) {
-	w, _ := overviewWorld(t)
-	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "cannot page com") || !strings.Contains(got, "control.alerts") {
-		t.Error(got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w, _ := overviewWorld(t)
+		if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "cannot page com") || !strings.Contains(got, "control.alerts") {
+			t.Error(got)
+		}
+	})
 }
 
 func TestOverview(t *testing.T) {
-	w, tok := overviewWorld(t)
-	var o api.Overview
-	w.good(tok["ap1"], "GET", "/overview", "", &o)
-	if len(o.Corrections) != 2 || o.Corrections[0].ID != "c-1" || o.Corrections[0].State != "active" || o.Revision != w.revision() || !slices.Equal(o.Unread, []string{noCA}) {
-		t.Errorf("%s", jsonText(o))
-	}
-	if len(o.Points) != 1 || o.Points[0].Name != "gw-1" || o.Points[0].State != "stale" {
-		t.Errorf("gateways: %s", jsonText(o.Points))
-	}
-	if !slices.Equal(o.OnCall, []string{"duty com"}) || len(o.Rosters) != 1 || !slices.Equal(o.Rosters[0].OnCall, []string{"com"}) {
-		t.Errorf("on call: %v %s", o.OnCall, jsonText(o.Rosters))
-	}
-	a := waits(t, &o, "approval", "a-1")
-	const lift = "lift c-1 (Model sim-large stopped)"
-	if !a.Yours || a.Says != "Request a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approvals approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
-		t.Errorf("%s", jsonText(a))
-	}
-	if len(o.Incidents) != 1 || o.Incidents[0].Step == nil {
-		t.Fatalf("incidents: %s", jsonText(o.Incidents))
-	}
-	for _, action := range []*api.Action{a.Action, o.Incidents[0].Step.Action} {
-		if got := jsonText(action); got != `{"verb":"approval.approve","id":"a-1"}` {
-			t.Errorf("action: %s", got)
+	bubble.Run(t, func(t *testing.T) {
+		w, tok := overviewWorld(t)
+		var o api.Overview
+		w.good(tok["ap1"], "GET", "/overview", "", &o)
+		if len(o.Corrections) != 2 || o.Corrections[0].ID != "c-1" || o.Corrections[0].State != "active" || o.Revision != w.revision() || !slices.Equal(o.Unread, []string{noCA}) {
+			t.Errorf("%s", jsonText(o))
 		}
-	}
-	r := waits(t, &o, "ratification", "c-1")
-	if !r.Yours || r.Effect != "Model sim-large stopped; stays active until it is lifted" || r.Route != "POST /api/v1/corrections/c-1/ratify" {
-		t.Errorf("%s", jsonText(r))
-	}
-	if len(o.Incidents) != 1 || o.Incidents[0].ID != "i-1" || o.Incidents[0].NextStep != "approval request a-1 is pending ("+lift+"): "+a.Do || o.Incidents[0].InForce != 1 {
-		t.Errorf("incidents: %s", jsonText(o.Incidents))
-	}
-	if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "SEV-2 incident i-1: \"leak\" (open, 1 active correction)") {
-		t.Errorf("%s", jsonText(i))
-	}
+		if len(o.Points) != 1 || o.Points[0].Name != "gw-1" || o.Points[0].State != "stale" {
+			t.Errorf("gateways: %s", jsonText(o.Points))
+		}
+		if !slices.Equal(o.OnCall, []string{"duty com"}) || len(o.Rosters) != 1 || !slices.Equal(o.Rosters[0].OnCall, []string{"com"}) {
+			t.Errorf("on call: %v %s", o.OnCall, jsonText(o.Rosters))
+		}
+		a := waits(t, &o, "approval", "a-1")
+		const lift = "lift c-1 (Model sim-large stopped)"
+		if !a.Yours || a.Says != "Request a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approvals approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
+			t.Errorf("%s", jsonText(a))
+		}
+		if len(o.Incidents) != 1 || o.Incidents[0].Step == nil {
+			t.Fatalf("incidents: %s", jsonText(o.Incidents))
+		}
+		for _, action := range []*api.Action{a.Action, o.Incidents[0].Step.Action} {
+			if got := jsonText(action); got != `{"verb":"approval.approve","id":"a-1"}` {
+				t.Errorf("action: %s", got)
+			}
+		}
+		r := waits(t, &o, "ratification", "c-1")
+		if !r.Yours || r.Effect != "Model sim-large stopped; stays active until it is lifted" || r.Route != "POST /api/v1/corrections/c-1/ratify" {
+			t.Errorf("%s", jsonText(r))
+		}
+		if len(o.Incidents) != 1 || o.Incidents[0].ID != "i-1" || o.Incidents[0].NextStep != "approval request a-1 is pending ("+lift+"): "+a.Do || o.Incidents[0].InForce != 1 {
+			t.Errorf("incidents: %s", jsonText(o.Incidents))
+		}
+		if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "SEV-2 incident i-1: \"leak\" (open, 1 active correction)") {
+			t.Errorf("%s", jsonText(i))
+		}
 
-	// The listed routes work, and completed items are no longer listed.
-	for _, who := range []string{"ap1", "ap2"} {
-		method, path, _ := strings.Cut(a.Route, " ")
-		w.good(tok[who], method, strings.TrimPrefix(path, apiRoot), `{"reason":"looked"}`, nil)
-	}
-	w.good(tok["ap1"], "GET", "/overview", "", &o)
-	if len(o.Corrections) != 1 || slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool { return x.Kind == "approval" }) {
-		t.Errorf("after the lift: %s", jsonText(o))
-	}
-	w.bad(400, "invalid_query", "GET", "/overview?x=1", "")
+		// The listed routes work, and completed items are no longer listed.
+		for _, who := range []string{"ap1", "ap2"} {
+			method, path, _ := strings.Cut(a.Route, " ")
+			w.good(tok[who], method, strings.TrimPrefix(path, apiRoot), `{"reason":"looked"}`, nil)
+		}
+		w.good(tok["ap1"], "GET", "/overview", "", &o)
+		if len(o.Corrections) != 1 || slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool { return x.Kind == "approval" }) {
+			t.Errorf("after the lift: %s", jsonText(o))
+		}
+		w.bad(400, "invalid_query", "GET", "/overview?x=1", "")
+	})
 }
 
 // TestOverviewShowsWhatTheSingleRoutesDo checks that the overview shows a viewer, and an
 // operator without access to an incident, no more than the single routes do.
 func TestOverviewShowsWhatTheSingleRoutesDo(t *testing.T) {
-	w, tok := overviewWorld(t)
-	var o api.Overview
-	w.good(tok["ann"], "GET", "/overview", "", &o)
-	if len(o.Incidents) != 2 || o.Corrections[1].Incident != "i-2" {
-		t.Errorf("who may see all: %s", jsonText(o))
-	}
-	for _, who := range []string{"vie", "com"} {
+	bubble.Run(t, func(t *testing.T) {
+		w, tok := overviewWorld(t)
 		var o api.Overview
-		w.good(tok[who], "GET", "/overview", "", &o)
-		if text := jsonText(o); strings.Contains(text, "zanzibar") || strings.Contains(text, "i-2") {
-			t.Errorf("%s sees the incident of others: %s", who, text)
+		w.good(tok["ann"], "GET", "/overview", "", &o)
+		if len(o.Incidents) != 2 || o.Corrections[1].Incident != "i-2" {
+			t.Errorf("who may see all: %s", jsonText(o))
 		}
-		if len(o.Corrections) != 2 || len(o.Points) != 1 || len(o.OnCall) != 1 {
-			t.Errorf("%s: %s", who, jsonText(o))
-		}
-		if who == "com" {
-			if a := waits(t, &o, "approval", "a-1"); a.Yours || a.Route != "GET /api/v1/approvals/a-1" {
-				t.Errorf("who asked: %s", jsonText(a))
+		for _, who := range []string{"vie", "com"} {
+			var o api.Overview
+			w.good(tok[who], "GET", "/overview", "", &o)
+			if text := jsonText(o); strings.Contains(text, "zanzibar") || strings.Contains(text, "i-2") {
+				t.Errorf("%s sees the incident of others: %s", who, text)
 			}
-			continue
+			if len(o.Corrections) != 2 || len(o.Points) != 1 || len(o.OnCall) != 1 {
+				t.Errorf("%s: %s", who, jsonText(o))
+			}
+			if who == "com" {
+				if a := waits(t, &o, "approval", "a-1"); a.Yours || a.Route != "GET /api/v1/approvals/a-1" {
+					t.Errorf("who asked: %s", jsonText(a))
+				}
+				continue
+			}
+			w.fails("forbidden", tok[who], "GET", "/approvals", "")
+			w.fails("forbidden", tok[who], "GET", "/incidents", "")
+			if len(o.Incidents) != 0 || slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool { return x.Kind == "approval" || x.Kind == "incident" }) {
+				t.Errorf("a viewer sees %s", jsonText(o))
+			}
 		}
-		w.fails("forbidden", tok[who], "GET", "/approvals", "")
-		w.fails("forbidden", tok[who], "GET", "/incidents", "")
-		if len(o.Incidents) != 0 || slices.ContainsFunc(o.Waiting, func(x api.WaitingItem) bool { return x.Kind == "approval" || x.Kind == "incident" }) {
-			t.Errorf("a viewer sees %s", jsonText(o))
+		// A machine's token sees what its scopes allow.
+		var token api.Token
+		w.good(tok["com"], "POST", "/tokens", `{"name":"ci","roles":["commander"],"scopes":["point.read","correction.read"],"expires_in":"1d"}`, &token)
+		var few api.Overview
+		w.good(token.Token, "GET", "/overview", "", &few)
+		if len(few.Corrections) != 2 || len(few.OnCall) != 0 || len(few.Incidents) != 0 || slices.ContainsFunc(few.Waiting, func(x api.WaitingItem) bool { return x.Kind != "ratification" && x.Kind != "gateway" }) {
+			t.Errorf("beyond its scopes: %s", jsonText(few))
 		}
-	}
-	// A machine's token sees what its scopes allow.
-	var token api.Token
-	w.good(tok["com"], "POST", "/tokens", `{"name":"ci","roles":["commander"],"scopes":["point.read","correction.read"],"expires_in":"1d"}`, &token)
-	var few api.Overview
-	w.good(token.Token, "GET", "/overview", "", &few)
-	if len(few.Corrections) != 2 || len(few.OnCall) != 0 || len(few.Incidents) != 0 || slices.ContainsFunc(few.Waiting, func(x api.WaitingItem) bool { return x.Kind != "ratification" && x.Kind != "gateway" }) {
-		t.Errorf("beyond its scopes: %s", jsonText(few))
-	}
-	w.good(tok["com"], "POST", "/tokens", `{"name":"co","roles":["commander"],"scopes":["point.read"],"expires_in":"1d"}`, &token)
-	w.fails("forbidden", token.Token, "GET", "/overview", "")
+		w.good(tok["com"], "POST", "/tokens", `{"name":"co","roles":["commander"],"scopes":["point.read"],"expires_in":"1d"}`, &token)
+		w.fails("forbidden", token.Token, "GET", "/overview", "")
+	})
 }
 
 // known returns a function that reports whether "METHOD path" is a route of the API.

@@ -9,42 +9,45 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/people/passkey"
 	"andon/internal/domain/people/passkey/passkeytest"
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestPasskey_StaysDeletedAfterARestore(t *testing.T) {
 	t.Parallel()
-	const origin = "https://andon.acme.example"
-	file := filepath.Join(t.TempDir(), "revocations")
-	w := newWorld(t, func(c *core.Config) {
-		c.Revocations = file
-		c.Passkeys = passkey.Verifier{}
-		c.URL = origin
-	})
-	register := func(name string) (*passkeytest.Authenticator, api.Passkey) {
-		token := w.hire(name, "responder").Token
-		device := passkeytest.New(origin)
-		var options api.PasskeyRegistration
-		w.good(token, "POST", "/passkeys/registration", "", &options)
-		var key api.Passkey
-		w.good(token, "POST", "/passkeys", jsonText(device.Register("laptop", options)), &key)
-		return device, key
-	}
-	sign := func(device *passkeytest.Authenticator) string {
-		var options api.PasskeyChallenge
-		w.good("", "POST", "/passkeys/challenge", "", &options)
-		return jsonText(api.LogIn{Passkey: device.Sign(options)})
-	}
-	lost, key := register("bea")
-	kept, _ := register("cem")
-	used := sign(kept)
-	w.good("", "POST", "/session", used, nil)
+	bubble.Run(t, func(t *testing.T) {
+		const origin = "https://andon.acme.example"
+		file := filepath.Join(t.TempDir(), "revocations")
+		w := newWorld(t, func(c *core.Config) {
+			c.Revocations = file
+			c.Passkeys = passkey.Verifier{}
+			c.URL = origin
+		})
+		register := func(name string) (*passkeytest.Authenticator, api.Passkey) {
+			token := w.hire(name, "responder").Token
+			device := passkeytest.New(origin)
+			var options api.PasskeyRegistration
+			w.good(token, "POST", "/passkeys/registration", "", &options)
+			var key api.Passkey
+			w.good(token, "POST", "/passkeys", jsonText(device.Register("laptop", options)), &key)
+			return device, key
+		}
+		sign := func(device *passkeytest.Authenticator) string {
+			var options api.PasskeyChallenge
+			w.good("", "POST", "/passkeys/challenge", "", &options)
+			return jsonText(api.LogIn{Passkey: device.Sign(options)})
+		}
+		lost, key := register("bea")
+		kept, _ := register("cem")
+		used := sign(kept)
+		w.good("", "POST", "/session", used, nil)
 
-	w.clock = &clock{now: time.Now()}
-	restore := w.backedUp(t)
-	w.fails("passkey_refused", "", "POST", "/session", used)
-	w.good(w.token, "DELETE", "/passkeys/"+key.ID+"?reason=lost", "", nil)
-	w.clock.advance(time.Minute)
-	restore()
-	w.fails("passkey_refused", "", "POST", "/session", sign(lost))
-	w.good("", "POST", "/session", sign(kept), nil)
+		w.clock = &clock{now: time.Now()}
+		restore := w.backedUp(t)
+		w.fails("passkey_refused", "", "POST", "/session", used)
+		w.good(w.token, "DELETE", "/passkeys/"+key.ID+"?reason=lost", "", nil)
+		w.clock.advance(time.Minute)
+		restore()
+		w.fails("passkey_refused", "", "POST", "/session", sign(lost))
+		w.good("", "POST", "/session", sign(kept), nil)
+	})
 }

@@ -14,57 +14,61 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/lib/postgres"
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/ledger/ledgertest"
 )
 
 func TestReplication_OnlyTheResponseOfANonRestrictionWaits(t *testing.T) {
 	t.Parallel()
-	waits := make(chan chan error)
-	w := newWorld(t, func(c *core.Config) {
-		c.WaitReplicated = func(ctx context.Context) error {
-			result := make(chan error)
-			select {
-			case waits <- result:
-				return <-result
-			case <-ctx.Done():
-				return ctx.Err()
+	bubble.Run(t, func(t *testing.T) {
+		waits := make(chan chan error)
+		w := newWorld(t, func(c *core.Config) {
+			c.WaitReplicated = func(ctx context.Context) error {
+				result := make(chan error)
+				select {
+				case waits <- result:
+					return <-result
+				case <-ctx.Done():
+					return ctx.Err()
+				}
 			}
+		})
+		operator, err := client.NewWithDialer(w.c.Addr(), w.token, nil, bubble.Network(t).DialContext)
+		must(t, err)
+		defer operator.HTTP.CloseIdleConnections()
+		var warnings atomic.Int32
+		operator.Warn = func(string) { warnings.Add(1) }
+		lift := func(outcome error) error {
+			id, answered := w.create(stopLarge).ID, make(chan error, 1)
+			go func() {
+				answered <- operator.Do(t.Context(), "POST", "/corrections/"+id+"/lift", nil, map[string]string{"reason": "done"}, new(api.Correction))
+			}()
+			select {
+			case result := <-waits:
+				w.create(stopLarge) // The waiting lift holds no lock.
+				result <- outcome
+			case err := <-answered:
+				t.Fatalf("the lift did not wait for the replicas: %v", err)
+			}
+			return <-answered
 		}
+		if err := lift(nil); err != nil || warnings.Load() != 0 {
+			t.Errorf("a replicated lift gives %v and %d warnings", err, warnings.Load())
+		}
+		if p, ok := errors.AsType[*client.Problem](lift(ledger.ErrUnsure)); !ok || p.Code != "ledger_unsure" {
+			t.Errorf("a lift that the database may have lost gives %v", p)
+		}
+		if err := lift(postgres.ErrNotReplicated); err != nil || warnings.Load() != 1 {
+			t.Errorf("a timeout gives %v and %d warnings", err, warnings.Load())
+		}
+		if s := w.c.Storage(); !s.Writable || s.Problem == "" {
+			t.Errorf("the status does not warn: %+v", s)
+		}
+		<-waits <- nil // The replica is back.
+		testx.WaitFor(t, "the warning ends", func() bool { return w.c.Storage().Problem == "" })
 	})
-	operator, err := client.New(w.c.Addr(), w.token, nil)
-	must(t, err)
-	defer operator.HTTP.CloseIdleConnections()
-	var warnings atomic.Int32
-	operator.Warn = func(string) { warnings.Add(1) }
-	lift := func(outcome error) error {
-		id, answered := w.create(stopLarge).ID, make(chan error, 1)
-		go func() {
-			answered <- operator.Do(t.Context(), "POST", "/corrections/"+id+"/lift", nil, map[string]string{"reason": "done"}, new(api.Correction))
-		}()
-		select {
-		case result := <-waits:
-			w.create(stopLarge) // The waiting lift holds no lock.
-			result <- outcome
-		case err := <-answered:
-			t.Fatalf("the lift did not wait for the replicas: %v", err)
-		}
-		return <-answered
-	}
-	if err := lift(nil); err != nil || warnings.Load() != 0 {
-		t.Errorf("a replicated lift gives %v and %d warnings", err, warnings.Load())
-	}
-	if p, ok := errors.AsType[*client.Problem](lift(ledger.ErrUnsure)); !ok || p.Code != "ledger_unsure" {
-		t.Errorf("a lift that the database may have lost gives %v", p)
-	}
-	if err := lift(postgres.ErrNotReplicated); err != nil || warnings.Load() != 1 {
-		t.Errorf("a timeout gives %v and %d warnings", err, warnings.Load())
-	}
-	if s := w.c.Storage(); !s.Writable || s.Problem == "" {
-		t.Errorf("the status does not warn: %+v", s)
-	}
-	<-waits <- nil // The replica is back.
-	soon(t, "the warning ends", func() bool { return w.c.Storage().Problem == "" })
 }
 
 // BenchmarkStopByStore sends stops in turn to a control plane on SQLite and to one on PostgreSQL, and compares the

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/testx/bubble"
 )
 
 // newReportReader returns a function that reads the readiness report and the response metrics. It has memos of its own.
@@ -81,51 +82,55 @@ func newFinishedWorld(t *testing.T, records int) *world {
 
 func TestMemo_ReportsStayTheSameAsWithoutIt(t *testing.T) {
 	t.Parallel()
-	const records = 6
-	w := newFinishedWorld(t, records)
-	commanders := authority.SetOf(authority.Commander)
-	readers := []*state.Operator{{ID: "op-77", Roles: commanders}, {ID: "op-78", Roles: commanders}}
-	readWithMemos := w.newReportReader()
-	random := rand.New(rand.NewPCG(1, 2))
-	steps := 400
-	if testing.Short() {
-		steps = 40
-	}
-	for n := range steps {
-		must(t, w.state.Save()) // so that finished records leave memory
-		for _, op := range readers {
-			size := w.log.Size()
-			got, want := readWithMemos(op), w.newReportReader()(op)
-			if got != want && size == w.log.Size() { // A background job may write between the two.
-				t.Fatalf("after %d commands, %s reads:\n%s\nwithout memos:\n%s", n, op.ID, got, want)
+	bubble.Run(t, func(t *testing.T) {
+		const records = 6
+		w := newFinishedWorld(t, records)
+		commanders := authority.SetOf(authority.Commander)
+		readers := []*state.Operator{{ID: "op-77", Roles: commanders}, {ID: "op-78", Roles: commanders}}
+		readWithMemos := w.newReportReader()
+		random := rand.New(rand.NewPCG(1, 2))
+		steps := 400
+		if testing.Short() {
+			steps = 40
+		}
+		for n := range steps {
+			must(t, w.state.Save()) // so that finished records leave memory
+			for _, op := range readers {
+				size := w.log.Size()
+				got, want := readWithMemos(op), w.newReportReader()(op)
+				if got != want && size == w.log.Size() { // A background job may write between the two.
+					t.Fatalf("after %d commands, %s reads:\n%s\nwithout memos:\n%s", n, op.ID, got, want)
+				}
+				if n == 0 && !strings.Contains(got, "zebra 1") {
+					t.Fatalf("the report lacks the first incident:\n%s", got)
+				}
 			}
-			if n == 0 && !strings.Contains(got, "zebra 1") {
-				t.Fatalf("the report lacks the first incident:\n%s", got)
+			readers[0], readers[1] = readers[1], readers[0]
+			w.clock.advance(time.Minute)
+			path, body := pickLateChange(random, records, n)
+			if status := w.do("POST", apiRoot+path, body, nil).StatusCode; status >= 500 {
+				t.Fatalf("%s: status %d", path, status)
 			}
 		}
-		readers[0], readers[1] = readers[1], readers[0]
-		w.clock.advance(time.Minute)
-		path, body := pickLateChange(random, records, n)
-		if status := w.do("POST", apiRoot+path, body, nil).StatusCode; status >= 500 {
-			t.Fatalf("%s: status %d", path, status)
-		}
-	}
+	})
 }
 
 func TestMemo_KeepsTheResultOfAClosedIncident(t *testing.T) {
 	t.Parallel()
-	w := newFinishedWorld(t, 2)
-	var memo state.Memo[int]
-	computed := 0
-	count := func(*incident.Incident) int {
-		computed++
-		return computed
-	}
-	w.eventually(func() bool { // A background job may still write about the incident.
-		must(w.t, w.state.Save())
-		return core.Read(w.c.Core, func(s *state.State) bool {
-			first := state.RecallIncident(&memo, s, incident.Reader{}, 0, count)
-			return state.RecallIncident(&memo, s, incident.Reader{}, 0, count) == first
+	bubble.Run(t, func(t *testing.T) {
+		w := newFinishedWorld(t, 2)
+		var memo state.Memo[int]
+		computed := 0
+		count := func(*incident.Incident) int {
+			computed++
+			return computed
+		}
+		w.eventually(func() bool { // A background job may still write about the incident.
+			must(w.t, w.state.Save())
+			return core.Read(w.c.Core, func(s *state.State) bool {
+				first := state.RecallIncident(&memo, s, incident.Reader{}, 0, count)
+				return state.RecallIncident(&memo, s, incident.Reader{}, 0, count) == first
+			})
 		})
 	})
 }

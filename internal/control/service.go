@@ -65,6 +65,7 @@ import (
 	"andon/internal/control/recovery/evaluations"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/recovery/restorations"
+	"andon/internal/lib/syncx"
 )
 
 // Control is a control plane.
@@ -120,7 +121,7 @@ type Control struct {
 	server       *http.Server
 	stops        []func() // of bus subscriptions
 	stopOnce     sync.Once
-	recording    sync.Mutex // held during a round of recordInBackground
+	recording    syncx.LongMutex // held during a round of recordInBackground
 	modules      []core.Module
 	described    func() []byte // returns the OpenAPI document, which is generated once
 }

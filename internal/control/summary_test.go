@@ -24,6 +24,7 @@ import (
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/paged/pagedtest"
 	"andon/internal/lib/paged/rowfile"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/playbook"
 	"andon/test/bench/years"
@@ -124,150 +125,158 @@ func scrape(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 // Prometheus gets totals that are kept, while the API computes its figures from every record.
 func TestMetrics_TotalsMatchTheRecords(t *testing.T) {
 	t.Parallel()
-	var registry *prometheus.Registry
-	w := newWorld(t, func(c *core.Config) { registry = prometheus.NewRegistry(); c.Registerer = registry })
-	w.clock = &clock{now: time.Now()}
-	w.appendHistory(30)
-	w.start()
-	for _, command := range [][2]string{
-		{"/corrections", stopLarge},
-		{"/corrections/c-31/lift", `{"reason":"fixed"}`},
-		{"/incidents/i-1/reopen", `{"reason":"it was abuse after all"}`},
-		{"/incidents", `{"title":"more abuse","severity":"SEV-4","corrections":["c-2"]}`},
-	} {
-		if resp := w.do("POST", apiRoot+command[0], command[1], nil); resp.StatusCode >= 300 {
-			t.Fatalf("%s: %s", command[0], resp.Status)
-		}
-		var m api.Metrics
-		w.ok(200, "GET", "/metrics", "", &m)
-		got, wrong := scrape(t, registry), m.Real.Wrong
-		want := map[string]float64{"restrictions false wrong": float64(wrong.Wrong), "restrictions false not_judged": float64(wrong.All - wrong.Judged)}
-		for _, d := range m.Real.Distributions[:6] { // those in seconds
-			want["seconds false "+d.Name], want["seconds false "+d.Name+" sum"] = float64(d.Count), d.Sum
-			want["samples false over "+d.Name], want["samples false unknown "+d.Name] = float64(d.Over), float64(d.Unknown)
-			for _, b := range d.Buckets {
-				want[fmt.Sprint("seconds false ", d.Name, " ", b.UpTo)] = float64(b.Count)
+	bubble.Run(t, func(t *testing.T) {
+		var registry *prometheus.Registry
+		w := newWorld(t, func(c *core.Config) { registry = prometheus.NewRegistry(); c.Registerer = registry })
+		w.clock = &clock{now: time.Now()}
+		w.appendHistory(30)
+		w.start()
+		for _, command := range [][2]string{
+			{"/corrections", stopLarge},
+			{"/corrections/c-31/lift", `{"reason":"fixed"}`},
+			{"/incidents/i-1/reopen", `{"reason":"it was abuse after all"}`},
+			{"/incidents", `{"title":"more abuse","severity":"SEV-4","corrections":["c-2"]}`},
+		} {
+			if resp := w.do("POST", apiRoot+command[0], command[1], nil); resp.StatusCode >= 300 {
+				t.Fatalf("%s: %s", command[0], resp.Status)
+			}
+			var m api.Metrics
+			w.ok(200, "GET", "/metrics", "", &m)
+			got, wrong := scrape(t, registry), m.Real.Wrong
+			want := map[string]float64{"restrictions false wrong": float64(wrong.Wrong), "restrictions false not_judged": float64(wrong.All - wrong.Judged)}
+			for _, d := range m.Real.Distributions[:6] { // those in seconds
+				want["seconds false "+d.Name], want["seconds false "+d.Name+" sum"] = float64(d.Count), d.Sum
+				want["samples false over "+d.Name], want["samples false unknown "+d.Name] = float64(d.Over), float64(d.Unknown)
+				for _, b := range d.Buckets {
+					want[fmt.Sprint("seconds false ", d.Name, " ", b.UpTo)] = float64(b.Count)
+				}
+			}
+			for name, value := range want {
+				if is, found := got["andon_response_"+name]; !found || math.Abs(is-value) > 1e-6 {
+					t.Errorf("after %s, %s is %v, want %v", command[0], name, is, value)
+				}
+			}
+			if expired, measured := got["andon_control_corrections expired"], want["seconds false effect"]; expired != 30 || measured != 30 {
+				t.Errorf("%v corrections have expired and %v were measured, want 30", expired, measured)
 			}
 		}
-		for name, value := range want {
-			if is, found := got["andon_response_"+name]; !found || math.Abs(is-value) > 1e-6 {
-				t.Errorf("after %s, %s is %v, want %v", command[0], name, is, value)
-			}
-		}
-		if expired, measured := got["andon_control_corrections expired"], want["seconds false effect"]; expired != 30 || measured != 30 {
-			t.Errorf("%v corrections have expired and %v were measured, want 30", expired, measured)
-		}
-	}
+	})
 }
 
 // A walk through history reads hundreds of rows of the cache here.
 func TestHistory_IsReadOnlyOnRequest(t *testing.T) {
 	t.Parallel()
-	const blocks, fewRows = 500, 40
-	w := newWorld(t, nil)
-	w.clock = &clock{now: time.Now()}
-	w.appendHistory(blocks)
-	var rows sync.Map // a set, because a row that does not exist is looked up again each time
-	takeRows := func() (keys []any) {
-		for key := range rows.Range {
-			keys = append(keys, key)
-			rows.Delete(key)
+	bubble.Run(t, func(t *testing.T) {
+		const blocks, fewRows = 500, 40
+		w := newWorld(t, nil)
+		w.clock = &clock{now: time.Now()}
+		w.appendHistory(blocks)
+		var rows sync.Map // a set, because a row that does not exist is looked up again each time
+		takeRows := func() (keys []any) {
+			for key := range rows.Range {
+				keys = append(keys, key)
+				rows.Delete(key)
+			}
+			return keys
 		}
-		return keys
-	}
-	registry := prometheus.NewRegistry()
-	w.cached = false // The cache of -state-cache would replace this one, which counts reads.
-	w.config = func(c *core.Config) {
-		options := state.CacheOptions{Path: filepath.Join(w.dir, "history.db"), OnRead: func(key string) { rows.Store(key, true) }}
-		s, err := state.Open(t.Context(), c.Log, options)
-		must(t, err)
-		must(t, s.Save())
-		must(t, s.Close())
-		s, err = state.Open(t.Context(), c.Log, options)
-		must(t, err)
-		t.Cleanup(func() { w.stop(); must(t, s.Close()) })
-		c.State, c.Registerer = s, registry
-	}
-	checkRows := func(after string) {
-		t.Helper()
-		if keys := takeRows(); len(keys) > fewRows {
-			t.Errorf("%s read %d rows of history, such as %q", after, len(keys), keys[:fewRows])
+		registry := prometheus.NewRegistry()
+		w.cached = false // The cache of -state-cache would replace this one, which counts reads.
+		w.config = func(c *core.Config) {
+			options := state.CacheOptions{Path: filepath.Join(w.dir, "history.db"), OnRead: func(key string) { rows.Store(key, true) }}
+			s, err := state.Open(t.Context(), c.Log, options)
+			must(t, err)
+			must(t, s.Save())
+			must(t, s.Close())
+			s, err = state.Open(t.Context(), c.Log, options)
+			must(t, err)
+			t.Cleanup(func() { w.stop(); must(t, s.Close()) })
+			c.State, c.Registerer = s, registry
 		}
-	}
-	w.start()
-	checkRows("the start")
-	w.gate("gw-1", true).sync()
-	checkRows("a gateway's full state")
-	stop := w.create(stopLarge)
-	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"abuse","for":"1h"}`)
-	checkRows("applying corrections")
-	w.makeKey(`{"org":"acme"}`)
-	w.open(`{"title":"more abuse"}`)
-	w.ok(200, "POST", "/corrections/"+stop.ID+"/lift", `{"reason":"fixed"}`, nil)
-	checkRows("other commands")
-	w.ok(201, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"abuse","severity":"SEV-4"}`, nil)
-	checkRows("a signal")
-	for _, path := range []string{"/overview", "/corrections?state=active&after=c-1", "/corrections?due=true", "/corrections?order=newest&limit=3",
-		fmt.Sprint("/corrections?changed_after=", stop.Revision), "/incidents?open=true", "/points", "/models", "/monitors", "/cases?status=open", "/runs?state=live", "/runs?incident=i-9"} {
-		w.ok(200, "GET", path, "", nil)
-		checkRows(path)
-	}
-	w.clock.advance(2 * time.Hour)
-	w.eventually(func() bool { return len(w.entriesOf(entry.TypeExpired)) > blocks })
-	time.Sleep(2500 * time.Millisecond) // Jobs that find nothing to do leave no sign to wait for.
-	checkRows("background work")
+		checkRows := func(after string) {
+			t.Helper()
+			if keys := takeRows(); len(keys) > fewRows {
+				t.Errorf("%s read %d rows of history, such as %q", after, len(keys), keys[:fewRows])
+			}
+		}
+		w.start()
+		checkRows("the start")
+		w.gate("gw-1", true).sync()
+		checkRows("a gateway's full state")
+		stop := w.create(stopLarge)
+		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"abuse","for":"1h"}`)
+		checkRows("applying corrections")
+		w.makeKey(`{"org":"acme"}`)
+		w.open(`{"title":"more abuse"}`)
+		w.ok(200, "POST", "/corrections/"+stop.ID+"/lift", `{"reason":"fixed"}`, nil)
+		checkRows("other commands")
+		w.ok(201, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"abuse","severity":"SEV-4"}`, nil)
+		checkRows("a signal")
+		for _, path := range []string{"/overview", "/corrections?state=active&after=c-1", "/corrections?due=true", "/corrections?order=newest&limit=3",
+			fmt.Sprint("/corrections?changed_after=", stop.Revision), "/incidents?open=true", "/points", "/models", "/monitors", "/cases?status=open", "/runs?state=live", "/runs?incident=i-9"} {
+			w.ok(200, "GET", path, "", nil)
+			checkRows(path)
+		}
+		w.clock.advance(2 * time.Hour)
+		w.eventually(func() bool { return len(w.entriesOf(entry.TypeExpired)) > blocks })
+		time.Sleep(2500 * time.Millisecond) // Jobs that find nothing to do leave no sign to wait for.
+		checkRows("background work")
 
-	scrape(t, registry) // The first scrape reads each incident once.
-	rows.Clear()
-	runtime.GC() // so that they would have to be read again
-	w.create(stopLarge)
-	scrape(t, registry)
-	checkRows("a scrape")
-	if w.ok(200, "GET", "/corrections?q=nothing", "", nil); len(takeRows()) < blocks/2 {
-		t.Error("a search of all corrections read few rows, so this test cannot see a walk")
-	}
+		scrape(t, registry) // The first scrape reads each incident once.
+		rows.Clear()
+		runtime.GC() // so that they would have to be read again
+		w.create(stopLarge)
+		scrape(t, registry)
+		checkRows("a scrape")
+		if w.ok(200, "GET", "/corrections?q=nothing", "", nil); len(takeRows()) < blocks/2 {
+			t.Error("a search of all corrections read few rows, so this test cannot see a walk")
+		}
+	})
 }
 
 // Finished approval requests, notices, evidence snapshots, restorations and postmortems leave memory.
 func TestHistory_FinishedRecordsArePaged(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	measureSnapshot := func(responses int) int {
-		log, err := ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), w.noteKey)
-		must(t, err)
-		defer log.Close()
-		must(t, years.WriteRecords(t.Context(), log, responses, time.Unix(1.8e9, 0)))
-		options := state.CacheOptions{Path: filepath.Join(t.TempDir(), "state.db"), Interval: 7 * 29} // saves in the middle of responses
-		cached, err := state.Open(t.Context(), log, options)
-		must(t, err)
-		plain := state.New()
-		must(t, plain.CatchUp(t.Context(), log))
-		if diff := pagedtest.Diff(plain, cached); diff != "" {
-			t.Errorf("with %d responses, the cache differs from a replay: State%s", responses, diff)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		measureSnapshot := func(responses int) int {
+			log, err := ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), w.noteKey)
+			must(t, err)
+			defer log.Close()
+			must(t, years.WriteRecords(t.Context(), log, responses, time.Unix(1.8e9, 0)))
+			options := state.CacheOptions{Path: filepath.Join(t.TempDir(), "state.db"), Interval: 7 * 29} // saves in the middle of responses
+			cached, err := state.Open(t.Context(), log, options)
+			must(t, err)
+			plain := state.New()
+			must(t, plain.CatchUp(t.Context(), log))
+			if diff := pagedtest.Diff(plain, cached); diff != "" {
+				t.Errorf("with %d responses, the cache differs from a replay: State%s", responses, diff)
+			}
+			must(t, cached.Close())
+			file, err := rowfile.Open(options.Path)
+			must(t, err)
+			defer file.Close()
+			_, snapshot, err := file.ReadSnapshot()
+			must(t, err)
+			return len(snapshot)
 		}
-		must(t, cached.Close())
-		file, err := rowfile.Open(options.Path)
-		must(t, err)
-		defer file.Close()
-		_, snapshot, err := file.ReadSnapshot()
-		must(t, err)
-		return len(snapshot)
-	}
-	const few, many = 3 * 64, 6 * 64 // The newest elements of each list are in the snapshot, up to 64.
-	small, large := measureSnapshot(few), measureSnapshot(many)
-	if perResponse := (large - small) / (many - few); perResponse > 10 {
-		t.Errorf("the snapshot has grown from %d to %d bytes, which is %d for each response", small, large, perResponse)
-	}
+		const few, many = 3 * 64, 6 * 64 // The newest elements of each list are in the snapshot, up to 64.
+		small, large := measureSnapshot(few), measureSnapshot(many)
+		if perResponse := (large - small) / (many - few); perResponse > 10 {
+			t.Errorf("the snapshot has grown from %d to %d bytes, which is %d for each response", small, large, perResponse)
+		}
+	})
 }
 
 func TestSignals_DataDepthIsLimited(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	for depth, accepted := range map[int]bool{32: true, 33: false, 5000: false} {
-		data := strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth)
-		_, p, _ := w.by(w.token, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"nested","severity":"SEV-4","data":`+data+`}`)
-		if (p == nil) != accepted || p != nil && p.Field != "data" {
-			t.Errorf("depth %d: %v", depth, p)
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		for depth, accepted := range map[int]bool{32: true, 33: false, 5000: false} {
+			data := strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth)
+			_, p, _ := w.by(w.token, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"nested","severity":"SEV-4","data":`+data+`}`)
+			if (p == nil) != accepted || p != nil && p.Field != "data" {
+				t.Errorf("depth %d: %v", depth, p)
+			}
 		}
-	}
+	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -56,85 +57,92 @@ func (w *world) searchTranscripts(more string) (result api.TranscriptMatches) {
 
 func TestSearchTranscripts_CountsEachSessionOnceAndNamesItsGaps(t *testing.T) {
 	t.Parallel()
-	w := newTranscriptWorld(t)
-	if got := w.searchTranscripts(""); len(got.Missing) != 1 {
-		t.Errorf("without gateways: %+v", got)
-	}
-	ended := w.addRecordingGate("gw-1").answerSearches("good-1", "bad-1", "good-both", "bad-both")
-	w.addRecordingGate("gw-2").answerSearches("good-2", "good-both", "bad-both")
-	if got := w.searchTranscripts(`,"since":"1h"`); got.Searched != 5 || got.Total != 5 || len(got.Matches) != 2 || len(got.Missing) > 0 {
-		t.Errorf("%+v", got)
-	}
-	<-ended
-	if got := w.searchTranscripts(`,"limit":1`); len(got.Matches) != 1 || got.Total != 5 || len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "limit") {
-		t.Errorf("with a limit: %+v", got)
-	}
-	if got := w.searchTranscripts(`,"since":"2d"`); len(got.Missing) != 2 || got.Missing[0].Until.IsZero() {
-		t.Errorf("before the oldest transcript: %+v", got)
-	}
-	used := w.entriesOf("transcripts.used")
-	hasText := func(entry string) bool { return strings.Contains(entry, plantedPhrase) }
-	if len(used) != 4 || slices.ContainsFunc(used, hasText) || hasText(w.logs.String()) {
-		t.Errorf("the audit log has %q", used)
-	}
-	for more, field := range map[string]string{`,"question":"why"`: "question", `,"detector":"d"`: "detector", `,"limit":10001`: "limit", `,"since":"soon"`: "since"} {
-		if _, p, _ := w.by(w.token, "POST", "/transcripts/search", searchForPhrase+more+"}"); p == nil || p.Field != field {
-			t.Errorf("%s: got %+v, want an error about %s", more, p, field)
+	bubble.Run(t, func(t *testing.T) {
+		w := newTranscriptWorld(t)
+		if got := w.searchTranscripts(""); len(got.Missing) != 1 {
+			t.Errorf("without gateways: %+v", got)
 		}
-	}
+		ended := w.addRecordingGate("gw-1").answerSearches("good-1", "bad-1", "good-both", "bad-both")
+		w.addRecordingGate("gw-2").answerSearches("good-2", "good-both", "bad-both")
+		if got := w.searchTranscripts(`,"since":"1h"`); got.Searched != 5 || got.Total != 5 || len(got.Matches) != 2 || len(got.Missing) > 0 {
+			t.Errorf("%+v", got)
+		}
+		<-ended
+		if got := w.searchTranscripts(`,"limit":1`); len(got.Matches) != 1 || got.Total != 5 || len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "limit") {
+			t.Errorf("with a limit: %+v", got)
+		}
+		if got := w.searchTranscripts(`,"since":"2d"`); len(got.Missing) != 2 || got.Missing[0].Until.IsZero() {
+			t.Errorf("before the oldest transcript: %+v", got)
+		}
+		used := w.entriesOf("transcripts.used")
+		hasText := func(entry string) bool { return strings.Contains(entry, plantedPhrase) }
+		if len(used) != 4 || slices.ContainsFunc(used, hasText) || hasText(w.logs.String()) {
+			t.Errorf("the audit log has %q", used)
+		}
+		for more, field := range map[string]string{`,"question":"why"`: "question", `,"detector":"d"`: "detector", `,"limit":10001`: "limit", `,"since":"soon"`: "since"} {
+			if _, p, _ := w.by(w.token, "POST", "/transcripts/search", searchForPhrase+more+"}"); p == nil || p.Field != field {
+				t.Errorf("%s: got %+v, want an error about %s", more, p, field)
+			}
+		}
+	})
 }
 
 func TestSearchTranscripts_AnOlderGatewayIsAGap(t *testing.T) {
 	t.Parallel()
-	w := newTranscriptWorld(t)
-	w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true})
-	got := w.searchTranscripts("")
-	if len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "older version") || !got.Since.IsZero() {
-		t.Errorf("%+v", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newTranscriptWorld(t)
+		w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true})
+		got := w.searchTranscripts("")
+		if len(got.Missing) != 1 || !strings.Contains(got.Missing[0].Why, "older version") || !got.Since.IsZero() {
+			t.Errorf("%+v", got)
+		}
+	})
 }
 
 func TestSearchTranscripts_AGatewayThatLeftIsAGapForAsLongAsSessionsAreKept(t *testing.T) {
 	t.Parallel()
-	for keep, wantGaps := range map[time.Duration]int{30 * 24 * time.Hour: 1, time.Hour: 0} {
-		w := newTranscriptWorld(t)
-		w.addRecordingGate("gw-2")
-		w.eventually(func() bool { return len(w.entriesOf("point.recording_changed")) == 1 })
-		w.clock.advance(time.Hour)
-		w.ok(204, "DELETE", "/points/gw-2", "", nil)
-		w.clock.advance(5 * 24 * time.Hour)
-		coverage := &order.SearchCoverage{KeptSince: w.c.Cfg.Now().Add(-keep)}
-		w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true, Coverage: coverage})
-		if got := w.searchTranscripts(""); len(got.Missing) != wantGaps {
-			t.Errorf("with keep %s: %+v", keep, got)
+	bubble.Run(t, func(t *testing.T) {
+		for keep, wantGaps := range map[time.Duration]int{30 * 24 * time.Hour: 1, time.Hour: 0} {
+			w := newTranscriptWorld(t)
+			w.addRecordingGate("gw-2")
+			w.eventually(func() bool { return len(w.entriesOf("point.recording_changed")) == 1 })
+			w.clock.advance(time.Hour)
+			w.ok(204, "DELETE", "/points/gw-2", "", nil)
+			w.clock.advance(5 * 24 * time.Hour)
+			coverage := &order.SearchCoverage{KeptSince: w.c.Cfg.Now().Add(-keep)}
+			w.addRecordingGate("gw-1").answerSearchesWith(order.SearchProgress{Gateway: "gw-1", IsListed: true, IsDone: true, Coverage: coverage})
+			if got := w.searchTranscripts(""); len(got.Missing) != wantGaps {
+				t.Errorf("with keep %s: %+v", keep, got)
+			}
 		}
-	}
+	})
 }
 
 func TestSearchTranscripts_ASilentGatewayIsAGap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for timeouts")
-	}
 	t.Parallel()
-	w := newTranscriptWorld(t)
-	w.addRecordingGate("gw-1").answerSearches("good-1")
-	silent := w.addRecordingGate("gw-2")
-	_, err := silent.bus.Subscribe(order.Named(order.SubjectTranscriptSearch, "gw-2"), func(bus.Msg) {})
-	must(t, err)
-	must(t, silent.bus.Flush(t.Context()))
-	if got := w.searchTranscripts(""); got.Searched != 1 || len(got.Missing) != 1 || got.Missing[0].Gateway != "gw-2" {
-		t.Errorf("%+v", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newTranscriptWorld(t)
+		w.addRecordingGate("gw-1").answerSearches("good-1")
+		silent := w.addRecordingGate("gw-2")
+		_, err := silent.bus.Subscribe(order.Named(order.SubjectTranscriptSearch, "gw-2"), func(bus.Msg) {})
+		must(t, err)
+		must(t, silent.bus.Flush(t.Context()))
+		if got := w.searchTranscripts(""); got.Searched != 1 || len(got.Missing) != 1 || got.Missing[0].Gateway != "gw-2" {
+			t.Errorf("%+v", got)
+		}
+	})
 }
 
 func TestLists_OfGivenCallers(t *testing.T) {
 	t.Parallel()
-	w := newTranscriptWorld(t)
-	var made api.LikeLists
-	callers := `[{"org":"acme","key":"k-1","user":"` + transcriptUser + `"},{"org":"acme","key":"k-2"}]`
-	w.ok(201, "POST", "/requests/like/list", `{"name":"found","incident":"i-1","reason":"why","callers":`+callers+`}`, &made)
-	want := []api.LikeList{{Name: "found", Dimension: "users", Entries: 1}, {Name: "found-keys", Dimension: "keys", Entries: 1}}
-	if !slices.Equal(made.Lists, want) || made.Incident != "i-1" {
-		t.Errorf("%+v", made)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := newTranscriptWorld(t)
+		var made api.LikeLists
+		callers := `[{"org":"acme","key":"k-1","user":"` + transcriptUser + `"},{"org":"acme","key":"k-2"}]`
+		w.ok(201, "POST", "/requests/like/list", `{"name":"found","incident":"i-1","reason":"why","callers":`+callers+`}`, &made)
+		want := []api.LikeList{{Name: "found", Dimension: "users", Entries: 1}, {Name: "found-keys", Dimension: "keys", Entries: 1}}
+		if !slices.Equal(made.Lists, want) || made.Incident != "i-1" {
+			t.Errorf("%+v", made)
+		}
+	})
 }

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/testx/bubble"
 )
 
 // BenchmarkStopDuringBurst measures stops, from the request until a gateway has acknowledged the order,
@@ -120,7 +121,7 @@ type stopper struct {
 
 func newStopper(b *testing.B) *stopper {
 	w := newWorld(b, func(c *core.Config) { c.Logger = slog.New(slog.DiscardHandler) })
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
+	client := &http.Client{Transport: &http.Transport{DialContext: bubble.Network(b).DialContext, MaxIdleConnsPerHost: 8}}
 	b.Cleanup(client.CloseIdleConnections)
 	return &stopper{b, w, w.gate("gw-1", true), client}
 }

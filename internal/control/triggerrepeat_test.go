@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -27,32 +28,36 @@ func watchdogTrigger(absent bool, count int64) func(*plan.Trigger) {
 
 func TestAbsence_RepeatedAlertIsPresent(t *testing.T) {
 	t.Parallel()
-	// The ledger takes the first repetitions of a case, and the signal log takes the others.
-	for _, first := range []int{1, triage.EntriesPerCase + 1} {
-		w := triggerWorld(t, watchdogTrigger(true, 1))
-		w.sendWatchdog(first)
-		for i := range 8 {
-			if w.clock.advance(40 * time.Minute); w.triggers().Fired != 0 {
-				t.Fatalf("it fired before repetition %d: %s", first+i, jsonText(w.triggers()))
+	bubble.Run(t, func(t *testing.T) {
+		// The ledger takes the first repetitions of a case, and the signal log takes the others.
+		for _, first := range []int{1, triage.EntriesPerCase + 1} {
+			w := triggerWorld(t, watchdogTrigger(true, 1))
+			w.sendWatchdog(first)
+			for i := range 8 {
+				if w.clock.advance(40 * time.Minute); w.triggers().Fired != 0 {
+					t.Fatalf("it fired before repetition %d: %s", first+i, jsonText(w.triggers()))
+				}
+				if w.sendWatchdog(1); i == 3 {
+					w.restart()
+					w.triggers() // Count before the clock moves, or the next 40 minutes are excused as downtime.
+				}
 			}
-			if w.sendWatchdog(1); i == 3 {
-				w.restart()
-				w.triggers() // Count before the clock moves, or the next 40 minutes are excused as downtime.
+			w.clock.advance(61 * time.Minute)
+			if v := w.triggers(); v.Fired != 1 || v.State != api.TriggerReached {
+				t.Errorf("after the repetitions have stopped: %s", jsonText(v))
 			}
 		}
-		w.clock.advance(61 * time.Minute)
-		if v := w.triggers(); v.Fired != 1 || v.State != api.TriggerReached {
-			t.Errorf("after the repetitions have stopped: %s", jsonText(v))
-		}
-	}
+	})
 }
 
 func TestThreshold_RepetitionsCountOnce(t *testing.T) {
 	t.Parallel()
-	w := triggerWorld(t, watchdogTrigger(false, 2))
-	w.ok(200, "POST", "/signals/alertmanager", `{"alerts":[`+strings.Replace(watchdogAlert, "2029-12-01T08", "2030-01-01T00", 1)+`]}`, nil)
-	w.ok(200, "POST", "/signals/alertmanager", `{"alerts":[`+strings.Replace(watchdogAlert, "2029-12-01T08", "2030-01-01T00", 1)+`]}`, nil)
-	if v := w.triggers(); v.Fired != 0 {
-		t.Errorf("%s", jsonText(v))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		w := triggerWorld(t, watchdogTrigger(false, 2))
+		w.ok(200, "POST", "/signals/alertmanager", `{"alerts":[`+strings.Replace(watchdogAlert, "2029-12-01T08", "2030-01-01T00", 1)+`]}`, nil)
+		w.ok(200, "POST", "/signals/alertmanager", `{"alerts":[`+strings.Replace(watchdogAlert, "2029-12-01T08", "2030-01-01T00", 1)+`]}`, nil)
+		if v := w.triggers(); v.Fired != 0 {
+			t.Errorf("%s", jsonText(v))
+		}
+	})
 }

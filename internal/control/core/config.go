@@ -124,8 +124,7 @@ type Config struct {
 
 	Probes controlconfig.Probes // the zero value: probes are sent on request only, and each gateway calls itself
 
-	AlertRetry time.Duration // default alertRetry
-	Hearing    time.Duration // default HearingTime
+	Hearing time.Duration // default HearingTime
 
 	Now        func() time.Time      // default time.Now
 	FreeSpace  func() uint64         // returns the free bytes on the ledger's disk; by default the file system is asked

@@ -17,6 +17,7 @@ import (
 
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/syncx"
 )
 
 // Core is what all parts of a control plane share. Its fields are set before the first
@@ -27,12 +28,12 @@ type Core struct {
 	Guard     *guard.Guard
 	Metrics   *metrics
 	Started   time.Time
-	command   sync.Mutex   // held while a command runs; taken before mu
-	mu        sync.RWMutex // guards the fields below
-	state     *state.State // changed only while command is held as well
-	Broken    error        // set if the state could not apply a durable entry: no more commands
-	Last      []byte       // the last signed order
-	Unwritten atomic.Bool  // the last command could not be written, for example because the disk is full
+	command   syncx.LongMutex // held while a command runs; taken before mu
+	mu        sync.RWMutex    // guards the fields below
+	state     *state.State    // changed only while command is held as well
+	Broken    error           // set if the state could not apply a durable entry: no more commands
+	Last      []byte          // the last signed order
+	Unwritten atomic.Bool     // the last command could not be written, for example because the disk is full
 
 	unreplicated atomic.Bool // the database's replicas have not confirmed the latest commands
 

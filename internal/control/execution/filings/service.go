@@ -6,13 +6,13 @@ package filings
 
 import (
 	"slices"
-	"sync"
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/domain/execution/filing"
+	"andon/internal/lib/syncx"
 )
 
 // Service is this package's part of a control plane.
@@ -22,7 +22,7 @@ type Service struct {
 	evidence    *evidence.Service
 	postmortems *afteractions.Service
 
-	opening     sync.Mutex // guards the fields below
+	opening     syncx.LongMutex // guards the fields below
 	started     bool
 	changesSeen int
 	planSeen    int

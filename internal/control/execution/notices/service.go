@@ -10,7 +10,6 @@ package notices
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"andon/api"
@@ -24,6 +23,7 @@ import (
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/store"
+	"andon/internal/lib/syncx"
 )
 
 // Service is this package's part of a control plane. It writes the notices that operators request or that
@@ -44,14 +44,14 @@ type Service struct {
 	plans   directories
 	records records
 
-	writing sync.Mutex // held from reading a thread until its notices are queued; guards the fields below
+	writing syncx.LongMutex // held from reading a thread until its notices are queued; guards the fields below
 	marks   marks
 	watch   watch
 	refused map[[2]string]bool // steps of playbooks whose notice cannot be written
 
-	answering sync.Mutex      // so that an answer that is repeated is one entry
-	settling  sync.Mutex      // keeps a bounce and the totals of its notice apart; taken before writing
-	queuing   sync.Mutex      // guards queued; taken after writing
+	answering syncx.LongMutex // so that an answer that is repeated is one entry
+	settling  syncx.LongMutex // keeps a bounce and the totals of its notice apart; taken before writing
+	queuing   syncx.LongMutex // guards queued; taken after writing
 	queued    map[string]bool // notices in the outbox, and whether they were abandoned
 }
 

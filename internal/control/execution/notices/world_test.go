@@ -28,6 +28,8 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -97,15 +99,14 @@ func newWorld(t *testing.T) *world {
 }
 
 func newWorldWithoutPlan(t *testing.T) *world {
-	t.Parallel()
 	w := &world{T: t, dir: t.TempDir(), got: map[string][]channel.Message{}, status: map[string]int{}}
-	w.hooks = httptest.NewServer(http.HandlerFunc(w.receive))
+	w.hooks = bubble.NewServer(t, http.HandlerFunc(w.receive))
 	t.Cleanup(w.hooks.Close)
 	key, _, err := ledger.NewSigner("example.com/andon")
 	must(t, err)
 	w.signer, err = note.NewSigner(key)
 	must(t, err)
-	w.cfg = core.Config{Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Hearing: time.Millisecond, Store: store.Dir(w.dir), Notices: controlconfig.Notices{Enabled: true, Secrets: map[string]string{"pager": "routing-key"}},
+	w.cfg = core.Config{Network: bubble.Network(t), Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Store: store.Dir(w.dir), Notices: controlconfig.Notices{Enabled: true, Secrets: map[string]string{"pager": "routing-key"}},
 		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.cfg.Signer, err = order.GenerateSigner()
 	must(t, err)
@@ -229,6 +230,7 @@ func (w *world) do(status int, request, body string, out any) string {
 	}
 	req, rec := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
 	req.Header.Set("Authorization", "Bearer "+w.token)
+	time.Sleep(time.Millisecond) // Notices are ordered by their times.
 	w.c.Handler().ServeHTTP(rec, req)
 	data, _ := io.ReadAll(rec.Body)
 	if rec.Code != status {
@@ -245,11 +247,7 @@ func (w *world) do(status int, request, body string, out any) string {
 
 func (w *world) until(what string, holds func() bool) {
 	w.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			w.Fatalf("never: %s\n%s", what, w.do(200, "GET /notices", "", nil))
-		}
-	}
+	testx.WaitFor(w, what, holds)
 }
 
 // hears waits until a webhook has got messages of exactly these kinds, and returns the last.

@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 )
 
@@ -54,65 +55,73 @@ func (in *installation) awaitEntries(kind string, count int) (found []ledger.Ent
 
 func TestDocuments_UnenforcedStopOutlivesARestart(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second})
-	in.mode = settings.Observe
-	in.gateways("gw-1")
-	id := in.stopInIncident()
-	in.expectDoubts(id, api.DoubtObserving)
-	const reason = "because a gateway only observes requests"
-	in.expectDocument("/filings/f-1", "this measure was not enforced, "+reason, "Correction c-1 is not verified, "+reason, "!still in place")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second})
+		in.mode = settings.Observe
+		in.gateways("gw-1")
+		id := in.stopInIncident()
+		in.expectDoubts(id, api.DoubtObserving)
+		const reason = "because a gateway only observes requests"
+		in.expectDocument("/filings/f-1", "this measure was not enforced, "+reason, "Correction c-1 is not verified, "+reason, "!still in place")
 
-	in.awaitEntries("effect.measured", 1)
-	in.lift(id)
-	in.awaitEntries(assessment.TypeChanged, 1)
-	in.restartControl()
-	in.expectDoubts(id, api.DoubtObserving)
-	in.expectDocument("/filings/f-1", "this measure was not enforced, "+reason)
-	in.expectDocument("/after-actions/i-1", "The correction is not verified, "+reason)
-	in.expectDocument("/plan/report?format=json", `"Doubtful"`, `!"Verified"`)
+		in.awaitEntries("effect.measured", 1)
+		in.lift(id)
+		in.awaitEntries(assessment.TypeChanged, 1)
+		in.restartControl()
+		in.expectDoubts(id, api.DoubtObserving)
+		in.expectDocument("/filings/f-1", "this measure was not enforced, "+reason)
+		in.expectDocument("/after-actions/i-1", "The correction is not verified, "+reason)
+		in.expectDocument("/plan/report?format=json", `"Doubtful"`, `!"Verified"`)
+	})
 }
 
 func TestDocuments_StopThatNoGatewayHasConfirmed(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second})
-	in.gateways("gw-1")
-	in.connections["gw-1"].Close()
-	id := in.stopInIncident()
-	in.expectDocument("/filings/f-1", "Correction c-1 is not verified", "!still in place")
-	in.expectDoubts(id, api.DoubtGatewayUnconfirmed)
-	in.expectDocument("/filings/f-1", "this measure was not enforced, because not every gateway has confirmed it", "!still in place")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second})
+		in.gateways("gw-1")
+		in.connections["gw-1"].Close()
+		id := in.stopInIncident()
+		in.expectDocument("/filings/f-1", "Correction c-1 is not verified", "!still in place")
+		in.expectDoubts(id, api.DoubtGatewayUnconfirmed)
+		in.expectDocument("/filings/f-1", "this measure was not enforced, because not every gateway has confirmed it", "!still in place")
+	})
 }
 
 func TestDocuments_SayWhenAStopWasNotVerified(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second})
-	id := in.stopInIncident()
-	other := in.block("acme", "")
-	in.await("both doubts in the ledger", func() bool {
-		entries := string(mustGet(json.Marshal(in.awaitEntries(assessment.TypeChanged, 1))))
-		return strings.Contains(entries, `"`+id+`"`) && strings.Contains(entries, `"`+other+`"`)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second})
+		id := in.stopInIncident()
+		other := in.block("acme", "")
+		in.await("both doubts in the ledger", func() bool {
+			entries := string(mustGet(json.Marshal(in.awaitEntries(assessment.TypeChanged, 1))))
+			return strings.Contains(entries, `"`+id+`"`) && strings.Contains(entries, `"`+other+`"`)
+		})
+		in.gateways("gw-1")
+		in.awaitEntries("effect.verified", 2)
+		in.awaitVerdict(id, api.VerdictVerified)
+		const reason = "reported that not every gateway has confirmed it"
+		in.expectDocument("/filings/f-1", "Its effect was in doubt ", reason, "still in place", "!Check what the filing says")
+		in.expectDocument("/after-actions/i-1", "The correction is verified. It was not verified ", reason)
 	})
-	in.gateways("gw-1")
-	in.awaitEntries("effect.verified", 2)
-	in.awaitVerdict(id, api.VerdictVerified)
-	const reason = "reported that not every gateway has confirmed it"
-	in.expectDocument("/filings/f-1", "Its effect was in doubt ", reason, "still in place", "!Check what the filing says")
-	in.expectDocument("/after-actions/i-1", "The correction is verified. It was not verified ", reason)
 }
 
 func TestDocuments_HealthyStopHasNoCaveat(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second})
-	in.gateways("gw-1")
-	id := in.stopInIncident()
-	in.awaitEntries("effect.verified", 1)
-	in.restartControl() // With this long lease, the stop is doubtful for a while.
-	in.awaitVerdict(id, api.VerdictVerified)
-	in.expectDocument("/filings/f-1", "We stopped the model sim-large. This measure is still in place.", "!Check what the filing says")
-	in.lift(id)
-	in.restartControl()
-	in.expectDocument("/after-actions/i-1", "The correction was verified when it ended.", "!not verified")
-	if entries := in.awaitEntries(assessment.TypeChanged, 0); len(entries) > 0 {
-		t.Errorf("a healthy correction has the entry %s", entries[0].Body)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second})
+		in.gateways("gw-1")
+		id := in.stopInIncident()
+		in.awaitEntries("effect.verified", 1)
+		in.restartControl() // With this long lease, the stop is doubtful for a while.
+		in.awaitVerdict(id, api.VerdictVerified)
+		in.expectDocument("/filings/f-1", "We stopped the model sim-large. This measure is still in place.", "!Check what the filing says")
+		in.lift(id)
+		in.restartControl()
+		in.expectDocument("/after-actions/i-1", "The correction was verified when it ended.", "!not verified")
+		if entries := in.awaitEntries(assessment.TypeChanged, 0); len(entries) > 0 {
+			t.Errorf("a healthy correction has the entry %s", entries[0].Body)
+		}
+	})
 }

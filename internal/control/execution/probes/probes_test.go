@@ -35,6 +35,8 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
 	"andon/internal/lib/store"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -70,7 +72,7 @@ type installation struct {
 var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 
 func install(t testing.TB, probes controlconfig.Probes) *installation {
-	provider := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the provider got %s", r.URL) }))
+	provider := bubble.NewServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the provider got %s", r.URL) }))
 	t.Cleanup(provider.Close)
 	in := &installation{t: t, signer: mustGet(order.GenerateSigner()), server: mustGet(embedded.Start(embedded.Options{})), provider: provider.URL,
 		keys: map[string]string{}, connections: map[string]*bus.Bus{}}
@@ -78,7 +80,7 @@ func install(t testing.TB, probes controlconfig.Probes) *installation {
 	secret, public, err := ledger.NewSigner("example.com/andon")
 	in.log = mustGet(ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), mustGet(note.NewSigner(mustGet(secret, err)))))
 	t.Cleanup(func() { in.log.Close() })
-	in.config = core.Config{Listen: "127.0.0.1:0", Log: in.log, Signer: in.signer, LedgerKey: public, Lease: time.Minute, Probes: probes, Store: store.Dir(t.TempDir())}
+	in.config = core.Config{Network: bubble.Network(t), Listen: "127.0.0.1:0", Log: in.log, Signer: in.signer, LedgerKey: public, Lease: time.Minute, Probes: probes, Store: store.Dir(t.TempDir())}
 	in.restartControl()
 	for _, org := range []string{"acme", "globex", "initech"} {
 		in.keys[org] = ask[api.Key](in, "POST", "/keys", api.NewKey{Org: org}).Secret
@@ -102,7 +104,7 @@ func (in *installation) restartControl() {
 		in.token = mustGet(token, err)
 	}
 	in.control = c
-	in.api = mustGet(client.New("http://"+c.Addr(), in.token, nil))
+	in.api = mustGet(client.NewWithDialer("http://"+c.Addr(), in.token, nil, bubble.Network(in.t).DialContext))
 }
 
 // apart is a bus on which gateways do not talk to each other. Probes do not need that, and between 100 gateways
@@ -122,7 +124,7 @@ func (in *installation) gateways(names ...string) (all []*gateway.Gateway) {
 		b := mustGet(in.server.Connect(name))
 		in.t.Cleanup(b.Close)
 		in.connections[name] = b
-		cfg := gateway.Config{Gateway: settings.Default(), Data: in.t.TempDir(), Bus: apart{b}, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
+		cfg := gateway.Config{Network: bubble.Network(in.t), Gateway: settings.Default(), Data: in.t.TempDir(), Bus: apart{b}, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
 		cfg.Name, cfg.Listen, cfg.Admin, cfg.Lease = name, "127.0.0.1:0", "127.0.0.1:0", time.Minute
 		cfg.Mode = cmp.Or(in.mode, cfg.Mode)
 		cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: in.provider}}
@@ -159,11 +161,7 @@ func ask[T any](in *installation, method, path string, body any) T {
 
 func (in *installation) await(what string, holds func() bool) {
 	in.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			in.t.Fatalf("waited in vain for %s", what)
-		}
-	}
+	testx.WaitFor(in.t, what, holds)
 }
 
 func (in *installation) block(org, more string) string {
@@ -202,50 +200,54 @@ func (in *installation) entries(want ...string) {
 
 func TestEachGatewayIsProbedAfterACorrection(t *testing.T) {
 	t.Parallel()
-	for via, networks := range map[string][]netip.Prefix{"announced": loopback, "itself": nil} {
-		in := install(t, controlconfig.Probes{Every: time.Second, Networks: networks})
-		in.gateways("gw-1", "gw-2")
-		id := in.block("acme", "")
-		in.verdict(id, verdict.Effective)
-		in.gateways("gw-3") // it comes later
-		in.await("probes via "+via, func() bool {
-			v := in.verdict(id, verdict.Effective)
-			return len(v.Points) == 9 && v.Effective == 3 && !slices.ContainsFunc(v.Points, func(p api.VerifiedPoint) bool {
-				return p.Via != via || p.Affected != "refused with 403" || p.Neighbour != "another org: served" || p.At.IsZero()
+	bubble.Run(t, func(t *testing.T) {
+		for via, networks := range map[string][]netip.Prefix{"announced": loopback, "itself": nil} {
+			in := install(t, controlconfig.Probes{Every: time.Second, Networks: networks})
+			in.gateways("gw-1", "gw-2")
+			id := in.block("acme", "")
+			in.verdict(id, verdict.Effective)
+			in.gateways("gw-3") // it comes later
+			in.await("probes via "+via, func() bool {
+				v := in.verdict(id, verdict.Effective)
+				return len(v.Points) == 9 && v.Effective == 3 && !slices.ContainsFunc(v.Points, func(p api.VerifiedPoint) bool {
+					return p.Via != via || p.Affected != "refused with 403" || p.Neighbour != "another org: served" || p.At.IsZero()
+				})
 			})
-		})
-		if hits := ask[api.Correction](in, "GET", "/corrections/"+id, nil).Hits; hits.Calls != 0 {
-			t.Errorf("probes count as hits: %+v", hits)
+			if hits := ask[api.Correction](in, "GET", "/corrections/"+id, nil).Hits; hits.Calls != 0 {
+				t.Errorf("probes count as hits: %+v", hits)
+			}
+			legal := in.block("globex", `,"legal_order":"order 7"`)
+			in.entries(legal + " effective")
 		}
-		legal := in.block("globex", `,"legal_order":"order 7"`)
-		in.entries(legal + " effective")
-	}
+	})
 }
 
 func TestAnOlderEndedCorrectionKeepsItsVerdictWithoutDetails(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second, Networks: loopback})
-	in.gateways("gw-1", "gw-2")
-	active, older, newer := in.block("initech", ""), in.block("acme", ""), in.block("globex", "")
-	for _, id := range []string{active, older, newer} {
-		in.await(id+" to be probed at both gateways", func() bool { return in.verdict(id, verdict.Effective).Effective == 2 })
-	}
-	in.lift(older)
-	before := in.verdict(older, verdict.Effective)
-	in.lift(newer)
-	for range 99 { // With newer, these are the 100 that keep their details.
-		in.lift(in.block("acme", ""))
-	}
-
-	in.await("the details to be dropped", func() bool { return len(in.verdict(older, verdict.Effective).Points) == 0 })
-	if v := in.verdict(older, verdict.Effective); v.Gateways != 2 || v.Effective != 2 || !v.At.Equal(before.At) {
-		t.Errorf("the verdict is %+v, but was %+v", v, before)
-	}
-	for _, id := range []string{active, newer} {
-		if v := in.verdict(id, verdict.Effective); len(v.Points) != 6 {
-			t.Errorf("%s has lost its details: %+v", id, v)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second, Networks: loopback})
+		in.gateways("gw-1", "gw-2")
+		active, older, newer := in.block("initech", ""), in.block("acme", ""), in.block("globex", "")
+		for _, id := range []string{active, older, newer} {
+			in.await(id+" to be probed at both gateways", func() bool { return in.verdict(id, verdict.Effective).Effective == 2 })
 		}
-	}
+		in.lift(older)
+		before := in.verdict(older, verdict.Effective)
+		in.lift(newer)
+		for range 99 { // With newer, these are the 100 that keep their details.
+			in.lift(in.block("acme", ""))
+		}
+
+		in.await("the details to be dropped", func() bool { return len(in.verdict(older, verdict.Effective).Points) == 0 })
+		if v := in.verdict(older, verdict.Effective); v.Gateways != 2 || v.Effective != 2 || !v.At.Equal(before.At) {
+			t.Errorf("the verdict is %+v, but was %+v", v, before)
+		}
+		for _, id := range []string{active, newer} {
+			if v := in.verdict(id, verdict.Effective); len(v.Points) != 6 {
+				t.Errorf("%s has lost its details: %+v", id, v)
+			}
+		}
+	})
 }
 
 // fault stands in front of a gateway, and makes it decide each probe as that of one org; "": as it is signed.
@@ -258,7 +260,7 @@ type fault struct {
 func newFault(t *testing.T, signer func() order.Signer) *fault {
 	f := &fault{}
 	f.org.Store("")
-	f.Server = httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+	f.Server = bubble.NewServer(t, &httputil.ReverseProxy{Transport: bubble.Transport(t), Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(f.to.Load())
 		if statement, org := r.In.Header.Get(call.Header), f.org.Load().(string); statement != "" && org != "" {
 			p := mustGet(order.OpenProbe(mustGet(base64.StdEncoding.DecodeString(statement)), order.Trust{Control: []order.PublicKey{signer().Public()}}))
@@ -274,152 +276,160 @@ func (f *fault) leadTo(g *gateway.Gateway) { f.to.Store(mustGet(url.Parse("http:
 
 func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 	t.Parallel()
-	var in *installation
-	f := newFault(t, func() order.Signer { return in.signer })
-	in = install(t, controlconfig.Probes{Every: time.Second, Networks: loopback, Points: map[string]string{"gw-2": f.URL}})
-	f.leadTo(in.gateways("gw-1", "gw-2")[1])
-	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
-	id := in.block("acme", `,"incident":"`+incident+`"`)
-	in.entries(id + " effective")
+	bubble.Run(t, func(t *testing.T) {
+		var in *installation
+		f := newFault(t, func() order.Signer { return in.signer })
+		in = install(t, controlconfig.Probes{Every: time.Second, Networks: loopback, Points: map[string]string{"gw-2": f.URL}})
+		f.leadTo(in.gateways("gw-1", "gw-2")[1])
+		incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
+		id := in.block("acme", `,"incident":"`+incident+`"`)
+		in.entries(id + " effective")
 
-	f.org.Store("globex")
-	in.entries(id+" effective", id+" ineffective")
-	v, stronger := in.verdict(id, verdict.Ineffective), "andon stop org=acme --incident "+incident
-	if p := v.Points[0]; p.Name != "gw-2" || p.Via != "configured" || p.Affected != "served" || !strings.HasPrefix(v.Next.Command, stronger) {
-		t.Errorf("%+v, next %+v", v, v.Next)
-	}
-	if a := in.assess(id); !a.HasFailed() || a.Doubts[0].Action.Command() != v.Next.Command {
-		t.Errorf("the assessment is %+v", a)
-	}
-	overview := ask[api.Overview](in, "GET", "/overview?brief=true", nil)
-	if w := overview.Waiting[0]; w.Kind != "probe" || w.ID != id || w.Do != v.Next.Command || overview.Corrections[0].Verified.State != verdict.Ineffective {
-		t.Errorf("the overview begins with %+v", w)
-	}
-	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Ineffective || !strings.Contains(string(mustGet(json.Marshal(i))), "andon corrections suggest") {
-		t.Errorf("the incident: %+v", i)
-	}
+		f.org.Store("globex")
+		in.entries(id+" effective", id+" ineffective")
+		v, stronger := in.verdict(id, verdict.Ineffective), "andon stop org=acme --incident "+incident
+		if p := v.Points[0]; p.Name != "gw-2" || p.Via != "configured" || p.Affected != "served" || !strings.HasPrefix(v.Next.Command, stronger) {
+			t.Errorf("%+v, next %+v", v, v.Next)
+		}
+		if a := in.assess(id); !a.HasFailed() || a.Doubts[0].Action.Command() != v.Next.Command {
+			t.Errorf("the assessment is %+v", a)
+		}
+		overview := ask[api.Overview](in, "GET", "/overview?brief=true", nil)
+		if w := overview.Waiting[0]; w.Kind != "probe" || w.ID != id || w.Do != v.Next.Command || overview.Corrections[0].Verified.State != verdict.Ineffective {
+			t.Errorf("the overview begins with %+v", w)
+		}
+		if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Ineffective || !strings.Contains(string(mustGet(json.Marshal(i))), "andon corrections suggest") {
+			t.Errorf("the incident: %+v", i)
+		}
 
-	f.org.Store("acme")
-	in.await("too wide in the ledger", func() bool {
-		found := ask[api.Probes](in, "GET", "/probes", nil).Findings
-		return len(found) == 1 && found[0].State == verdict.TooWide
+		f.org.Store("acme")
+		in.await("too wide in the ledger", func() bool {
+			found := ask[api.Probes](in, "GET", "/probes", nil).Findings
+			return len(found) == 1 && found[0].State == verdict.TooWide
+		})
+		f.org.Store("")
+		in.await("the end of the finding", func() bool { return len(ask[api.Probes](in, "GET", "/probes", nil).Findings) == 0 })
 	})
-	f.org.Store("")
-	in.await("the end of the finding", func() bool { return len(ask[api.Probes](in, "GET", "/probes", nil).Findings) == 0 })
 }
 
 // The ledger's last verdict stays effective when another correction hides the result.
 func TestAnIncidentShowsTheCurrentVerdict(t *testing.T) {
 	t.Parallel()
-	in := install(t, controlconfig.Probes{Every: time.Second})
-	in.gateways("gw-1")
-	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
-	id := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(
-		`{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m"},"scope":{"orgs":["acme"]},"reason":"r","incident":"`+incident+`"}`)).ID
-	in.entries(id + " effective")
-	in.block("acme", "")
-	in.verdict(id, verdict.Unknown)
-	if got := ask[api.Incident](in, "GET", "/incidents/"+incident, nil).Corrections[0].Verified; got != verdict.Unknown {
-		t.Errorf("the incident says %s", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, controlconfig.Probes{Every: time.Second})
+		in.gateways("gw-1")
+		incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
+		id := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(
+			`{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m"},"scope":{"orgs":["acme"]},"reason":"r","incident":"`+incident+`"}`)).ID
+		in.entries(id + " effective")
+		in.block("acme", "")
+		in.verdict(id, verdict.Unknown)
+		if got := ask[api.Incident](in, "GET", "/incidents/"+incident, nil).Corrections[0].Verified; got != verdict.Unknown {
+			t.Errorf("the incident says %s", got)
+		}
+	})
 }
 
 func TestProbesRunBeforeAccessIsRestored(t *testing.T) {
 	t.Parallel()
-	var in *installation
-	f := newFault(t, func() order.Signer { return in.signer })
-	in = install(t, controlconfig.Probes{Every: time.Hour, Points: map[string]string{"gw-1": f.URL}})
-	f.leadTo(in.gateways("gw-1")[0])
-	for _, restore := range []func(id string){
-		func(id string) {
-			if v := in.lift(id); v.Verified.State == verdict.Ineffective && len(v.Warnings) == 0 {
-				t.Errorf("the lift has no warning: %+v", v)
-			}
-		},
-		func(id string) { ask[api.Restored](in, "POST", "/restore", api.Restore{Before: id, Reason: "r"}) },
-	} {
-		in.await("a verdict from just before", func() bool { // on a busy machine, the second for it can pass
-			f.org.Store("")
-			id := in.block("acme", "")
-			in.verdict(id, verdict.Effective)
-			f.org.Store("globex")
-			restore(id)
-			return ask[api.Correction](in, "GET", "/corrections/"+id, nil).Verified.State == verdict.Ineffective
-		})
-	}
+	bubble.Run(t, func(t *testing.T) {
+		var in *installation
+		f := newFault(t, func() order.Signer { return in.signer })
+		in = install(t, controlconfig.Probes{Every: time.Hour, Points: map[string]string{"gw-1": f.URL}})
+		f.leadTo(in.gateways("gw-1")[0])
+		for _, restore := range []func(id string){
+			func(id string) {
+				if v := in.lift(id); v.Verified.State == verdict.Ineffective && len(v.Warnings) == 0 {
+					t.Errorf("the lift has no warning: %+v", v)
+				}
+			},
+			func(id string) { ask[api.Restored](in, "POST", "/restore", api.Restore{Before: id, Reason: "r"}) },
+		} {
+			in.await("a verdict from just before", func() bool { // on a busy machine, the second for it can pass
+				f.org.Store("")
+				id := in.block("acme", "")
+				in.verdict(id, verdict.Effective)
+				f.org.Store("globex")
+				restore(id)
+				return ask[api.Correction](in, "GET", "/corrections/"+id, nil).Verified.State == verdict.Ineffective
+			})
+		}
+	})
 }
 
 func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	t.Parallel()
-	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != "GET" || r.URL.Path != call.HerePath {
-			t.Errorf("what is not a gateway got %s %s", r.Method, r.URL)
+	bubble.Run(t, func(t *testing.T) {
+		provider := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method != "GET" || r.URL.Path != call.HerePath {
+				t.Errorf("what is not a gateway got %s %s", r.Method, r.URL)
+			}
+			io.WriteString(w, `{"object":"list"}`)
+		}))
+		defer provider.Close()
+		public := newFault(t, nil)
+		public.to.Store(mustGet(url.Parse(provider.URL)))
+		in := install(t, controlconfig.Probes{Every: time.Second, Points: map[string]string{"gw-1": public.URL}})
+		g := in.gateways("gw-1")[0]
+		files := fstest.MapFS{}
+		for name, data := range mustGet(plan.Example("company", time.Now())) {
+			files[name] = &fstest.MapFile{Data: data}
 		}
-		io.WriteString(w, `{"object":"list"}`)
-	}))
-	defer provider.Close()
-	public := newFault(t, nil)
-	public.to.Store(mustGet(url.Parse(provider.URL)))
-	in := install(t, controlconfig.Probes{Every: time.Second, Points: map[string]string{"gw-1": public.URL}})
-	g := in.gateways("gw-1")[0]
-	files := fstest.MapFS{}
-	for name, data := range mustGet(plan.Example("company", time.Now())) {
-		files[name] = &fstest.MapFile{Data: data}
-	}
-	p := mustGet(plan.Load(files))
-	p.Surfaces[0].URL, p.Authority = public.URL, nil
-	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
-	id, elsewhere := in.block("acme", ""), in.block("initech", `,"except":{"surfaces":["help-desk"]}`)
-	ask[api.PlanVersion](in, "POST", "/plan", api.NewPlan{Plan: mustGet(json.Marshal(p)), Replaces: new(0), Reason: "r"})
+		p := mustGet(plan.Load(files))
+		p.Surfaces[0].URL, p.Authority = public.URL, nil
+		incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
+		id, elsewhere := in.block("acme", ""), in.block("initech", `,"except":{"surfaces":["help-desk"]}`)
+		ask[api.PlanVersion](in, "POST", "/plan", api.NewPlan{Plan: mustGet(json.Marshal(p)), Replaces: new(0), Reason: "r"})
 
-	if v := in.verdict(id, verdict.Bypassed); v.Points[0].Name != "help-desk" || v.Points[0].Via != "public" || v.Next == nil {
-		t.Errorf("%+v", v)
-	}
-	in.verdict(elsewhere, verdict.Effective)
-	in.entries("surface help-desk bypassed")
-	finds := func(rule string) bool {
-		return slices.ContainsFunc(ask[plan.Report](in, "GET", "/readiness", nil).Findings, func(f plan.Finding) bool {
-			return f.Rule == rule && f.Subject == "surface/help-desk"
-		})
-	}
-	if !finds("ANDON-PLAN-113") {
-		t.Error("the bypass does not block the plan")
-	}
-
-	// The incident and requests for approval say so too, also of a correction that came later.
-	later := in.block("globex", `,"incident":"`+incident+`"`)
-	in.awaitVerdict(later, api.VerdictFailed)
-	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Bypassed || !strings.Contains(string(mustGet(json.Marshal(i))), later+" is bypassed") {
-		t.Errorf("the incident: %+v", i)
-	}
-	for i, tc := range []struct {
-		path string
-		body any
-		note string
-	}{
-		{"/corrections/" + later + "/lift", api.Lift{Reason: "r"}, "bypassed]"},
-		{"/corrections/" + elsewhere + "/lift", api.Lift{Reason: "r"}, ""},
-		{"/restore", api.Restore{Before: elsewhere, Reason: "r"}, later + " bypassed]"},
-	} {
-		_, err := client.Call[jsontext.Value](context.Background(), in.api, "POST", tc.path, tc.body)
-		if err == nil {
-			t.Fatalf("%s needed no approval", tc.path)
+		if v := in.verdict(id, verdict.Bypassed); v.Points[0].Name != "help-desk" || v.Points[0].Via != "public" || v.Next == nil {
+			t.Errorf("%+v", v)
 		}
-		says := ask[api.PendingAct](in, "GET", fmt.Sprint("/approvals/a-", i+1), nil).Says
-		if _, note, _ := strings.Cut(says, " [probes: "); note != tc.note {
-			t.Errorf("%s: %v: %q", tc.path, err, says)
+		in.verdict(elsewhere, verdict.Effective)
+		in.entries("surface help-desk bypassed")
+		finds := func(rule string) bool {
+			return slices.ContainsFunc(ask[plan.Report](in, "GET", "/readiness", nil).Findings, func(f plan.Finding) bool {
+				return f.Rule == rule && f.Subject == "surface/help-desk"
+			})
 		}
-	}
+		if !finds("ANDON-PLAN-113") {
+			t.Error("the bypass does not block the plan")
+		}
 
-	public.leadTo(g)
-	in.verdict(id, verdict.Effective)
-	in.entries("surface help-desk bypassed", "surface help-desk effective", later+" effective")
-	if finds("ANDON-PLAN-113") || finds("ANDON-PLAN-114") {
-		t.Error("the plan check does not see that a gateway answers")
-	}
+		// The incident and requests for approval say so too, also of a correction that came later.
+		later := in.block("globex", `,"incident":"`+incident+`"`)
+		in.awaitVerdict(later, api.VerdictFailed)
+		if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Bypassed || !strings.Contains(string(mustGet(json.Marshal(i))), later+" is bypassed") {
+			t.Errorf("the incident: %+v", i)
+		}
+		for i, tc := range []struct {
+			path string
+			body any
+			note string
+		}{
+			{"/corrections/" + later + "/lift", api.Lift{Reason: "r"}, "bypassed]"},
+			{"/corrections/" + elsewhere + "/lift", api.Lift{Reason: "r"}, ""},
+			{"/restore", api.Restore{Before: elsewhere, Reason: "r"}, later + " bypassed]"},
+		} {
+			_, err := client.Call[jsontext.Value](context.Background(), in.api, "POST", tc.path, tc.body)
+			if err == nil {
+				t.Fatalf("%s needed no approval", tc.path)
+			}
+			says := ask[api.PendingAct](in, "GET", fmt.Sprint("/approvals/a-", i+1), nil).Says
+			if _, note, _ := strings.Cut(says, " [probes: "); note != tc.note {
+				t.Errorf("%s: %v: %q", tc.path, err, says)
+			}
+		}
 
-	public.leadTo(install(t, controlconfig.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
-	in.verdict(id, verdict.Bypassed)
+		public.leadTo(g)
+		in.verdict(id, verdict.Effective)
+		in.entries("surface help-desk bypassed", "surface help-desk effective", later+" effective")
+		if finds("ANDON-PLAN-113") || finds("ANDON-PLAN-114") {
+			t.Error("the plan check does not see that a gateway answers")
+		}
+
+		public.leadTo(install(t, controlconfig.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
+		in.verdict(id, verdict.Bypassed)
+	})
 }
 
 // BenchmarkVerdictOf100Gateways measures the time from sending a block until its verdict is effective on every

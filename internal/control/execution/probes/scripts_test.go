@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/gateway"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -26,7 +27,7 @@ func postAsCodex(t *testing.T, g *gateway.Gateway, key, path, body string) {
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Thread-Id", "thread-1")
 	request.Close = true
-	response := mustGet(http.DefaultClient.Do(request))
+	response := mustGet(bubble.Client(t).Do(request))
 	defer response.Body.Close()
 	if text := mustGet(io.ReadAll(response.Body)); response.StatusCode != http.StatusOK {
 		t.Fatalf("%s: got %d %s", path, response.StatusCode, text)
@@ -35,32 +36,34 @@ func postAsCodex(t *testing.T, g *gateway.Gateway, key, path, body string) {
 
 func TestAssessment_ScriptsWithoutHooks(t *testing.T) {
 	t.Parallel()
-	in, key := installServing(t)
-	proxy := in.gateways("gw-1")[0]
-	postAsCodex(t, proxy, key, "/v1/responses", offersScripts)
-	in.awaitRecorded(1)
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		proxy := in.gateways("gw-1")[0]
+		postAsCodex(t, proxy, key, "/v1/responses", offersScripts)
+		in.awaitRecorded(1)
 
-	const disable = `{"disable":["tool:exec_command"]}`
-	body := `{"kind":"capability","params":` + disable + `,"scope":{"orgs":["acme"]},"reason":"r"}`
-	applied := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(body))
-	in.expectDoubts(applied.ID, api.DoubtUnhookedScripts)
-	doubt := in.assess(applied.ID).Doubts[0]
-	isPrinted := slices.ContainsFunc(applied.Warnings, func(w api.Warning) bool { return w.Detail == doubt.Text })
-	if !isPrinted || !strings.HasPrefix(doubt.Action.Command(), "andon config hooks codex") {
-		t.Errorf("the doubt is %+v, and the warnings are %+v", doubt, applied.Warnings)
-	}
-
-	in.expectDoubts(in.apply("capability", disable, `{"orgs":["globex"]}`))
-	shell := in.apply("capability", `{"disable":["shell"]}`, `{"orgs":["acme"]}`)
-	in.expectDoubts(shell)
-
-	in.restartControl()
-	in.await("the doubt after the restart", func() bool {
-		a := in.assess(applied.ID)
-		if a.IsVerified() {
-			t.Fatal("the new control plane shows the correction as verified")
+		const disable = `{"disable":["tool:exec_command"]}`
+		body := `{"kind":"capability","params":` + disable + `,"scope":{"orgs":["acme"]},"reason":"r"}`
+		applied := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(body))
+		in.expectDoubts(applied.ID, api.DoubtUnhookedScripts)
+		doubt := in.assess(applied.ID).Doubts[0]
+		isPrinted := slices.ContainsFunc(applied.Warnings, func(w api.Warning) bool { return w.Detail == doubt.Text })
+		if !isPrinted || !strings.HasPrefix(doubt.Action.Command(), "andon config hooks codex") {
+			t.Errorf("the doubt is %+v, and the warnings are %+v", doubt, applied.Warnings)
 		}
-		return a.HasDoubt(api.DoubtUnhookedScripts)
+
+		in.expectDoubts(in.apply("capability", disable, `{"orgs":["globex"]}`))
+		shell := in.apply("capability", `{"disable":["shell"]}`, `{"orgs":["acme"]}`)
+		in.expectDoubts(shell)
+
+		in.restartControl()
+		in.await("the doubt after the restart", func() bool {
+			a := in.assess(applied.ID)
+			if a.IsVerified() {
+				t.Fatal("the new control plane shows the correction as verified")
+			}
+			return a.HasDoubt(api.DoubtUnhookedScripts)
+		})
 	})
 }
 
@@ -68,34 +71,38 @@ const offersScripts = `{"model":"sim-large","input":"look","tools":[{"type":"cus
 
 func TestAssessment_NoScriptsMeanNoDoubt(t *testing.T) {
 	t.Parallel()
-	in, _ := installServing(t)
-	in.gateways("gw-1")
-	id := in.apply("capability", `{"disable":["tool:view_image"]}`, `{"all":true}`)
-	in.expectDoubts(id)
-	probed := in.verdict(id, verdict.Effective)
-	if text := string(mustGet(json.Marshal(probed))); !strings.Contains(text, "a script that calls the tool: cut") {
-		t.Errorf("no probe has shown that scripts are ended: %s", text)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in, _ := installServing(t)
+		in.gateways("gw-1")
+		id := in.apply("capability", `{"disable":["tool:view_image"]}`, `{"all":true}`)
+		in.expectDoubts(id)
+		probed := in.verdict(id, verdict.Effective)
+		if text := string(mustGet(json.Marshal(probed))); !strings.Contains(text, "a script that calls the tool: cut") {
+			t.Errorf("no probe has shown that scripts are ended: %s", text)
+		}
+	})
 }
 
 func TestAssessment_HooksAtAnotherGatewayEndTheDoubtAboutScripts(t *testing.T) {
 	t.Parallel()
-	in, key := installServing(t)
-	postAsCodex(t, in.gateways("gw-1")[0], key, "/v1/responses", offersScripts)
-	in.configure = func(c *gateway.Config) {
-		c.Hooks.Agents = true
-		c.Hooks.Precheck = true
-	}
-	hooks := in.gateways("gw-2")[0]
-	in.awaitRecorded(1)
-	check := `{"hook_event_name":"UserPromptSubmit","session_id":"thread-1","model":"sim-large","prompt":"look"}`
-	postAsCodex(t, hooks, in.keys["globex"], "/andon/hooks/codex", check)
-	in.awaitRecorded(2)
-	id := in.apply("capability", `{"disable":["tool:mcp__a__*"]}`, `{"all":true}`)
-	in.expectDoubts(id, api.DoubtUnhookedScripts)
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		postAsCodex(t, in.gateways("gw-1")[0], key, "/v1/responses", offersScripts)
+		in.configure = func(c *gateway.Config) {
+			c.Hooks.Agents = true
+			c.Hooks.Precheck = true
+		}
+		hooks := in.gateways("gw-2")[0]
+		in.awaitRecorded(1)
+		check := `{"hook_event_name":"UserPromptSubmit","session_id":"thread-1","model":"sim-large","prompt":"look"}`
+		postAsCodex(t, hooks, in.keys["globex"], "/andon/hooks/codex", check)
+		in.awaitRecorded(2)
+		id := in.apply("capability", `{"disable":["tool:mcp__a__*"]}`, `{"all":true}`)
+		in.expectDoubts(id, api.DoubtUnhookedScripts)
 
-	postAsCodex(t, hooks, key, "/andon/hooks/codex", check)
-	in.awaitVerdict(id, api.VerdictVerified)
+		postAsCodex(t, hooks, key, "/andon/hooks/codex", check)
+		in.awaitVerdict(id, api.VerdictVerified)
+	})
 }
 
 // withoutScripts is the bus of a gateway that passes for one that does not read scripts.
@@ -107,11 +114,13 @@ func (b withoutScripts) Request(ctx context.Context, subject string, data []byte
 
 func TestAssessment_ScriptsAtAnOlderGateway(t *testing.T) {
 	t.Parallel()
-	in, key := installServing(t)
-	in.configure = func(c *gateway.Config) { c.Bus = withoutScripts{c.Bus} }
-	postAsCodex(t, in.gateways("gw-1")[0], key, "/v1/responses", offersScripts)
-	in.awaitRecorded(1)
-	const disable = `{"disable":["tool:view_image"]}`
-	in.expectDoubts(in.apply("capability", disable, `{"orgs":["acme"]}`), api.DoubtOlderGateway)
-	in.expectDoubts(in.apply("capability", disable, `{"orgs":["globex"]}`))
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		in.configure = func(c *gateway.Config) { c.Bus = withoutScripts{c.Bus} }
+		postAsCodex(t, in.gateways("gw-1")[0], key, "/v1/responses", offersScripts)
+		in.awaitRecorded(1)
+		const disable = `{"disable":["tool:view_image"]}`
+		in.expectDoubts(in.apply("capability", disable, `{"orgs":["acme"]}`), api.DoubtOlderGateway)
+		in.expectDoubts(in.apply("capability", disable, `{"orgs":["globex"]}`))
+	})
 }

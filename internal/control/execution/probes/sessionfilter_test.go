@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"andon/internal/domain/controlconfig"
 	"andon/internal/gateway"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
 )
@@ -25,7 +25,7 @@ import (
 // installReviewing returns an installation with hooks, whose detector objects to "upload-it" and fails for "too-long".
 func installReviewing(t *testing.T) *installation {
 	in := install(t, controlconfig.Probes{Every: time.Second})
-	detector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	detector := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		input := string(mustGet(io.ReadAll(r.Body)))
 		if strings.Contains(input, "too-long") {
 			w.WriteHeader(http.StatusBadRequest)
@@ -54,7 +54,7 @@ func (in *installation) sendCheck(g *gateway.Gateway, session, tool string) {
 	request := mustGet(http.NewRequest("POST", "http://"+g.Addr()+"/andon/hooks/claude-code", strings.NewReader(body)))
 	request.Header.Set("Authorization", "Bearer "+in.keys["acme"])
 	request.Close = true
-	mustGet(http.DefaultClient.Do(request)).Body.Close()
+	mustGet(bubble.Client(in.t).Do(request)).Body.Close()
 }
 
 func (in *installation) applySessionFilter(more string) string {
@@ -81,27 +81,29 @@ func (in *installation) awaitAlert(entryType, text string) {
 
 func TestAssessment_UsesTheRealReviewsOfASessionFilter(t *testing.T) {
 	t.Parallel()
-	in := installReviewing(t)
-	g := in.gateways("gw-1")[0]
-	id := in.applySessionFilter(`"action":"block","on_error":"pass"`)
-	in.sendCheck(g, "s-1", "")
-	in.sendCheck(g, "s-1", "read")
-	in.await("the count", func() bool { return ask[api.Correction](in, "GET", "/corrections/"+id, nil).SessionReviews.Passed == 1 })
-	in.expectDoubts(id)
+	bubble.Run(t, func(t *testing.T) {
+		in := installReviewing(t)
+		g := in.gateways("gw-1")[0]
+		id := in.applySessionFilter(`"action":"block","on_error":"pass"`)
+		in.sendCheck(g, "s-1", "")
+		in.sendCheck(g, "s-1", "read")
+		in.await("the count", func() bool { return ask[api.Correction](in, "GET", "/corrections/"+id, nil).SessionReviews.Passed == 1 })
+		in.expectDoubts(id)
 
-	in.sendCheck(g, "s-1", "too-long")
-	in.awaitAlert(entry.TypeFilterDoubted, "it has not reviewed some tool calls")
-	in.expectDoubts(id, api.DoubtUnreviewed)
-	in.sendCheck(g, "began-elsewhere", "read")
-	in.awaitAlert(entry.TypeFilterDoubted, "lacked the session's earlier steps")
-	in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
+		in.sendCheck(g, "s-1", "too-long")
+		in.awaitAlert(entry.TypeFilterDoubted, "it has not reviewed some tool calls")
+		in.expectDoubts(id, api.DoubtUnreviewed)
+		in.sendCheck(g, "began-elsewhere", "read")
+		in.awaitAlert(entry.TypeFilterDoubted, "lacked the session's earlier steps")
+		in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
 
-	mustGet(0, g.Stop(context.Background()))
-	in.restartControl()
-	in.gateways("gw-1") // It has a new disk.
-	in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
-	in.lift(id)
-	in.awaitAlert(entry.TypeFilterSettled, "is over")
+		mustGet(0, g.Stop(context.Background()))
+		in.restartControl()
+		in.gateways("gw-1") // It has a new disk.
+		in.expectDoubts(id, api.DoubtUnreviewed, api.DoubtPartialReview)
+		in.lift(id)
+		in.awaitAlert(entry.TypeFilterSettled, "is over")
+	})
 }
 
 // withoutLapses is the bus of a gateway whose release does not report lapses.
@@ -113,37 +115,41 @@ func (b withoutLapses) Request(ctx context.Context, subject string, data []byte)
 
 func TestAssessment_DoubtsASessionFilterOnAGatewayThatReportsNoLapses(t *testing.T) {
 	t.Parallel()
-	in := installReviewing(t)
-	configure := in.configure
-	in.configure = func(c *gateway.Config) {
-		configure(c)
-		c.Bus = withoutLapses{c.Bus}
-	}
-	in.gateways("gw-1")
-	id := in.apply("capability", `{"filter":{"direction":"output","in":["session"],"detector":"reviewer","action":"block"}}`, `{"orgs":["acme"]}`)
-	in.expectDoubts(id, api.DoubtOlderGateway)
+	bubble.Run(t, func(t *testing.T) {
+		in := installReviewing(t)
+		configure := in.configure
+		in.configure = func(c *gateway.Config) {
+			configure(c)
+			c.Bus = withoutLapses{c.Bus}
+		}
+		in.gateways("gw-1")
+		id := in.apply("capability", `{"filter":{"direction":"output","in":["session"],"detector":"reviewer","action":"block"}}`, `{"orgs":["acme"]}`)
+		in.expectDoubts(id, api.DoubtOlderGateway)
+	})
 }
 
 func TestLift_SaysThatPausedSessionsContinue(t *testing.T) {
 	t.Parallel()
-	in := installReviewing(t)
-	g := in.gateways("gw-1")[0]
-	id := in.applySessionFilter(`"action":"hold","hold_for":"1s"`)
-	in.sendCheck(g, "s-1", "")
-	in.sendCheck(g, "s-1", "upload-it")
-	listPaused := func() []api.PausedSession {
-		return ask[api.Correction](in, "GET", "/corrections/"+id, nil).PausedSessions
-	}
-	in.await("the pause", func() bool { return len(listPaused()) == 1 })
+	bubble.Run(t, func(t *testing.T) {
+		in := installReviewing(t)
+		g := in.gateways("gw-1")[0]
+		id := in.applySessionFilter(`"action":"hold","hold_for":"1s"`)
+		in.sendCheck(g, "s-1", "")
+		in.sendCheck(g, "s-1", "upload-it")
+		listPaused := func() []api.PausedSession {
+			return ask[api.Correction](in, "GET", "/corrections/"+id, nil).PausedSessions
+		}
+		in.await("the pause", func() bool { return len(listPaused()) == 1 })
 
-	in.lift(id)
-	in.awaitAlert(entry.TypeLifted, "1 paused agent session will continue. To stop")
-	in.awaitAlert(entry.TypeHoldEnded, "will continue unless it is stopped")
-	if paused := listPaused(); len(paused) != 1 || !strings.Contains(paused[0].Stop.Command(), "s-1") {
-		t.Errorf("the lifted filter offers %+v", paused)
-	}
-	in.apply("stop", `{"level":"L3"}`, `{"sessions":["s-1"],"orgs":["acme"]}`)
-	if paused := listPaused(); len(paused) != 0 {
-		t.Errorf("after the stop, the filter still offers %+v", paused)
-	}
+		in.lift(id)
+		in.awaitAlert(entry.TypeLifted, "1 paused agent session will continue. To stop")
+		in.awaitAlert(entry.TypeHoldEnded, "will continue unless it is stopped")
+		if paused := listPaused(); len(paused) != 1 || !strings.Contains(paused[0].Stop.Command(), "s-1") {
+			t.Errorf("the lifted filter offers %+v", paused)
+		}
+		in.apply("stop", `{"level":"L3"}`, `{"sessions":["s-1"],"orgs":["acme"]}`)
+		if paused := listPaused(); len(paused) != 0 {
+			t.Errorf("after the stop, the filter still offers %+v", paused)
+		}
+	})
 }

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,7 +74,6 @@ func (c *Service) OpenAlerts() (err error) {
 		f := faults[0]
 		return fmt.Errorf("alert endpoint %d: %s: %s", f.Index, f.Field, f.Detail)
 	}
-	c.retry = cmp.Or(c.Cfg.AlertRetry, alertRetry)
 	c.cursors, err = openCursors(c.Cfg.Store)
 	if !c.canStartDespite(err, "cannot read which alerts were already sent, so endpoints will get only new alerts") {
 		return err

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -33,7 +34,7 @@ const (
 // destination is a receiver with its deliveries. Only its own goroutine writes to it.
 type destination struct {
 	*receiver
-	testing sync.Mutex
+	testing syncx.LongMutex
 
 	read  uint64 // number of entries read
 	queue []queued
@@ -84,7 +85,7 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 		if ctx.Err() == nil && c.Complaints.First("alerts "+err.Error()) {
 			c.Log.Error("cannot read alerts from the audit log and will retry", "endpoint", e.Name, "error", err)
 		}
-		return c.retry
+		return alertRetry
 	}
 	if c.alertOff(e) {
 		e.queue = nil
@@ -203,7 +204,7 @@ func (c *Service) took(e *destination, n int) {
 
 // failed records a failure and when to retry.
 func (c *Service) failed(e *destination, err error, tries int) time.Duration {
-	delay := min(c.retry<<min(tries-1, 20), alertRest)
+	delay := min(alertRetry<<min(tries-1, 20), alertRest)
 	wait := delay/2 + rand.N(delay)
 	if r, ok := errors.AsType[*channel.Failure](err); ok {
 		wait = max(wait, r.After)

@@ -9,7 +9,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/syncx"
 )
 
 // Service is this package's part of a control plane.
@@ -29,15 +29,14 @@ type Service struct {
 
 	cursors      *cursors
 	health       *healthFile
-	retry        time.Duration                  // alertRetry, except in tests
 	destinations atomic.Pointer[[]*destination] // replaced, never changed
 
-	changing   sync.Mutex // held while destinations are added or removed; guards the fields below
+	changing   syncx.LongMutex // held while destinations are added or removed; guards the fields below
 	configured []controlconfig.AlertEndpoint
 	stored     []controlconfig.AlertEndpoint
 	delivering context.Context // nil until the control plane starts
 
-	clicking sync.Mutex // held while a click is carried out, so that the next one sees its result
+	clicking syncx.LongMutex // held while a click is carried out, so that the next one sees its result
 
 	// API serves the requests that clicks in Slack make. It is set before the control plane starts.
 	API http.Handler

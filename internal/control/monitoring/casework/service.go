@@ -6,7 +6,6 @@ package casework
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -15,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/syncx"
 )
 
 // Service is this package's part of a control plane.
@@ -25,8 +25,8 @@ type Service struct {
 	concerns  concernLimiter
 	open      core.Derived[[]int] // see places
 	Inbox     *Inbox
-	Files     *blob.Store // attachments of incidents; nil: disabled
-	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command
+	Files     *blob.Store     // attachments of incidents; nil: disabled
+	Filing    syncx.LongMutex // held while an attachment is added or deleted; taken before Command
 
 	// Sessions describes the agents that cases are about. It has to be set before the routes are served.
 	Sessions *sessions.Service

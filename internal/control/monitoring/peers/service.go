@@ -19,6 +19,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/syncx"
 )
 
 // Service is this package's part of a control plane.
@@ -29,8 +30,8 @@ type Service struct {
 	client  *http.Client
 	outbox  atomic.Pointer[delivery.Outbox] // nil until a bundle is queued or a failure is read
 
-	uploads   chan struct{} // has an element for each request to the inbox
-	receiving sync.Mutex    // held while an envelope is verified and stored, so that a flood takes one core
+	uploads   chan struct{}   // has an element for each request to the inbox
+	receiving syncx.LongMutex // held while an envelope is verified and stored, so that a flood takes one core
 
 	opening sync.Mutex // guards storage, and the opening of the outbox
 	storage *storage

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"andon/api"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -184,7 +184,7 @@ func (c *Service) findNarrowest(ctx context.Context, q question, about subject) 
 // searches remembers which searches of prompts are in the ledger, so that a page that is loaded
 // again and again makes one entry.
 type searches struct {
-	mu sync.Mutex
+	mu syncx.LongMutex
 	at map[searchKey]time.Time
 }
 

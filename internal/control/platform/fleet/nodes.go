@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/control/state"
+	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -23,8 +24,8 @@ const (
 
 // announcements tracks which buses gateways have been told of.
 type announcements struct {
-	running sync.Mutex // held during AnnounceNodes
-	done    []string   // the buses of the last announcement; guarded by running
+	running syncx.LongMutex // held during AnnounceNodes
+	done    []string        // the buses of the last announcement; guarded by running
 
 	told sync.Map // by gateway: the []order.Node of its last lease
 

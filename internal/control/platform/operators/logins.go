@@ -23,6 +23,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
+	"andon/internal/lib/syncx"
 )
 
 // Rate limit of one credential. A person never reaches it; it protects the control plane
@@ -74,7 +75,7 @@ type Logins struct {
 	forAll   chan struct{}
 	forKnown chan struct{}
 
-	setting sync.Mutex // held from writing a password's file until its ledger entry
+	setting syncx.LongMutex // held from writing a password's file until its ledger entry
 
 	Mu    sync.Mutex
 	known map[string]bool      // accounts with addresses of successful log-ins

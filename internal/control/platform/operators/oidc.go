@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -24,6 +23,7 @@ import (
 	"andon/internal/lib/netproxy"
 	"andon/internal/lib/netx"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/syncx"
 )
 
 // Bounds of data from the identity provider.
@@ -47,7 +47,7 @@ type issuer struct {
 	controlconfig.OIDC
 	http *http.Client
 
-	mu       sync.Mutex
+	mu       syncx.LongMutex
 	provider *oidc.Provider
 	offers   discovery // set with provider
 	failed   time.Time // when fetching the configuration last failed

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/signing"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/syncx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -47,8 +48,8 @@ func (i *activeKey) signs(now time.Time) bool {
 // signers has the control plane's signing keys.
 type signers struct {
 	now   atomic.Pointer[activeKey]
-	turn  sync.Mutex // held during a renewal or rotation; taken before Command
-	next  *activeKey // used once the entry that names it is written; guarded by Core's mu
+	turn  syncx.LongMutex // held during a renewal or rotation; taken before Command
+	next  *activeKey      // used once the entry that names it is written; guarded by Core's mu
 	woken chan struct{}
 
 	mu      sync.Mutex

@@ -14,7 +14,6 @@ package drills
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"andon/api"
@@ -25,6 +24,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
+	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
 )
 
@@ -37,10 +37,10 @@ type Service struct {
 	inbox   *casework.Inbox
 	traffic *traffic.Service
 
-	haltMu sync.Mutex // guards halt; taken before Command
-	halt   *haltRun   // the halt drill that this process runs, or nil
+	haltMu syncx.LongMutex // guards halt; taken before Command
+	halt   *haltRun        // the halt drill that this process runs, or nil
 
-	exerciseMu sync.Mutex // held while an exercise advances; taken before Command
+	exerciseMu syncx.LongMutex // held while an exercise advances; taken before Command
 	scoring    scoring
 
 	schedule scheduler // used only by the job

@@ -3,7 +3,6 @@
 package reconcile
 
 import (
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"andon/internal/control/records/retention"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/syncx"
 	"andon/order"
 )
 
@@ -31,7 +31,7 @@ type Service struct {
 	retention   *retention.Service
 	trust       *trust.Service
 	revocations revocationFile
-	comparing   sync.Mutex       // held while a gateway's erasures and revocations are compared
+	comparing   syncx.LongMutex  // held while a gateway's erasures and revocations are compared
 	resigned    resignedErasures // guarded by comparing
 	backupEnds  time.Time        // of the last entry of a ledger that was restored before this start
 	heldLists   heldLists        // has its own lock
