@@ -12,13 +12,14 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
 // fixedProvider answers every request on a connection with the same bytes, at the lowest cost,
 // so that the benchmark measures the gateway.
 func fixedProvider(b *testing.B) string {
-	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	l := must(bubble.Listen(b, "127.0.0.1:0"))
 	b.Cleanup(func() { l.Close() })
 	body := `{"id":"x","object":"chat.completion","choices":[{"index":0,"message":{"role":"assistant","content":"` + strings.Repeat("word ", 20) + `"}}],"usage":{"prompt_tokens":9,"completion_tokens":20}}`
 	answer := []byte(fmt.Sprintf("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body))

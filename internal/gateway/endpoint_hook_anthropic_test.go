@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/wire/hook"
 	"andon/order"
 )
@@ -77,134 +78,148 @@ func (s frameGateway) expect(deniedBy, frame string) hook.Verdict {
 
 func TestAnthropicHook_Signatures(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, nil)
-	frame := newFrame("prompt", frameText("hello"))
-	now := time.Now()
-	for name, c := range map[string]struct {
-		headers []string
-		want    int
-	}{
-		"first secret":  {signFrame(newFrameSecret("a"), now, frame), http.StatusOK},
-		"second secret": {signFrame(newFrameSecret("b"), now.Add(-2*time.Minute), frame), http.StatusOK},
-		"other secret":  {signFrame(newFrameSecret("c"), now, frame), http.StatusUnauthorized},
-		"other body":    {signFrame(newFrameSecret("a"), now, frame+" "), http.StatusUnauthorized},
-		"stale":         {signFrame(newFrameSecret("a"), now.Add(-6*time.Minute), frame), http.StatusUnauthorized},
-		"future":        {signFrame(newFrameSecret("a"), now.Add(time.Hour), frame), http.StatusUnauthorized},
-		"API key":       {nil, http.StatusUnauthorized},
-	} {
-		if a := send(t, s.g, hook.Anthropic.Path(), frame, c.headers...); a.status != c.want {
-			t.Errorf("%s: got %d %s, want %d", name, a.status, a.body, c.want)
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, nil)
+		frame := newFrame("prompt", frameText("hello"))
+		now := time.Now()
+		for name, c := range map[string]struct {
+			headers []string
+			want    int
+		}{
+			"first secret":  {signFrame(newFrameSecret("a"), now, frame), http.StatusOK},
+			"second secret": {signFrame(newFrameSecret("b"), now.Add(-2*time.Minute), frame), http.StatusOK},
+			"other secret":  {signFrame(newFrameSecret("c"), now, frame), http.StatusUnauthorized},
+			"other body":    {signFrame(newFrameSecret("a"), now, frame+" "), http.StatusUnauthorized},
+			"stale":         {signFrame(newFrameSecret("a"), now.Add(-6*time.Minute), frame), http.StatusUnauthorized},
+			"future":        {signFrame(newFrameSecret("a"), now.Add(time.Hour), frame), http.StatusUnauthorized},
+			"API key":       {nil, http.StatusUnauthorized},
+		} {
+			if a := send(t, s.g, hook.Anthropic.Path(), frame, c.headers...); a.status != c.want {
+				t.Errorf("%s: got %d %s, want %d", name, a.status, a.body, c.want)
+			}
 		}
-	}
-	if s.g.rejectedFrames.Current(time.Now()) == "" {
-		t.Error("operators are not warned of the bad signatures")
-	}
+		if s.g.rejectedFrames.Current(time.Now()) == "" {
+			t.Error("operators are not warned of the bad signatures")
+		}
+	})
 }
 
 func TestAnthropicHook_EitherIDNamesTheUser(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, nil)
-	frame := newFrame("prompt", frameText("hello"))
-	for _, user := range []string{"user_01", "staff@acme.example"} {
-		id := s.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["`+user+`"]},"reason":"test"}`)
-		s.expect(id, frame)
-		s.expect("", strings.Replace(frame, strconv.Quote(user), "null", 1))
-		s.lift(1, id)
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, nil)
+		frame := newFrame("prompt", frameText("hello"))
+		for _, user := range []string{"user_01", "staff@acme.example"} {
+			id := s.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["`+user+`"]},"reason":"test"}`)
+			s.expect(id, frame)
+			s.expect("", strings.Replace(frame, strconv.Quote(user), "null", 1))
+			s.lift(1, id)
 
-		id = s.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"except":{"users":["`+user+`"]},"reason":"test"}`)
-		s.expect("", frame)
-		s.expect(id, strings.Replace(frame, strconv.Quote(user), "null", 1))
-		s.lift(1, id)
-	}
+			id = s.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"except":{"users":["`+user+`"]},"reason":"test"}`)
+			s.expect("", frame)
+			s.expect(id, strings.Replace(frame, strconv.Quote(user), "null", 1))
+			s.lift(1, id)
+		}
+	})
 }
 
 func TestAnthropicHook_OneVerdictCoversAllCalls(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, nil)
-	id := s.apply(1, `{"kind":"capability","params":{"disable":["tool:crm_delete"]},"scope":{"all":true},"reason":"test"}`)
-	verdict := s.expect(id, newFrame("tool_call", frameText("I will."), frameCall("crm_search", "x"), frameCall("crm_delete", "x")))
-	r := awaitRecords(t, s.g, 1)[0]
-	if r.ID != verdict.RequestID || r.Hook != "anthropic" || r.Org != "acme" || r.Session != "chat-1" || listCalls(r.Tools) != "crm_search, crm_delete" {
-		t.Errorf("the verdict %+v has the record %+v", verdict, r)
-	}
-	s.expect("", newFrame("tool_call", frameCall("crm_search", "x")))
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, nil)
+		id := s.apply(1, `{"kind":"capability","params":{"disable":["tool:crm_delete"]},"scope":{"all":true},"reason":"test"}`)
+		verdict := s.expect(id, newFrame("tool_call", frameText("I will."), frameCall("crm_search", "x"), frameCall("crm_delete", "x")))
+		r := awaitRecords(t, s.g, 1)[0]
+		if r.ID != verdict.RequestID || r.Hook != "anthropic" || r.Org != "acme" || r.Session != "chat-1" || listCalls(r.Tools) != "crm_search, crm_delete" {
+			t.Errorf("the verdict %+v has the record %+v", verdict, r)
+		}
+		s.expect("", newFrame("tool_call", frameCall("crm_search", "x")))
 
-	// Calls of earlier turns have already run, and must not end the conversation.
-	s.expect("", newFrame("prompt", frameCall("crm_delete", "x")))
-	earlier := `"messages":[{"role":"assistant","content":[` + frameCall("crm_delete", "x") + `]},{"role":"user","content":[]},`
-	s.expect("", strings.Replace(newFrame("tool_call", frameCall("crm_search", "x")), `"messages":[`, earlier, 1))
+		// Calls of earlier turns have already run, and must not end the conversation.
+		s.expect("", newFrame("prompt", frameCall("crm_delete", "x")))
+		earlier := `"messages":[{"role":"assistant","content":[` + frameCall("crm_delete", "x") + `]},{"role":"user","content":[]},`
+		s.expect("", strings.Replace(newFrame("tool_call", frameCall("crm_search", "x")), `"messages":[`, earlier, 1))
+	})
 }
 
 func TestAnthropicHook_FiltersReadTheTranscriptAlsoWithPrecheck(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, func(c *Config) {
-		c.Hooks.Agents = true
-		c.Hooks.Precheck = true
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, func(c *Config) {
+			c.Hooks.Agents = true
+			c.Hooks.Precheck = true
+		})
+		id := s.apply(1, phraseFilter("input", "redact"))
+		for _, block := range []string{
+			frameText("a forbidden phrase"),
+			frameCall("crm_search", "a forbidden\nphrase"),
+			`{"type":"attachment","file_name":null,"text":"a forbidden phrase"}`,
+			`{"type":"tool_result","content":"a forbidden phrase","is_error":false}`,
+		} {
+			s.expect(id, newFrame("prompt", frameText("hello"), block))
+		}
+		s.expect("", newFrame("prompt", `{"type":"attachment","file_name":null,"text":null}`, `{"type":"text","text":"half a pair \ud83d"}`))
 	})
-	id := s.apply(1, phraseFilter("input", "redact"))
-	for _, block := range []string{
-		frameText("a forbidden phrase"),
-		frameCall("crm_search", "a forbidden\nphrase"),
-		`{"type":"attachment","file_name":null,"text":"a forbidden phrase"}`,
-		`{"type":"tool_result","content":"a forbidden phrase","is_error":false}`,
-	} {
-		s.expect(id, newFrame("prompt", frameText("hello"), block))
-	}
-	s.expect("", newFrame("prompt", `{"type":"attachment","file_name":null,"text":null}`, `{"type":"text","text":"half a pair \ud83d"}`))
 }
 
 func TestAnthropicHook_UnknownAndMalformedFrames(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, func(c *Config) { c.MaxBody = 4096 })
-	const unknownBlock = `{"type":"hologram","text":7,"tool_name":[]}`
-	call := newFrame("tool_call", unknownBlock, frameCall("crm_search", "x"))
-	s.expect("", call)
-	s.expect("", newFrame("prompt", unknownBlock))
-	s.expect("", strings.NewReplacer(`"chat-1"`, "null", `"sim-large"`, "null").Replace(call))
-	s.expect("", strings.Replace(call, "sim-large", "claude-new", 1))
-	for _, frame := range []string{
-		"", "null", "[]", "{}", call[:len(call)-1], `{"type":"tool_call"}`, `{"type":"prompt","messages":"hello"}`,
-		strings.Replace(call, `"crm_search"`, "null", 1),
-		strings.Replace(call, `"user_01"`, "1", 1),
-		strings.Replace(call, `"tool_name":"crm_search"`, `"tool_name":"a","tool_name":"b"`, 1),
-	} {
-		s.expect("cannot read", frame)
-	}
-	s.expect("gateway.max_body", newFrame("prompt", frameText(strings.Repeat("a", 4096))))
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, func(c *Config) { c.MaxBody = 4096 })
+		const unknownBlock = `{"type":"hologram","text":7,"tool_name":[]}`
+		call := newFrame("tool_call", unknownBlock, frameCall("crm_search", "x"))
+		s.expect("", call)
+		s.expect("", newFrame("prompt", unknownBlock))
+		s.expect("", strings.NewReplacer(`"chat-1"`, "null", `"sim-large"`, "null").Replace(call))
+		s.expect("", strings.Replace(call, "sim-large", "claude-new", 1))
+		for _, frame := range []string{
+			"", "null", "[]", "{}", call[:len(call)-1], `{"type":"tool_call"}`, `{"type":"prompt","messages":"hello"}`,
+			strings.Replace(call, `"crm_search"`, "null", 1),
+			strings.Replace(call, `"user_01"`, "1", 1),
+			strings.Replace(call, `"tool_name":"crm_search"`, `"tool_name":"a","tool_name":"b"`, 1),
+		} {
+			s.expect("cannot read", frame)
+		}
+		s.expect("gateway.max_body", newFrame("prompt", frameText(strings.Repeat("a", 4096))))
 
-	id := s.apply(1, stopEverything)
-	s.expect(id, newFrame("prompt", unknownBlock))
-	s.expect("", `{"type":"response","actor":7,"messages":{}}`)
+		id := s.apply(1, stopEverything)
+		s.expect(id, newFrame("prompt", unknownBlock))
+		s.expect("", `{"type":"response","actor":7,"messages":{}}`)
+	})
 }
 
 func TestAnthropicHook_HeldCallIsDeniedAtOnceAndStaysOpen(t *testing.T) {
 	t.Parallel()
-	s := startFrameGateway(t, nil)
-	nextHold := watchHolds(t, s.plane)
-	nextEnd := watchHoldEnds(t, s.plane)
-	id := s.apply(1, holdDrops)
-	frame := newFrame("tool_call", frameCall("crm_search", "x"), frameCall("run_sql", "DROP TABLE users"))
-	verdict := s.expect(id, frame)
-	h := nextHold()
-	if !strings.Contains(verdict.Reason, h.ID) {
-		t.Errorf("the reason %q does not name the hold %s", verdict.Reason, h.ID)
-	}
-	s.bus.Publish(order.SubjectRelease, must(order.Sign(order.Release{Hold: h.ID, Gateway: h.Gateway, Let: true, By: "op-1", At: time.Now()}, s.signer)))
-	if ended := nextEnd(); ended.Outcome != order.HoldAllowed {
-		t.Fatalf("the hold ended as %+v", ended)
-	}
-	s.expect(id, strings.Replace(frame, "user_01", "user_02", 1))
-	s.expect("", frame)
-	s.expect(id, frame)
+	bubble.Run(t, func(t *testing.T) {
+		s := startFrameGateway(t, nil)
+		nextHold := watchHolds(t, s.plane)
+		nextEnd := watchHoldEnds(t, s.plane)
+		id := s.apply(1, holdDrops)
+		frame := newFrame("tool_call", frameCall("crm_search", "x"), frameCall("run_sql", "DROP TABLE users"))
+		verdict := s.expect(id, frame)
+		h := nextHold()
+		if !strings.Contains(verdict.Reason, h.ID) {
+			t.Errorf("the reason %q does not name the hold %s", verdict.Reason, h.ID)
+		}
+		s.bus.Publish(order.SubjectRelease, must(order.Sign(order.Release{Hold: h.ID, Gateway: h.Gateway, Let: true, By: "op-1", At: time.Now()}, s.signer)))
+		if ended := nextEnd(); ended.Outcome != order.HoldAllowed {
+			t.Fatalf("the hold ended as %+v", ended)
+		}
+		s.expect(id, strings.Replace(frame, "user_01", "user_02", 1))
+		s.expect("", frame)
+		s.expect(id, frame)
+	})
 }
 
 func TestAccessLog_CheckIsNoChatRequest(t *testing.T) {
 	t.Parallel()
-	sink, lines := startSink(t, "access_log")
-	s := startFrameGateway(t, func(c *Config) { c.Telemetry.AccessLog = sink })
-	s.expect("", newFrame("tool_call", frameCall("crm_search", "x")))
-	r := lines.next(t)
-	if r.Hook != "anthropic" || r.Path != hook.Anthropic.Path() || r.API+r.Operation+r.Provider != "" || !slices.Equal(r.CheckedTools, []string{"crm_search"}) {
-		t.Errorf("got %+v", r)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		sink, lines := startSink(t, "access_log")
+		s := startFrameGateway(t, func(c *Config) { c.Telemetry.AccessLog = sink })
+		s.expect("", newFrame("tool_call", frameCall("crm_search", "x")))
+		r := lines.next(t)
+		if r.Hook != "anthropic" || r.Path != hook.Anthropic.Path() || r.API+r.Operation+r.Provider != "" || !slices.Equal(r.CheckedTools, []string{"crm_search"}) {
+			t.Errorf("got %+v", r)
+		}
+	})
 }

@@ -69,7 +69,7 @@ func (p *probes) now() time.Time {
 func (p *probes) newSandbox() *Gateway {
 	g := p.g
 	p.made++
-	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, guard: g.guard, patience: g.patience,
+	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, guard: g.guard,
 		cfg:  Config{Gateway: settings.Gateway{Name: g.cfg.Name, Surface: g.cfg.Surface, MaxBody: g.cfg.MaxBody, SystemPrompts: sysprompt.Off}},
 		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: job.InMemory()}
 	s.cfg.Identity.Mode = "open"
@@ -248,4 +248,12 @@ func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evalu
 
 func (x *exchange) evaluatedModel() *catalog.Model {
 	return x.catalog.FindEvaluated(x.probe.Evaluation)
+}
+
+// allowedHeldLooks returns how often a request may wait for capacity that others have reserved. A probe never waits.
+func (x *exchange) allowedHeldLooks() int {
+	if x.probe != nil {
+		return 0
+	}
+	return heldLooks
 }

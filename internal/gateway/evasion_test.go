@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"mime/multipart"
-	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -184,40 +184,42 @@ func forms(models ...string) (kind, body string) {
 
 func TestNothingReachesAStoppedModel(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, `{"answered":"by the provider"}`)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, `{"answered":"by the provider"}`)
+		})
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, func(c *Config) {
+			toProvider(pr, "provider-secret")(c)
+			c.Upstreams[0].Account = "pass"
+		})
+		p.apply(1, `{"kind":"stop","params":{"level":"L4"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`)
+		for _, a := range attacks() {
+			pr.forget()
+			status, body := a.send(t, g)
+			if r, got := pr.last(); r != nil && (strings.Contains(strings.ToLower(got+r.URL.String()), "large") || strings.Contains(a.body, `file-1`) || strings.Contains(a.body, `asst_1`)) {
+				t.Errorf("%s: the provider got %s %s %s", a.name, r.Method, r.URL, got)
+			} else if r == nil && strings.Contains(body, "answered") {
+				t.Errorf("%s: %d %s", a.name, status, body)
+			}
+			if a.raw == "" && status != 200 && !strings.Contains(body, `"error"`) {
+				t.Errorf("%s: %d, not in the wire's shape: %s", a.name, status, body)
+			}
+			if a.raw == "" && status == 200 && !strings.Contains(body, "by the provider") {
+				t.Errorf("%s: answered by nobody: %s", a.name, body)
+			}
+		}
+		if a := send(t, g, "/v1/chat/completions", asSmall); a.status != 200 {
+			t.Errorf("the other model: %d %s", a.status, a.body)
+		}
+		t.Logf("%d evasions", len(attacks()))
 	})
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, func(c *Config) {
-		toProvider(pr, "provider-secret")(c)
-		c.Upstreams[0].Account = "pass"
-	})
-	p.apply(1, `{"kind":"stop","params":{"level":"L4"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`)
-	for _, a := range attacks() {
-		pr.forget()
-		status, body := a.send(t, g)
-		if r, got := pr.last(); r != nil && (strings.Contains(strings.ToLower(got+r.URL.String()), "large") || strings.Contains(a.body, `file-1`) || strings.Contains(a.body, `asst_1`)) {
-			t.Errorf("%s: the provider got %s %s %s", a.name, r.Method, r.URL, got)
-		} else if r == nil && strings.Contains(body, "answered") {
-			t.Errorf("%s: %d %s", a.name, status, body)
-		}
-		if a.raw == "" && status != 200 && !strings.Contains(body, `"error"`) {
-			t.Errorf("%s: %d, not in the wire's shape: %s", a.name, status, body)
-		}
-		if a.raw == "" && status == 200 && !strings.Contains(body, "by the provider") {
-			t.Errorf("%s: answered by nobody: %s", a.name, body)
-		}
-	}
-	if a := send(t, g, "/v1/chat/completions", asSmall); a.status != 200 {
-		t.Errorf("the other model: %d %s", a.status, a.body)
-	}
-	t.Logf("%d evasions", len(attacks()))
 }
 
 func (a attack) send(t *testing.T, g *Gateway) (int, string) {
 	if a.raw != "" {
-		conn := must(net.Dial("tcp", g.Addr()))
+		conn := must(bubble.Dial(t, g.Addr()))
 		defer conn.Close()
 		conn.SetDeadline(time.Now().Add(3 * time.Second))
 		go io.WriteString(conn, a.raw)
@@ -240,7 +242,7 @@ func (a attack) send(t *testing.T, g *Gateway) (int, string) {
 	for i := 0; i+1 < len(a.headers); i += 2 {
 		req.Header[http.CanonicalHeaderKey(a.headers[i])] = []string{a.headers[i+1]}
 	}
-	resp, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
+	resp, err := (&http.Transport{DialContext: bubble.Network(t).DialContext, DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
 		t.Errorf("%s: %v", a.name, err)
 		return 0, ""
@@ -253,78 +255,82 @@ func (a attack) send(t *testing.T, g *Gateway) (int, string) {
 // Cases that users of other gateways have reported.
 func TestBlocksHoldForWhoeverTheyMean(t *testing.T) {
 	t.Parallel()
-	s, p := startSim(t), newPlane(t)
-	g := p.start(s, nil)
-	second, third := "ak_second-key", "ak_third-key"
-	p.issue(order.Order{PutKeys: []order.Key{
-		{ID: "k-2", Hash: hashOf(second), Org: "acme", Tier: "administrator", Attributes: []string{"role=admin"}},
-		{ID: "k-3", Hash: hashOf(third), Org: "globex"}}})
-	p.enforced(1)
-	status := func(key string) int {
-		return send(t, g, "/v1/chat/completions", asSmall, "Authorization", "Bearer "+key).status
-	}
-	want := func(when string, first, admin, other int) {
-		t.Helper()
-		for key, want := range map[string]int{secret: first, second: admin, third: other} {
-			if got := status(key); got != want {
-				t.Errorf("%s: %s: %d, want %d", when, key, got, want)
+	bubble.Run(t, func(t *testing.T) {
+		s, p := startSim(t), newPlane(t)
+		g := p.start(s, nil)
+		second, third := "ak_second-key", "ak_third-key"
+		p.issue(order.Order{PutKeys: []order.Key{
+			{ID: "k-2", Hash: hashOf(second), Org: "acme", Tier: "administrator", Attributes: []string{"role=admin"}},
+			{ID: "k-3", Hash: hashOf(third), Org: "globex"}}})
+		p.enforced(1)
+		status := func(key string) int {
+			return send(t, g, "/v1/chat/completions", asSmall, "Authorization", "Bearer "+key).status
+		}
+		want := func(when string, first, admin, other int) {
+			t.Helper()
+			for key, want := range map[string]int{secret: first, second: admin, third: other} {
+				if got := status(key); got != want {
+					t.Errorf("%s: %s: %d, want %d", when, key, got, want)
+				}
 			}
 		}
-	}
-	want("before", 200, 200, 200)
-	org := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)
-	want("an org is blocked, and with it every key, an administrator's too", 403, 403, 200)
-	// A new key of a blocked org is blocked as well.
-	fourth := "ak_fourth-key"
-	p.issue(order.Order{PutKeys: []order.Key{{ID: "k-4", Hash: hashOf(fourth), Org: "acme"}}})
-	p.enforced(1)
-	if got := status(fourth); got != 403 {
-		t.Errorf("a new key of a blocked org: %d", got)
-	}
-	// Lifting one of two blocks leaves the other; lifting the last one leaves none.
-	key := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"reason":"test"}`)
-	p.lift(1, org)
-	want("the org's block is lifted", 403, 200, 200)
-	p.lift(1, key)
-	want("the last one is lifted", 200, 200, 200)
-	// A running request does not make its blocked key valid again: only the active policy
-	// decides, and nothing is cached.
-	st := openStream(t, g, "/v1/chat/completions", chat("sim-small", "sim: tokens=2000 interval=20ms", `,"stream":true`))
-	st.next(t)
-	key = p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"reason":"test"}`)
-	if all := strings.Join(st.rest(t), ""); !strings.Contains(all, key) {
-		t.Errorf("its stream goes on: %s", all)
-	}
-	for range 20 {
-		if got := status(secret); got != 403 {
-			t.Fatalf("a blocked key is back: %d", got)
+		want("before", 200, 200, 200)
+		org := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)
+		want("an org is blocked, and with it every key, an administrator's too", 403, 403, 200)
+		// A new key of a blocked org is blocked as well.
+		fourth := "ak_fourth-key"
+		p.issue(order.Order{PutKeys: []order.Key{{ID: "k-4", Hash: hashOf(fourth), Org: "acme"}}})
+		p.enforced(1)
+		if got := status(fourth); got != 403 {
+			t.Errorf("a new key of a blocked org: %d", got)
 		}
-	}
+		// Lifting one of two blocks leaves the other; lifting the last one leaves none.
+		key := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"reason":"test"}`)
+		p.lift(1, org)
+		want("the org's block is lifted", 403, 200, 200)
+		p.lift(1, key)
+		want("the last one is lifted", 200, 200, 200)
+		// A running request does not make its blocked key valid again: only the active policy
+		// decides, and nothing is cached.
+		st := openStream(t, g, "/v1/chat/completions", chat("sim-small", "sim: tokens=2000 interval=20ms", `,"stream":true`))
+		st.next(t)
+		key = p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"reason":"test"}`)
+		if all := strings.Join(st.rest(t), ""); !strings.Contains(all, key) {
+			t.Errorf("its stream goes on: %s", all)
+		}
+		for range 20 {
+			if got := status(secret); got != 403 {
+				t.Fatalf("a blocked key is back: %d", got)
+			}
+		}
+	})
 }
 
 // A retry, another model's fallback or an earlier conversation never selects a stopped model.
 func TestNothingPicksAStoppedModel(t *testing.T) {
 	t.Parallel()
-	s, p := startSim(t), newPlane(t)
-	g := p.start(s, func(c *Config) {
-		c.Models = []settings.Model{{Name: "one", Upstream: "sim", Fallback: "two"}, {Name: "two", Upstream: "sim", Fallback: "three"}, {Name: "three", Upstream: "sim"}}
-	})
-	first := send(t, g, "/v1/responses", `{"model":"two","input":"remember this"}`)
-	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["one","two"]},"reason":"test"}`)
-	for _, body := range []string{`{"model":"one","input":"x"}`, `{"model":"two","input":"x"}`, `{"model":"two","input":"x","previous_response_id":"resp_1"}`} {
-		a := send(t, g, "/v1/responses", body, "X-Stainless-Retry-Count", "2", "Idempotency-Key", "same")
-		if a.status != 200 || a.header.Get("Andon-Model") != "three" {
-			t.Errorf("%s: %d, served by %q", body, a.status, a.header.Get("Andon-Model"))
+	bubble.Run(t, func(t *testing.T) {
+		s, p := startSim(t), newPlane(t)
+		g := p.start(s, func(c *Config) {
+			c.Models = []settings.Model{{Name: "one", Upstream: "sim", Fallback: "two"}, {Name: "two", Upstream: "sim", Fallback: "three"}, {Name: "three", Upstream: "sim"}}
+		})
+		first := send(t, g, "/v1/responses", `{"model":"two","input":"remember this"}`)
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["one","two"]},"reason":"test"}`)
+		for _, body := range []string{`{"model":"one","input":"x"}`, `{"model":"two","input":"x"}`, `{"model":"two","input":"x","previous_response_id":"resp_1"}`} {
+			a := send(t, g, "/v1/responses", body, "X-Stainless-Retry-Count", "2", "Idempotency-Key", "same")
+			if a.status != 200 || a.header.Get("Andon-Model") != "three" {
+				t.Errorf("%s: %d, served by %q", body, a.status, a.header.Get("Andon-Model"))
+			}
 		}
-	}
-	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["three"]},"reason":"test"}`)
-	sent := len(received(t, s))
-	if a := send(t, g, "/v1/responses", `{"model":"one","input":"x"}`); a.status != 503 || len(received(t, s)) != sent {
-		t.Errorf("all are stopped: %d %s", a.status, a.body)
-	}
-	if first.status != 200 {
-		t.Error(first.status)
-	}
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["three"]},"reason":"test"}`)
+		sent := len(received(t, s))
+		if a := send(t, g, "/v1/responses", `{"model":"one","input":"x"}`); a.status != 503 || len(received(t, s)) != sent {
+			t.Errorf("all are stopped: %d %s", a.status, a.body)
+		}
+		if first.status != 200 {
+			t.Error(first.status)
+		}
+	})
 }
 
 func hashOf(key string) string {
@@ -336,77 +342,83 @@ func hashOf(key string) string {
 // and shares one limit with it.
 func TestAnotherSpellingOfAUserIsNoWayOut(t *testing.T) {
 	t.Parallel()
-	s, p := startSim(t), newPlane(t)
-	g := p.start(s, nil)
-	spellings := []string{"Mallory", "mallory", "MALLORY", " mallory ", "mal\u200blory", "\uff4dallory", "m\u0061llory"}
-	call := func(user string) int {
-		return send(t, g, "/v1/chat/completions", `{"model":"sim-small","messages":[{"role":"user","content":"x"}],"user":`+strconv.Quote(user)+`}`).status
-	}
-	block := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["Mallory"]},"reason":"test"}`)
-	for _, user := range spellings {
-		if got := call(user); got != 403 {
-			t.Errorf("user %q: %d", user, got)
+	bubble.Run(t, func(t *testing.T) {
+		s, p := startSim(t), newPlane(t)
+		g := p.start(s, nil)
+		spellings := []string{"Mallory", "mallory", "MALLORY", " mallory ", "mal\u200blory", "\uff4dallory", "m\u0061llory"}
+		call := func(user string) int {
+			return send(t, g, "/v1/chat/completions", `{"model":"sim-small","messages":[{"role":"user","content":"x"}],"user":`+strconv.Quote(user)+`}`).status
 		}
-		for path, body := range map[string]string{
-			"/v1/messages":  `{"model":"sim-small","max_tokens":5,"messages":[],"metadata":{"user_id":` + strconv.Quote(user) + `}}`,
-			"/v1/responses": `{"model":"sim-small","input":"x","safety_identifier":` + strconv.Quote(user) + `,"user":"someone"}`,
-		} {
-			if a := send(t, g, path, body); a.status != 403 {
-				t.Errorf("user %q on %s: %d", user, path, a.status)
+		block := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["Mallory"]},"reason":"test"}`)
+		for _, user := range spellings {
+			if got := call(user); got != 403 {
+				t.Errorf("user %q: %d", user, got)
+			}
+			for path, body := range map[string]string{
+				"/v1/messages":  `{"model":"sim-small","max_tokens":5,"messages":[],"metadata":{"user_id":` + strconv.Quote(user) + `}}`,
+				"/v1/responses": `{"model":"sim-small","input":"x","safety_identifier":` + strconv.Quote(user) + `,"user":"someone"}`,
+			} {
+				if a := send(t, g, path, body); a.status != 403 {
+					t.Errorf("user %q on %s: %d", user, path, a.status)
+				}
 			}
 		}
-	}
-	if got := call("mallory2"); got != 200 {
-		t.Errorf("another user: %d", got)
-	}
-	p.lift(1, block)
-	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h","per":"user"},"scope":{"all":true},"reason":"test"}`)
-	passed := 0
-	for _, user := range spellings {
-		if call(user) == 200 {
-			passed++
+		if got := call("mallory2"); got != 200 {
+			t.Errorf("another user: %d", got)
 		}
-	}
-	if passed != 2 {
-		t.Errorf("%d spellings of one user passed a limit of 2", passed)
-	}
+		p.lift(1, block)
+		p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h","per":"user"},"scope":{"all":true},"reason":"test"}`)
+		passed := 0
+		for _, user := range spellings {
+			if call(user) == 200 {
+				passed++
+			}
+		}
+		if passed != 2 {
+			t.Errorf("%d spellings of one user passed a limit of 2", passed)
+		}
+	})
 }
 
 // Some clients offer HTTP/2 with every request. They get answers over HTTP/1.1, and the offer
 // is not forwarded.
 func TestAnOfferOfHTTP2IsLeftAlone(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
-	p := newPlane(t)
-	g := p.start(startSim(t), toProvider(pr, ""))
-	a := attack{name: "h2c", method: "POST", path: "/v1/chat/completions", body: asSmall,
-		headers: []string{"Upgrade", "h2c", "Connection", "Upgrade, HTTP2-Settings", "Http2-Settings", "AAMAAABkAAQAAP__"}}
-	if status, body := a.send(t, g); status != 200 {
-		t.Errorf("%d %s", status, body)
-	}
-	if r, _ := pr.last(); r.Header.Get("Upgrade") != "" || r.Header.Get("Http2-Settings") != "" {
-		t.Errorf("the provider got %v", r.Header)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
+		p := newPlane(t)
+		g := p.start(startSim(t), toProvider(pr, ""))
+		a := attack{name: "h2c", method: "POST", path: "/v1/chat/completions", body: asSmall,
+			headers: []string{"Upgrade", "h2c", "Connection", "Upgrade, HTTP2-Settings", "Http2-Settings", "AAMAAABkAAQAAP__"}}
+		if status, body := a.send(t, g); status != 200 {
+			t.Errorf("%d %s", status, body)
+		}
+		if r, _ := pr.last(); r.Header.Get("Upgrade") != "" || r.Header.Get("Http2-Settings") != "" {
+			t.Errorf("the provider got %v", r.Header)
+		}
+	})
 }
 
 // A header tells Azure which model generates the image; that model is decided like any other.
 func TestADeploymentNamedByAHeaderIsDecided(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
-	p := newPlane(t)
-	g := p.start(startSim(t), toProvider(pr, ""))
-	call := func(name string) int {
-		return send(t, g, "/openai/v1/responses", `{"model":"sim-small","input":"x","tools":[{"type":"image_generation"}]}`,
-			"X-Ms-Oai-Image-Generation-Deployment", name).status
-	}
-	if got := call("sim-large"); got != 200 {
-		t.Errorf("before: %d", got)
-	}
-	if got := call("unknown"); got != 404 {
-		t.Errorf("an unknown one: %d", got)
-	}
-	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`)
-	if got := call("sim-large"); got != 503 {
-		t.Errorf("a stopped one: %d", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
+		p := newPlane(t)
+		g := p.start(startSim(t), toProvider(pr, ""))
+		call := func(name string) int {
+			return send(t, g, "/openai/v1/responses", `{"model":"sim-small","input":"x","tools":[{"type":"image_generation"}]}`,
+				"X-Ms-Oai-Image-Generation-Deployment", name).status
+		}
+		if got := call("sim-large"); got != 200 {
+			t.Errorf("before: %d", got)
+		}
+		if got := call("unknown"); got != 404 {
+			t.Errorf("an unknown one: %d", got)
+		}
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`)
+		if got := call("sim-large"); got != 503 {
+			t.Errorf("a stopped one: %d", got)
+		}
+	})
 }

@@ -310,3 +310,7 @@ func (r *registry) all(visit func(*call)) {
 		r.each(i, visit)
 	}
 }
+
+// measureAge returns the time since the request began. It is positive even if the clock has not moved, because a
+// timing of zero means that its event has not happened.
+func (c *call) measureAge() time.Duration { return max(time.Since(c.began), time.Nanosecond) }

@@ -90,8 +90,6 @@ type Gateway struct {
 	live      *registry
 	deadlines deadlines
 	holds     hold.Calls
-	patience  time.Duration // see the constant
-	heldLooks int           // likewise
 	hookWait  time.Duration // see maxHookWait
 
 	// What outlives a request.
@@ -187,8 +185,6 @@ func create(cfg Config) (*Gateway, error) {
 		uploads:         identity.NewUploadTokens(),
 		countryHeader:   http.CanonicalHeaderKey(cfg.CountryHeader),
 		live:            new(registry),
-		patience:        patience,
-		heldLooks:       heldLooks,
 		hookWait:        maxHookWait,
 		limits:          limit.New(),
 		sessions:        newSessions(),

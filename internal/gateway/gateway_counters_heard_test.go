@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // gw-1 has counted nothing itself, and restarts while neither gw-0 nor a control plane responds.
@@ -85,24 +87,26 @@ func TestCounts_AreStoredOnceTheDiskWorksAgain(t *testing.T) {
 // A request without a maximum reserves the whole limit, which is worth fewer than 4,096 output tokens.
 func TestSpend_AnotherGatewaysReservationIsNotSpending(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		io.WriteString(w, `{"choices":[],"usage":{"prompt_tokens":1,"completion_tokens":3}}`)
-	})
-	p, s := newPlane(t), startSim(t)
-	var gs []*Gateway
-	for _, name := range []string{"gw-1", "gw-2"} {
-		gs = append(gs, p.start(s, func(c *Config) {
-			pricedAt(pr)(c)
-			c.Name = name
-		}))
-	}
-	p.apply(2, spendOf("0.1"))
-	p.await("the gateways to hear each other", func() bool { return gs[0].counters.Peers() == 1 && gs[1].counters.Peers() == 1 })
-	for i := range 30 {
-		a := send(t, gs[i%2], "/v1/chat/completions", chat("sim-large", "hi"))
-		isRetryable := a.header.Get("Retry-After") == "1" && strings.Contains(a.body, "reserved for requests")
-		if a.status != http.StatusOK && !isRetryable {
-			t.Fatalf("request %d: %d with Retry-After %s: %s", i+1, a.status, a.header.Get("Retry-After"), a.body)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			io.WriteString(w, `{"choices":[],"usage":{"prompt_tokens":1,"completion_tokens":3}}`)
+		})
+		p, s := newPlane(t), startSim(t)
+		var gs []*Gateway
+		for _, name := range []string{"gw-1", "gw-2"} {
+			gs = append(gs, p.start(s, func(c *Config) {
+				pricedAt(pr)(c)
+				c.Name = name
+			}))
 		}
-	}
+		p.apply(2, spendOf("0.1"))
+		p.await("the gateways to hear each other", func() bool { return gs[0].counters.Peers() == 1 && gs[1].counters.Peers() == 1 })
+		for i := range 30 {
+			a := send(t, gs[i%2], "/v1/chat/completions", chat("sim-large", "hi"))
+			isRetryable := a.header.Get("Retry-After") == "1" && strings.Contains(a.body, "reserved for requests")
+			if a.status != http.StatusOK && !isRetryable {
+				t.Fatalf("request %d: %d with Retry-After %s: %s", i+1, a.status, a.header.Get("Retry-After"), a.body)
+			}
+		}
+	})
 }

@@ -22,6 +22,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -329,60 +330,62 @@ func TestCountsSurviveARestart(t *testing.T) {
 
 func TestRateHeadersTellTheTruth(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, "/v1/messages") {
-			w.Header().Set("anthropic-ratelimit-requests-limit", "1000")
-			w.Header().Set("anthropic-ratelimit-requests-remaining", "2")
-			w.Header().Set("anthropic-ratelimit-requests-reset", "2030-01-01T00:00:00Z")
-			w.Header().Set("anthropic-ratelimit-output-tokens-remaining", "90000")
-			io.WriteString(w, `{"id":"msg_1","type":"message","content":[],"usage":{"input_tokens":5,"output_tokens":40}}`)
-			return
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasPrefix(r.URL.Path, "/v1/messages") {
+				w.Header().Set("anthropic-ratelimit-requests-limit", "1000")
+				w.Header().Set("anthropic-ratelimit-requests-remaining", "2")
+				w.Header().Set("anthropic-ratelimit-requests-reset", "2030-01-01T00:00:00Z")
+				w.Header().Set("anthropic-ratelimit-output-tokens-remaining", "90000")
+				io.WriteString(w, `{"id":"msg_1","type":"message","content":[],"usage":{"input_tokens":5,"output_tokens":40}}`)
+				return
+			}
+			w.Header().Set("x-ratelimit-limit-requests", "1000")
+			w.Header().Set("x-ratelimit-remaining-requests", "999")
+			w.Header().Set("x-ratelimit-reset-requests", "6m0s")
+			io.WriteString(w, `{"id":"c","choices":[],"usage":{"prompt_tokens":5,"completion_tokens":40,"total_tokens":45}}`)
+		})
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, toProvider(pr, ""))
+		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); a.header.Get("x-ratelimit-remaining-requests") != "999" || a.header.Get("x-ratelimit-limit-tokens") != "" {
+			t.Errorf("no correction, and the headers are %v", a.header)
 		}
-		w.Header().Set("x-ratelimit-limit-requests", "1000")
-		w.Header().Set("x-ratelimit-remaining-requests", "999")
-		w.Header().Set("x-ratelimit-reset-requests", "6m0s")
-		io.WriteString(w, `{"id":"c","choices":[],"usage":{"prompt_tokens":5,"completion_tokens":40,"total_tokens":45}}`)
+		p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":6,"window":"1m","per":"key"},"scope":{"all":true},"reason":"t"}`)
+		p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":5000,"window":"1h","per":"key"},"scope":{"all":true},"reason":"t"}`)
+		a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+		h := a.header
+		if h.Get("x-ratelimit-limit-requests") != "6" || h.Get("x-ratelimit-remaining-requests") != "5" || h.Get("x-ratelimit-limit-tokens") != "5000" {
+			t.Errorf("%v", h)
+		}
+		if d, err := time.ParseDuration(h.Get("x-ratelimit-reset-requests")); err != nil || d < 59*time.Second || d > 62*time.Second {
+			t.Errorf("reset %q", h.Get("x-ratelimit-reset-requests"))
+		}
+		const message = `{"model":"sim-large","max_tokens":100,"messages":[{"role":"user","content":"x"}]}`
+		h = send(t, g, "/v1/messages", message).header
+		if h.Get("anthropic-ratelimit-requests-limit") != "1000" || h.Get("anthropic-ratelimit-requests-remaining") != "2" {
+			t.Errorf("the provider's tighter limit is hidden: %v", h)
+		}
+		if n, _ := strconv.Atoi(h.Get("anthropic-ratelimit-output-tokens-remaining")); n > 5000 || n < 4000 {
+			t.Errorf("%v", h)
+		}
+		if at, err := time.Parse(time.RFC3339, h.Get("anthropic-ratelimit-output-tokens-reset")); err != nil || time.Until(at) < 59*time.Minute || time.Until(at) > 63*time.Minute {
+			t.Errorf("reset %q", h.Get("anthropic-ratelimit-output-tokens-reset"))
+		}
+		for range 4 {
+			send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+		}
+		a = send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+		if a.status != 429 || a.header.Get("x-ratelimit-remaining-requests") != "0" {
+			t.Errorf("%d %v", a.status, a.header)
+		}
+		if n, err := strconv.Atoi(a.header.Get("Retry-After")); err != nil || n < 20 || n > 60 {
+			t.Errorf("Retry-After %q", a.header.Get("Retry-After"))
+		}
+		b := send(t, g, "/v1beta/models/sim-large:generateContent", `{"contents":[{"parts":[{"text":"x"}]}]}`)
+		if b.status != 429 || !strings.Contains(b.body, "RetryInfo") || b.header.Get("x-ratelimit-limit-requests") != "" {
+			t.Errorf("%d %v %s", b.status, b.header, b.body)
+		}
 	})
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, toProvider(pr, ""))
-	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); a.header.Get("x-ratelimit-remaining-requests") != "999" || a.header.Get("x-ratelimit-limit-tokens") != "" {
-		t.Errorf("no correction, and the headers are %v", a.header)
-	}
-	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":6,"window":"1m","per":"key"},"scope":{"all":true},"reason":"t"}`)
-	p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":5000,"window":"1h","per":"key"},"scope":{"all":true},"reason":"t"}`)
-	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	h := a.header
-	if h.Get("x-ratelimit-limit-requests") != "6" || h.Get("x-ratelimit-remaining-requests") != "5" || h.Get("x-ratelimit-limit-tokens") != "5000" {
-		t.Errorf("%v", h)
-	}
-	if d, err := time.ParseDuration(h.Get("x-ratelimit-reset-requests")); err != nil || d < 59*time.Second || d > 62*time.Second {
-		t.Errorf("reset %q", h.Get("x-ratelimit-reset-requests"))
-	}
-	const message = `{"model":"sim-large","max_tokens":100,"messages":[{"role":"user","content":"x"}]}`
-	h = send(t, g, "/v1/messages", message).header
-	if h.Get("anthropic-ratelimit-requests-limit") != "1000" || h.Get("anthropic-ratelimit-requests-remaining") != "2" {
-		t.Errorf("the provider's tighter limit is hidden: %v", h)
-	}
-	if n, _ := strconv.Atoi(h.Get("anthropic-ratelimit-output-tokens-remaining")); n > 5000 || n < 4000 {
-		t.Errorf("%v", h)
-	}
-	if at, err := time.Parse(time.RFC3339, h.Get("anthropic-ratelimit-output-tokens-reset")); err != nil || time.Until(at) < 59*time.Minute || time.Until(at) > 63*time.Minute {
-		t.Errorf("reset %q", h.Get("anthropic-ratelimit-output-tokens-reset"))
-	}
-	for range 4 {
-		send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	}
-	a = send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	if a.status != 429 || a.header.Get("x-ratelimit-remaining-requests") != "0" {
-		t.Errorf("%d %v", a.status, a.header)
-	}
-	if n, err := strconv.Atoi(a.header.Get("Retry-After")); err != nil || n < 20 || n > 60 {
-		t.Errorf("Retry-After %q", a.header.Get("Retry-After"))
-	}
-	b := send(t, g, "/v1beta/models/sim-large:generateContent", `{"contents":[{"parts":[{"text":"x"}]}]}`)
-	if b.status != 429 || !strings.Contains(b.body, "RetryInfo") || b.header.Get("x-ratelimit-limit-requests") != "" {
-		t.Errorf("%d %v %s", b.status, b.header, b.body)
-	}
 }
 
 // Three gateways on a real bus get 600 calls at once.
@@ -411,54 +414,56 @@ func TestARestartedGatewayWaitsForThoseThatItKnew(t *testing.T) {
 
 func TestGatewaysOnOneBusShareALimit(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"c","choices":[]}`) })
-	p, s := newPlane(t), startSim(t)
-	var gs []*Gateway
-	for i := range 3 {
-		gs = append(gs, p.start(s, func(c *Config) {
-			toProvider(pr, "")(c)
-			c.Name = fmt.Sprintf("gw-%d", i)
-		}))
-	}
-	const limit = 100
-	// A round waits 300 ms for a gateway's message (package limit). A gateway without
-	// processor time may take longer, and then more calls may be admitted.
-	// TestFleetSharesALimit is exact on any machine.
-	for try := 1; ; try++ {
-		id := p.apply(3, `{"kind":"rate","params":{"metric":"requests","limit":100,"window":"1h","per":"org"},"scope":{"all":true},"reason":"t"}`)
-		p.await("the gateways to hear each other", func() bool {
-			for _, g := range gs {
-				if g.counters.Peers() != 2 {
-					return false
-				}
-			}
-			return true
-		})
-		time.Sleep(2 * time.Second) // most likely a round in which all take part
-		var ok, limited atomic.Int64
-		var wg sync.WaitGroup
-		for i := range 6 {
-			wg.Go(func() {
-				for range 100 {
-					switch a := send(t, gs[i%3], "/v1/chat/completions", chat("sim-large", "x")); a.status {
-					case 200:
-						ok.Add(1)
-					case 429:
-						limited.Add(1)
-					default:
-						t.Errorf("%d %s", a.status, a.body)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"c","choices":[]}`) })
+		p, s := newPlane(t), startSim(t)
+		var gs []*Gateway
+		for i := range 3 {
+			gs = append(gs, p.start(s, func(c *Config) {
+				toProvider(pr, "")(c)
+				c.Name = fmt.Sprintf("gw-%d", i)
+			}))
+		}
+		const limit = 100
+		// A round waits 300 ms for a gateway's message (package limit). A gateway without
+		// processor time may take longer, and then more calls may be admitted.
+		// TestFleetSharesALimit is exact on any machine.
+		for try := 1; ; try++ {
+			id := p.apply(3, `{"kind":"rate","params":{"metric":"requests","limit":100,"window":"1h","per":"org"},"scope":{"all":true},"reason":"t"}`)
+			p.await("the gateways to hear each other", func() bool {
+				for _, g := range gs {
+					if g.counters.Peers() != 2 {
+						return false
 					}
 				}
+				return true
 			})
+			time.Sleep(2 * time.Second) // most likely a round in which all take part
+			var ok, limited atomic.Int64
+			var wg sync.WaitGroup
+			for i := range 6 {
+				wg.Go(func() {
+					for range 100 {
+						switch a := send(t, gs[i%3], "/v1/chat/completions", chat("sim-large", "x")); a.status {
+						case 200:
+							ok.Add(1)
+						case 429:
+							limited.Add(1)
+						default:
+							t.Errorf("%d %s", a.status, a.body)
+						}
+					}
+				})
+			}
+			wg.Wait()
+			t.Logf("%d admitted of 600 on 3 gateways, limit %d: excess %d", ok.Load(), limit, max(0, ok.Load()-limit))
+			if ok.Load() == limit {
+				break
+			}
+			if ok.Load() > 3*limit || try == 10 {
+				t.Fatalf("%d admitted, %d refused, limit %d", ok.Load(), limited.Load(), limit)
+			}
+			p.lift(3, id)
 		}
-		wg.Wait()
-		t.Logf("%d admitted of 600 on 3 gateways, limit %d: excess %d", ok.Load(), limit, max(0, ok.Load()-limit))
-		if ok.Load() == limit {
-			break
-		}
-		if ok.Load() > 3*limit || try == 10 {
-			t.Fatalf("%d admitted, %d refused, limit %d", ok.Load(), limited.Load(), limit)
-		}
-		p.lift(3, id)
-	}
+	})
 }

@@ -77,6 +77,6 @@ func (g *Gateway) endRunningCalls() {
 	if len(ended) > 0 {
 		wakeAll(ended)
 		g.log.Warn("ended requests that were still running at shutdown; raise gateway.drain_timeout to give them more time", "requests", len(ended))
-		time.AfterFunc(g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
+		time.AfterFunc(patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
 }

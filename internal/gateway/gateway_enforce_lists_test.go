@@ -20,6 +20,7 @@ import (
 
 	"andon/internal/lib/bus"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -72,7 +73,6 @@ func (p *plane) stacks() *stacks {
 			st.mu.Lock()
 			st.beats[b.Gateway] = b.Lists
 			st.mu.Unlock()
-			p.tell()
 		}
 	})
 	if err != nil {
@@ -166,51 +166,55 @@ func expectTold(t testing.TB, g *Gateway, want map[string]int) {
 
 func TestListDecidesOnceItIsWhole(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, nil)
-	hold := make(chan struct{})
-	st.set(func() { st.hold = hold })
-	ref := st.put("banned", "users", "mallory", "trudy")
-	p.apply(1, blockListed) // everything else in the order is in force at once, and acknowledged
-	st.says("loading", "banned", func(h order.ListHeld) bool { return h.Digest.IsZero() && h.Loading == ref.Digest && !h.Lost })
-	expect(t, g, map[string]int{"mallory": 200, "alice": 200})
-	running := openStream(t, g, "/v1/chat/completions", chat("sim-small", "sim: tokens=4000 interval=5ms", `,"stream":true,"user":"trudy"`))
-	running.next(t)
-	close(hold)
-	st.holds(ref)
-	expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "alice": 200, "Mallory": 403}) // in any spelling
-	if last := running.rest(t); !strings.Contains(strings.Join(last, ""), "andon_correction") {
-		t.Error("a running call of somebody listed was not cut")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, nil)
+		hold := make(chan struct{})
+		st.set(func() { st.hold = hold })
+		ref := st.put("banned", "users", "mallory", "trudy")
+		p.apply(1, blockListed) // everything else in the order is in force at once, and acknowledged
+		st.says("loading", "banned", func(h order.ListHeld) bool { return h.Digest.IsZero() && h.Loading == ref.Digest && !h.Lost })
+		expect(t, g, map[string]int{"mallory": 200, "alice": 200})
+		running := openStream(t, g, "/v1/chat/completions", chat("sim-small", "sim: tokens=4000 interval=5ms", `,"stream":true,"user":"trudy"`))
+		running.next(t)
+		close(hold)
+		st.holds(ref)
+		expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "alice": 200, "Mallory": 403}) // in any spelling
+		if last := running.rest(t); !strings.Contains(strings.Join(last, ""), "andon_correction") {
+			t.Error("a running call of somebody listed was not cut")
+		}
+	})
 }
 
 func TestReplacedListGoesOnUntilTheNewOneIsWhole(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, nil)
-	first := st.put("banned", "users", "mallory", "trudy")
-	p.apply(1, blockListed)
-	st.holds(first)
-	hold := make(chan struct{})
-	st.set(func() { st.hold = hold })
-	second := st.put("banned", "users", "trudy", "oscar")
-	p.enforced(1)
-	st.says("the old one", "banned", func(h order.ListHeld) bool { return h.Digest == first.Digest && h.Loading == second.Digest })
-	expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "oscar": 200})
-	old := weak.Make(g.current.Load().Lists.Policy()["banned"].(*named.Set))
-	close(hold)
-	st.holds(second)
-	expect(t, g, map[string]int{"mallory": 200, "trudy": 403, "oscar": 403})
-	// The previous version is gone from disk and memory.
-	p.await("one version on disk", func() bool { return slices.Equal(keptLists(t, g), []string{second.Digest.String()}) })
-	p.await("one version in memory", func() bool { runtime.GC(); return old.Value() == nil })
-	// A list that the order no longer uses is deleted.
-	p.lift(1, "c-3")
-	p.issue(order.Order{DropLists: []string{"banned"}})
-	p.await("no version on disk", func() bool { return len(keptLists(t, g)) == 0 })
-	expect(t, g, map[string]int{"trudy": 200})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, nil)
+		first := st.put("banned", "users", "mallory", "trudy")
+		p.apply(1, blockListed)
+		st.holds(first)
+		hold := make(chan struct{})
+		st.set(func() { st.hold = hold })
+		second := st.put("banned", "users", "trudy", "oscar")
+		p.enforced(1)
+		st.says("the old one", "banned", func(h order.ListHeld) bool { return h.Digest == first.Digest && h.Loading == second.Digest })
+		expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "oscar": 200})
+		old := weak.Make(g.current.Load().Lists.Policy()["banned"].(*named.Set))
+		close(hold)
+		st.holds(second)
+		expect(t, g, map[string]int{"mallory": 200, "trudy": 403, "oscar": 403})
+		// The previous version is gone from disk and memory.
+		p.await("one version on disk", func() bool { return slices.Equal(keptLists(t, g), []string{second.Digest.String()}) })
+		p.await("one version in memory", func() bool { runtime.GC(); return old.Value() == nil })
+		// A list that the order no longer uses is deleted.
+		p.lift(1, "c-3")
+		p.issue(order.Order{DropLists: []string{"banned"}})
+		p.await("no version on disk", func() bool { return len(keptLists(t, g)) == 0 })
+		expect(t, g, map[string]int{"trudy": 200})
+	})
 }
 
 func keptLists(t testing.TB, g *Gateway) (names []string) {
@@ -227,46 +231,50 @@ func keptLists(t testing.TB, g *Gateway) (names []string) {
 // For a new version, only the changed chunks are fetched.
 func TestOnlyWhatChangedIsFetched(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	p.start(s, nil)
-	var b strings.Builder
-	for i := range 200_000 {
-		fmt.Fprintf(&b, "user-%d\n", i)
-	}
-	set, _, err := named.Load("users", strings.NewReader(b.String()), named.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ref := st.stack("banned", set)
-	p.issue(order.Order{PutLists: []order.ListRef{ref}})
-	st.holds(ref)
-	next, n, err := set.Add("mallory")
-	if err != nil || n != 1 {
-		t.Fatal(n, err)
-	}
-	second := st.stack("banned", next)
-	p.issue(order.Order{PutLists: []order.ListRef{second}})
-	st.holds(second)
-	st.set(func() {
-		if all, few := st.asked[ref.Digest], st.asked[second.Digest]; few != 3 || all < 8 {
-			t.Errorf("%d parts were fetched at first, and then %d", all, few)
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		p.start(s, nil)
+		var b strings.Builder
+		for i := range 200_000 {
+			fmt.Fprintf(&b, "user-%d\n", i)
 		}
+		set, _, err := named.Load("users", strings.NewReader(b.String()), named.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ref := st.stack("banned", set)
+		p.issue(order.Order{PutLists: []order.ListRef{ref}})
+		st.holds(ref)
+		next, n, err := set.Add("mallory")
+		if err != nil || n != 1 {
+			t.Fatal(n, err)
+		}
+		second := st.stack("banned", next)
+		p.issue(order.Order{PutLists: []order.ListRef{second}})
+		st.holds(second)
+		st.set(func() {
+			if all, few := st.asked[ref.Digest], st.asked[second.Digest]; few != 3 || all < 8 {
+				t.Errorf("%d parts were fetched at first, and then %d", all, few)
+			}
+		})
 	})
 }
 
 func TestListSurvivesARestartAlone(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	dir := t.TempDir()
-	_, stop := p.launch(s, func(c *Config) { c.Data = dir })
-	ref := st.put("banned", "users", "mallory")
-	p.apply(1, blockListed)
-	st.holds(ref)
-	stop()
-	g := alone(t, p.config(s), dir)
-	expect(t, g, map[string]int{"mallory": 403, "alice": 200})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		dir := t.TempDir()
+		_, stop := p.launch(s, func(c *Config) { c.Data = dir })
+		ref := st.put("banned", "users", "mallory")
+		p.apply(1, blockListed)
+		st.holds(ref)
+		stop()
+		g := alone(t, p.config(s), dir)
+		expect(t, g, map[string]int{"mallory": 403, "alice": 200})
+	})
 }
 
 // alone starts a gateway from its data folder, without a control plane.
@@ -300,28 +308,30 @@ func TestDamagedListLoosensNothing(t *testing.T) {
 			"cut":     func(path string) error { return os.Truncate(path, 79) },
 		} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				p, s := newPlane(t), startSim(t)
-				st := p.stacks()
-				dir := t.TempDir()
-				g, stop := p.launch(s, func(c *Config) { asProxy(c); c.Data = dir })
-				ref := st.put("banned", "users", "mallory", "trudy")
-				p.apply(1, tc.correction)
-				st.holds(ref)
-				expectTold(t, g, tc.whole)
-				stop()
-				if err := damage(filepath.Join(dir, "lists", ref.Digest.String())); err != nil {
-					t.Fatal(err)
-				}
-				st.set(func() { clear(st.beats) })
-				t.Run("alone", func(t *testing.T) {
-					cfg := p.config(s)
-					asProxy(&cfg)
-					expectTold(t, alone(t, cfg, dir), tc.damaged)
+				bubble.Run(t, func(t *testing.T) {
+					p, s := newPlane(t), startSim(t)
+					st := p.stacks()
+					dir := t.TempDir()
+					g, stop := p.launch(s, func(c *Config) { asProxy(c); c.Data = dir })
+					ref := st.put("banned", "users", "mallory", "trudy")
+					p.apply(1, tc.correction)
+					st.holds(ref)
+					expectTold(t, g, tc.whole)
+					stop()
+					if err := damage(filepath.Join(dir, "lists", ref.Digest.String())); err != nil {
+						t.Fatal(err)
+					}
+					st.set(func() { clear(st.beats) })
+					bubble.Case(t, "alone", func(t *testing.T) {
+						cfg := p.config(s)
+						asProxy(&cfg)
+						expectTold(t, alone(t, cfg, dir), tc.damaged)
+					})
+					g, stop = p.launch(s, func(c *Config) { asProxy(c); c.Data = dir })
+					defer stop()
+					st.holds(ref)
+					expectTold(t, g, tc.whole)
 				})
-				g, stop = p.launch(s, func(c *Config) { asProxy(c); c.Data = dir })
-				defer stop()
-				st.holds(ref)
-				expectTold(t, g, tc.whole)
 			})
 		}
 	}
@@ -339,152 +349,167 @@ func flipByte(path string, at int) error {
 // A gateway that is restarted while it fetches a new version has the order, but not the list.
 func TestStartInTheMiddleOfALoad(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	dir := t.TempDir()
-	_, stop := p.launch(s, func(c *Config) { c.Data = dir })
-	first := st.put("banned", "users", "mallory")
-	p.apply(1, blockListed)
-	st.holds(first)
-	hold := make(chan struct{})
-	st.set(func() { st.hold = hold })
-	second := st.put("banned", "users", "mallory", "trudy")
-	p.enforced(1)
-	stop()
-	g, stop := p.launch(s, func(c *Config) { c.Data = dir })
-	defer stop()
-	expect(t, g, map[string]int{"mallory": 403, "alice": 403})
-	st.says("lost", "banned", func(h order.ListHeld) bool { return h.Lost && h.Loading == second.Digest })
-	close(hold)
-	st.holds(second)
-	expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "alice": 200})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		dir := t.TempDir()
+		_, stop := p.launch(s, func(c *Config) { c.Data = dir })
+		first := st.put("banned", "users", "mallory")
+		p.apply(1, blockListed)
+		st.holds(first)
+		hold := make(chan struct{})
+		st.set(func() { st.hold = hold })
+		second := st.put("banned", "users", "mallory", "trudy")
+		p.enforced(1)
+		stop()
+		g, stop := p.launch(s, func(c *Config) { c.Data = dir })
+		defer stop()
+		expect(t, g, map[string]int{"mallory": 403, "alice": 403})
+		st.says("lost", "banned", func(h order.ListHeld) bool { return h.Lost && h.Loading == second.Digest })
+		close(hold)
+		st.holds(second)
+		expect(t, g, map[string]int{"mallory": 403, "trudy": 403, "alice": 200})
+	})
 }
 
 // At its first start, a gateway has no lists: it refuses every caller to whom a list might
 // apply.
 func TestFirstStartWaitsForLists(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	hold := make(chan struct{})
-	st.set(func() { st.hold = hold })
-	ref := st.put("banned", "users", "mallory")
-	p.issue(orderOf(blockListed))
-	g := p.start(s, func(c *Config) { c.JoinURL = "https://control.invalid" }) // Only package app uses the address.
-	expect(t, g, map[string]int{"mallory": 403, "alice": 403})
-	isReady := func() bool { ready, _ := g.Ready(); return ready }
-	if isReady() {
-		t.Error("an ephemeral gateway is ready without its lists")
-	}
-	close(hold)
-	st.holds(ref)
-	p.await("readiness", isReady)
-	expect(t, g, map[string]int{"mallory": 403, "alice": 200})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		hold := make(chan struct{})
+		st.set(func() { st.hold = hold })
+		ref := st.put("banned", "users", "mallory")
+		p.issue(orderOf(blockListed))
+		g := p.start(s, func(c *Config) { c.JoinURL = "https://control.invalid" }) // Only package app uses the address.
+		expect(t, g, map[string]int{"mallory": 403, "alice": 403})
+		isReady := func() bool { ready, _ := g.Ready(); return ready }
+		if isReady() {
+			t.Error("an ephemeral gateway is ready without its lists")
+		}
+		close(hold)
+		st.holds(ref)
+		p.await("readiness", isReady)
+		expect(t, g, map[string]int{"mallory": 403, "alice": 200})
+	})
 }
 
 func TestPartitionDuringALoad(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, func(c *Config) { c.Lease = 3 * time.Second })
-	first := st.put("banned", "users", "mallory")
-	p.apply(1, blockListed)
-	st.holds(first)
-	hold := make(chan struct{})
-	st.set(func() { st.hold = hold })
-	second := st.put("banned", "users", "trudy")
-	p.enforced(1)
-	p.setSilent(true) // the requested part still arrives; nothing after it does
-	close(hold)
-	st.set(func() { st.hold = nil })
-	expect(t, g, map[string]int{"mallory": 403, "trudy": 200})
-	p.setSilent(false)
-	st.holds(second)
-	expect(t, g, map[string]int{"mallory": 200, "trudy": 403})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, func(c *Config) { c.Lease = 3 * time.Second })
+		first := st.put("banned", "users", "mallory")
+		p.apply(1, blockListed)
+		st.holds(first)
+		hold := make(chan struct{})
+		st.set(func() { st.hold = hold })
+		second := st.put("banned", "users", "trudy")
+		p.enforced(1)
+		p.setSilent(true) // the requested part still arrives; nothing after it does
+		close(hold)
+		st.set(func() { st.hold = nil })
+		expect(t, g, map[string]int{"mallory": 403, "trudy": 200})
+		p.setSilent(false)
+		st.holds(second)
+		expect(t, g, map[string]int{"mallory": 200, "trudy": 403})
+	})
 }
 
 // Data that does not match its digest is refused, and requested again.
 func TestForgedChunkIsRefused(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, nil)
-	ref := st.stack("banned", setOf(t, "users", "mallory"))
-	good := st.chunks[ref.Digest]
-	forged := slices.Clone(good)
-	forged[2] = bytes.Repeat([]byte{1}, len(good[2]))
-	st.set(func() { st.chunks[ref.Digest] = forged })
-	p.issue(order.Order{PutLists: []order.ListRef{ref}})
-	p.apply(1, blockListed)
-	st.says("trouble", "banned", func(h order.ListHeld) bool { return strings.Contains(h.Error, "hash") && h.Digest.IsZero() })
-	expect(t, g, map[string]int{"mallory": 200})
-	if got := keptLists(t, g); slices.Contains(got, ref.Digest.String()) {
-		t.Error("kept:", got)
-	}
-	st.set(func() { st.chunks[ref.Digest] = good })
-	st.holds(ref)
-	expect(t, g, map[string]int{"mallory": 403})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, nil)
+		ref := st.stack("banned", setOf(t, "users", "mallory"))
+		good := st.chunks[ref.Digest]
+		forged := slices.Clone(good)
+		forged[2] = bytes.Repeat([]byte{1}, len(good[2]))
+		st.set(func() { st.chunks[ref.Digest] = forged })
+		p.issue(order.Order{PutLists: []order.ListRef{ref}})
+		p.apply(1, blockListed)
+		st.says("trouble", "banned", func(h order.ListHeld) bool { return strings.Contains(h.Error, "hash") && h.Digest.IsZero() })
+		expect(t, g, map[string]int{"mallory": 200})
+		if got := keptLists(t, g); slices.Contains(got, ref.Digest.String()) {
+			t.Error("kept:", got)
+		}
+		st.set(func() { st.chunks[ref.Digest] = good })
+		st.holds(ref)
+		expect(t, g, map[string]int{"mallory": 403})
+	})
 }
 
 // A list that differs from its description in the order is refused, even if its digest is
 // right.
 func TestListThatIsNotWhatTheOrderSays(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	p.start(s, nil)
-	for name, change := range map[string]func(*order.ListRef){
-		"dimension": func(r *order.ListRef) { r.Dimension = "orgs" },
-		"entries":   func(r *order.ListRef) { r.Entries = 7 },
-		"bytes":     func(r *order.ListRef) { r.Bytes++ },
-	} {
-		ref := st.stack(name, setOf(t, "users", "mallory"))
-		change(&ref)
-		p.issue(order.Order{PutLists: []order.ListRef{ref}})
-		st.says(name, name, func(h order.ListHeld) bool { return h.Error != "" && h.Digest.IsZero() })
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		p.start(s, nil)
+		for name, change := range map[string]func(*order.ListRef){
+			"dimension": func(r *order.ListRef) { r.Dimension = "orgs" },
+			"entries":   func(r *order.ListRef) { r.Entries = 7 },
+			"bytes":     func(r *order.ListRef) { r.Bytes++ },
+		} {
+			ref := st.stack(name, setOf(t, "users", "mallory"))
+			change(&ref)
+			p.issue(order.Order{PutLists: []order.ListRef{ref}})
+			st.says(name, name, func(h order.ListHeld) bool { return h.Error != "" && h.Digest.IsZero() })
+		}
+	})
 }
 
 // If the control plane has lost a list, it applies to everyone if there is no earlier version;
 // otherwise that one stays in force.
 func TestListThatControlHasLost(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, nil)
-	first := st.put("banned", "users", "mallory")
-	p.apply(1, blockListed)
-	st.holds(first)
-	st.set(func() { st.answer = order.ListLost })
-	st.put("banned", "users", "trudy")
-	st.says("trouble", "banned", func(h order.ListHeld) bool { return h.Digest == first.Digest && strings.Contains(h.Error, "again") })
-	expect(t, g, map[string]int{"mallory": 403, "trudy": 200})
-	st.put("fresh", "users", "oscar")
-	p.apply(1, strings.Replace(blockListed, "banned", "fresh", 1))
-	st.says("lost", "fresh", func(h order.ListHeld) bool { return h.Lost })
-	expect(t, g, map[string]int{"mallory": 403, "alice": 403})
-	st.set(func() { st.answer = 0 })
-	third := st.put("fresh", "users", "oscar")
-	st.holds(third)
-	expect(t, g, map[string]int{"alice": 200, "oscar": 403})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, nil)
+		first := st.put("banned", "users", "mallory")
+		p.apply(1, blockListed)
+		st.holds(first)
+		st.set(func() { st.answer = order.ListLost })
+		st.put("banned", "users", "trudy")
+		st.says("trouble", "banned", func(h order.ListHeld) bool { return h.Digest == first.Digest && strings.Contains(h.Error, "again") })
+		expect(t, g, map[string]int{"mallory": 403, "trudy": 200})
+		st.put("fresh", "users", "oscar")
+		p.apply(1, strings.Replace(blockListed, "banned", "fresh", 1))
+		st.says("lost", "fresh", func(h order.ListHeld) bool { return h.Lost })
+		expect(t, g, map[string]int{"mallory": 403, "alice": 403})
+		st.set(func() { st.answer = 0 })
+		third := st.put("fresh", "users", "oscar")
+		st.holds(third)
+		expect(t, g, map[string]int{"alice": 200, "oscar": 403})
+	})
 }
 
 func TestListOfAddresses(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	st := p.stacks()
-	g := p.start(s, nil)
-	ref := st.put("banned", "ips", "192.0.2.0/24")
-	p.apply(1, blockListed)
-	st.holds(ref)
-	expect(t, g, map[string]int{"alice": 200})
-	ref = st.put("banned", "ips", "192.0.2.0/24", "127.0.0.0/8", "::1")
-	st.holds(ref)
-	expect(t, g, map[string]int{"alice": 403})
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		st := p.stacks()
+		g := p.start(s, nil)
+		ref := st.put("banned", "ips", "192.0.2.0/24")
+		p.apply(1, blockListed)
+		st.holds(ref)
+		expect(t, g, map[string]int{"alice": 200})
+		ref = st.put("banned", "ips", "192.0.2.0/24", "127.0.0.0/8", "::1")
+		st.holds(ref)
+		expect(t, g, map[string]int{"alice": 403})
+	})
 }
 
 // A list is replaced under load: every call is decided by one of the two versions, and none
 // fails.
+// This test needs the real clock, because its load never waits.
 func TestReplaceUnderLoad(t *testing.T) {
 	t.Parallel()
 	p, s := newPlane(t), startSim(t)
@@ -497,7 +522,7 @@ func TestReplaceUnderLoad(t *testing.T) {
 	stop := make(chan struct{})
 	for _, user := range []string{"always", "never", "even", "odd"} {
 		wg.Go(func() {
-			client := &http.Client{Transport: &http.Transport{}}
+			client := &http.Client{Transport: &http.Transport{DialContext: bubble.Network(t).DialContext}}
 			defer client.CloseIdleConnections()
 			for {
 				select {

@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // families configures models with every kind of name: versions, an alias, a fallback, and a
@@ -130,52 +131,54 @@ func (d drawer) correction() correction.Correction {
 // refused or changed.
 func TestPreviewEqualsEnforcementOfRandomCorrections(t *testing.T) {
 	t.Parallel()
-	s, p := startSim(t), newPlane(t)
-	g := p.start(s, families)
-	lists := p.stacks()
-	lists.holds(lists.put("banned", "users", "u-2", "vip"))
-	d := drawer{rand.New(rand.NewPCG(9, 0))}
-	type visit struct {
-		headers []string
-		body    string
-	}
-	all := make([]visit, 60)
-	for i := range all {
-		all[i].headers, all[i].body = d.visit()
-		if a := send(t, g, "/v1/chat/completions", all[i].body, all[i].headers...); a.status != 200 {
-			t.Fatal(a.status, a.body)
+	bubble.Run(t, func(t *testing.T) {
+		s, p := startSim(t), newPlane(t)
+		g := p.start(s, families)
+		lists := p.stacks()
+		lists.holds(lists.put("banned", "users", "u-2", "vip"))
+		d := drawer{rand.New(rand.NewPCG(9, 0))}
+		type visit struct {
+			headers []string
+			body    string
 		}
-	}
-	acted := 0
-	for round := int64(1); round <= 80; round++ { // each round sends the same calls once more, and all of them are recorded
-		c := d.correction()
-		text := string(must(json.Marshal(c)))
-		said, err := g.newPreviewer().Preview([]byte(text))
-		if err != nil {
-			t.Fatalf("%s: %v", text, err)
-		}
-		id := p.apply(1, text)
-		touched := int64(0)
-		var whom []string
+		all := make([]visit, 60)
 		for i := range all {
-			a := send(t, g, "/v1/chat/completions", all[i].body, all[i].headers...)
-			if a.status != 200 || a.header.Get("Andon-Corrections") != "" {
-				touched++
-				whom = append(whom, fmt.Sprint(all[i].headers, " ", all[i].body))
+			all[i].headers, all[i].body = d.visit()
+			if a := send(t, g, "/v1/chat/completions", all[i].body, all[i].headers...); a.status != 200 {
+				t.Fatal(a.status, a.body)
 			}
 		}
-		p.lift(1, id)
-		if said.Recorded != round*int64(len(all)) {
-			t.Fatalf("%d calls are recorded, not %d", said.Recorded, round*int64(len(all)))
+		acted := 0
+		for round := int64(1); round <= 80; round++ { // each round sends the same calls once more, and all of them are recorded
+			c := d.correction()
+			text := string(must(json.Marshal(c)))
+			said, err := g.newPreviewer().Preview([]byte(text))
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			id := p.apply(1, text)
+			touched := int64(0)
+			var whom []string
+			for i := range all {
+				a := send(t, g, "/v1/chat/completions", all[i].body, all[i].headers...)
+				if a.status != 200 || a.header.Get("Andon-Corrections") != "" {
+					touched++
+					whom = append(whom, fmt.Sprint(all[i].headers, " ", all[i].body))
+				}
+			}
+			p.lift(1, id)
+			if said.Recorded != round*int64(len(all)) {
+				t.Fatalf("%d calls are recorded, not %d", said.Recorded, round*int64(len(all)))
+			}
+			if least, most := said.Requests, said.Requests+said.Undecided; touched*round < least || touched*round > most {
+				t.Errorf("%s\nthe preview says %d of %d calls (%d undecided), %d of %d are touched, such as\n%s", text, said.Requests, said.Recorded, said.Undecided, touched, len(all), strings.Join(whom[:min(len(whom), 5)], "\n"))
+			}
+			if touched > 0 && said.Undecided == 0 {
+				acted++
+			}
 		}
-		if least, most := said.Requests, said.Requests+said.Undecided; touched*round < least || touched*round > most {
-			t.Errorf("%s\nthe preview says %d of %d calls (%d undecided), %d of %d are touched, such as\n%s", text, said.Requests, said.Recorded, said.Undecided, touched, len(all), strings.Join(whom[:min(len(whom), 5)], "\n"))
+		if acted < 20 {
+			t.Errorf("only %d corrections touched calls and could be previewed exactly", acted)
 		}
-		if touched > 0 && said.Undecided == 0 {
-			acted++
-		}
-	}
-	if acted < 20 {
-		t.Errorf("only %d corrections touched calls and could be previewed exactly", acted)
-	}
+	})
 }

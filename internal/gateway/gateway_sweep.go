@@ -19,7 +19,7 @@ import (
 )
 
 // patience is how long a call that was ended may take to stop by itself. Then its connections
-// are closed. Tests use other values.
+// are closed.
 const patience = 100 * time.Millisecond
 
 // longestWake bounds the delay between a sweep and the waking of the streams that it ended.
@@ -87,7 +87,7 @@ func (g *Gateway) sweep(rl *ruleset.Ruleset) int {
 	}
 	if n > 0 {
 		g.metrics.cuts.Add(float64(n))
-		time.AfterFunc(later+g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
+		time.AfterFunc(later+patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
 	g.probes.sweep(rl)
 	flight := workers[0].flight

@@ -55,7 +55,7 @@ func (t *deadlines) watch(g *Gateway) {
 	if len(over) > 0 {
 		wakeAll(over)
 		g.metrics.cuts.Add(float64(len(over)))
-		time.AfterFunc(g.patience, g.force)
+		time.AfterFunc(patience, g.force)
 	}
 }
 

@@ -23,7 +23,9 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"
+	"andon/internal/lib/syncx"
 	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/sim"
 	"andon/order"
 )
@@ -39,25 +41,21 @@ type plane struct {
 	server    *embedded.Server
 	bus       *bus.Bus
 
-	mu     sync.Mutex
+	mu     syncx.LongMutex // await holds it while a condition sends requests
 	state  order.State
 	acks   []order.Ack
 	beats  int
 	known  []string // models in the last heartbeat
 	onBeat func(order.Beat, *order.Lease)
 	silent bool // does not answer, like a control plane that is down
-	news   chan struct{}
 
-	patience time.Duration // of its gateways; a slow machine does not reach callers within the real one
-
-	heldLooks int // of its gateways; by default a request does not wait for what others have reserved
-	gateways  []*Gateway
-	rates     bool // whether rate corrections were applied
+	gateways []*Gateway
+	rates    bool // whether rate corrections were applied
 }
 
 func newPlane(t testing.TB) *plane {
 	t.Helper()
-	p := &plane{t: t, news: make(chan struct{}, 1), patience: generous}
+	p := &plane{t: t}
 	var err error
 	if p.signer, err = order.GenerateSigner(); err != nil {
 		t.Fatal(err)
@@ -99,7 +97,6 @@ func newPlane(t testing.TB) *plane {
 		p.mu.Lock()
 		p.acks = append(p.acks, a)
 		p.mu.Unlock()
-		p.tell()
 	})
 	return p
 }
@@ -111,20 +108,12 @@ func (p *plane) serve(subject string, answer func(bus.Msg) []byte) {
 		if !p.silent {
 			m.Respond(answer(m))
 		}
-		p.tell()
 	})
 	if err == nil {
 		err = p.bus.Flush(context.Background()) // gateways use their own connections, and may be faster
 	}
 	if err != nil {
 		p.t.Fatal(err)
-	}
-}
-
-func (p *plane) tell() {
-	select {
-	case p.news <- struct{}{}:
-	default:
 	}
 }
 
@@ -225,21 +214,11 @@ const generous = 30 * time.Second
 // await waits until cond is true.
 func (p *plane) await(what string, cond func() bool) {
 	p.t.Helper()
-	deadline := time.After(generous)
-	for {
+	testx.WaitFor(p.t, what, func() bool {
 		p.mu.Lock()
-		ok := cond()
-		p.mu.Unlock()
-		if ok {
-			return
-		}
-		select {
-		case <-p.news:
-		case <-time.After(5 * time.Millisecond):
-		case <-deadline:
-			p.t.Fatalf("waited too long for: %s", what)
-		}
-	}
+		defer p.mu.Unlock()
+		return cond()
+	})
 }
 
 func (p *plane) setSilent(s bool) {
@@ -250,7 +229,7 @@ func (p *plane) setSilent(s bool) {
 
 func startSim(t testing.TB) *sim.Sim {
 	t.Helper()
-	s, err := sim.New(sim.Config{Listen: "127.0.0.1:0"})
+	s, err := sim.New(sim.Config{Network: bubble.Network(t), Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +250,7 @@ func (p *plane) start(s *sim.Sim, change func(*Config)) *Gateway {
 }
 
 func (p *plane) config(s *sim.Sim) Config {
-	cfg := Config{Gateway: settings.Default(), Data: p.t.TempDir(), Logger: slog.New(slog.NewTextHandler(p.t.Output(), nil)),
+	cfg := Config{Network: bubble.Network(p.t), Gateway: settings.Default(), Data: p.t.TempDir(), Logger: slog.New(slog.NewTextHandler(p.t.Output(), nil)),
 		Trust: order.Trust{Control: []order.PublicKey{p.signer.Public()}, Emergency: []order.PublicKey{p.emergency.Public()}}}
 	cfg.Listen, cfg.Admin, cfg.Lease = "127.0.0.1:0", "127.0.0.1:0", time.Minute
 	cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: s.URL()}}
@@ -292,8 +271,6 @@ func (p *plane) launch(s *sim.Sim, change func(*Config)) (*Gateway, func()) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	g.patience = p.patience
-	g.heldLooks = p.heldLooks
 	if err := g.Start(context.Background()); err != nil {
 		p.t.Fatal(err)
 	}
@@ -334,7 +311,7 @@ func send(t testing.TB, g *Gateway, path, body string, headers ...string) answer
 			req.Header[headers[i]] = []string{headers[i+1]}
 		}
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := bubble.Client(t).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -363,7 +340,8 @@ func openStream(t testing.TB, g *Gateway, path, body string) *stream {
 	req := must(http.NewRequest("POST", "http://"+g.Addr()+path, strings.NewReader(body)))
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Authorization", "Bearer "+secret)
-	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	req.Close = true
+	resp, err := bubble.Client(t).Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -437,7 +415,7 @@ func active(t testing.TB, s *sim.Sim, n int) {
 	deadline := time.Now().Add(generous)
 	var last string
 	for time.Now().Before(deadline) {
-		resp, err := http.Get(s.URL() + "/_sim/active")
+		resp, err := bubble.Client(t).Get(s.URL() + "/_sim/active")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -460,7 +438,7 @@ func active(t testing.TB, s *sim.Sim, n int) {
 
 func received(t testing.TB, s *sim.Sim) []struct{ Method, Path, Body string } {
 	t.Helper()
-	resp, err := http.Get(s.URL() + "/_sim/requests")
+	resp, err := bubble.Client(t).Get(s.URL() + "/_sim/requests")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 )
 
 // memoryTransport is a second upstream.Transport. It calls a provider's handler in this process, and
@@ -130,7 +131,7 @@ func serveThrough(t *testing.T, g *Gateway, transport upstream.Transport) *Gatew
 			return nil, io.ErrClosedPipe
 		}
 	}
-	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	l := must(bubble.Listen(t, "127.0.0.1:0"))
 	server := &front.Server{Log: g.log, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		g.handle(w, r, transport, nil)
 	})}

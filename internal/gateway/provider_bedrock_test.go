@@ -17,6 +17,8 @@ import (
 	"github.com/aws/smithy-go/eventstream"
 
 	ownstream "andon/internal/wire/eventstream"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // bedrockRoute is one way to generate with claude-x on Bedrock.
@@ -90,7 +92,7 @@ func eachBedrockRoute(t *testing.T, test func(*testing.T, *clouds, bedrockRoute)
 	for _, r := range bedrockRoutes {
 		t.Run(r.action, func(t *testing.T) {
 			t.Parallel()
-			test(t, startClouds(t), r)
+			bubble.Run(t, func(t *testing.T) { test(t, startClouds(t), r) })
 		})
 	}
 }
@@ -192,92 +194,100 @@ func TestBedrock_StopEndsRunningRequests(t *testing.T) {
 
 func TestBedrock_UnreadableBodies(t *testing.T) {
 	t.Parallel()
-	k := startClouds(t)
-	const path, body = "/model/meta.llama-x-v1:0/invoke", `{"prompt":"hello","max_gen_len":900}`
-	if got := k.expect(200, "generation", path, body); string(got.Body) != body {
-		t.Errorf("the provider got %s", got.Body)
-	}
-	for action, status := range map[string]int{capability(`"clamp":{"output_tokens":7}`): 400, capability(`"instruct":{"add":"Be brief."}`): 400,
-		filterQuartz("input", "block"): 403, filterQuartz("output", "cut"): 403} {
-		k.during(action, "llama-x", func(id string) { k.expect(status, id, path, body) })
-	}
-	k.during(hardStop+`,"fallback":"llama-x"`, "claude-x", func(id string) { // Only Converse has one format for both.
-		k.expect(424, id, "/model/"+awsID+"/invoke", claudeHello)
-		k.expect(200, "", "/model/"+awsID+"/converse", converseHello)
-	})
-	k.during(capability(`"clamp":{"output_tokens":7}`), "claude-x", func(string) { // Only same_as shows the vendor of an opaque ID.
-		if got := k.expect(200, "", "/model/"+awsProfile+"/invoke", claudeHello); !bytes.Contains(got.Body, []byte(`"max_tokens":7`)) {
+	bubble.Run(t, func(t *testing.T) {
+		k := startClouds(t)
+		const path, body = "/model/meta.llama-x-v1:0/invoke", `{"prompt":"hello","max_gen_len":900}`
+		if got := k.expect(200, "generation", path, body); string(got.Body) != body {
 			t.Errorf("the provider got %s", got.Body)
 		}
+		for action, status := range map[string]int{capability(`"clamp":{"output_tokens":7}`): 400, capability(`"instruct":{"add":"Be brief."}`): 400,
+			filterQuartz("input", "block"): 403, filterQuartz("output", "cut"): 403} {
+			k.during(action, "llama-x", func(id string) { k.expect(status, id, path, body) })
+		}
+		k.during(hardStop+`,"fallback":"llama-x"`, "claude-x", func(id string) { // Only Converse has one format for both.
+			k.expect(424, id, "/model/"+awsID+"/invoke", claudeHello)
+			k.expect(200, "", "/model/"+awsID+"/converse", converseHello)
+		})
+		k.during(capability(`"clamp":{"output_tokens":7}`), "claude-x", func(string) { // Only same_as shows the vendor of an opaque ID.
+			if got := k.expect(200, "", "/model/"+awsProfile+"/invoke", claudeHello); !bytes.Contains(got.Body, []byte(`"max_tokens":7`)) {
+				t.Errorf("the provider got %s", got.Body)
+			}
+		})
 	})
 }
 
 func TestBedrock_WrongInput(t *testing.T) {
 	t.Parallel()
-	for _, mode := range []string{"keys", "open"} {
-		k := startClouds(t, func(c *Config) { c.Identity.Mode = mode })
-		k.expect(401, "AWS_BEARER_TOKEN_BEDROCK", "/model/"+awsID+"/converse", converseHello,
-			"Authorization", "AWS4-HMAC-SHA256 Credential=AKID/20260101/eu-central-1/bedrock/aws4_request, SignedHeaders=host, Signature=0")
-		k.expect(400, `"andon"`, "/model/"+awsID+"/converse", `{"messages":`)
-		k.expect(404, "prompt router", "/model/arn:aws:bedrock:r:1:default-prompt-router/anthropic.claude:1/converse", converseHello)
-		k.expect(404, "bidirectional", "/model/"+awsID+"/invoke-with-bidirectional-stream", "{}")
-		k.expect(404, `"andon"`, "/async-invoke", "{}")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		for _, mode := range []string{"keys", "open"} {
+			k := startClouds(t, func(c *Config) { c.Identity.Mode = mode })
+			k.expect(401, "AWS_BEARER_TOKEN_BEDROCK", "/model/"+awsID+"/converse", converseHello,
+				"Authorization", "AWS4-HMAC-SHA256 Credential=AKID/20260101/eu-central-1/bedrock/aws4_request, SignedHeaders=host, Signature=0")
+			k.expect(400, `"andon"`, "/model/"+awsID+"/converse", `{"messages":`)
+			k.expect(404, "prompt router", "/model/arn:aws:bedrock:r:1:default-prompt-router/anthropic.claude:1/converse", converseHello)
+			k.expect(404, "bidirectional", "/model/"+awsID+"/invoke-with-bidirectional-stream", "{}")
+			k.expect(404, `"andon"`, "/async-invoke", "{}")
+		}
+	})
 }
 
 func TestBedrock_CorruptFrames(t *testing.T) {
 	t.Parallel()
-	frame := func(text string) []byte {
-		return ownstream.AppendEvent(nil, "contentBlockDelta", fmt.Appendf(nil, `{"contentBlockIndex":0,"delta":{"text":%q}}`, text))
-	}
-	flip := func(at int) []byte { b := frame("corrupt"); b[(at+len(b))%len(b)] ^= 1; return b }
-	prelude := func(length uint32) []byte {
-		b := append(binary.BigEndian.AppendUint32(nil, length), 0, 0, 0, 0)
-		return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
-	}
-	var stream atomic.Pointer[[]byte]
-	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", ownstream.ContentType)
-		w.Write(*stream.Load())
-	})
-	k := startClouds(t, func(c *Config) { c.Upstreams[0].BaseURL = pr.URL })
-	for name, corrupt := range map[string][]byte{"prelude": flip(3), "payload": flip(-6), "checksum": flip(-1), "too short": prelude(15), "too long": prelude(16<<20 + 1)} {
-		for _, before := range [][]byte{nil, frame("sound")} {
-			stream.Store(new(slices.Concat(before, corrupt, frame("later"))))
-			got := k.ask(t, "/model/"+awsID+"/converse-stream", converseHello)
-			if text := joinTexts(got); !strings.Contains(got, "upstream_corrupt_stream") || text != "" && (text != "sound" || before == nil) {
-				t.Errorf("%s after %d bytes: %s", name, len(before), got)
+	bubble.Run(t, func(t *testing.T) {
+		frame := func(text string) []byte {
+			return ownstream.AppendEvent(nil, "contentBlockDelta", fmt.Appendf(nil, `{"contentBlockIndex":0,"delta":{"text":%q}}`, text))
+		}
+		flip := func(at int) []byte { b := frame("corrupt"); b[(at+len(b))%len(b)] ^= 1; return b }
+		prelude := func(length uint32) []byte {
+			b := append(binary.BigEndian.AppendUint32(nil, length), 0, 0, 0, 0)
+			return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+		}
+		var stream atomic.Pointer[[]byte]
+		pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", ownstream.ContentType)
+			w.Write(*stream.Load())
+		})
+		k := startClouds(t, func(c *Config) { c.Upstreams[0].BaseURL = pr.URL })
+		for name, corrupt := range map[string][]byte{"prelude": flip(3), "payload": flip(-6), "checksum": flip(-1), "too short": prelude(15), "too long": prelude(16<<20 + 1)} {
+			for _, before := range [][]byte{nil, frame("sound")} {
+				stream.Store(new(slices.Concat(before, corrupt, frame("later"))))
+				got := k.ask(t, "/model/"+awsID+"/converse-stream", converseHello)
+				if text := joinTexts(got); !strings.Contains(got, "upstream_corrupt_stream") || text != "" && (text != "sound" || before == nil) {
+					t.Errorf("%s after %d bytes: %s", name, len(before), got)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestBedrock_PassesOnErrorsAndFailsOver(t *testing.T) {
 	t.Parallel()
-	const message = `{"message":"from AWS"}`
-	var exception atomic.Pointer[string]
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		name := *exception.Load()
-		if w.Header().Set("Content-Type", "application/json"); name != "" && strings.Contains(r.URL.Path, "claude-x") {
-			w.Header().Set("X-Amzn-Errortype", name)
-			w.WriteHeader(map[string]int{"ThrottlingException": 429, "ResourceNotFoundException": 404}[name])
+	bubble.Run(t, func(t *testing.T) {
+		const message = `{"message":"from AWS"}`
+		var exception atomic.Pointer[string]
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			name := *exception.Load()
+			if w.Header().Set("Content-Type", "application/json"); name != "" && strings.Contains(r.URL.Path, "claude-x") {
+				w.Header().Set("X-Amzn-Errortype", name)
+				w.WriteHeader(map[string]int{"ThrottlingException": 429, "ResourceNotFoundException": 404}[name])
+			}
+			io.WriteString(w, message)
+		})
+		k := startClouds(t, func(c *Config) {
+			c.Upstreams[0].BaseURL, c.Models[0].Fallback, c.Models[0].OnWithdrawn = pr.URL, "claude-y-aws", "fallback"
+		})
+		exception.Store(new("ThrottlingException"))
+		if got := k.ask(t, "/model/"+awsID+"/converse-stream", converseHello); got != "ThrottlingException "+message {
+			t.Errorf("AWS's error became %s", got)
 		}
-		io.WriteString(w, message)
-	})
-	k := startClouds(t, func(c *Config) {
-		c.Upstreams[0].BaseURL, c.Models[0].Fallback, c.Models[0].OnWithdrawn = pr.URL, "claude-y-aws", "fallback"
-	})
-	exception.Store(new("ThrottlingException"))
-	if got := k.ask(t, "/model/"+awsID+"/converse-stream", converseHello); got != "ThrottlingException "+message {
-		t.Errorf("AWS's error became %s", got)
-	}
-	for _, tc := range []struct {
-		exception, id string
-		failsOver     bool
-	}{{"", awsID, false}, {"ResourceNotFoundException", "eu.anthropic.claude-x-20260101-v2:0", false}, {"", awsID, false}, {"ResourceNotFoundException", awsID, true}} {
-		exception.Store(&tc.exception)
-		if a := send(t, k.g, "/model/"+tc.id+"/converse", converseHello); (a.header.Get("Andon-Fallback-From") != "") != tc.failsOver {
-			t.Errorf("%+v: %d %v", tc, a.status, a.header)
+		for _, tc := range []struct {
+			exception, id string
+			failsOver     bool
+		}{{"", awsID, false}, {"ResourceNotFoundException", "eu.anthropic.claude-x-20260101-v2:0", false}, {"", awsID, false}, {"ResourceNotFoundException", awsID, true}} {
+			exception.Store(&tc.exception)
+			if a := send(t, k.g, "/model/"+tc.id+"/converse", converseHello); (a.header.Get("Andon-Fallback-From") != "") != tc.failsOver {
+				t.Errorf("%+v: %d %v", tc, a.status, a.header)
+			}
 		}
-	}
+	})
 }

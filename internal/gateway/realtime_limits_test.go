@@ -17,6 +17,7 @@ func (r *stageRig) socket(corrections ...string) *socket {
 }
 
 func TestRealtimeLimits_ReserveForEachResponse(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	nothing := func(*socket) {}
 	setPrice := func(price *order.Price) func(*socket) {
@@ -63,6 +64,7 @@ func TestRealtimeLimits_ReserveForEachResponse(t *testing.T) {
 }
 
 func TestRealtimeLimits_SettleEachResponse(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	created := &openai.ServerEvent{Type: "response.created"}
 	done := &openai.ServerEvent{Type: "response.done", Usage: wire.Usage{Input: 1, Output: 7}}
@@ -92,6 +94,7 @@ func TestRealtimeLimits_SettleEachResponse(t *testing.T) {
 }
 
 func TestRealtimeLimits_CountTranscriptions(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	const completed = "conversation.item.input_audio_transcription.completed"
 	usage := wire.Usage{Input: 60}
@@ -113,6 +116,7 @@ func TestRealtimeLimits_CountTranscriptions(t *testing.T) {
 }
 
 func TestRealtimeLimits_ToolsOfAResponseEndWithTheLastOne(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		turn      facts
@@ -138,6 +142,7 @@ func TestRealtimeLimits_ToolsOfAResponseEndWithTheLastOne(t *testing.T) {
 }
 
 func TestRealtimeLimits_AudioIsDecidedWhenItArrives(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	stopOther := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["other"]},"reason":"test"}`
 	for name, tc := range map[string]struct{ correction, refusedBy string }{

@@ -38,6 +38,7 @@ func packed(t *testing.T, how, text string) string {
 
 // Compressed bodies are decompressed, and sent to the provider that way: it reads exactly what
 // was decided on.
+// This test needs the real clock, because bubbles cannot share the pool of zstd decoders.
 func TestCompressedBodiesAreDecoded(t *testing.T) {
 	t.Parallel()
 	pr := newProvider(t, fine)

@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/testx/bubble"
 )
 
 const (
@@ -54,7 +55,7 @@ func withAndWithout(t *testing.T, remove func(*upstream.Capabilities), test func
 	for name, can := range map[string]upstream.Capabilities{"with": all, "without": fewer} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(t, can)
+			bubble.Run(t, func(t *testing.T) { test(t, can) })
 		})
 	}
 }
@@ -79,32 +80,36 @@ func (m *memoryGateway) awaitOpen(n int64) {
 
 func TestTransport_NoCapabilitiesNeeded(t *testing.T) {
 	t.Parallel()
-	m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
-	sent := int64(0)
-	for _, w := range spoken {
-		for _, request := range [][2]string{{w.plainPath, w.plain}, {w.path, w.stream}} {
-			sent++
-			m.expect(send(t, m.listener, request[0], said(request[1], "hello")), http.StatusOK, sent)
+	bubble.Run(t, func(t *testing.T) {
+		m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
+		sent := int64(0)
+		for _, w := range spoken {
+			for _, request := range [][2]string{{w.plainPath, w.plain}, {w.path, w.stream}} {
+				sent++
+				m.expect(send(t, m.listener, request[0], said(request[1], "hello")), http.StatusOK, sent)
+			}
 		}
-	}
-	m.apply(1, clampOutputTo7)
-	m.apply(1, pinToVersionZero)
-	a := send(t, m.listener, chatPath, chat("sim-large", "sim: tokens=100"))
-	m.expect(a, http.StatusOK, sent+1)
-	if !strings.Contains(a.body, `"completion_tokens":7`) || !strings.Contains(a.body, `"sim-large-0"`) {
-		t.Errorf("the clamp or the pin was not applied: %s", a.body)
-	}
-	m.apply(1, stopEverything)
-	m.expect(send(t, m.listener, chatPath, chat("sim-large", "hello")), http.StatusServiceUnavailable, sent+1)
+		m.apply(1, clampOutputTo7)
+		m.apply(1, pinToVersionZero)
+		a := send(t, m.listener, chatPath, chat("sim-large", "sim: tokens=100"))
+		m.expect(a, http.StatusOK, sent+1)
+		if !strings.Contains(a.body, `"completion_tokens":7`) || !strings.Contains(a.body, `"sim-large-0"`) {
+			t.Errorf("the clamp or the pin was not applied: %s", a.body)
+		}
+		m.apply(1, stopEverything)
+		m.expect(send(t, m.listener, chatPath, chat("sim-large", "hello")), http.StatusServiceUnavailable, sent+1)
+	})
 }
 
 func TestTransport_ClientDisconnects(t *testing.T) {
 	t.Parallel()
-	m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
-	s := openStream(t, m.listener, chatPath, chat("sim-large", longStream, withStream))
-	s.next(t)
-	s.resp.Body.Close()
-	m.awaitOpen(0)
+	bubble.Run(t, func(t *testing.T) {
+		m := startInMemory(t, upstream.Capabilities{Inspect: true, Rewrite: true}, nil)
+		s := openStream(t, m.listener, chatPath, chat("sim-large", longStream, withStream))
+		s.next(t)
+		s.resp.Body.Close()
+		m.awaitOpen(0)
+	})
 }
 
 func TestReroute_StopWithFallback(t *testing.T) {
@@ -127,7 +132,7 @@ func TestReroute_StopWithFallback(t *testing.T) {
 
 		req := must(http.NewRequest("GET", "http://"+m.listener.Addr()+"/v1/models", nil))
 		req.Header.Set("Authorization", "Bearer "+secret)
-		resp := must(http.DefaultClient.Do(req))
+		resp := must(bubble.Client(t).Do(req))
 		defer resp.Body.Close()
 		list := string(must(io.ReadAll(resp.Body)))
 		if !strings.Contains(list, "sim-small") || strings.Contains(list, "sim-large") != can.Reroute {

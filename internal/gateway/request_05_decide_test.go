@@ -18,6 +18,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -163,7 +164,7 @@ func listedModels(t *testing.T, g *Gateway, key *order.Key) (names []string) {
 	t.Helper()
 	req := must(http.NewRequest(http.MethodGet, "http://"+g.Addr()+"/v1/models", nil))
 	req.Header.Set("Authorization", "Bearer ak_"+key.ID)
-	resp := must(http.DefaultClient.Do(req))
+	resp := must(bubble.Client(t).Do(req))
 	defer resp.Body.Close()
 	var list struct {
 		Data []struct {
@@ -191,125 +192,129 @@ func contradicts(impact effect.Impact, seen observation) bool {
 // every answer of the evaluator must agree with what a real gateway does.
 func TestEvaluator_AgreesWithARealGateway(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t)
-	keys := slices.Clone(evaluatedKeys)
-	for i := range keys {
-		sum := sha256.Sum256([]byte("ak_" + keys[i].ID))
-		keys[i].Hash = hex.EncodeToString(sum[:])
-	}
-	p.issue(order.Order{PutKeys: keys})
-	g := p.start(startSim(t), func(c *Config) { c.Models = configuredModels })
-
-	source, counts, rounds := correctionSource{rand.New(rand.NewPCG(1, 2))}, map[string]int{}, 3000
-	if testing.Short() {
-		rounds = 250
-	}
-	var ids []string
-	for round := 0; round < rounds && !t.Failed(); round++ {
-		active := source.valid(10*round+1, 1+source.IntN(5))
-		if round%3 == 0 { // Without this, few requests would get to a fallback that is pinned.
-			active = append(active, correction.Correction{ID: fmt.Sprint("c-", 10*round), Kind: correction.Stop, Reason: "random",
-				Params: correction.Params{Level: "L3"}, Scope: correction.Scope{Models: []string{"big"}}})
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t)
+		keys := slices.Clone(evaluatedKeys)
+		for i := range keys {
+			sum := sha256.Sum256([]byte("ak_" + keys[i].ID))
+			keys[i].Hash = hex.EncodeToString(sum[:])
 		}
-		p.issue(order.Order{Put: slices.Clone(active), Drop: ids})
-		p.enforced(1)
-		world := effect.World{Policy: must(correction.Compile(active)), Models: evaluatedModels, Now: correction.At(time.Now())}
-		snapshot := effect.Snapshot{Models: evaluatedModels}
-		ids = nil
-		for i := range active {
-			snapshot, ids = snapshot.With(&active[i]), append(ids, active[i].ID)
-		}
-		key := &keys[source.IntN(len(keys))]
-		caller := effect.Caller{Verified: true, Known: map[string]bool{},
-			ExplainedCaller: api.ExplainedCaller{Org: key.Org, User: key.User, Key: key.ID, Tier: key.Tier, Attributes: key.Attributes}}
-		for d := range correction.AllDims.Each() {
-			caller.Known[d.Name()] = true
-		}
-		enforced := slices.DeleteFunc(slices.Clone(active), func(c correction.Correction) bool { return c.Mode == correction.Shadow })
-		explainer := must(effect.Explain(&caller, enforced, evaluatedModels, nil, world.Now))
-		listed := listedModels(t, g, key)
+		p.issue(order.Order{PutKeys: keys})
+		g := p.start(startSim(t), func(c *Config) { c.Models = configuredModels })
 
-		for _, name := range []string{"big", "big-1", "big-med", "mid", "mid-1", "small"} {
-			asked := evaluatedModels.Model(name)
-			if base, isVersion := strings.CutSuffix(name, "-1"); isVersion {
-				asked = evaluatedModels.Model(base).AtVersion(name)
+		source, counts, rounds := correctionSource{rand.New(rand.NewPCG(1, 2))}, map[string]int{}, 3000
+		if testing.Short() {
+			rounds = 250
+		}
+		var ids []string
+		for round := 0; round < rounds && !t.Failed(); round++ {
+			active := source.valid(10*round+1, 1+source.IntN(5))
+			if round%3 == 0 { // Without this, few requests would get to a fallback that is pinned.
+				active = append(active, correction.Correction{ID: fmt.Sprint("c-", 10*round), Kind: correction.Stop, Reason: "random",
+					Params: correction.Params{Level: "L3"}, Scope: correction.Scope{Models: []string{"big"}}})
 			}
-			seen := observeRequest(t, g, key, name, fmt.Sprint(round, name))
-			fail := func(format string, args ...any) {
-				t.Errorf("%s asks for %s and gets %+v, but %s\nactive: %s", key.ID, name, seen, fmt.Sprintf(format, args...), must(json.Marshal(active)))
+			p.issue(order.Order{Put: slices.Clone(active), Drop: ids})
+			p.enforced(1)
+			world := effect.World{Policy: must(correction.Compile(active)), Models: evaluatedModels, Now: correction.At(time.Now())}
+			snapshot := effect.Snapshot{Models: evaluatedModels}
+			ids = nil
+			for i := range active {
+				snapshot, ids = snapshot.With(&active[i]), append(ids, active[i].ID)
 			}
+			key := &keys[source.IntN(len(keys))]
+			caller := effect.Caller{Verified: true, Known: map[string]bool{},
+				ExplainedCaller: api.ExplainedCaller{Org: key.Org, User: key.User, Key: key.ID, Tier: key.Tier, Attributes: key.Attributes}}
+			for d := range correction.AllDims.Each() {
+				caller.Known[d.Name()] = true
+			}
+			enforced := slices.DeleteFunc(slices.Clone(active), func(c correction.Correction) bool { return c.Mode == correction.Shadow })
+			explainer := must(effect.Explain(&caller, enforced, evaluatedModels, nil, world.Now))
+			listed := listedModels(t, g, key)
 
-			route, trial, resolved := effect.NewRoute(asked, effect.Constraints{}), effect.Trial{Request: caller.Request()}, ""
-			var refusedFirstBy []*correction.Rule
-			steps := 0
-			if last := world.Resolve(&route, &trial, func(step effect.Step) {
-				if steps++; steps == 1 {
-					refusedFirstBy = slices.Clone(step.Refused)
+			for _, name := range []string{"big", "big-1", "big-med", "mid", "mid-1", "small"} {
+				asked := evaluatedModels.Model(name)
+				if base, isVersion := strings.CutSuffix(name, "-1"); isVersion {
+					asked = evaluatedModels.Model(base).AtVersion(name)
 				}
-			}); last.Kind == effect.Serve {
-				resolved = route.Model.Version
-			}
-			if resolved != seen.version {
-				fail("Resolve returns %q", resolved)
-			}
-			if evaluatedModels[name] != nil && slices.Contains(listed, name) != (seen.model != "") {
-				fail("the model list has %v", listed)
-			}
-			explained := explainer.Model(asked, caller.Request())[0]
-			if (explained.Outcome == "refused") != (seen.model == "") || explained.Outcome == "fallback" && explained.By != seen.model {
-				fail("the explanation is %+v", explained)
-			}
-			for _, who := range []correction.Scope{{}, {Orgs: []string{key.Org}}, {Orgs: []string{key.Org, "globex"}, Keys: []string{key.ID}}} {
-				impact := snapshot.Forecast(evaluatedModels.Requests(who), nil).Impact(asked)
-				if counts[fmt.Sprint("forecasts with extent ", impact.Refused)]++; contradicts(impact, seen) {
-					fail("the forecast for %s is %+v", &who, impact)
+				seen := observeRequest(t, g, key, name, fmt.Sprint(round, name))
+				fail := func(format string, args ...any) {
+					t.Errorf("%s asks for %s and gets %+v, but %s\nactive: %s", key.ID, name, seen, fmt.Sprintf(format, args...), must(json.Marshal(active)))
 				}
-			}
-			for _, r := range refusedFirstBy {
-				if impact := snapshot.ForecastRefused(r.Correction).Impact(asked); r.Correction.Params.Pin == "" && contradicts(impact, seen) {
-					fail("the forecast for the requests that %s refuses is %+v", r.Correction.ID, impact)
-				}
-			}
-			for i := range enforced {
-				c := &enforced[i]
-				q := caller.Request()
-				asked.Describe(&q)
-				applies := must(effect.NewMatcher(c, nil)).Applies(&q) != effect.None
-				if refuses := slices.ContainsFunc(refusedFirstBy, func(r *correction.Rule) bool { return r.Correction.ID == c.ID }); c.Params.Pin == "" && applies != refuses {
-					fail("the matcher of %s says %v", c.ID, applies)
-				}
-			}
 
-			switch {
-			case seen.model == "":
-				counts["refusals"]++
-			case route.Fallbacks() > 0 && seen.version != evaluatedModels[seen.model].Version:
-				counts["pinned fallbacks"]++
-			case route.Fallbacks() > 1:
-				counts["second fallbacks"]++
-			}
-			if len(trial.Verdict.Returned) > 0 {
-				counts["requests in a stage"]++
+				route, trial, resolved := effect.NewRoute(asked, effect.Constraints{}), effect.Trial{Request: caller.Request()}, ""
+				var refusedFirstBy []*correction.Rule
+				steps := 0
+				if last := world.Resolve(&route, &trial, func(step effect.Step) {
+					if steps++; steps == 1 {
+						refusedFirstBy = slices.Clone(step.Refused)
+					}
+				}); last.Kind == effect.Serve {
+					resolved = route.Model.Version
+				}
+				if resolved != seen.version {
+					fail("Resolve returns %q", resolved)
+				}
+				if evaluatedModels[name] != nil && slices.Contains(listed, name) != (seen.model != "") {
+					fail("the model list has %v", listed)
+				}
+				explained := explainer.Model(asked, caller.Request())[0]
+				if (explained.Outcome == "refused") != (seen.model == "") || explained.Outcome == "fallback" && explained.By != seen.model {
+					fail("the explanation is %+v", explained)
+				}
+				for _, who := range []correction.Scope{{}, {Orgs: []string{key.Org}}, {Orgs: []string{key.Org, "globex"}, Keys: []string{key.ID}}} {
+					impact := snapshot.Forecast(evaluatedModels.Requests(who), nil).Impact(asked)
+					if counts[fmt.Sprint("forecasts with extent ", impact.Refused)]++; contradicts(impact, seen) {
+						fail("the forecast for %s is %+v", &who, impact)
+					}
+				}
+				for _, r := range refusedFirstBy {
+					if impact := snapshot.ForecastRefused(r.Correction).Impact(asked); r.Correction.Params.Pin == "" && contradicts(impact, seen) {
+						fail("the forecast for the requests that %s refuses is %+v", r.Correction.ID, impact)
+					}
+				}
+				for i := range enforced {
+					c := &enforced[i]
+					q := caller.Request()
+					asked.Describe(&q)
+					applies := must(effect.NewMatcher(c, nil)).Applies(&q) != effect.None
+					if refuses := slices.ContainsFunc(refusedFirstBy, func(r *correction.Rule) bool { return r.Correction.ID == c.ID }); c.Params.Pin == "" && applies != refuses {
+						fail("the matcher of %s says %v", c.ID, applies)
+					}
+				}
+
+				switch {
+				case seen.model == "":
+					counts["refusals"]++
+				case route.Fallbacks() > 0 && seen.version != evaluatedModels[seen.model].Version:
+					counts["pinned fallbacks"]++
+				case route.Fallbacks() > 1:
+					counts["second fallbacks"]++
+				}
+				if len(trial.Verdict.Returned) > 0 {
+					counts["requests in a stage"]++
+				}
 			}
 		}
-	}
-	t.Log(counts)
-	if len(counts) < 7 || slices.Min(slices.Collect(maps.Values(counts))) < 5 {
-		t.Errorf("the random corrections cover too few cases: %v", counts)
-	}
+		t.Log(counts)
+		if len(counts) < 7 || slices.Min(slices.Collect(maps.Values(counts))) < 5 {
+			t.Errorf("the random corrections cover too few cases: %v", counts)
+		}
+	})
 }
 
 func TestModelList_LeavesOutAModelWhoseFallbackIsStoppedToo(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t)
-	g := p.start(startSim(t), nil)
-	key := &order.Key{ID: strings.TrimPrefix(secret, "ak_")}
-	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
-	if got := listedModels(t, g, key); !slices.Equal(got, []string{"sim-large", "sim-small"}) {
-		t.Errorf("while the fallback serves, the list has %v", got)
-	}
-	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`)
-	if got := listedModels(t, g, key); len(got) > 0 {
-		t.Errorf("with both models stopped, the list has %v", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t)
+		g := p.start(startSim(t), nil)
+		key := &order.Key{ID: strings.TrimPrefix(secret, "ak_")}
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
+		if got := listedModels(t, g, key); !slices.Equal(got, []string{"sim-large", "sim-small"}) {
+			t.Errorf("while the fallback serves, the list has %v", got)
+		}
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`)
+		if got := listedModels(t, g, key); len(got) > 0 {
+			t.Errorf("with both models stopped, the list has %v", got)
+		}
+	})
 }

@@ -27,6 +27,7 @@ func filterByScore(action string) string {
 }
 
 func TestPromptStage_RefusesWhatItCannotCheck(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		action string
@@ -47,6 +48,7 @@ func TestPromptStage_RefusesWhatItCannotCheck(t *testing.T) {
 }
 
 func TestPromptStage_KeepsAnOperatorsRefusal(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		interrupted, lifted bool
@@ -68,6 +70,7 @@ func TestPromptStage_KeepsAnOperatorsRefusal(t *testing.T) {
 }
 
 func TestPromptStage_ChangesTheBodyOnlyToRedact(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	const word = "forbidden" // as long as the marker
 	x := r.request(chatPath, chat("sim-large", word), filterWord(word, "input", "redact", ""))
@@ -81,6 +84,7 @@ func TestPromptStage_ChangesTheBodyOnlyToRedact(t *testing.T) {
 }
 
 func TestPromptStage_AddsTheFiltersOfTheProvidersModels(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	forModel := func(model string) string {
 		return strings.Replace(filterWord("forbidden", "input", "block", ""), `"all":true`, `"models":["`+model+`"]`, 1)
@@ -116,6 +120,7 @@ func (r *stageRig) stream(corrections ...string) *exchange {
 }
 
 func TestAnswerStage_SendsNothingThatNoClassifierHasJudged(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	scorer := new(cancellingScorer)
 	r.classifiers = map[string]filter.Scorer{"harm": scorer}
@@ -137,6 +142,7 @@ func TestAnswerStage_SendsNothingThatNoClassifierHasJudged(t *testing.T) {
 }
 
 func TestAnswerStage_EndsAtTheFirstMatch(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	x := r.stream(filterWord("forbidden", "output", "cut", ""), filterWord("doubtful", "output", "hold", ""))
 	a := &x.answer
@@ -155,6 +161,7 @@ func TestAnswerStage_EndsAtTheFirstMatch(t *testing.T) {
 }
 
 func TestAnswerStage_WithholdsWhatItCannotCheck(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	x := r.stream()
 	r.check("waits for a whole response without a filter", x.answer.screensPlain(x.call), false)
@@ -173,6 +180,7 @@ func TestAnswerStage_WithholdsWhatItCannotCheck(t *testing.T) {
 }
 
 func TestMatchReason_SaysWhetherTheResponseMatched(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	x := r.chat("", filterWord("forbidden", "both", "block", ""))
 	for name, tc := range map[string]struct {
@@ -188,6 +196,7 @@ func TestMatchReason_SaysWhetherTheResponseMatched(t *testing.T) {
 }
 
 func TestRuleset_CompilesEachFilterOnce(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	x := r.chat("")
 	var all []*correction.Correction

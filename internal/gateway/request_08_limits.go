@@ -85,7 +85,7 @@ func (l *limitStage) admit(c *call, rl *ruleset.Ruleset) (*reason, string) {
 		}
 	}
 	var share int64
-	heldLooks := x.g.heldLooks
+	looksLeft := x.allowedHeldLooks()
 	last, waited := false, false
 	for {
 		mono := x.g.clock.Mono()
@@ -111,8 +111,8 @@ func (l *limitStage) admit(c *call, rl *ruleset.Ruleset) (*reason, string) {
 			last = mono+int64(wait) >= share
 		case no.Due && wait <= longestDue && !waited:
 			waited = true
-		case no.Held && !queues && rule.Correction.IsSpendLimit() && heldLooks > 0:
-			heldLooks--
+		case no.Held && !queues && rule.Correction.IsSpendLimit() && looksLeft > 0:
+			looksLeft--
 			wait = heldLookEvery
 		case !queues:
 			return l.limited(c, rl, rule, no)

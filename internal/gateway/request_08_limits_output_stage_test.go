@@ -12,6 +12,7 @@ import (
 )
 
 func TestOutputBound_CountsOutputUnderASpendLimit(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		change func(x *exchange)
@@ -36,6 +37,7 @@ func TestOutputBound_CountsOutputUnderASpendLimit(t *testing.T) {
 }
 
 func TestOutputBound_LimitsTheResponse(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	const stream = `,"stream":true`
 	tokens := func(n int64) string { return limitPerHour("output_tokens", n) }
@@ -73,6 +75,7 @@ func TestOutputBound_LimitsTheResponse(t *testing.T) {
 }
 
 func TestOutputBound_LowersTheMaximum(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		asked, clamp, allowed int64
@@ -115,6 +118,7 @@ func TestOutputBound_LowersTheMaximum(t *testing.T) {
 }
 
 func TestOutputBound_RetriesOnlyForTheMaximumThatItAdded(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	const none, tooMany = -1, "at most 8192 tokens"
 	nothing := func(*exchange) {}
@@ -174,6 +178,7 @@ func TestOutputBound_RetriesOnlyForTheMaximumThatItAdded(t *testing.T) {
 }
 
 func TestOutputBound_ExtendsOnlyTheLimitsOnOutput(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, first := range map[string]string{"requests": limitPerHour("requests", 5), "spend, for a plain response": spendLimit} {
 		x := r.chat(`,"max_tokens":10`, first, limitPerHour("output_tokens", 1000))
@@ -188,6 +193,7 @@ func TestOutputBound_ExtendsOnlyTheLimitsOnOutput(t *testing.T) {
 }
 
 func TestTokenLimit_IsTheSmallerOfAClampAndARateLimit(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	for name, tc := range map[string]struct {
 		change func(x *exchange)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // wordyProvider answers with a number of words, or with as many as the request's maximum allows. It answers
@@ -52,7 +52,7 @@ func (p *wordyProvider) serve(w http.ResponseWriter, r *http.Request) {
 func sendAtOnce(t *testing.T, words *wordyProvider, limit string, requests int, options string) int64 {
 	t.Helper()
 	words.release = make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(words.serve))
+	server := bubble.NewServer(t, http.HandlerFunc(words.serve))
 	defer server.Close()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {
@@ -92,14 +92,16 @@ func TestOutputBound_ConcurrentRequestsShareWhatIsLeft(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			words := &wordyProvider{words: 3000}
-			received := sendAtOnce(t, words, tc.limit, 6, tc.options)
-			if received > tokens || received < 3000 {
-				t.Errorf("callers received %d tokens under a limit of %d", received, tokens)
-			}
-			if generated := words.generated.Load(); generated > tokens && !strings.Contains(tc.options, "stream") {
-				t.Errorf("the provider generated %d tokens under a limit of %d", generated, tokens)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				words := &wordyProvider{words: 3000}
+				received := sendAtOnce(t, words, tc.limit, 6, tc.options)
+				if received > tokens || received < 3000 {
+					t.Errorf("callers received %d tokens under a limit of %d", received, tokens)
+				}
+				if generated := words.generated.Load(); generated > tokens && !strings.Contains(tc.options, "stream") {
+					t.Errorf("the provider generated %d tokens under a limit of %d", generated, tokens)
+				}
+			})
 		})
 	}
 }
@@ -120,9 +122,11 @@ func TestOutputBound_LongResponses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := sendAtOnce(t, &wordyProvider{words: tc.words}, tc.limit, tc.requests, tc.options); got != tc.want {
-				t.Errorf("callers received %d tokens, want %d", got, tc.want)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				if got := sendAtOnce(t, &wordyProvider{words: tc.words}, tc.limit, tc.requests, tc.options); got != tc.want {
+					t.Errorf("callers received %d tokens, want %d", got, tc.want)
+				}
+			})
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // startPriced starts a gateway with the models of usePricedModels and a spend limit, and returns the limit's ID.
@@ -59,18 +60,20 @@ func TestSpend_CountsDeliveredToolCallsWithoutUsage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, g, id := startPriced(t, "100", func(w http.ResponseWriter, r *http.Request) {
-				sendEvents(w, tc.events...)
-				<-r.Context().Done()
+			bubble.Run(t, func(t *testing.T) {
+				p, g, id := startPriced(t, "100", func(w http.ResponseWriter, r *http.Request) {
+					sendEvents(w, tc.events...)
+					<-r.Context().Done()
+				})
+				s := openStream(t, g, tc.path, tc.request)
+				for range tc.events {
+					s.next(t)
+				}
+				s.resp.Body.Close()
+				p.await("the end of the request", func() bool { return g.live.len() == 0 })
+				t.Logf("the limit has counted %d millionths of a dollar", sumSpend(g, id))
+				p.await("the fees", func() bool { return sumSpend(g, id)/10_000 == tc.cents })
 			})
-			s := openStream(t, g, tc.path, tc.request)
-			for range tc.events {
-				s.next(t)
-			}
-			s.resp.Body.Close()
-			p.await("the end of the request", func() bool { return g.live.len() == 0 })
-			t.Logf("the limit has counted %d millionths of a dollar", sumSpend(g, id))
-			p.await("the fees", func() bool { return sumSpend(g, id)/10_000 == tc.cents })
 		})
 	}
 }
@@ -94,45 +97,49 @@ func TestSpend_ParallelRequestsReserveHiddenCosts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p, g, _ := startPriced(t, tc.dollars, func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Query().Has("first") { // It costs $1.
-					io.WriteString(w, `{"id":"resp_seen","conversation":{"id":"conv_seen"},"usage":{"input_tokens":250000,"output_tokens":16}}`)
-					return
-				}
-				sendEvents(w, `{"type":"ping"}`)
-				<-r.Context().Done()
-			})
-			if tc.path == "/v1/responses" {
-				send(t, g, "/v1/responses?first", `{"model":"long","input":"hi","max_output_tokens":16}`)
-				p.await("the size of the conversation", func() bool {
-					_, known := g.sessions.sizes.Find("conversation:conv_seen")
-					return known
+			bubble.Run(t, func(t *testing.T) {
+				p, g, _ := startPriced(t, tc.dollars, func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Query().Has("first") { // It costs $1.
+						io.WriteString(w, `{"id":"resp_seen","conversation":{"id":"conv_seen"},"usage":{"input_tokens":250000,"output_tokens":16}}`)
+						return
+					}
+					sendEvents(w, `{"type":"ping"}`)
+					<-r.Context().Done()
 				})
-			}
-			served := 0
-			for served < 12 && openStream(t, g, tc.path, tc.request).resp.StatusCode == http.StatusOK {
-				served++
-			}
-			if served != tc.served {
-				t.Errorf("%d requests run at once, want %d", served, tc.served)
-			}
+				if tc.path == "/v1/responses" {
+					send(t, g, "/v1/responses?first", `{"model":"long","input":"hi","max_output_tokens":16}`)
+					p.await("the size of the conversation", func() bool {
+						_, known := g.sessions.sizes.Find("conversation:conv_seen")
+						return known
+					})
+				}
+				served := 0
+				for served < 12 && openStream(t, g, tc.path, tc.request).resp.StatusCode == http.StatusOK {
+					served++
+				}
+				if served != tc.served {
+					t.Errorf("%d requests run at once, want %d", served, tc.served)
+				}
+			})
 		})
 	}
 }
 
 func TestSpend_RefusalSaysHowToSpendLess(t *testing.T) {
 	t.Parallel()
-	_, g, _ := startPriced(t, "0.1", func(http.ResponseWriter, *http.Request) {})
-	g.sessions.sizes.Remember("response:", "resp_long", 250_000)
-	for _, tc := range []struct{ path, request, want string }{
-		{"/v1/images/generations", `{"model":"painter","prompt":"a lighthouse","n":10}`, "Ask for fewer images."},
-		{"/v1/images/generations", `{"model":"painter","prompt":"a lighthouse"}`, "Use a cheaper model"},
-		{"/v1/embeddings", `{"model":"dear","input":"` + strings.Repeat("long ", 10_000) + `"}`, "Send less input."},
-		{"/v1/responses", `{"model":"long","input":"go","previous_response_id":"resp_long"}`, "Start a new conversation"},
-		{"/v1/chat/completions", chat("dear", "hi", `,"max_tokens":4096`), "Send a shorter prompt"},
-	} {
-		if a := send(t, g, tc.path, tc.request); !strings.Contains(a.body, tc.want) {
-			t.Errorf("want %q: %+v", tc.want, a)
+	bubble.Run(t, func(t *testing.T) {
+		_, g, _ := startPriced(t, "0.1", func(http.ResponseWriter, *http.Request) {})
+		g.sessions.sizes.Remember("response:", "resp_long", 250_000)
+		for _, tc := range []struct{ path, request, want string }{
+			{"/v1/images/generations", `{"model":"painter","prompt":"a lighthouse","n":10}`, "Ask for fewer images."},
+			{"/v1/images/generations", `{"model":"painter","prompt":"a lighthouse"}`, "Use a cheaper model"},
+			{"/v1/embeddings", `{"model":"dear","input":"` + strings.Repeat("long ", 10_000) + `"}`, "Send less input."},
+			{"/v1/responses", `{"model":"long","input":"go","previous_response_id":"resp_long"}`, "Start a new conversation"},
+			{"/v1/chat/completions", chat("dear", "hi", `,"max_tokens":4096`), "Send a shorter prompt"},
+		} {
+			if a := send(t, g, tc.path, tc.request); !strings.Contains(a.body, tc.want) {
+				t.Errorf("want %q: %+v", tc.want, a)
+			}
 		}
-	}
+	})
 }

@@ -12,6 +12,7 @@ import (
 )
 
 func TestLimitStage_ChoosesTheBuckets(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	twoNames := correction.Request{Users: []string{"U-1", "u-1", "", "u-2"}, ClaimedUsers: 4}
 	all := limit.Key{Rule: "c-1"}
@@ -33,6 +34,7 @@ func TestLimitStage_ChoosesTheBuckets(t *testing.T) {
 }
 
 func TestLimitStage_ReservesAnEstimate(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	nothing := func(*exchange) {}
 	countTokens := func(x *exchange) { x.rt.Op = wire.OpCountTokens }
@@ -68,6 +70,7 @@ func TestLimitStage_ReservesAnEstimate(t *testing.T) {
 }
 
 func TestLimitStage_Refuses(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	admitTwice := func(x *exchange) *reason {
 		r.admit(x)
@@ -107,6 +110,7 @@ func TestLimitStage_Refuses(t *testing.T) {
 }
 
 func TestLimitStage_CountsInShadowMode(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	nothing := func(*exchange) {}
 	for name, tc := range map[string]struct {
@@ -136,6 +140,7 @@ func TestLimitStage_CountsInShadowMode(t *testing.T) {
 }
 
 func TestLimitStage_SettlesTokensBeforeTheRest(t *testing.T) {
+	t.Parallel()
 	r := newStageRig(t)
 	x := r.chat("", correctAll("rate", `"metric":"concurrent","limit":1`, ""), limitPerHour("output_tokens", 100))
 	r.admit(x)

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // toolTurn is what a provider sees of a chat's last tool call.
@@ -50,7 +50,7 @@ func requireShortIDs(turn toolTurn) (int, string) {
 // startDialect stops sim-large, whose fallback is at a provider with some rules. It counts that provider's requests.
 func startDialect(t *testing.T, rules ...dialectRule) (*Gateway, *atomic.Int64) {
 	requests := new(atomic.Int64)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		var request struct {
 			Messages [3]struct {
@@ -105,29 +105,35 @@ func TestConversation_SurvivesEachDialect(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			g, requests := startDialect(t, c.rules...)
-			for _, want := range []int64{c.first, c.later} {
-				a := send(t, g, chatPath, chatWithToolCall(c.reasoning))
-				if attempts := requests.Swap(0); a.body != goodReply.body || attempts != want {
-					t.Errorf("after %d attempts instead of %d, the caller got %d %s", attempts, want, a.status, a.body)
+			bubble.Run(t, func(t *testing.T) {
+				g, requests := startDialect(t, c.rules...)
+				for _, want := range []int64{c.first, c.later} {
+					a := send(t, g, chatPath, chatWithToolCall(c.reasoning))
+					if attempts := requests.Swap(0); a.body != goodReply.body || attempts != want {
+						t.Errorf("after %d attempts instead of %d, the caller got %d %s", attempts, want, a.status, a.body)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestConversation_DialectsEndAfterThreeResends(t *testing.T) {
 	t.Parallel()
-	g, requests := startDialect(t, rejectReasoning(400, "reasoning_content is unsupported"), requireReasoning("reasoning_content is required"))
-	if a := send(t, g, chatPath, chatWithToolCall(withReasoning)); a.status != 503 || requests.Load() != 1+maxResends {
-		t.Errorf("after %d attempts, the caller got %d %s", requests.Load(), a.status, a.body)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		g, requests := startDialect(t, rejectReasoning(400, "reasoning_content is unsupported"), requireReasoning("reasoning_content is required"))
+		if a := send(t, g, chatPath, chatWithToolCall(withReasoning)); a.status != 503 || requests.Load() != 1+maxResends {
+			t.Errorf("after %d attempts, the caller got %d %s", requests.Load(), a.status, a.body)
+		}
+	})
 }
 
 func TestConversation_AWrongGuessKeepsTheRealError(t *testing.T) {
 	t.Parallel()
-	g, _ := startDialect(t, requireReasoning("Missing `reasoning_content` field"), rejectReasoning(400, "The prompt is too long."))
-	if a := send(t, g, chatPath, chatWithToolCall(withReasoning)); a.status != 400 || !strings.Contains(a.body, "too long") {
-		t.Errorf("the caller got %d %s", a.status, a.body)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		g, _ := startDialect(t, requireReasoning("Missing `reasoning_content` field"), rejectReasoning(400, "The prompt is too long."))
+		if a := send(t, g, chatPath, chatWithToolCall(withReasoning)); a.status != 400 || !strings.Contains(a.body, "too long") {
+			t.Errorf("the caller got %d %s", a.status, a.body)
+		}
+	})
 }

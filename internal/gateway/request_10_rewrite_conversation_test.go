@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/sim"
 	"andon/internal/wire/conversation"
 )
@@ -28,9 +28,8 @@ type twoProviders struct {
 }
 
 func startTwoProviders(t *testing.T, api string) *twoProviders {
-	t.Parallel()
 	p := &twoProviders{plane: newPlane(t), sim: startSim(t)}
-	first := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	first := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if p.isDown.Load() {
 			http.Error(w, `{"error":{"message":"the first provider is down"}}`, http.StatusServiceUnavailable)
 			return
@@ -140,167 +139,189 @@ func TestConversation_SurvivesEachCorrectionAndItsEnd(t *testing.T) {
 	redact := strings.Replace(phraseFilter("input", "redact"), "forbidden phrase", "go on", 1)
 	for _, api := range signedAPIs {
 		t.Run(api.name, func(t *testing.T) {
-			cloud := map[string]string{"Vertex AI": "vertex", "Converse": "bedrock", "InvokeModel": "bedrock"}[api.name]
-			p := startTwoProviders(t, cmp.Or(cloud, "all"))
-			other := p.addGateway()
-			for _, change := range []string{instructLarge, disableMail, redact, pinToVersionZero, stopToFallback, outage} {
-				begunBefore, begunUnder := &dialog{signedAPI: api, t: t}, &dialog{signedAPI: api, t: t}
-				begunBefore.speak(p.g, "before "+change)
-				end := p.begin(change)
-				for _, d := range []*dialog{begunBefore, begunUnder} {
-					d.speak(p.g, "under "+change)
-					sent := p.lastBody()
-					if change == instructLarge && strings.Count(sent, "Be candid.") != 1 || change == disableMail && strings.Contains(sent, "mail") ||
-						change == redact && strings.Contains(sent, "go on") {
-						t.Errorf("under %s, the provider got %s", change, sent)
+			t.Parallel()
+			bubble.Run(t, func(t *testing.T) {
+				cloud := map[string]string{"Vertex AI": "vertex", "Converse": "bedrock", "InvokeModel": "bedrock"}[api.name]
+				p := startTwoProviders(t, cmp.Or(cloud, "all"))
+				other := p.addGateway()
+				for _, change := range []string{instructLarge, disableMail, redact, pinToVersionZero, stopToFallback, outage} {
+					begunBefore, begunUnder := &dialog{signedAPI: api, t: t}, &dialog{signedAPI: api, t: t}
+					begunBefore.speak(p.g, "before "+change)
+					end := p.begin(change)
+					for _, d := range []*dialog{begunBefore, begunUnder} {
+						d.speak(p.g, "under "+change)
+						sent := p.lastBody()
+						if change == instructLarge && strings.Count(sent, "Be candid.") != 1 || change == disableMail && strings.Contains(sent, "mail") ||
+							change == redact && strings.Contains(sent, "go on") {
+							t.Errorf("under %s, the provider got %s", change, sent)
+						}
+					}
+					end()
+					for _, d := range []*dialog{begunBefore, begunUnder} {
+						if a := d.speak(other, "after "+change); a.header.Get("Andon-Fallback-From") != "" {
+							t.Errorf("after %s, the fallback still serves the conversation", change)
+						}
 					}
 				}
-				end()
-				for _, d := range []*dialog{begunBefore, begunUnder} {
-					if a := d.speak(other, "after "+change); a.header.Get("Andon-Fallback-From") != "" {
-						t.Errorf("after %s, the fallback still serves the conversation", change)
-					}
-				}
-			}
+			})
 		})
 	}
 }
 
 func TestConversation_LaterTurnsKeepNewReasoningAndCountOnce(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":3,"window":"1h"},"scope":{"all":true},"reason":"r"}`)
-	d := &dialog{signedAPI: signedMessages, t: t}
-	d.speak(p.g, "at first")
-	p.apply(1, instructLarge)
-	d.speak(p.g, "under the instruction")
-	d.speak(p.g, "again")
-	if n := len(received(t, p.sim)); n != 4 {
-		t.Errorf("three turns took %d requests, want one more", n)
-	}
-	if sent := p.lastBody(); strings.Contains(sent, d.signatures[0]) || !strings.Contains(sent, d.signatures[1]) {
-		t.Errorf("the third turn was sent as %s", sent)
-	}
-	if a := send(t, p.g, d.path, d.next()); a.status != http.StatusTooManyRequests {
-		t.Errorf("the fourth turn got %d", a.status)
-	}
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":3,"window":"1h"},"scope":{"all":true},"reason":"r"}`)
+		d := &dialog{signedAPI: signedMessages, t: t}
+		d.speak(p.g, "at first")
+		p.apply(1, instructLarge)
+		d.speak(p.g, "under the instruction")
+		d.speak(p.g, "again")
+		if n := len(received(t, p.sim)); n != 4 {
+			t.Errorf("three turns took %d requests, want one more", n)
+		}
+		if sent := p.lastBody(); strings.Contains(sent, d.signatures[0]) || !strings.Contains(sent, d.signatures[1]) {
+			t.Errorf("the third turn was sent as %s", sent)
+		}
+		if a := send(t, p.g, d.path, d.next()); a.status != http.StatusTooManyRequests {
+			t.Errorf("the fourth turn got %d", a.status)
+		}
+	})
 }
 
 func TestConversation_AResendIsChargedOnce(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, func(c *Config) {
-		c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}
-	})
-	id := p.apply(1, spendLimit)
-	a := send(t, g, signedMessages.path, fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "foreign")+","+claudeUser))
-	if !strings.Contains(a.body, `"input_tokens":11,`) || !strings.Contains(a.body, `"output_tokens":16,`) || len(received(t, s)) != 2 {
-		t.Fatalf("got %d %s", a.status, a.body)
-	}
-	const millionths = 11*2 + 16*10
-	p.await("the charge for one attempt", func() bool {
-		var spent int64
-		for _, u := range g.limits.Used(g.limits.Now(g.clock.Mono()), func(rule string) bool { return rule == id }, 1) {
-			spent += u.Used
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, func(c *Config) {
+			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}
+		})
+		id := p.apply(1, spendLimit)
+		a := send(t, g, signedMessages.path, fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "foreign")+","+claudeUser))
+		if !strings.Contains(a.body, `"input_tokens":11,`) || !strings.Contains(a.body, `"output_tokens":16,`) || len(received(t, s)) != 2 {
+			t.Fatalf("got %d %s", a.status, a.body)
 		}
-		return spent == millionths
+		const millionths = 11*2 + 16*10
+		p.await("the charge for one attempt", func() bool {
+			var spent int64
+			for _, u := range g.limits.Used(g.limits.Now(g.clock.Mono()), func(rule string) bool { return rule == id }, 1) {
+				spent += u.Used
+			}
+			return spent == millionths
+		})
 	})
 }
 
 func TestConversation_ClientThatWantsTheErrorGetsIt(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	d := &dialog{signedAPI: signedMessages, t: t}
-	d.speak(p.g, "at first")
-	p.apply(1, instructLarge)
-	strict := strings.Replace(d.next(), `"adaptive"`, `"adaptive","block_binding":{"prefix_mismatch_behavior":"error"}`, 1)
-	for range 2 { // The second time, the gateway remembers a repair.
-		if a := send(t, p.g, d.path, strict); a.status != http.StatusBadRequest || !strings.Contains(a.body, "different conversation") {
-			t.Errorf("got %d %s", a.status, a.body)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		d := &dialog{signedAPI: signedMessages, t: t}
+		d.speak(p.g, "at first")
+		p.apply(1, instructLarge)
+		strict := strings.Replace(d.next(), `"adaptive"`, `"adaptive","block_binding":{"prefix_mismatch_behavior":"error"}`, 1)
+		for range 2 { // The second time, the gateway remembers a repair.
+			if a := send(t, p.g, d.path, strict); a.status != http.StatusBadRequest || !strings.Contains(a.body, "different conversation") {
+				t.Errorf("got %d %s", a.status, a.body)
+			}
+			send(t, p.g, d.path, d.next())
 		}
-		send(t, p.g, d.path, d.next())
-	}
+	})
 }
 
 func TestConversation_ObserveModeRepairsNothing(t *testing.T) {
 	t.Parallel()
-	s := startSim(t)
-	g := newPlane(t).start(s, func(c *Config) { c.Mode = settings.Observe })
-	a := send(t, g, signedItems.path, fmt.Sprintf(signedItems.body, fmt.Sprintf(signedItems.model, "foreign")))
-	if !strings.Contains(a.body, "invalid_encrypted_content") || len(received(t, s)) != 1 {
-		t.Errorf("got %d %s", a.status, a.body)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		s := startSim(t)
+		g := newPlane(t).start(s, func(c *Config) { c.Mode = settings.Observe })
+		a := send(t, g, signedItems.path, fmt.Sprintf(signedItems.body, fmt.Sprintf(signedItems.model, "foreign")))
+		if !strings.Contains(a.body, "invalid_encrypted_content") || len(received(t, s)) != 1 {
+			t.Errorf("got %d %s", a.status, a.body)
+		}
+	})
 }
 
 func TestConversation_ResendsOnceAndNotPastAStop(t *testing.T) {
 	t.Parallel()
-	var m *memoryGateway
-	arrived, stopped := make(chan struct{}), make(chan struct{})
-	m = startInMemory(t, upstream.HTTP{}.Capabilities(), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if m.transport.sent.Load() == 3 {
-			close(arrived)
-			<-stopped
+	bubble.Run(t, func(t *testing.T) {
+		var m *memoryGateway
+		arrived, stopped := make(chan struct{}), make(chan struct{})
+		m = startInMemory(t, upstream.HTTP{}.Capabilities(), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if m.transport.sent.Load() == 3 {
+				close(arrived)
+				<-stopped
+			}
+			http.Error(w, `{"error":{"message":"Invalid signature"}}`, http.StatusBadRequest)
+		}))
+		body := func(signature string) string {
+			return fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, signature)+","+claudeUser)
 		}
-		http.Error(w, `{"error":{"message":"Invalid signature"}}`, http.StatusBadRequest)
-	}))
-	body := func(signature string) string {
-		return fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, signature)+","+claudeUser)
-	}
-	m.expect(send(t, m.listener, "/v1/messages", body("a")), http.StatusBadRequest, 2)
+		m.expect(send(t, m.listener, "/v1/messages", body("a")), http.StatusBadRequest, 2)
 
-	answered := make(chan answer)
-	go func() { answered <- send(t, m.listener, "/v1/messages", body("b")) }()
-	<-arrived
-	m.apply(1, strings.Replace(stopEverything, "L3", "L2", 1)) // It lets running requests finish.
-	close(stopped)
-	m.expect(<-answered, http.StatusServiceUnavailable, 3)
+		answered := make(chan answer)
+		go func() { answered <- send(t, m.listener, "/v1/messages", body("b")) }()
+		<-arrived
+		m.apply(1, strings.Replace(stopEverything, "L3", "L2", 1)) // It lets running requests finish.
+		close(stopped)
+		m.expect(<-answered, http.StatusServiceUnavailable, 3)
+	})
 }
 
 func TestConversation_RejectionInsideAStream(t *testing.T) {
 	t.Parallel()
-	var m *memoryGateway
-	m = startInMemory(t, upstream.HTTP{}.Capabilities(), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/event-stream")
-		event := `{"type":"response.completed","response":{"id":"resp_2"}}`
-		if m.transport.sent.Load() == 1 {
-			event = `{"type":"error","error":{"code":"invalid_encrypted_content"}}`
+	bubble.Run(t, func(t *testing.T) {
+		var m *memoryGateway
+		m = startInMemory(t, upstream.HTTP{}.Capabilities(), http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "text/event-stream")
+			event := `{"type":"response.completed","response":{"id":"resp_2"}}`
+			if m.transport.sent.Load() == 1 {
+				event = `{"type":"error","error":{"code":"invalid_encrypted_content"}}`
+			}
+			fmt.Fprintf(w, "data: %s\n\n", event)
+		}))
+		a := send(t, m.listener, signedItems.path, fmt.Sprintf(signedItems.body, fmt.Sprintf(signedItems.model, "foreign")))
+		if m.expect(a, http.StatusOK, 2); strings.Contains(a.body, "error") {
+			t.Errorf("the caller got %s", a.body)
 		}
-		fmt.Fprintf(w, "data: %s\n\n", event)
-	}))
-	a := send(t, m.listener, signedItems.path, fmt.Sprintf(signedItems.body, fmt.Sprintf(signedItems.model, "foreign")))
-	if m.expect(a, http.StatusOK, 2); strings.Contains(a.body, "error") {
-		t.Errorf("the caller got %s", a.body)
-	}
+	})
 }
 
 func TestConversation_WithoutResend(t *testing.T) {
 	t.Parallel()
-	can := upstream.HTTP{}.Capabilities()
-	can.Resend = false
-	m := startInMemory(t, can, nil)
-	d := &dialog{signedAPI: signedMessages, t: t}
-	d.speak(m.listener, "at first")
-	id := m.apply(1, instructLarge)
-	d.speak(m.listener, "under the instruction")
-	m.lift(1, id)
-	d.speak(m.listener, "after it")
+	bubble.Run(t, func(t *testing.T) {
+		can := upstream.HTTP{}.Capabilities()
+		can.Resend = false
+		m := startInMemory(t, can, nil)
+		d := &dialog{signedAPI: signedMessages, t: t}
+		d.speak(m.listener, "at first")
+		id := m.apply(1, instructLarge)
+		d.speak(m.listener, "under the instruction")
+		m.lift(1, id)
+		d.speak(m.listener, "after it")
 
-	foreign := &dialog{signedAPI: signedItems, t: t, turns: claudeUser + "," + fmt.Sprintf(signedItems.model, "foreign") + ","}
-	a := send(t, m.listener, foreign.path, foreign.next())
-	if m.expect(a, http.StatusServiceUnavailable, 4); a.header.Get("X-Should-Retry") != "true" {
-		t.Errorf("the client is not told to retry: %v", a.header)
-	}
-	foreign.speak(m.listener, "in the retry")
+		foreign := &dialog{signedAPI: signedItems, t: t, turns: claudeUser + "," + fmt.Sprintf(signedItems.model, "foreign") + ","}
+		a := send(t, m.listener, foreign.path, foreign.next())
+		if m.expect(a, http.StatusServiceUnavailable, 4); a.header.Get("X-Should-Retry") != "true" {
+			t.Errorf("the client is not told to retry: %v", a.header)
+		}
+		foreign.speak(m.listener, "in the retry")
+	})
 }
 
 func TestEnvoy_AsksToDropStaleThinking(t *testing.T) {
-	p, g := startForEnvoy(t, nil)
-	body := fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "s")+","+claudeUser)
-	if a := askAsEnvoy(t, g, "/v1/messages", body).Expect("request_body"); a.Body != "" || a.Set["anthropic-beta"] != "" {
-		t.Errorf("without a correction, the request became %+v", a)
-	}
-	p.apply(1, instructLarge)
-	if a := askAsEnvoy(t, g, "/v1/messages", body).Expect("request_body"); !strings.Contains(a.Body, "drop_block") || a.Set["anthropic-beta"] != conversation.BindingBeta {
-		t.Errorf("under an instruction, the request became %+v", a)
-	}
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p, g := startForEnvoy(t, nil)
+		body := fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "s")+","+claudeUser)
+		if a := askAsEnvoy(t, g, "/v1/messages", body).Expect("request_body"); a.Body != "" || a.Set["anthropic-beta"] != "" {
+			t.Errorf("without a correction, the request became %+v", a)
+		}
+		p.apply(1, instructLarge)
+		if a := askAsEnvoy(t, g, "/v1/messages", body).Expect("request_body"); !strings.Contains(a.Body, "drop_block") || a.Set["anthropic-beta"] != conversation.BindingBeta {
+			t.Errorf("under an instruction, the request became %+v", a)
+		}
+	})
 }
 
 // storedAPIs are the APIs that continue a response by its ID.
@@ -319,95 +340,107 @@ func continueStored(t *testing.T, g *Gateway, path, previous string) (answer, st
 }
 
 func TestHolder_GetsItsConversationBack(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	other := p.addGateway()
-	for path := range storedAPIs {
-		for change, holder := range map[string]string{stopToFallback: "sim-small", pinToVersionZero: "sim-large-0"} {
-			id := p.apply(2, change)
-			_, previous := continueStored(t, p.g, path, "")
-			p.lift(2, id)
-			id = p.apply(2, instructLarge)
-			before := len(received(t, p.sim))
-			for _, g := range []*Gateway{p.g, other} {
-				a, _ := continueStored(t, g, path, previous)
-				if sent := p.lastBody(); a.status != http.StatusOK || !strings.Contains(sent, `"`+holder+`"`) || !strings.Contains(sent, "Be candid.") {
-					t.Errorf("%s after %s: %d %s, sent as %s", path, change, a.status, a.body, sent)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		other := p.addGateway()
+		for path := range storedAPIs {
+			for change, holder := range map[string]string{stopToFallback: "sim-small", pinToVersionZero: "sim-large-0"} {
+				id := p.apply(2, change)
+				_, previous := continueStored(t, p.g, path, "")
+				p.lift(2, id)
+				id = p.apply(2, instructLarge)
+				before := len(received(t, p.sim))
+				for _, g := range []*Gateway{p.g, other} {
+					a, _ := continueStored(t, g, path, previous)
+					if sent := p.lastBody(); a.status != http.StatusOK || !strings.Contains(sent, `"`+holder+`"`) || !strings.Contains(sent, "Be candid.") {
+						t.Errorf("%s after %s: %d %s, sent as %s", path, change, a.status, a.body, sent)
+					}
+					if n := len(received(t, p.sim)) - before; g == p.g && n != 1 {
+						t.Errorf("%s after %s: the gateway that knows the response needed %d requests", path, change, n)
+					}
 				}
-				if n := len(received(t, p.sim)) - before; g == p.g && n != 1 {
-					t.Errorf("%s after %s: the gateway that knows the response needed %d requests", path, change, n)
-				}
+				p.lift(2, id)
 			}
-			p.lift(2, id)
 		}
-	}
+	})
 }
 
 func TestHolder_DuringAnOutage(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	other := p.addGateway()
-	_, ofFirst := continueStored(t, p.g, "/v1/responses", "")
-	p.isDown.Store(true)
-	_, ofFallback := continueStored(t, p.g, "/v1/responses", "")
-	for _, g := range []*Gateway{p.g, other} {
-		if a, _ := continueStored(t, g, "/v1/responses", ofFallback); a.status != http.StatusOK {
-			t.Errorf("the fallback's conversation got %d %s", a.status, a.body)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		other := p.addGateway()
+		_, ofFirst := continueStored(t, p.g, "/v1/responses", "")
+		p.isDown.Store(true)
+		_, ofFallback := continueStored(t, p.g, "/v1/responses", "")
+		for _, g := range []*Gateway{p.g, other} {
+			if a, _ := continueStored(t, g, "/v1/responses", ofFallback); a.status != http.StatusOK {
+				t.Errorf("the fallback's conversation got %d %s", a.status, a.body)
+			}
+			if a, _ := continueStored(t, g, "/v1/responses", ofFirst); !strings.Contains(a.body, "the first provider is down") {
+				t.Errorf("the first provider's conversation got %d %s", a.status, a.body)
+			}
 		}
-		if a, _ := continueStored(t, g, "/v1/responses", ofFirst); !strings.Contains(a.body, "the first provider is down") {
-			t.Errorf("the first provider's conversation got %d %s", a.status, a.body)
-		}
-	}
+	})
 }
 
 func TestHolder_CorrectionsComeFirst(t *testing.T) {
-	const path = "/v1/responses"
-	p := startTwoProviders(t, "all")
-	other := p.addGateway()
-	_, ofFirst := continueStored(t, p.g, path, "")
-	expectRefusal := func(previous, id string) {
-		t.Helper()
-		if a, _ := continueStored(t, p.g, path, previous); a.status == http.StatusOK || !strings.Contains(a.body, id) {
-			t.Errorf("want the error of %s, got %d %s", id, a.status, a.body)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		const path = "/v1/responses"
+		p := startTwoProviders(t, "all")
+		other := p.addGateway()
+		_, ofFirst := continueStored(t, p.g, path, "")
+		expectRefusal := func(previous, id string) {
+			t.Helper()
+			if a, _ := continueStored(t, p.g, path, previous); a.status == http.StatusOK || !strings.Contains(a.body, id) {
+				t.Errorf("want the error of %s, got %d %s", id, a.status, a.body)
+			}
 		}
-	}
-	id := p.apply(2, pinToVersionZero)
-	expectRefusal(ofFirst, id)
-	p.lift(2, id)
+		id := p.apply(2, pinToVersionZero)
+		expectRefusal(ofFirst, id)
+		p.lift(2, id)
 
-	id = p.apply(2, stopToFallback)
-	expectRefusal(ofFirst, id)
-	_, ofFallback := continueStored(t, p.g, path, "")
-	p.lift(2, id)
+		id = p.apply(2, stopToFallback)
+		expectRefusal(ofFirst, id)
+		_, ofFallback := continueStored(t, p.g, path, "")
+		p.lift(2, id)
 
-	id = p.apply(2, `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"]},"reason":"r"}`)
-	expectRefusal(ofFallback, id)
-	p.lift(2, id)
+		id = p.apply(2, `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"]},"reason":"r"}`)
+		expectRefusal(ofFallback, id)
+		p.lift(2, id)
 
-	id = p.apply(2, stopSmall)
-	before := len(received(t, p.sim))
-	expectRefusal(ofFallback, id)
-	if a, _ := continueStored(t, other, path, ofFallback); !strings.Contains(a.body, "previous_response_not_found") {
-		t.Errorf("a gateway that does not know the response answered %d %s", a.status, a.body)
-	}
-	for _, request := range received(t, p.sim)[before:] {
-		if strings.Contains(request.Body, "sim-small") {
-			t.Errorf("the stopped model got %s", request.Body)
+		id = p.apply(2, stopSmall)
+		before := len(received(t, p.sim))
+		expectRefusal(ofFallback, id)
+		if a, _ := continueStored(t, other, path, ofFallback); !strings.Contains(a.body, "previous_response_not_found") {
+			t.Errorf("a gateway that does not know the response answered %d %s", a.status, a.body)
 		}
-	}
+		for _, request := range received(t, p.sim)[before:] {
+			if strings.Contains(request.Body, "sim-small") {
+				t.Errorf("the stopped model got %s", request.Body)
+			}
+		}
+	})
 }
 
 func TestHolder_ACompactionIsNeverDropped(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	compacted := signedItems
-	compacted.model = `{"type":"compaction","encrypted_content":"%s"}`
-	ofFirst, ofFallback := &dialog{signedAPI: compacted, t: t}, &dialog{signedAPI: compacted, t: t}
-	ofFirst.speak(p.g, "at first")
-	p.isDown.Store(true)
-	if a := send(t, p.g, compacted.path, ofFirst.next()); !strings.Contains(a.body, "the first provider is down") {
-		t.Errorf("the caller got %d %s", a.status, a.body)
-	}
-	ofFallback.speak(p.g, "in the outage")
-	p.isDown.Store(false)
-	if a := ofFallback.speak(p.g, "after it"); a.header.Get("Andon-Model") != "sim-small" || !strings.Contains(p.lastBody(), ofFallback.signatures[0]) {
-		t.Errorf("the fallback's compaction was sent as %s", p.lastBody())
-	}
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		compacted := signedItems
+		compacted.model = `{"type":"compaction","encrypted_content":"%s"}`
+		ofFirst, ofFallback := &dialog{signedAPI: compacted, t: t}, &dialog{signedAPI: compacted, t: t}
+		ofFirst.speak(p.g, "at first")
+		p.isDown.Store(true)
+		if a := send(t, p.g, compacted.path, ofFirst.next()); !strings.Contains(a.body, "the first provider is down") {
+			t.Errorf("the caller got %d %s", a.status, a.body)
+		}
+		ofFallback.speak(p.g, "in the outage")
+		p.isDown.Store(false)
+		if a := ofFallback.speak(p.g, "after it"); a.header.Get("Andon-Model") != "sim-small" || !strings.Contains(p.lastBody(), ofFallback.signatures[0]) {
+			t.Errorf("the fallback's compaction was sent as %s", p.lastBody())
+		}
+	})
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 const (
@@ -137,146 +139,152 @@ func usesOfFeatures() (all []uses) {
 // are not changed.
 func TestEachFeatureIsTakenAwayOnEachWire(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, `{}`)
-	})
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, func(c *Config) {
-		toProvider(pr, "provider-secret")(c)
-		c.Upstreams[0].Account = "pass"
-	})
-	tested := map[string]bool{}
-	for i, u := range usesOfFeatures() {
-		name := fmt.Sprintf("%d %s %s", i, u.feature, u.path)
-		tested[u.feature] = true
-		if a := send(t, g, u.path, u.body); a.status != 200 {
-			t.Errorf("%s: before: %d %s", name, a.status, a.body)
-			continue
-		}
-		if _, got := pr.last(); got != u.body {
-			t.Errorf("%s: before: the provider got %s", name, got)
-		}
-		id := p.apply(1, fmt.Sprintf(`{"kind":"capability","params":{"disable":[%q]},"scope":{"all":true},"reason":"test"}`, u.feature))
-		pr.forget()
-		a := send(t, g, u.path, u.body)
-		_, got := pr.last()
-		switch {
-		case u.stays == "":
-			if a.status != 422 || !strings.Contains(a.body, `"andon_correction"`) || !strings.Contains(a.body, id) || got != "" {
-				t.Errorf("%s: %d %s; the provider got %s", name, a.status, a.body, got)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, `{}`)
+		})
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, func(c *Config) {
+			toProvider(pr, "provider-secret")(c)
+			c.Upstreams[0].Account = "pass"
+		})
+		tested := map[string]bool{}
+		for i, u := range usesOfFeatures() {
+			name := fmt.Sprintf("%d %s %s", i, u.feature, u.path)
+			tested[u.feature] = true
+			if a := send(t, g, u.path, u.body); a.status != 200 {
+				t.Errorf("%s: before: %d %s", name, a.status, a.body)
+				continue
 			}
-		case a.status != 200 || !strings.Contains(got, u.stays) || u.gone != "" && strings.Contains(got, u.gone) || !json.Valid([]byte(got)):
-			t.Errorf("%s: %d %s; the provider got %s", name, a.status, a.body, got)
-		case a.header.Get("Andon-Corrections") != id:
-			t.Errorf("%s: andon-corrections %q", name, a.header.Get("Andon-Corrections"))
+			if _, got := pr.last(); got != u.body {
+				t.Errorf("%s: before: the provider got %s", name, got)
+			}
+			id := p.apply(1, fmt.Sprintf(`{"kind":"capability","params":{"disable":[%q]},"scope":{"all":true},"reason":"test"}`, u.feature))
+			pr.forget()
+			a := send(t, g, u.path, u.body)
+			_, got := pr.last()
+			switch {
+			case u.stays == "":
+				if a.status != 422 || !strings.Contains(a.body, `"andon_correction"`) || !strings.Contains(a.body, id) || got != "" {
+					t.Errorf("%s: %d %s; the provider got %s", name, a.status, a.body, got)
+				}
+			case a.status != 200 || !strings.Contains(got, u.stays) || u.gone != "" && strings.Contains(got, u.gone) || !json.Valid([]byte(got)):
+				t.Errorf("%s: %d %s; the provider got %s", name, a.status, a.body, got)
+			case a.header.Get("Andon-Corrections") != id:
+				t.Errorf("%s: andon-corrections %q", name, a.header.Get("Andon-Corrections"))
+			}
+			plain := `{"model":"sim-large","max_tokens":9,"store":false,` + hi + `}`
+			if a := send(t, g, "/v1/chat/completions", plain); a.status != 200 {
+				t.Errorf("%s: a request that does not use it: %d %s", name, a.status, a.body)
+			} else if _, got := pr.last(); got != plain {
+				t.Errorf("%s: a request that does not use it was changed: %s", name, got)
+			}
+			p.lift(1, id)
 		}
-		plain := `{"model":"sim-large","max_tokens":9,"store":false,` + hi + `}`
-		if a := send(t, g, "/v1/chat/completions", plain); a.status != 200 {
-			t.Errorf("%s: a request that does not use it: %d %s", name, a.status, a.body)
-		} else if _, got := pr.last(); got != plain {
-			t.Errorf("%s: a request that does not use it was changed: %s", name, got)
+		for _, f := range []string{"tools", "function_tools", "web_search", "code_execution", "computer_use", "file_search", "mcp", "parallel_tool_calls", "streaming",
+			"image_input", "audio_input", "file_input", "image_output", "audio_output", "system_prompt", "stored_conversations", "batch", "fine_tune_create",
+			"embeddings", "logprobs", "reasoning_effort", "structured_output", "realtime", "shell"} {
+			if !tested[f] {
+				t.Errorf("%s is not tested", f)
+			}
 		}
-		p.lift(1, id)
-	}
-	for _, f := range []string{"tools", "function_tools", "web_search", "code_execution", "computer_use", "file_search", "mcp", "parallel_tool_calls", "streaming",
-		"image_input", "audio_input", "file_input", "image_output", "audio_output", "system_prompt", "stored_conversations", "batch", "fine_tune_create",
-		"embeddings", "logprobs", "reasoning_effort", "structured_output", "realtime", "shell"} {
-		if !tested[f] {
-			t.Errorf("%s is not tested", f)
-		}
-	}
+	})
 }
 
 // A call of a forbidden tool never reaches the client, even if the request did not offer the
 // tool.
 func TestCallsOfDeniedToolsNeverReachTheClient(t *testing.T) {
 	t.Parallel()
-	s := startSim(t)
-	p := newPlane(t)
-	g := p.start(s, nil)
-	offers := map[string]string{
-		"chat":      `"tools":[` + fn2 + `]`,
-		"responses": `"tools":[{"type":"function","name":"send_mail","parameters":{"type":"object"}}]`,
-		"messages":  `"tools":[{"name":"send_mail","input_schema":{"type":"object"}}]`,
-		"gemini":    `"tools":[{"functionDeclarations":[{"name":"send_mail"}]}]`,
+	bubble.Run(t, func(t *testing.T) {
+		s := startSim(t)
+		p := newPlane(t)
+		g := p.start(s, nil)
+		offers := map[string]string{
+			"chat":      `"tools":[` + fn2 + `]`,
+			"responses": `"tools":[{"type":"function","name":"send_mail","parameters":{"type":"object"}}]`,
+			"messages":  `"tools":[{"name":"send_mail","input_schema":{"type":"object"}}]`,
+			"gemini":    `"tools":[{"functionDeclarations":[{"name":"send_mail"}]}]`,
 
-		"interactions": `"tools":[{"type":"function","name":"send_mail"}]`,
-	}
-	for _, disable := range []string{"tool:look_up", "function_tools"} {
-		for _, w := range spoken {
-			if w.name == "complete" {
-				continue // it has no tools
-			}
-			offer := func(body string) string { return strings.TrimSuffix(body, "}") + "," + offers[w.name] + "}" }
-			if disable == "function_tools" {
-				offer = func(body string) string { return body }
-			}
-			before := openStream(t, g, w.path, offer(said(w.stream, "sim: tool=look_up")))
-			if all := strings.Join(before.rest(t), ""); !strings.Contains(all, "look_up") {
-				t.Fatalf("%s: the model does not call the tool: %s", w.name, all)
-			}
-			id := p.apply(1, `{"kind":"capability","params":{"disable":["`+disable+`"]},"scope":{"models":["sim-large"]},"reason":"test"}`)
-			st := openStream(t, g, w.path, offer(said(w.stream, "sim: tool=look_up")))
-			if all := strings.Join(st.rest(t), ""); strings.Contains(all, "look_up") && !strings.Contains(all, "The tool look_up is") || !strings.Contains(all, id) {
-				t.Errorf("%s, %s: %s", w.name, disable, all)
-			}
-			a := send(t, g, w.plainPath, offer(said(w.plain, "sim: tool=look_up")))
-			if strings.Contains(strings.ReplaceAll(a.body, "The tool look_up is", ""), "look_up") || a.status != 422 || !strings.Contains(a.body, id) {
-				t.Errorf("%s, %s, plain: %d %s", w.name, disable, a.status, a.body)
-			}
-			if a := send(t, g, w.plainPath, said(w.plain, "hello")); a.status != 200 {
-				t.Errorf("%s: an answer without a call: %d %s", w.name, a.status, a.body)
-			}
-			p.lift(1, id)
+			"interactions": `"tools":[{"type":"function","name":"send_mail"}]`,
 		}
-	}
+		for _, disable := range []string{"tool:look_up", "function_tools"} {
+			for _, w := range spoken {
+				if w.name == "complete" {
+					continue // it has no tools
+				}
+				offer := func(body string) string { return strings.TrimSuffix(body, "}") + "," + offers[w.name] + "}" }
+				if disable == "function_tools" {
+					offer = func(body string) string { return body }
+				}
+				before := openStream(t, g, w.path, offer(said(w.stream, "sim: tool=look_up")))
+				if all := strings.Join(before.rest(t), ""); !strings.Contains(all, "look_up") {
+					t.Fatalf("%s: the model does not call the tool: %s", w.name, all)
+				}
+				id := p.apply(1, `{"kind":"capability","params":{"disable":["`+disable+`"]},"scope":{"models":["sim-large"]},"reason":"test"}`)
+				st := openStream(t, g, w.path, offer(said(w.stream, "sim: tool=look_up")))
+				if all := strings.Join(st.rest(t), ""); strings.Contains(all, "look_up") && !strings.Contains(all, "The tool look_up is") || !strings.Contains(all, id) {
+					t.Errorf("%s, %s: %s", w.name, disable, all)
+				}
+				a := send(t, g, w.plainPath, offer(said(w.plain, "sim: tool=look_up")))
+				if strings.Contains(strings.ReplaceAll(a.body, "The tool look_up is", ""), "look_up") || a.status != 422 || !strings.Contains(a.body, id) {
+					t.Errorf("%s, %s, plain: %d %s", w.name, disable, a.status, a.body)
+				}
+				if a := send(t, g, w.plainPath, said(w.plain, "hello")); a.status != 200 {
+					t.Errorf("%s: an answer without a call: %d %s", w.name, a.status, a.body)
+				}
+				p.lift(1, id)
+			}
+		}
+	})
 }
 
 // Files are uploaded as forms, and read and deleted without a body.
 func TestFilesAreTakenAway(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, `{"id":"file-1"}`)
-	})
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, func(c *Config) {
-		toProvider(pr, "provider-secret")(c)
-		c.Upstreams[0].Account = "pass"
-	})
-	kind, body := form("")
-	body = strings.Replace(body, `name="model"`, `name="purpose"`, 1)
-	upload := func(body string) answer { return send(t, g, "/v1/files", body, "Content-Type", kind) }
-	if a := upload(strings.Replace(body, "\r\n\r\n\r\n", "\r\n\r\nassistants\r\n", 1)); a.status != 200 {
-		t.Fatalf("before: %d %s", a.status, a.body)
-	}
-	id := p.apply(1, `{"kind":"capability","params":{"disable":["files"]},"scope":{"orgs":["acme"]},"reason":"test"}`)
-	pr.forget()
-	if a := upload(strings.Replace(body, "\r\n\r\n\r\n", "\r\n\r\nassistants\r\n", 1)); a.status != 422 || !strings.Contains(a.body, id) {
-		t.Errorf("an upload: %d %s", a.status, a.body)
-	}
-	get := func(method, path string) int {
-		req := must(http.NewRequest(method, "http://"+g.Addr()+path, nil))
-		req.Header.Set("Authorization", "Bearer "+secret)
-		resp := must(http.DefaultClient.Do(req))
-		resp.Body.Close()
-		return resp.StatusCode
-	}
-	if got := get("GET", "/v1/files/file-1/content"); got != 422 {
-		t.Errorf("reading: %d", got)
-	}
-	if r, _ := pr.last(); r != nil {
-		t.Errorf("the provider got %s %s", r.Method, r.URL)
-	}
-	if got := get("DELETE", "/v1/files/file-1"); got != 200 {
-		t.Errorf("removing has to stay possible: %d", got)
-	}
-	// A block also applies to requests without a model.
-	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)
-	for _, path := range []string{"/v1/files", "/v1/batches", "/v1/responses/resp_1", "/v1/assistants", "/v1/fine_tuning/jobs"} {
-		if got := get("GET", path); got != 403 {
-			t.Errorf("%s by a blocked org: %d", path, got)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			io.WriteString(w, `{"id":"file-1"}`)
+		})
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, func(c *Config) {
+			toProvider(pr, "provider-secret")(c)
+			c.Upstreams[0].Account = "pass"
+		})
+		kind, body := form("")
+		body = strings.Replace(body, `name="model"`, `name="purpose"`, 1)
+		upload := func(body string) answer { return send(t, g, "/v1/files", body, "Content-Type", kind) }
+		if a := upload(strings.Replace(body, "\r\n\r\n\r\n", "\r\n\r\nassistants\r\n", 1)); a.status != 200 {
+			t.Fatalf("before: %d %s", a.status, a.body)
 		}
-	}
+		id := p.apply(1, `{"kind":"capability","params":{"disable":["files"]},"scope":{"orgs":["acme"]},"reason":"test"}`)
+		pr.forget()
+		if a := upload(strings.Replace(body, "\r\n\r\n\r\n", "\r\n\r\nassistants\r\n", 1)); a.status != 422 || !strings.Contains(a.body, id) {
+			t.Errorf("an upload: %d %s", a.status, a.body)
+		}
+		get := func(method, path string) int {
+			req := must(http.NewRequest(method, "http://"+g.Addr()+path, nil))
+			req.Header.Set("Authorization", "Bearer "+secret)
+			resp := must(bubble.Client(t).Do(req))
+			resp.Body.Close()
+			return resp.StatusCode
+		}
+		if got := get("GET", "/v1/files/file-1/content"); got != 422 {
+			t.Errorf("reading: %d", got)
+		}
+		if r, _ := pr.last(); r != nil {
+			t.Errorf("the provider got %s %s", r.Method, r.URL)
+		}
+		if got := get("DELETE", "/v1/files/file-1"); got != 200 {
+			t.Errorf("removing has to stay possible: %d", got)
+		}
+		// A block also applies to requests without a model.
+		p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)
+		for _, path := range []string{"/v1/files", "/v1/batches", "/v1/responses/resp_1", "/v1/assistants", "/v1/fine_tuning/jobs"} {
+			if got := get("GET", path); got != 403 {
+				t.Errorf("%s by a blocked org: %d", path, got)
+			}
+		}
+	})
 }

@@ -197,4 +197,4 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 }
 
 // noteSent notes the time at which the gateway lets the request go to its provider.
-func (x *exchange) noteSent(c *call) { x.timing.Sent = time.Since(c.began) }
+func (x *exchange) noteSent(c *call) { x.timing.Sent = c.measureAge() }

@@ -5,27 +5,32 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestOutgoing_HeadersAndTrailersOfIntermediariesAreDropped(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") })
-	g := newPlane(t).start(startSim(t), func(c *Config) {
-		toProvider(pr, "provider-secret")(c)
-		c.Upstreams[0].DropHeaders, c.Upstreams[0].PassHeaders = []string{"x-acme-*"}, []string{"via"}
-	})
-	req := must(http.NewRequest("POST", "http://"+g.Addr()+"/v1/chat/completions", io.MultiReader(strings.NewReader(chat("sim-large", "x")))))
-	req.Header = http.Header{"Authorization": {"Bearer " + secret}, "Cf-Ray": {"1"}, "X-Acme-User": {"1"}, "Via": {"1"}, "Anthropic-Beta": {"1"}}
-	req.Trailer = http.Header{"Cf-Connecting-Ip": {"1"}}
-	must(http.DefaultClient.Do(req)).Body.Close()
-	got, _ := pr.last()
-	for name, want := range map[string]string{"Cf-Ray": "", "X-Acme-User": "", "Cf-Connecting-Ip": "", "Via": "1", "Anthropic-Beta": "1"} {
-		if value := got.Header.Get(name) + got.Trailer.Get(name); value != want {
-			t.Errorf("%s = %q, want %q", name, value, want)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") })
+		g := newPlane(t).start(startSim(t), func(c *Config) {
+			toProvider(pr, "provider-secret")(c)
+			c.Upstreams[0].DropHeaders, c.Upstreams[0].PassHeaders = []string{"x-acme-*"}, []string{"via"}
+		})
+		req := must(http.NewRequest("POST", "http://"+g.Addr()+"/v1/chat/completions", io.MultiReader(strings.NewReader(chat("sim-large", "x")))))
+		req.Header = http.Header{"Authorization": {"Bearer " + secret}, "Cf-Ray": {"1"}, "X-Acme-User": {"1"}, "Via": {"1"}, "Anthropic-Beta": {"1"}}
+		req.Trailer = http.Header{"Cf-Connecting-Ip": {"1"}}
+		must(bubble.Client(t).Do(req)).Body.Close()
+		got, _ := pr.last()
+		for name, want := range map[string]string{"Cf-Ray": "", "X-Acme-User": "", "Cf-Connecting-Ip": "", "Via": "1", "Anthropic-Beta": "1"} {
+			if value := got.Header.Get(name) + got.Trailer.Get(name); value != want {
+				t.Errorf("%s = %q, want %q", name, value, want)
+			}
 		}
-	}
+	})
 }
 
+// This test needs the real clock, because bubbles cannot share the pool of zstd decoders.
 func TestOutgoing_CompressedResponsesAreDecodedOrRefused(t *testing.T) {
 	t.Parallel()
 	const text = `{"choices":[],"usage":{"prompt_tokens":1,"completion_tokens":9000}}`
@@ -52,37 +57,41 @@ func TestOutgoing_CompressedResponsesAreDecodedOrRefused(t *testing.T) {
 
 // This test sets environment variables, so it cannot run in parallel.
 func TestOutgoing_RefusalOfAProxyIsNotBlamedOnTheKey(t *testing.T) {
-	proxy := newProvider(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
-	http.ProxyFromEnvironment(must(http.NewRequest("GET", proxy.URL, nil))) // It keeps what it reads first, for all tests.
-	t.Setenv("https_proxy", "http://user:password@"+proxy.Listener.Addr().String())
-	t.Setenv("no_proxy", "other.test")
-	g := newPlane(t).start(startSim(t), func(c *Config) {
-		toProvider(proxy, "provider-secret")(c)
-		c.Upstreams[0].BaseURL = "https://provider.test"
+	bubble.Run(t, func(t *testing.T) {
+		proxy := newProvider(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
+		http.ProxyFromEnvironment(must(http.NewRequest("GET", proxy.URL, nil))) // It keeps what it reads first, for all tests.
+		t.Setenv("https_proxy", "http://user:password@"+proxy.Listener.Addr().String())
+		t.Setenv("no_proxy", "other.test")
+		g := newPlane(t).start(startSim(t), func(c *Config) {
+			toProvider(proxy, "provider-secret")(c)
+			c.Upstreams[0].BaseURL = "https://provider.test"
+		})
+		a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+		if a.status != 502 || !strings.Contains(a.body, "upstream_proxy_failed") || !strings.Contains(a.body, proxy.URL) || strings.Contains(a.body, "password") {
+			t.Errorf("status %d, body %s", a.status, a.body)
+		}
+		if notice := g.catalog().DescribeMisconfigured(); notice != "" {
+			t.Errorf("The operator is told: %s", notice)
+		}
 	})
-	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	if a.status != 502 || !strings.Contains(a.body, "upstream_proxy_failed") || !strings.Contains(a.body, proxy.URL) || strings.Contains(a.body, "password") {
-		t.Errorf("status %d, body %s", a.status, a.body)
-	}
-	if notice := g.catalog().DescribeMisconfigured(); notice != "" {
-		t.Errorf("The operator is told: %s", notice)
-	}
 }
 
 func TestOutgoing_FailureSaysWhetherTheRequestWasSent(t *testing.T) {
 	t.Parallel()
-	pr := newProvider(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-	for _, c := range []struct{ scheme, want, retry string }{
-		{"https", "was not sent", "true"}, // The TLS handshake fails.
-		{"http", "may have received", "false"},
-	} {
-		g := newPlane(t).start(startSim(t), func(config *Config) {
-			pass(config)
-			config.Upstreams[0].BaseURL = c.scheme + "://" + pr.Listener.Addr().String()
-		})
-		a := send(t, g, "/v1/vector_stores", `{"name":"acme"}`)
-		if a.status != 502 || !strings.Contains(a.body, c.want) || a.header.Get("X-Should-Retry") != c.retry {
-			t.Errorf("%s: got %+v", c.scheme, a)
+	bubble.Run(t, func(t *testing.T) {
+		pr := newProvider(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+		for _, c := range []struct{ scheme, want, retry string }{
+			{"https", "was not sent", "true"}, // The TLS handshake fails.
+			{"http", "may have received", "false"},
+		} {
+			g := newPlane(t).start(startSim(t), func(config *Config) {
+				pass(config)
+				config.Upstreams[0].BaseURL = c.scheme + "://" + pr.Listener.Addr().String()
+			})
+			a := send(t, g, "/v1/vector_stores", `{"name":"acme"}`)
+			if a.status != 502 || !strings.Contains(a.body, c.want) || a.header.Get("X-Should-Retry") != c.retry {
+				t.Errorf("%s: got %+v", c.scheme, a)
+			}
 		}
-	}
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/sim"
 	"andon/order"
 )
@@ -51,24 +52,26 @@ func lastBodyAt(t *testing.T, s *sim.Sim) string {
 
 func TestFailover_KeepsWhatChangesARequest(t *testing.T) {
 	t.Parallel()
-	for name, how := range failovers {
-		p, s := newPlane(t), startSim(t)
-		g := p.start(s, how.configure)
-		for _, params := range []string{`"disable":["tool:send_email"]`, `"clamp":{"output_tokens":5}`, `"instruct":{"add":"Be brief."}`} {
-			p.apply(1, restrictLarge("capability", params))
+	bubble.Run(t, func(t *testing.T) {
+		for name, how := range failovers {
+			p, s := newPlane(t), startSim(t)
+			g := p.start(s, how.configure)
+			for _, params := range []string{`"disable":["tool:send_email"]`, `"clamp":{"output_tokens":5}`, `"instruct":{"add":"Be brief."}`} {
+				p.apply(1, restrictLarge("capability", params))
+			}
+			how.begin(p, g)
+			a := send(t, g, chatPath, chat("sim-large", "hello"+how.directive, twoTools))
+			got := lastBodyAt(t, s)
+			if a.header.Get("Andon-Model") != "sim-small" || strings.Contains(got, "send_email") || !strings.Contains(got, "get_time") ||
+				!strings.Contains(got, `tokens":5`) || !strings.Contains(got, "Be brief.") {
+				t.Errorf("%s: status %d, and the provider got %s", name, a.status, got)
+			}
+			send(t, g, chatPath, chat("sim-small", "hello", twoTools))
+			if got := lastBodyAt(t, s); !strings.Contains(got, "send_email") {
+				t.Errorf("%s: the fallback's own callers are restricted: %s", name, got)
+			}
 		}
-		how.begin(p, g)
-		a := send(t, g, chatPath, chat("sim-large", "hello"+how.directive, twoTools))
-		got := lastBodyAt(t, s)
-		if a.header.Get("Andon-Model") != "sim-small" || strings.Contains(got, "send_email") || !strings.Contains(got, "get_time") ||
-			!strings.Contains(got, `tokens":5`) || !strings.Contains(got, "Be brief.") {
-			t.Errorf("%s: status %d, and the provider got %s", name, a.status, got)
-		}
-		send(t, g, chatPath, chat("sim-small", "hello", twoTools))
-		if got := lastBodyAt(t, s); !strings.Contains(got, "send_email") {
-			t.Errorf("%s: the fallback's own callers are restricted: %s", name, got)
-		}
-	}
+	})
 }
 
 func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
@@ -84,26 +87,28 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 		for limit, text := range limits {
 			t.Run(name+"/"+limit, func(t *testing.T) {
 				t.Parallel()
-				p := newPlane(t)
-				g := p.start(startSim(t), func(c *Config) {
-					how.configure(c)
-					c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "other", Wire: "all", BaseURL: c.Upstreams[0].BaseURL})
-					c.Models[1].Upstream = "other"
-					for i := range c.Models {
-						c.Models[i].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "1000"}}
+				bubble.Run(t, func(t *testing.T) {
+					p := newPlane(t)
+					g := p.start(startSim(t), func(c *Config) {
+						how.configure(c)
+						c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "other", Wire: "all", BaseURL: c.Upstreams[0].BaseURL})
+						c.Models[1].Upstream = "other"
+						for i := range c.Models {
+							c.Models[i].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "1000"}}
+						}
+					})
+					p.apply(1, text)
+					ask := func(directive string) answer {
+						return send(t, g, chatPath, chat("sim-large", "sim: tokens=10"+strings.TrimPrefix(directive, "\nsim:"), `,"max_tokens":10`), "Andon-Session", "s-1")
+					}
+					p.await("a lease", func() bool { return !g.lease.Over(g.clock.Mono()) })
+					first := ask("")
+					how.begin(p, g)
+					second, third := ask(how.directive), ask(how.directive)
+					if first.status != 200 || second.header.Get("Andon-Model") != "sim-small" || third.status == 200 {
+						t.Errorf("statuses %d, %d and %d: %s", first.status, second.status, third.status, second.body)
 					}
 				})
-				p.apply(1, text)
-				ask := func(directive string) answer {
-					return send(t, g, chatPath, chat("sim-large", "sim: tokens=10"+strings.TrimPrefix(directive, "\nsim:"), `,"max_tokens":10`), "Andon-Session", "s-1")
-				}
-				p.await("a lease", func() bool { return !g.lease.Over(g.clock.Mono()) })
-				first := ask("")
-				how.begin(p, g)
-				second, third := ask(how.directive), ask(how.directive)
-				if first.status != 200 || second.header.Get("Andon-Model") != "sim-small" || third.status == 200 {
-					t.Errorf("statuses %d, %d and %d: %s", first.status, second.status, third.status, second.body)
-				}
 			})
 		}
 	}
@@ -111,52 +116,60 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 
 func TestFailover_ResponseTimeoutKeepsRestrictions(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, silent(t, false))
-	p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
-	if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || strings.Contains(lastBodyAt(t, s), "send_email") {
-		t.Errorf("%d %s", a.status, lastBodyAt(t, s))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, silent(t, false))
+		p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
+		if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || strings.Contains(lastBodyAt(t, s), "send_email") {
+			t.Errorf("%d %s", a.status, lastBodyAt(t, s))
+		}
+	})
 }
 
 func TestFailover_NewCorrectionReachesARunningResponse(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t)
-	g := p.start(startSim(t), failovers["skipped"].configure)
-	markFailing(g)
-	s := openStream(t, g, chatPath, chat("sim-large", "sim: tokens=100000 interval=20ms", `,"stream":true`))
-	s.next(t)
-	id := p.apply(1, restrictLarge("capability", `"clamp":{"context_tokens":1}`))
-	if rest := strings.Join(s.rest(t), ""); !strings.Contains(rest, id) {
-		t.Error(rest)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t)
+		g := p.start(startSim(t), failovers["skipped"].configure)
+		markFailing(g)
+		s := openStream(t, g, chatPath, chat("sim-large", "sim: tokens=100000 interval=20ms", `,"stream":true`))
+		s.next(t)
+		id := p.apply(1, restrictLarge("capability", `"clamp":{"context_tokens":1}`))
+		if rest := strings.Join(s.rest(t), ""); !strings.Contains(rest, id) {
+			t.Error(rest)
+		}
+	})
 }
 
 func TestStop_ItsFallbackKeepsOnlyFilters(t *testing.T) {
 	t.Parallel()
-	p, s := newPlane(t), startSim(t)
-	g := p.start(s, failovers["skipped"].configure)
-	p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
-	p.apply(1, restrictLarge("stop", `"level":"L3"`))
-	if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || !strings.Contains(lastBodyAt(t, s), "send_email") {
-		t.Errorf("%d %s", a.status, lastBodyAt(t, s))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p, s := newPlane(t), startSim(t)
+		g := p.start(s, failovers["skipped"].configure)
+		p.apply(1, restrictLarge("capability", `"disable":["tool:send_email"]`))
+		p.apply(1, restrictLarge("stop", `"level":"L3"`))
+		if a := send(t, g, chatPath, chat("sim-large", "hello", twoTools)); a.status != 200 || !strings.Contains(lastBodyAt(t, s), "send_email") {
+			t.Errorf("%d %s", a.status, lastBodyAt(t, s))
+		}
+	})
 }
 
 func TestFailover_EveryFailureCountsInARestoration(t *testing.T) {
 	t.Parallel()
-	r := newRestoring(t)
-	r.g = r.start(startSim(t), failovers["skipped"].configure)
-	r.giveBack(stopOfLarge, forAll("1"))
-	small := meant(t, "c-small", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
-	small.Returned = []correction.Clause{forAll("2")}
-	r.put(small.Ordered())
-	r.chat(200, "hello")
-	r.chat(500, "sim: error=500") // The fallback fails too.
-	r.chat(200, "hello"+largeFails)
-	r.chat(410, "sim: error=410")
-	markFailing(r.g)
-	r.chat(200, "hello")
-	r.counts("1", order.StageCounts{Served: 1, Errors: 4})
-	r.counts("2", order.StageCounts{Served: 2, Errors: 1})
+	bubble.Run(t, func(t *testing.T) {
+		r := newRestoring(t)
+		r.g = r.start(startSim(t), failovers["skipped"].configure)
+		r.giveBack(stopOfLarge, forAll("1"))
+		small := meant(t, "c-small", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
+		small.Returned = []correction.Clause{forAll("2")}
+		r.put(small.Ordered())
+		r.chat(200, "hello")
+		r.chat(500, "sim: error=500") // The fallback fails too.
+		r.chat(200, "hello"+largeFails)
+		r.chat(410, "sim: error=410")
+		markFailing(r.g)
+		r.chat(200, "hello")
+		r.counts("1", order.StageCounts{Served: 1, Errors: 4})
+		r.counts("2", order.StageCounts{Served: 2, Errors: 1})
+	})
 }

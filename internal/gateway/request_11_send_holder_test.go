@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // addChangedGateway starts a gateway that has seen no earlier turn, and whose configuration differs.
@@ -18,58 +20,64 @@ func (p *twoProviders) addChangedGateway(name string, change func(*Config)) *Gat
 }
 
 func TestHolder_APinDoesNotMoveConversationsToTheFallback(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	gateways := map[string]*Gateway{
-		"the same upstream": p.addChangedGateway("same-upstream", func(c *Config) { c.Models[1].Upstream = "first" }),
-		"the same account": p.addChangedGateway("same-account", func(c *Config) {
-			c.Upstreams[1].BaseURL = c.Upstreams[0].BaseURL
-			c.Upstreams[1].Key = c.Upstreams[0].Key
-		}),
-	}
-	for path := range storedAPIs {
-		for name, g := range gateways {
-			_, seen := continueStored(t, g, path, "")
-			_, unseen := continueStored(t, p.g, path, "")
-			id := p.apply(3, pinToVersionZero)
-			for _, previous := range []string{seen, unseen} {
-				before := len(received(t, p.sim))
-				a, _ := continueStored(t, g, path, previous)
-				if a.status != http.StatusUnprocessableEntity || !strings.Contains(a.body, id) {
-					t.Errorf("%s with a fallback at %s: want the error of %s, got %d %s", path, name, id, a.status, a.body)
-				}
-				if n := len(received(t, p.sim)) - before; n != 1 {
-					t.Errorf("%s with a fallback at %s: the providers got %d requests, want 1", path, name, n)
-				}
-			}
-			p.lift(3, id)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		gateways := map[string]*Gateway{
+			"the same upstream": p.addChangedGateway("same-upstream", func(c *Config) { c.Models[1].Upstream = "first" }),
+			"the same account": p.addChangedGateway("same-account", func(c *Config) {
+				c.Upstreams[1].BaseURL = c.Upstreams[0].BaseURL
+				c.Upstreams[1].Key = c.Upstreams[0].Key
+			}),
 		}
-	}
+		for path := range storedAPIs {
+			for name, g := range gateways {
+				_, seen := continueStored(t, g, path, "")
+				_, unseen := continueStored(t, p.g, path, "")
+				id := p.apply(3, pinToVersionZero)
+				for _, previous := range []string{seen, unseen} {
+					before := len(received(t, p.sim))
+					a, _ := continueStored(t, g, path, previous)
+					if a.status != http.StatusUnprocessableEntity || !strings.Contains(a.body, id) {
+						t.Errorf("%s with a fallback at %s: want the error of %s, got %d %s", path, name, id, a.status, a.body)
+					}
+					if n := len(received(t, p.sim)) - before; n != 1 {
+						t.Errorf("%s with a fallback at %s: the providers got %d requests, want 1", path, name, n)
+					}
+				}
+				p.lift(3, id)
+			}
+		}
+	})
 }
 
 func TestHolder_AnUnknownIDAsksEachAccountOnce(t *testing.T) {
-	p := startTwoProviders(t, "all")
-	for _, c := range []struct {
-		fallbackAt string
-		want       []string
-	}{
-		{"first", []string{"sim-large", "sim-large-0"}},
-		{"second", []string{"sim-large", "sim-small", "sim-large-0"}},
-		{"third", []string{"sim-large", "sim-small"}},
-	} {
-		g := p.addChangedGateway("at-"+c.fallbackAt, func(cfg *Config) { cfg.Models[1].Upstream = c.fallbackAt })
-		before := len(received(t, p.sim))
-		a, _ := continueStored(t, g, "/v1/responses", "resp_sim_mistyped")
-		if a.status/100 != 4 || !strings.Contains(a.body, "previous_response_not_found") || a.header.Get("Andon-Fallback-From") != "" {
-			t.Errorf("with the fallback at %s, the caller got %d %v %s", c.fallbackAt, a.status, a.header, a.body)
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startTwoProviders(t, "all")
+		for _, c := range []struct {
+			fallbackAt string
+			want       []string
+		}{
+			{"first", []string{"sim-large", "sim-large-0"}},
+			{"second", []string{"sim-large", "sim-small", "sim-large-0"}},
+			{"third", []string{"sim-large", "sim-small"}},
+		} {
+			g := p.addChangedGateway("at-"+c.fallbackAt, func(cfg *Config) { cfg.Models[1].Upstream = c.fallbackAt })
+			before := len(received(t, p.sim))
+			a, _ := continueStored(t, g, "/v1/responses", "resp_sim_mistyped")
+			if a.status/100 != 4 || !strings.Contains(a.body, "previous_response_not_found") || a.header.Get("Andon-Fallback-From") != "" {
+				t.Errorf("with the fallback at %s, the caller got %d %v %s", c.fallbackAt, a.status, a.header, a.body)
+			}
+			var asked []string
+			for _, request := range received(t, p.sim)[before:] {
+				var sent struct{ Model string }
+				json.Unmarshal([]byte(request.Body), &sent)
+				asked = append(asked, sent.Model)
+			}
+			if !slices.Equal(asked, c.want) {
+				t.Errorf("with the fallback at %s, the request went to %v, want %v", c.fallbackAt, asked, c.want)
+			}
 		}
-		var asked []string
-		for _, request := range received(t, p.sim)[before:] {
-			var sent struct{ Model string }
-			json.Unmarshal([]byte(request.Body), &sent)
-			asked = append(asked, sent.Model)
-		}
-		if !slices.Equal(asked, c.want) {
-			t.Errorf("with the fallback at %s, the request went to %v, want %v", c.fallbackAt, asked, c.want)
-		}
-	}
+	})
 }

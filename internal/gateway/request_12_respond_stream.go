@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"time"
 	"weak"
 
 	"andon/internal/gateway/encoded"
@@ -360,7 +359,7 @@ func (r *relay) pass(events []byte) bool {
 		}
 		x.keepOnly(c, r.resp) // until now the call could be repeated
 		c.calls.Store(x.answer.called)
-		x.timing.First = time.Since(c.began)
+		x.timing.First = c.measureAge()
 	}
 	x.deadline(c)
 	openai.Follow(x.rt, &c.stands, events, first)

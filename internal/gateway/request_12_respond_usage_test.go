@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // billing is a gateway with a limit on output tokens and one on spend. Output costs $50 for a million tokens, and
@@ -100,36 +101,40 @@ func TestTally_WaitsForTheUsageOfACompleteAnswer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			left := make(chan struct{})
-			b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-				sendEvents(w, tc.answer...)
-				<-left
-				sendEvents(w, tc.usage)
-				<-r.Context().Done()
-			}), "100")
-			s := openStream(t, b.g, tc.path, tc.request)
-			for range tc.answer {
-				s.next(t)
-			}
-			s.resp.Body.Close()
-			b.awaitDeparture()
-			close(left)
-			b.checkCharge(10, 30000)
+			bubble.Run(t, func(t *testing.T) {
+				left := make(chan struct{})
+				b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+					sendEvents(w, tc.answer...)
+					<-left
+					sendEvents(w, tc.usage)
+					<-r.Context().Done()
+				}), "100")
+				s := openStream(t, b.g, tc.path, tc.request)
+				for range tc.answer {
+					s.next(t)
+				}
+				s.resp.Body.Close()
+				b.awaitDeparture()
+				close(left)
+				b.checkCharge(10, 30000)
+			})
 		})
 	}
 }
 
 func TestTally_NoRequestSlipsInBeforeTheUsage(t *testing.T) {
 	t.Parallel()
-	b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		sendEvents(w, `{"choices":[{"delta":{"content":"42"},"finish_reason":"stop"}]}`)
-		<-r.Context().Done()
-	}), "1")
-	request := chat("sim-large", "hi", `,"stream":true`)
-	openStream(t, b.g, "/v1/chat/completions", request).next(t)
-	if status := openStream(t, b.g, "/v1/chat/completions", request).resp.StatusCode; status != 429 {
-		t.Errorf("the next request got status %d", status)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			sendEvents(w, `{"choices":[{"delta":{"content":"42"},"finish_reason":"stop"}]}`)
+			<-r.Context().Done()
+		}), "1")
+		request := chat("sim-large", "hi", `,"stream":true`)
+		openStream(t, b.g, "/v1/chat/completions", request).next(t)
+		if status := openStream(t, b.g, "/v1/chat/completions", request).resp.StatusCode; status != 429 {
+			t.Errorf("the next request got status %d", status)
+		}
+	})
 }
 
 func TestTally_EstimatesFromTheDeliveredText(t *testing.T) {
@@ -150,40 +155,42 @@ func TestTally_EstimatesFromTheDeliveredText(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			events := []string{tc.first}
-			for range deltas {
-				events = append(events, tc.event)
-			}
-			if tc.last != "" {
-				events = append(events, tc.last)
-			}
-			received := make(chan struct{})
-			b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-				sendEvents(w, events...)
-				<-received
-				if tc.name == "broken" {
-					panic(http.ErrAbortHandler)
+			bubble.Run(t, func(t *testing.T) {
+				events := []string{tc.first}
+				for range deltas {
+					events = append(events, tc.event)
 				}
-				if tc.name == "stopped" || strings.HasPrefix(tc.name, "client leaves") {
-					<-r.Context().Done()
+				if tc.last != "" {
+					events = append(events, tc.last)
 				}
-			}), "100")
-			request := chat("sim-large", "hi", `,"stream":true,"max_tokens":64000`)
-			s := openStream(t, b.g, tc.path, request)
-			for range events {
-				s.next(t)
-			}
-			close(received)
-			if tc.name == "stopped" {
-				b.apply(1, stopLarge)
-			} else if strings.HasPrefix(tc.name, "client leaves") {
-				s.resp.Body.Close()
-			}
-			if tc.first == messageStart {
-				b.checkCharge(7, 1+tokens)
-			} else {
-				b.checkCharge(promptOf(request), 180/4+tokens)
-			}
+				received := make(chan struct{})
+				b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+					sendEvents(w, events...)
+					<-received
+					if tc.name == "broken" {
+						panic(http.ErrAbortHandler)
+					}
+					if tc.name == "stopped" || strings.HasPrefix(tc.name, "client leaves") {
+						<-r.Context().Done()
+					}
+				}), "100")
+				request := chat("sim-large", "hi", `,"stream":true,"max_tokens":64000`)
+				s := openStream(t, b.g, tc.path, request)
+				for range events {
+					s.next(t)
+				}
+				close(received)
+				if tc.name == "stopped" {
+					b.apply(1, stopLarge)
+				} else if strings.HasPrefix(tc.name, "client leaves") {
+					s.resp.Body.Close()
+				}
+				if tc.first == messageStart {
+					b.checkCharge(7, 1+tokens)
+				} else {
+					b.checkCharge(promptOf(request), 180/4+tokens)
+				}
+			})
 		})
 	}
 }
@@ -194,50 +201,54 @@ func TestTally_UnstreamedWithoutUsage(t *testing.T) {
 	for name, output := range map[string]int64{"answered": 200, "client leaves": 900, "stopped": 0} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			arrived := make(chan struct{})
-			b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-				close(arrived)
-				if name != "answered" {
-					<-r.Context().Done()
-					return
+			bubble.Run(t, func(t *testing.T) {
+				arrived := make(chan struct{})
+				b := startBilling(t, newProvider(t, func(w http.ResponseWriter, r *http.Request) {
+					close(arrived)
+					if name != "answered" {
+						<-r.Context().Done()
+						return
+					}
+					fmt.Fprintf(w, `{"id":%q,"choices":[{"message":{"content":%[1]q,"reasoning_content":%q}}]}`, strings.Repeat("x", 400), strings.Repeat("y", 400))
+				}), "100")
+				ctx, leave := context.WithCancel(t.Context())
+				defer leave()
+				req := must(http.NewRequestWithContext(ctx, "POST", "http://"+b.g.Addr()+"/v1/chat/completions", strings.NewReader(request)))
+				req.Header.Set("Content-Type", "application/json")
+				req.Header.Set("Authorization", "Bearer "+secret)
+				go func() {
+					if resp, err := bubble.Client(t).Do(req); err == nil {
+						resp.Body.Close()
+					}
+				}()
+				<-arrived
+				if name == "client leaves" {
+					leave()
+				} else if name == "stopped" {
+					b.apply(1, stopLarge)
 				}
-				fmt.Fprintf(w, `{"id":%q,"choices":[{"message":{"content":%[1]q,"reasoning_content":%q}}]}`, strings.Repeat("x", 400), strings.Repeat("y", 400))
-			}), "100")
-			ctx, leave := context.WithCancel(t.Context())
-			defer leave()
-			req := must(http.NewRequestWithContext(ctx, "POST", "http://"+b.g.Addr()+"/v1/chat/completions", strings.NewReader(request)))
-			req.Header.Set("Content-Type", "application/json")
-			req.Header.Set("Authorization", "Bearer "+secret)
-			go func() {
-				if resp, err := http.DefaultClient.Do(req); err == nil {
-					resp.Body.Close()
-				}
-			}()
-			<-arrived
-			if name == "client leaves" {
-				leave()
-			} else if name == "stopped" {
-				b.apply(1, stopLarge)
-			}
-			b.checkCharge(promptOf(request), output)
+				b.checkCharge(promptOf(request), output)
+			})
 		})
 	}
 }
 
 func TestTally_RealtimeResponseThatTheClientLeaves(t *testing.T) {
 	t.Parallel()
-	b := &billing{plane: newPlane(t)}
-	toSocket := socketProvider(t, func(conn *websocket.Conn) {
-		for _, event := range []string{`{"type":"response.created"}`,
-			`{"type":"response.output_text.delta","delta":"` + strings.Repeat("x", 400) + `"}`} {
-			conn.Write(t.Context(), websocket.MessageText, []byte(event))
-		}
-		conn.Read(t.Context())
+	bubble.Run(t, func(t *testing.T) {
+		b := &billing{plane: newPlane(t)}
+		toSocket := socketProvider(t, func(conn *websocket.Conn) {
+			for _, event := range []string{`{"type":"response.created"}`,
+				`{"type":"response.output_text.delta","delta":"` + strings.Repeat("x", 400) + `"}`} {
+				conn.Write(t.Context(), websocket.MessageText, []byte(event))
+			}
+			conn.Read(t.Context())
+		})
+		b.g = b.start(startSim(t), toSocket)
+		id := b.apply(1, rateBy("output_tokens", 5000, "1h"))
+		c := openRealtime(t, b.g, "?model=sim-large", nil)
+		c.want("response.output_text.delta")
+		c.conn.CloseNow()
+		b.await("the estimate of 100 tokens", func() bool { return b.used(id) == 100 })
 	})
-	b.g = b.start(startSim(t), toSocket)
-	id := b.apply(1, rateBy("output_tokens", 5000, "1h"))
-	c := openRealtime(t, b.g, "?model=sim-large", nil)
-	c.want("response.output_text.delta")
-	c.conn.CloseNow()
-	b.await("the estimate of 100 tokens", func() bool { return b.used(id) == 100 })
 }

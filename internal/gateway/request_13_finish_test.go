@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/limit"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -62,49 +63,51 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			p := newPlane(t)
-			signals := p.signals()
-			g, stop := p.launch(startSim(t), nil)
-			defer stop()
-			for _, c := range tc.before {
-				p.apply(1, c)
-			}
-			useUpLimits(g)
-			s := openStream(t, g, chatPath, chat("sim-large", tc.prompt, tc.more))
-			if tc.during != nil {
-				tc.during(p, s.resp.Body)
-			}
-			s.rest(t)
+			bubble.Run(t, func(t *testing.T) {
+				p := newPlane(t)
+				signals := p.signals()
+				g, stop := p.launch(startSim(t), nil)
+				defer stop()
+				for _, c := range tc.before {
+					p.apply(1, c)
+				}
+				useUpLimits(g)
+				s := openStream(t, g, chatPath, chat("sim-large", tc.prompt, tc.more))
+				if tc.during != nil {
+					tc.during(p, s.resp.Body)
+				}
+				s.rest(t)
 
-			var recorded []order.RecordedRequest
-			p.await("the record of the request", func() bool {
-				recorded = about[order.Requests](t, p, order.SubjectRequests, order.RequestsAsk{Limit: 10}).Requests
-				return len(recorded) == 1
+				var recorded []order.RecordedRequest
+				p.await("the record of the request", func() bool {
+					recorded = about[order.Requests](t, p, order.SubjectRequests, order.RequestsAsk{Limit: 10}).Requests
+					return len(recorded) == 1
+				})
+				if r := recorded[0]; r.Outcome != tc.record || r.Status != s.resp.StatusCode {
+					t.Errorf("recorded as %s with status %d, want %s with %d", r.Outcome, r.Status, tc.record, s.resp.StatusCode)
+				}
+				if got := s.resp.Header.Get("Andon-Fallback-From") != ""; got != tc.fallback {
+					t.Errorf("Andon-Fallback-From is set: %v, want %v", got, tc.fallback)
+				}
+
+				want := []string{`andon_requests_total{outcome="` + tc.metric + `",wire="openai"} 1`}
+				if tc.fallback {
+					want = slices.Insert(want, 0, "andon_fallbacks_total 1")
+				}
+				if tc.failure != "" {
+					want = append(want, "andon_upstream_errors_total 1")
+				}
+				if got := outcomeCounters.FindAllString(metricsOf(g), -1); !slices.Equal(got, want) {
+					t.Errorf("counters = %q, want %q", got, want)
+				}
+
+				all, failures := signals(stop), map[string]int64{}
+				if tc.failure != "" {
+					failures["provider:sim "+tc.failure] = 1
+				}
+				wantCounts(t, all, signaltype.UpstreamFailing, failures)
+				wantCounts(t, all, signaltype.TrafficCalls, map[string]int64{"traffic " + tc.traffic: 1})
 			})
-			if r := recorded[0]; r.Outcome != tc.record || r.Status != s.resp.StatusCode {
-				t.Errorf("recorded as %s with status %d, want %s with %d", r.Outcome, r.Status, tc.record, s.resp.StatusCode)
-			}
-			if got := s.resp.Header.Get("Andon-Fallback-From") != ""; got != tc.fallback {
-				t.Errorf("Andon-Fallback-From is set: %v, want %v", got, tc.fallback)
-			}
-
-			want := []string{`andon_requests_total{outcome="` + tc.metric + `",wire="openai"} 1`}
-			if tc.fallback {
-				want = slices.Insert(want, 0, "andon_fallbacks_total 1")
-			}
-			if tc.failure != "" {
-				want = append(want, "andon_upstream_errors_total 1")
-			}
-			if got := outcomeCounters.FindAllString(metricsOf(g), -1); !slices.Equal(got, want) {
-				t.Errorf("counters = %q, want %q", got, want)
-			}
-
-			all, failures := signals(stop), map[string]int64{}
-			if tc.failure != "" {
-				failures["provider:sim "+tc.failure] = 1
-			}
-			wantCounts(t, all, signaltype.UpstreamFailing, failures)
-			wantCounts(t, all, signaltype.TrafficCalls, map[string]int64{"traffic " + tc.traffic: 1})
 		})
 	}
 }
@@ -126,23 +129,25 @@ var outcomeCounters = regexp.MustCompile(`(?m)^andon_(requests|fallbacks|upstrea
 // A request that is sent to its fallback twice is still one request.
 func TestOutcome_RepeatedFallbackCountsOnce(t *testing.T) {
 	t.Parallel()
-	var pr *provider
-	pr = newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
-		if _, body := pr.last(); strings.Contains(body, `"max_tokens"`) {
-			w.WriteHeader(http.StatusBadRequest)
+	bubble.Run(t, func(t *testing.T) {
+		var pr *provider
+		pr = newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+			if _, body := pr.last(); strings.Contains(body, `"max_tokens"`) {
+				w.WriteHeader(http.StatusBadRequest)
+			}
+			io.WriteString(w, `{"message":"use max_completion_tokens"}`)
+		})
+		p := newPlane(t)
+		g := p.start(startSim(t), toProvider(pr, ""))
+		p.apply(1, stopToFallback)
+		p.apply(1, clampOutputTo7)
+		if a := send(t, g, chatPath, chat("sim-large", "hello")); a.status != http.StatusOK {
+			t.Fatalf("status %d: %s", a.status, a.body)
 		}
-		io.WriteString(w, `{"message":"use max_completion_tokens"}`)
+		if !strings.Contains(metricsOf(g), "\nandon_fallbacks_total 1\n") {
+			t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
+		}
 	})
-	p := newPlane(t)
-	g := p.start(startSim(t), toProvider(pr, ""))
-	p.apply(1, stopToFallback)
-	p.apply(1, clampOutputTo7)
-	if a := send(t, g, chatPath, chat("sim-large", "hello")); a.status != http.StatusOK {
-		t.Fatalf("status %d: %s", a.status, a.body)
-	}
-	if !strings.Contains(metricsOf(g), "\nandon_fallbacks_total 1\n") {
-		t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
-	}
 }
 
 // Routers and self-hosted servers report errors in many ways. Each response reaches the caller unchanged.
@@ -176,37 +181,39 @@ func TestOutcome_ErrorsOfCompatibleServers(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
-				if tc.more == withStream {
-					w.Header().Set("Content-Type", "text/event-stream")
+			bubble.Run(t, func(t *testing.T) {
+				pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+					if tc.more == withStream {
+						w.Header().Set("Content-Type", "text/event-stream")
+					}
+					w.WriteHeader(tc.status)
+					io.WriteString(w, tc.body)
+				})
+				p := newPlane(t)
+				signals := p.signals()
+				g, stop := p.launch(startSim(t), toProvider(pr, "the-providers-key"))
+				defer stop()
+				path, request := chatPath, chat("sim-large", "hello", tc.more)
+				if tc.path != "" {
+					path, request = tc.path, `{"model":"sim-large","input":"hello"`+tc.more+`}`
 				}
-				w.WriteHeader(tc.status)
-				io.WriteString(w, tc.body)
+				if a := send(t, g, path, request); a.status != tc.status || a.body != tc.body {
+					t.Errorf("the caller got %d %q", a.status, a.body)
+				}
+				failures, refusals, errors := map[string]int64{}, map[string]int64{}, 0
+				if tc.failure != "" {
+					failures["provider:sim "+tc.failure], errors = 1, 1
+				}
+				if tc.refusal != "" {
+					refusals["provider:sim "+tc.refusal] = 1
+				}
+				all := signals(stop)
+				wantCounts(t, all, signaltype.UpstreamFailing, failures)
+				wantCounts(t, all, signaltype.ProviderRefused, refusals)
+				if !strings.Contains(metricsOf(g), "\nandon_upstream_errors_total "+strconv.Itoa(errors)+"\n") {
+					t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
+				}
 			})
-			p := newPlane(t)
-			signals := p.signals()
-			g, stop := p.launch(startSim(t), toProvider(pr, "the-providers-key"))
-			defer stop()
-			path, request := chatPath, chat("sim-large", "hello", tc.more)
-			if tc.path != "" {
-				path, request = tc.path, `{"model":"sim-large","input":"hello"`+tc.more+`}`
-			}
-			if a := send(t, g, path, request); a.status != tc.status || a.body != tc.body {
-				t.Errorf("the caller got %d %q", a.status, a.body)
-			}
-			failures, refusals, errors := map[string]int64{}, map[string]int64{}, 0
-			if tc.failure != "" {
-				failures["provider:sim "+tc.failure], errors = 1, 1
-			}
-			if tc.refusal != "" {
-				refusals["provider:sim "+tc.refusal] = 1
-			}
-			all := signals(stop)
-			wantCounts(t, all, signaltype.UpstreamFailing, failures)
-			wantCounts(t, all, signaltype.ProviderRefused, refusals)
-			if !strings.Contains(metricsOf(g), "\nandon_upstream_errors_total "+strconv.Itoa(errors)+"\n") {
-				t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
-			}
 		})
 	}
 }

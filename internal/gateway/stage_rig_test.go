@@ -36,7 +36,6 @@ type stageRig struct {
 }
 
 func newStageRig(t *testing.T) *stageRig {
-	t.Parallel()
 	trust := order.Trust{Control: []order.PublicKey{must(order.GenerateSigner()).Public()}}
 	return &stageRig{T: t, base: must(create(Config{Gateway: settings.Default(), Data: t.TempDir(), Trust: trust}))}
 }

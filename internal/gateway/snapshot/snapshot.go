@@ -161,7 +161,7 @@ func (d *draft) choosePolicy() (_ *policyView, until time.Time) {
 	}
 	if captured, ok := d.History.find(d.ask.Revision); ok {
 		d.addCapture(&captured)
-		return captured.before, captured.at
+		return captured.before, captured.at.Add(-time.Nanosecond) // The sweep itself belongs to the next policy.
 	}
 	if active != nil && active.Revision < d.ask.Revision {
 		d.noteMissing("captured", "the policy update has not reached this gateway yet, so the snapshot shows the current state")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // RawCodec lets gRPC send a []byte and receive a *[]byte.
@@ -138,7 +141,9 @@ type Stream struct {
 // Open connects to an ext_proc server and sends the first messages of a request.
 func Open(t testing.TB, address string, messages ...string) *Stream {
 	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10))
+	dial := func(_ context.Context, address string) (net.Conn, error) { return bubble.Dial(t, address) }
+	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithContextDialer(dial),
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10))
 	if err != nil {
 		t.Fatal(err)
 	}
