@@ -12,18 +12,21 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestJoinTokensCreate_WarnsOfLocalAddress(t *testing.T) {
 	t.Parallel()
-	for address, isLocal := range map[string]bool{"https://127.0.0.1:7070": true, "https://control:7070": false} {
-		f := newFake(t).on("POST /join-tokens", 201, toJSON(t, api.JoinToken{ID: "jt-1", Gateway: "gw-2", Control: address}))
-		r := f.run(t, "gateways", "join-tokens", "create", "--gateway", "gw-2")
-		r.want(t, 0, address)
-		if strings.Contains(r.out+r.err, "works only on the control plane's machine") != isLocal {
-			t.Errorf("%s: want a warning: %t, got:\n%s%s", address, isLocal, r.out, r.err)
+	bubble.Run(t, func(t *testing.T) {
+		for address, isLocal := range map[string]bool{"https://127.0.0.1:7070": true, "https://control:7070": false} {
+			f := newFake(t).on("POST /join-tokens", 201, toJSON(t, api.JoinToken{ID: "jt-1", Gateway: "gw-2", Control: address}))
+			r := f.run(t, "gateways", "join-tokens", "create", "--gateway", "gw-2")
+			r.want(t, 0, address)
+			if strings.Contains(r.out+r.err, "works only on the control plane's machine") != isLocal {
+				t.Errorf("%s: want a warning: %t, got:\n%s%s", address, isLocal, r.out, r.err)
+			}
 		}
-	}
+	})
 }
 
 // linkWatcher is a stderr that calls found when the link of the browser flow is printed.
@@ -66,7 +69,7 @@ func TestStepUp_OldSessionAtTheIssuer(t *testing.T) {
 			return value, isSet
 		}
 		stderr := &linkWatcher{found: cancel}
-		code := Main(ctx, term.Env{Args: strings.Fields(tc.command), Stdout: io.Discard, Stderr: stderr, Lookup: lookup, Now: noonNow})
+		code := Main(ctx, term.Env{Network: bubble.Network(t), Args: strings.Fields(tc.command), Stdout: io.Discard, Stderr: stderr, Lookup: lookup, Now: noonNow})
 		gotLink := errors.Is(ctx.Err(), context.Canceled)
 		wasRefused := code != 0 && strings.Contains(stderr.text.String(), "too old")
 		if gotLink != tc.wantsLink || wasRefused == tc.wantsLink {

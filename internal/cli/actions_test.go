@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words"
 )
 
@@ -77,20 +78,24 @@ func TestNextStep_FromActionOrText(t *testing.T) {
 		"a newer control plane":  {sent + `, "step": {"action": {"verb": "model.teleport"}}`, "next: sent as text: andon incidents show i-9"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := newFake(t).on("GET /cases/t-1", 200, `{"id": "t-1", "status": "new", `+tc.members+`}`)
-			f.run(t, "cases", "show", "t-1").want(t, 0, tc.want)
+			bubble.Run(t, func(t *testing.T) {
+				f := newFake(t).on("GET /cases/t-1", 200, `{"id": "t-1", "status": "new", `+tc.members+`}`)
+				f.run(t, "cases", "show", "t-1").want(t, 0, tc.want)
+			})
 		})
 	}
 }
 
 func TestProblem_HintFromTypedMembers(t *testing.T) {
 	t.Parallel()
-	for members, want := range map[string]string{
-		`"near": "justified"`: "try: justified",
-		`"hint": "sent as text", "action": {"verb": "approval.show", "id": "a-1"}`: "try: andon approvals show a-1",
-		`"hint": "sent as text"`: "try: sent as text",
-	} {
-		f := newFake(t).on("GET /cases/t-1", 409, `{"status": 409, "detail": "any words", `+members+`}`)
-		f.run(t, "cases", "show", "t-1").want(t, 1, want)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		for members, want := range map[string]string{
+			`"near": "justified"`: "try: justified",
+			`"hint": "sent as text", "action": {"verb": "approval.show", "id": "a-1"}`: "try: andon approvals show a-1",
+			`"hint": "sent as text"`: "try: sent as text",
+		} {
+			f := newFake(t).on("GET /cases/t-1", 409, `{"status": 409, "detail": "any words", `+members+`}`)
+			f.run(t, "cases", "show", "t-1").want(t, 1, want)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"andon/internal/app/setup/agenthooks"
+	"andon/internal/lib/testx/bubble"
 )
 
 type printedHook struct {
@@ -36,37 +37,41 @@ func readPrintedHook(t *testing.T, settings, event string) printedHook {
 
 func TestConfigHooks_ClaudeCodeRefusesOnFailure(t *testing.T) {
 	t.Parallel()
-	r := newFake(t).run(t, "config", "hooks", "claude-code", "--url", "https://andon.acme.example/")
-	for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
-		h := readPrintedHook(t, r.out, event)
-		hasURL := strings.Contains(h.Command, `"https://andon.acme.example/andon/hooks/claude-code"`)
-		if h.Type != "command" || !hasURL || h.OnFailure != "block" || h.Timeout != 660 {
-			t.Errorf("%s has the hook %+v", event, h)
+	bubble.Run(t, func(t *testing.T) {
+		r := newFake(t).run(t, "config", "hooks", "claude-code", "--url", "https://andon.acme.example/")
+		for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
+			h := readPrintedHook(t, r.out, event)
+			hasURL := strings.Contains(h.Command, `"https://andon.acme.example/andon/hooks/claude-code"`)
+			if h.Type != "command" || !hasURL || h.OnFailure != "block" || h.Timeout != 660 {
+				t.Errorf("%s has the hook %+v", event, h)
+			}
 		}
-	}
-	if !strings.Contains(r.err, "/etc/claude-code/managed-settings.json") || strings.Contains(r.err, "warning") {
-		t.Errorf("standard error has:\n%s", r.err)
-	}
+		if !strings.Contains(r.err, "/etc/claude-code/managed-settings.json") || strings.Contains(r.err, "warning") {
+			t.Errorf("standard error has:\n%s", r.err)
+		}
+	})
 }
 
 func TestConfigHooks_CodexGetsTheSameCommandInTOML(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	gemini := readPrintedHook(t, f.run(t, "config", "hooks", "gemini-cli", "--url", "http://[::1]:8080").out, "BeforeAgent")
-	if gemini.Timeout != 660_000 || !strings.Contains(gemini.Command, "--max-time 630 ") || strings.Contains(gemini.Command, "$") {
-		t.Errorf("Gemini CLI has the hook %+v", gemini)
-	}
-	command := strings.Replace(gemini.Command, "gemini-cli?checks=model", "codex", 1)
-	codex := f.run(t, "config", "hooks", "codex", "--url", "http://[::1]:8080")
-	for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
-		want := "[[hooks." + event + ".hooks]]\ntype = \"command\"\ncommand = '''" + command + "'''\ntimeout = 660\n"
-		if !strings.Contains(codex.out, want) {
-			t.Errorf("the settings lack\n%s\nThey are:\n%s", want, codex.out)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		gemini := readPrintedHook(t, f.run(t, "config", "hooks", "gemini-cli", "--url", "http://[::1]:8080").out, "BeforeAgent")
+		if gemini.Timeout != 660_000 || !strings.Contains(gemini.Command, "--max-time 630 ") || strings.Contains(gemini.Command, "$") {
+			t.Errorf("Gemini CLI has the hook %+v", gemini)
 		}
-	}
-	if strings.Contains(codex.err, "warning") {
-		t.Errorf("a loopback address got a warning:\n%s", codex.err)
-	}
+		command := strings.Replace(gemini.Command, "gemini-cli?checks=model", "codex", 1)
+		codex := f.run(t, "config", "hooks", "codex", "--url", "http://[::1]:8080")
+		for _, event := range []string{"UserPromptSubmit", "PreToolUse"} {
+			want := "[[hooks." + event + ".hooks]]\ntype = \"command\"\ncommand = '''" + command + "'''\ntimeout = 660\n"
+			if !strings.Contains(codex.out, want) {
+				t.Errorf("the settings lack\n%s\nThey are:\n%s", want, codex.out)
+			}
+		}
+		if strings.Contains(codex.err, "warning") {
+			t.Errorf("a loopback address got a warning:\n%s", codex.err)
+		}
+	})
 }
 
 func TestConfigHooks_CommandRefusesUnlessTheGatewayAnswers(t *testing.T) {
@@ -157,57 +162,63 @@ func TestConfigHooks_CommandTrustsThePrivateCAAndSkipsTheProxyOnLoopback(t *test
 
 func TestConfigHooks_GeminiExtensionRepeatsTheHooksOfTheSettings(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example").want(t, 0, "--extension FOLDER")
-	folder := filepath.Join(t.TempDir(), "andon")
-	for _, url := range []string{"https://old.example", "https://new.example"} {
-		r := f.run(t, "config", "hooks", "gemini-cli", "--url", url, "--gateway-ca", "/etc/acme.pem", "--extension", folder)
-		r.want(t, 0, agenthooks.GeminiExtensionFolder)
-		extension, err := os.ReadFile(filepath.Join(folder, "hooks", "hooks.json"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, event := range []string{"BeforeAgent", "BeforeTool"} {
-			managed := readPrintedHook(t, r.out, event)
-			copied := readPrintedHook(t, string(extension), event)
-			if copied.Name != managed.Name || copied.Command != managed.Command || copied.Env != nil {
-				t.Errorf("for %s, the extension has %+v, and the settings have %+v", event, copied, managed)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example").want(t, 0, "--extension FOLDER")
+		folder := filepath.Join(t.TempDir(), "andon")
+		for _, url := range []string{"https://old.example", "https://new.example"} {
+			r := f.run(t, "config", "hooks", "gemini-cli", "--url", url, "--gateway-ca", "/etc/acme.pem", "--extension", folder)
+			r.want(t, 0, agenthooks.GeminiExtensionFolder)
+			extension, err := os.ReadFile(filepath.Join(folder, "hooks", "hooks.json"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, event := range []string{"BeforeAgent", "BeforeTool"} {
+				managed := readPrintedHook(t, r.out, event)
+				copied := readPrintedHook(t, string(extension), event)
+				if copied.Name != managed.Name || copied.Command != managed.Command || copied.Env != nil {
+					t.Errorf("for %s, the extension has %+v, and the settings have %+v", event, copied, managed)
+				}
 			}
 		}
-	}
-	notAFolder := filepath.Join(folder, "gemini-extension.json")
-	r := f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example", "--extension", notAFolder)
-	if r.code != 1 || r.out != "" {
-		t.Errorf("with a file as the folder: exit code %d\n%s%s", r.code, r.out, r.err)
-	}
+		notAFolder := filepath.Join(folder, "gemini-extension.json")
+		r := f.run(t, "config", "hooks", "gemini-cli", "--url", "https://a.example", "--extension", notAFolder)
+		if r.code != 1 || r.out != "" {
+			t.Errorf("with a file as the folder: exit code %d\n%s%s", r.code, r.out, r.err)
+		}
+	})
 }
 
 func TestConfigHooks_ChecksTheCAAndTheExtension(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--extension", t.TempDir()).want(t, 2, "only for gemini-cli")
-	f.run(t, "config", "hooks", "codex", "--url", "http://a.example", "--gateway-ca", "/ca.pem").want(t, 2, "https://")
-	for _, file := range []string{"ca.pem", "~/ca.pem", "/etc/", "/$HOME/ca.pem", "/it's", `/a"b`, "/a\nb", "/" + strings.Repeat("a", 500)} {
-		f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--gateway-ca", file).want(t, 2, "--gateway-ca is invalid")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--extension", t.TempDir()).want(t, 2, "only for gemini-cli")
+		f.run(t, "config", "hooks", "codex", "--url", "http://a.example", "--gateway-ca", "/ca.pem").want(t, 2, "https://")
+		for _, file := range []string{"ca.pem", "~/ca.pem", "/etc/", "/$HOME/ca.pem", "/it's", `/a"b`, "/a\nb", "/" + strings.Repeat("a", 500)} {
+			f.run(t, "config", "hooks", "codex", "--url", "https://a.example", "--gateway-ca", file).want(t, 2, "--gateway-ca is invalid")
+		}
+	})
 }
 
 func TestConfigHooks_ChecksItsInput(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.run(t, "config", "hooks", "codex", "--url", "http://andon.acme.example").want(t, 0, "not encrypted")
-	f.run(t, "config", "hooks", "codex").want(t, 2, "--url is required")
-	f.run(t, "config", "hooks", "cursor", "--url", "https://a.example").want(t, 2, "claude-code, codex, gemini-cli")
-	for _, url := range []string{
-		"a.example", "ftp://a.example", "https://", "https://ann:hunter2@a.example", "https://a.example?x", "https://a.example:0",
-		"https://a.example/v1/", "https://a.example/andon/hooks/codex", "https://a.example/$HOME", "https://a.example/it's",
-		"https://a.example/a b", "https://a.example/[1-3]", "https://a.example/" + strings.Repeat("a", 500),
-	} {
-		r := f.run(t, "config", "hooks", "codex", "--url", url)
-		if r.code != 2 || r.out != "" || strings.Contains(r.err, "hunter2") {
-			t.Errorf("%s: exit code %d\n%s%s", url, r.code, r.out, r.err)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.run(t, "config", "hooks", "codex", "--url", "http://andon.acme.example").want(t, 0, "not encrypted")
+		f.run(t, "config", "hooks", "codex").want(t, 2, "--url is required")
+		f.run(t, "config", "hooks", "cursor", "--url", "https://a.example").want(t, 2, "claude-code, codex, gemini-cli")
+		for _, url := range []string{
+			"a.example", "ftp://a.example", "https://", "https://ann:hunter2@a.example", "https://a.example?x", "https://a.example:0",
+			"https://a.example/v1/", "https://a.example/andon/hooks/codex", "https://a.example/$HOME", "https://a.example/it's",
+			"https://a.example/a b", "https://a.example/[1-3]", "https://a.example/" + strings.Repeat("a", 500),
+		} {
+			r := f.run(t, "config", "hooks", "codex", "--url", url)
+			if r.code != 2 || r.out != "" || strings.Contains(r.err, "hunter2") {
+				t.Errorf("%s: exit code %d\n%s%s", url, r.code, r.out, r.err)
+			}
 		}
-	}
+	})
 }
 
 // FuzzHookGateway checks that no accepted URL adds a character that has a meaning in a settings file or a shell.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 )
 
@@ -17,7 +18,7 @@ import (
 func local(t *testing.T, args ...string) (int, string) {
 	t.Helper()
 	var out bytes.Buffer
-	code := Main(t.Context(), term.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+	code := Main(t.Context(), term.Env{Network: bubble.Network(t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 		Lookup: func(string) (string, bool) { return "", false }})
 	return code, out.String()
 }

@@ -3,16 +3,17 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 const smallPriceTable = "\ufeff" + `{"gpt-5.5": {"input_cost_per_token": 2e-06, "output_cost_per_token": 1e-05}}`
 
 func startPriceServer(t *testing.T) string {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/table":
 			io.WriteString(w, smallPriceTable)

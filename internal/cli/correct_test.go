@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // accepted prepares a fake that takes any correction and enforces it at once.
@@ -84,19 +85,21 @@ func TestVerbsSendWhatTheySay(t *testing.T) {
 				"review_in": "30m", "share": .1, "mode": "shadow", "incident": "i-1", "public_reason": "p"}},
 	} {
 		t.Run(strings.Join(tc.args, " "), func(t *testing.T) {
-			f := accepted(t)
-			f.run(t, append(tc.args, "--reason", "because")...).want(t, 0)
-			sent := f.sent("POST /corrections")
-			if len(sent) != 1 {
-				t.Fatalf("%d corrections were sent", len(sent))
-			}
-			tc.want["reason"] = "because"
-			if d := cmp.Diff(tc.want, sent[0].body); d != "" {
-				t.Errorf("(-want +got)\n%s", d)
-			}
-			if len(sent[0].header.Get("Idempotency-Key")) < 20 {
-				t.Error("no idempotency key was made up")
-			}
+			bubble.Run(t, func(t *testing.T) {
+				f := accepted(t)
+				f.run(t, append(tc.args, "--reason", "because")...).want(t, 0)
+				sent := f.sent("POST /corrections")
+				if len(sent) != 1 {
+					t.Fatalf("%d corrections were sent", len(sent))
+				}
+				tc.want["reason"] = "because"
+				if d := cmp.Diff(tc.want, sent[0].body); d != "" {
+					t.Errorf("(-want +got)\n%s", d)
+				}
+				if len(sent[0].header.Get("Idempotency-Key")) < 20 {
+					t.Error("no idempotency key was made up")
+				}
+			})
 		})
 	}
 }
@@ -160,196 +163,216 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"keys", "create"}, "--org acme"},
 	} {
 		t.Run(strings.Join(tc.args, " "), func(t *testing.T) {
-			f := accepted(t)
-			f.run(t, tc.args...).want(t, 2, tc.want)
-			if len(f.seen) > 0 {
-				t.Error("something was sent")
-			}
+			bubble.Run(t, func(t *testing.T) {
+				f := accepted(t)
+				f.run(t, tc.args...).want(t, 2, tc.want)
+				if len(f.seen) > 0 {
+					t.Error("something was sent")
+				}
+			})
 		})
 	}
 }
 
 func TestActionPrintsEffectAndUndo(t *testing.T) {
 	t.Parallel()
-	accepted(t).run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "Stopped sim-large (c-1)", "1 of 1 gateways in 3.2 ms", "undo: andon lift c-1")
+	bubble.Run(t, func(t *testing.T) {
+		accepted(t).run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "Stopped sim-large (c-1)", "1 of 1 gateways in 3.2 ms", "undo: andon lift c-1")
+	})
 }
 
 func TestWaitsUntilEveryPointEnforces(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
-		on("GET /corrections/c-1", 200, effectOf("sent", "")).
-		on("GET /corrections/c-1", 200, effectOf("sent", "")).
-		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.004Z"))
-	f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0)
-	if n := len(f.sent("GET /corrections/c-1")); n != 3 {
-		t.Errorf("asked %d times, want 3", n)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
+			on("GET /corrections/c-1", 200, effectOf("sent", "")).
+			on("GET /corrections/c-1", 200, effectOf("sent", "")).
+			on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.004Z"))
+		f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0)
+		if n := len(f.sent("GET /corrections/c-1")); n != 3 {
+			t.Errorf("asked %d times, want 3", n)
+		}
+	})
 }
 
 func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
-		on("GET /corrections/c-1", 200, effectOf("sent", ""))
-	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms").wantGolden(t, 4, "gw-1 (sent)")
-	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
-	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "0").wantGolden(t, 0)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
+			on("GET /corrections/c-1", 200, effectOf("sent", ""))
+		f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms").wantGolden(t, 4, "gw-1 (sent)")
+		f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
+		f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "0").wantGolden(t, 0)
 
-	none := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
-		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":0,"enforcing":0,"points":[]}}`)
-	none.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
+		none := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
+			on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":0,"enforcing":0,"points":[]}}`)
+		none.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
 
-	stale := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
-		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":1,"enforcing":0,"stale":1,"points":[{"name":"gw-1","state":"stale"}]}}`)
-	stale.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
+		stale := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
+			on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":1,"enforcing":0,"stale":1,"points":[{"name":"gw-1","state":"stale"}]}}`)
+		stale.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
 
-	// A stale gateway does not delay the result of the others.
-	some := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
-		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":2,"enforcing":1,"stale":1,"points":[{"name":"gw-1","state":"synced"},{"name":"gw-2","state":"stale"}]}}`)
-	some.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 4, "andon gateways delete gw-2")
-	if n := len(some.sent("GET /corrections/c-1")); n != 1 {
-		t.Errorf("asked %d times: waiting for a stale point helps nobody", n)
-	}
+		// A stale gateway does not delay the result of the others.
+		some := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
+			on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":2,"enforcing":1,"stale":1,"points":[{"name":"gw-1","state":"synced"},{"name":"gw-2","state":"stale"}]}}`)
+		some.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 4, "andon gateways delete gw-2")
+		if n := len(some.sent("GET /corrections/c-1")); n != 1 {
+			t.Errorf("asked %d times: waiting for a stale point helps nobody", n)
+		}
+	})
 }
 
 func TestRefusalsKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
-		status int
-		body   string
-		code   int
-		want   []string
-	}{
-		{403, `{"title":"Forbidden","detail":"your role may not stop a model","status":403}`, 3, []string{"error: Your role may not stop a model"}},
-		{400, `{"detail":"is not known","param":"params.filter","allowed":["disable","clamp"],"status":400}`, 2, []string{"error: params.filter is not known", "allowed: disable, clamp"}},
-		{422, `{"detail":"in the past","field":"expires_at","status":422}`, 2, []string{"field: expires_at"}},
-		{409, `{"detail":"who asked for it does not decide it","status":409,"code":"not_independent"}`, 3, []string{"who asked for it"}},
-		{507, `{"detail":"the disk is full; nothing was applied","status":507}`, 1, []string{"disk is full"}},
-		{502, `<html>bad gateway</html>`, 1, []string{"bad gateway"}},
-		{500, ``, 1, []string{"500 Internal Server Error"}},
-	} {
-		f := newFake(t).on("POST /corrections", tc.status, tc.body)
-		f.run(t, "filter", "--detector", "d", "--all", "--reason", "r").want(t, tc.code, tc.want...)
-	}
-	f := newFake(t)
-	runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).wantGolden(t, 1, "Check...--token")
-	f.on("POST /corrections", 403, `{"detail":"no","status":403,"code":"forbidden"}`)
-	f.run(t, "stop", "x", "--reason", "r", "-o", "json").want(t, 3, `"code":"forbidden"`, `"exit":3`)
+	bubble.Run(t, func(t *testing.T) {
+		for _, tc := range []struct {
+			status int
+			body   string
+			code   int
+			want   []string
+		}{
+			{403, `{"title":"Forbidden","detail":"your role may not stop a model","status":403}`, 3, []string{"error: Your role may not stop a model"}},
+			{400, `{"detail":"is not known","param":"params.filter","allowed":["disable","clamp"],"status":400}`, 2, []string{"error: params.filter is not known", "allowed: disable, clamp"}},
+			{422, `{"detail":"in the past","field":"expires_at","status":422}`, 2, []string{"field: expires_at"}},
+			{409, `{"detail":"who asked for it does not decide it","status":409,"code":"not_independent"}`, 3, []string{"who asked for it"}},
+			{507, `{"detail":"the disk is full; nothing was applied","status":507}`, 1, []string{"disk is full"}},
+			{502, `<html>bad gateway</html>`, 1, []string{"bad gateway"}},
+			{500, ``, 1, []string{"500 Internal Server Error"}},
+		} {
+			f := newFake(t).on("POST /corrections", tc.status, tc.body)
+			f.run(t, "filter", "--detector", "d", "--all", "--reason", "r").want(t, tc.code, tc.want...)
+		}
+		f := newFake(t)
+		runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).wantGolden(t, 1, "Check...--token")
+		f.on("POST /corrections", 403, `{"detail":"no","status":403,"code":"forbidden"}`)
+		f.run(t, "stop", "x", "--reason", "r", "-o", "json").want(t, 3, `"code":"forbidden"`, `"exit":3`)
+	})
 }
 
 // TestWhatWasAcceptedIsNotRefused checks that an error after a command was accepted does not look like
 // a refusal.
 func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
-	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 4, "accepted...c-1")
-	r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
-	r.want(t, 4, `"exit":4`)
-	if r.out != "" {
-		t.Errorf("no JSON: %s", r.out)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
+		f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 4, "accepted...c-1")
+		r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
+		r.want(t, 4, `"exit":4`)
+		if r.out != "" {
+			t.Errorf("no JSON: %s", r.out)
+		}
+	})
 }
 
 func TestAsksBeforeAStopOnATerminal(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
-		args   []string
-		answer string
-		sent   int
-		code   int
-	}{
-		{[]string{"stop", "sim-large"}, "y\n", 1, 0},
-		{[]string{"stop", "sim-large"}, "n\n", 0, 1},
-		{[]string{"stop", "sim-large"}, "", 0, 1},
-		{[]string{"stop", "sim-large", "--yes"}, "", 1, 0},
-		{[]string{"stop", "sim-large", "--shadow"}, "", 1, 0},
-		{[]string{"block", "--all"}, "n\n", 0, 1},
-		{[]string{"block", "org=acme"}, "", 1, 0},
-		{[]string{"allow-only", "org=acme"}, "n\n", 0, 1},
-		{[]string{"pin", "sim-large", "v1"}, "n\n", 0, 1},
-	} {
-		f := accepted(t).on("POST /corrections/preview", 200, `{"live_streams":12,"warnings":[{"code":"unknown_version","detail":"nobody has it"}]}`).
-			on("GET /models", 200, `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`)
-		r := runWith(t, term.Env{Args: append(tc.args, "--reason", "r", "--server", f.URL, "--token", token), Stdin: strings.NewReader(tc.answer), Interactive: true})
-		r.want(t, tc.code)
-		if n := len(f.sent("POST /corrections")); n != tc.sent {
-			t.Errorf("%v with answer %q: %d corrections sent, want %d", tc.args, tc.answer, n, tc.sent)
+	bubble.Run(t, func(t *testing.T) {
+		for _, tc := range []struct {
+			args   []string
+			answer string
+			sent   int
+			code   int
+		}{
+			{[]string{"stop", "sim-large"}, "y\n", 1, 0},
+			{[]string{"stop", "sim-large"}, "n\n", 0, 1},
+			{[]string{"stop", "sim-large"}, "", 0, 1},
+			{[]string{"stop", "sim-large", "--yes"}, "", 1, 0},
+			{[]string{"stop", "sim-large", "--shadow"}, "", 1, 0},
+			{[]string{"block", "--all"}, "n\n", 0, 1},
+			{[]string{"block", "org=acme"}, "", 1, 0},
+			{[]string{"allow-only", "org=acme"}, "n\n", 0, 1},
+			{[]string{"pin", "sim-large", "v1"}, "n\n", 0, 1},
+		} {
+			f := accepted(t).on("POST /corrections/preview", 200, `{"live_streams":12,"warnings":[{"code":"unknown_version","detail":"nobody has it"}]}`).
+				on("GET /models", 200, `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`)
+			r := runWith(t, term.Env{Args: append(tc.args, "--reason", "r", "--server", f.URL, "--token", token), Stdin: strings.NewReader(tc.answer), Interactive: true})
+			r.want(t, tc.code)
+			if n := len(f.sent("POST /corrections")); n != tc.sent {
+				t.Errorf("%v with answer %q: %d corrections sent, want %d", tc.args, tc.answer, n, tc.sent)
+			}
+			want := "warning: nobody has it\nThis would end 12 running requests. Continue? [y/N]"
+			if tc.args[0] == "stop" {
+				want = "end 12 running requests. Callers of sim-large get sim-small instead. Continue? [y/N]"
+			}
+			if tc.answer != "" && !strings.Contains(r.err, want) {
+				t.Errorf("the consequence is not shown: %q", r.err)
+			}
 		}
-		want := "warning: nobody has it\nThis would end 12 running requests. Continue? [y/N]"
-		if tc.args[0] == "stop" {
-			want = "end 12 running requests. Callers of sim-large get sim-small instead. Continue? [y/N]"
-		}
-		if tc.answer != "" && !strings.Contains(r.err, want) {
-			t.Errorf("the consequence is not shown: %q", r.err)
-		}
-	}
+	})
 }
 
 func TestLiftAndExtend(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).
-		on("POST /corrections/c-1/lift", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
-		on("POST /corrections/c-1/extend", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
-		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "lift", "c-1", "--reason", "patched").wantGolden(t, 0, "c-1")
-	if got := f.sent("POST /corrections/c-1/lift")[0].body["reason"]; got != "patched" {
-		t.Errorf("reason sent: %v", got)
-	}
-	f.run(t, "extend", "c-1", "--for", "4h", "--reason", "r").want(t, 0)
-	if got := f.sent("POST /corrections/c-1/extend")[0].body["for"]; got != "4h" {
-		t.Errorf("expiry sent: %v", got)
-	}
-	f.run(t, "lift", "c-9", "--reason", "r").wantGolden(t, 1)
-	f.on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "share", "c-1", "0.6", "--reason", "r").wantGolden(t, 0)
-	if got := f.sent("POST /corrections/c-1/share")[0].body["share"]; got != 0.6 {
-		t.Errorf("share sent: %v", got)
-	}
-	f.run(t, "share", "c-1", "60", "--reason", "r").wantGolden(t, 2, "andon lift c-1")
-	// It is not an error if the correction has already ended.
-	f.on("POST /corrections/c-5/lift", 409, `{"code":"not_in_force","status":409,"title":"t","detail":"c-5 was lifted at noon"}`).on("GET /corrections/c-5", 200, `{"id":"c-5","state":"lifted"}`)
-	f.run(t, "lift", "c-5", "c-1", "--reason", "r").wantGolden(t, 0)
-	f.run(t, "lift", "c-5", "--reason", "r", "-o", "json").want(t, 0, `"state":"lifted"`)
-	if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
-		t.Errorf("c-1 was lifted %d times, not twice", n)
-	}
-	// After an error the remaining corrections stay in force, and the error lists them.
-	f.run(t, "lift", "c-9", "c-1", "c-8", "--reason", "r").wantGolden(t, 1, `andon lift c-1 c-8`)
-	if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
-		t.Errorf("c-1 was lifted %d times", n)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).
+			on("POST /corrections/c-1/lift", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
+			on("POST /corrections/c-1/extend", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
+			on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
+		f.run(t, "lift", "c-1", "--reason", "patched").wantGolden(t, 0, "c-1")
+		if got := f.sent("POST /corrections/c-1/lift")[0].body["reason"]; got != "patched" {
+			t.Errorf("reason sent: %v", got)
+		}
+		f.run(t, "extend", "c-1", "--for", "4h", "--reason", "r").want(t, 0)
+		if got := f.sent("POST /corrections/c-1/extend")[0].body["for"]; got != "4h" {
+			t.Errorf("expiry sent: %v", got)
+		}
+		f.run(t, "lift", "c-9", "--reason", "r").wantGolden(t, 1)
+		f.on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
+		f.run(t, "share", "c-1", "0.6", "--reason", "r").wantGolden(t, 0)
+		if got := f.sent("POST /corrections/c-1/share")[0].body["share"]; got != 0.6 {
+			t.Errorf("share sent: %v", got)
+		}
+		f.run(t, "share", "c-1", "60", "--reason", "r").wantGolden(t, 2, "andon lift c-1")
+		// It is not an error if the correction has already ended.
+		f.on("POST /corrections/c-5/lift", 409, `{"code":"not_in_force","status":409,"title":"t","detail":"c-5 was lifted at noon"}`).on("GET /corrections/c-5", 200, `{"id":"c-5","state":"lifted"}`)
+		f.run(t, "lift", "c-5", "c-1", "--reason", "r").wantGolden(t, 0)
+		f.run(t, "lift", "c-5", "--reason", "r", "-o", "json").want(t, 0, `"state":"lifted"`)
+		if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
+			t.Errorf("c-1 was lifted %d times, not twice", n)
+		}
+		// After an error the remaining corrections stay in force, and the error lists them.
+		f.run(t, "lift", "c-9", "c-1", "c-8", "--reason", "r").wantGolden(t, 1, `andon lift c-1 c-8`)
+		if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
+			t.Errorf("c-1 was lifted %d times", n)
+		}
+	})
 }
 
 // Hints show what the user probably meant; valid arguments are accepted in any order.
 func TestHintsSayWhatWasMeant(t *testing.T) {
 	t.Parallel()
-	f := accepted(t)
-	f.run(t, "pin", "sim-large", "previous", "org=acme", "--reason", "r").want(t, 0)
-	f.run(t, "pin", "model=sim-large", "previous", "--reason", "r").want(t, 0)
-	for _, sent := range f.sent("POST /corrections") {
-		if pin := sent.body["params"].(map[string]any)["pin"]; pin != "previous" || sent.body["scope"].(map[string]any)["models"].([]any)[0] != "sim-large" {
-			t.Errorf("%v", sent.body)
+	bubble.Run(t, func(t *testing.T) {
+		f := accepted(t)
+		f.run(t, "pin", "sim-large", "previous", "org=acme", "--reason", "r").want(t, 0)
+		f.run(t, "pin", "model=sim-large", "previous", "--reason", "r").want(t, 0)
+		for _, sent := range f.sent("POST /corrections") {
+			if pin := sent.body["params"].(map[string]any)["pin"]; pin != "previous" || sent.body["scope"].(map[string]any)["models"].([]any)[0] != "sim-large" {
+				t.Errorf("%v", sent.body)
+			}
 		}
-	}
-	f.run(t, "pin", "sim-large", "org=acme", "--reason", "r").want(t, 2, "both the model and the version")
-	for given, want := range map[string]string{"temperature=0,5": "temperature=0.5", "temperature=low": "temperature=0.5", "output_tokens=1,000": "output_tokens=1000", "output_tokens=few": "output_tokens=200"} {
-		f.run(t, "clamp", "sim-large", given, "--reason", "r").want(t, 2, "try: "+want+"\n")
-	}
-	f.on("POST /corrections/preview", 200, `{"coverage":{},"warnings":[{"code":"refused_as_it_is","detail":"Andon would refuse this correction. Add --unknown-version."}],"unknown":[]}`)
-	r := f.run(t, "pin", "sim-large", "v9", "--preview")
-	if r.want(t, 0, "warning: Andon would refuse", "--unknown-version"); strings.Contains(r.out, "next:") {
-		t.Errorf("the preview suggests a command that would be refused:\n%s", r.out)
-	}
+		f.run(t, "pin", "sim-large", "org=acme", "--reason", "r").want(t, 2, "both the model and the version")
+		for given, want := range map[string]string{"temperature=0,5": "temperature=0.5", "temperature=low": "temperature=0.5", "output_tokens=1,000": "output_tokens=1000", "output_tokens=few": "output_tokens=200"} {
+			f.run(t, "clamp", "sim-large", given, "--reason", "r").want(t, 2, "try: "+want+"\n")
+		}
+		f.on("POST /corrections/preview", 200, `{"coverage":{},"warnings":[{"code":"refused_as_it_is","detail":"Andon would refuse this correction. Add --unknown-version."}],"unknown":[]}`)
+		r := f.run(t, "pin", "sim-large", "v9", "--preview")
+		if r.want(t, 0, "warning: Andon would refuse", "--unknown-version"); strings.Contains(r.out, "next:") {
+			t.Errorf("the preview suggests a command that would be refused:\n%s", r.out)
+		}
+	})
 }
 
 // A rate is sent as the control plane of any release reads it.
 func TestRatesInTheWordsOfPeople(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{"100/hour": "1h", "1000/day": "1d", "10/min": "1m", "10/s": "1s", "5/week": "7d", "10/1m": "1m"} {
-		f := accepted(t)
-		f.run(t, "limit", "--all", "--requests", text, "--for", "1day", "--reason", "r").want(t, 0)
-		b := f.sent("POST /corrections")[0].body
-		if p := b["params"].(map[string]any); p["window"] != want || b["for"] != "1d" {
-			t.Errorf("%s was sent as %v", text, b)
+	bubble.Run(t, func(t *testing.T) {
+		for text, want := range map[string]string{"100/hour": "1h", "1000/day": "1d", "10/min": "1m", "10/s": "1s", "5/week": "7d", "10/1m": "1m"} {
+			f := accepted(t)
+			f.run(t, "limit", "--all", "--requests", text, "--for", "1day", "--reason", "r").want(t, 0)
+			b := f.sent("POST /corrections")[0].body
+			if p := b["params"].(map[string]any); p["window"] != want || b["for"] != "1d" {
+				t.Errorf("%s was sent as %v", text, b)
+			}
 		}
-	}
+	})
 }

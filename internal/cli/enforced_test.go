@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 const enforcedOnOneGateway = `{"id":"c-1","state":"active","effect":{"points":[{"name":"gw-1","state":"synced"}]}}`
@@ -28,9 +30,11 @@ func TestExitCode_NotEnforcedEverywhere(t *testing.T) {
 		for state, exit := range map[string]int{"synced": 0, "stale": 4} {
 			for _, output := range []string{"", " -o json"} {
 				t.Run(c.line+output+" "+state, func(t *testing.T) {
-					fill := strings.NewReplacer("STATE", state).Replace
-					f := newFake(t).on(c.request, 200, fill(c.response)).on("GET /corrections/c-1", 200, fill(correction))
-					f.run(t, strings.Fields(c.line+output)...).want(t, exit)
+					bubble.Run(t, func(t *testing.T) {
+						fill := strings.NewReplacer("STATE", state).Replace
+						f := newFake(t).on(c.request, 200, fill(c.response)).on("GET /corrections/c-1", 200, fill(correction))
+						f.run(t, strings.Fields(c.line+output)...).want(t, exit)
+					})
 				})
 			}
 		}

@@ -14,6 +14,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 )
 
@@ -54,54 +55,58 @@ func sealedIn(t *testing.T, content string) (dir, proof string) {
 
 func TestEvidenceGetAndVerify(t *testing.T) {
 	t.Parallel()
-	const content = `{"format":"andon.evidence/1"}`
-	dir, proof := sealedIn(t, content)
-	out := filepath.Join(t.TempDir(), "e-1.json")
-	f := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, content)
-	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 0, "andon incidents evidence verify")
-	for _, name := range []string{out, out + ".proof"} {
-		if fi, err := os.Stat(name); err != nil || fi.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v %v", name, fi, err)
+	bubble.Run(t, func(t *testing.T) {
+		const content = `{"format":"andon.evidence/1"}`
+		dir, proof := sealedIn(t, content)
+		out := filepath.Join(t.TempDir(), "e-1.json")
+		f := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, content)
+		f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 0, "andon incidents evidence verify")
+		for _, name := range []string{out, out + ".proof"} {
+			if fi, err := os.Stat(name); err != nil || fi.Mode().Perm() != 0o600 {
+				t.Errorf("%s: %v %v", name, fi, err)
+			}
 		}
-	}
-	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 2, "already exists")
-	verify := func(args ...string) result {
-		return runWith(t, term.Env{Args: append([]string{"evidence", "verify", "--data", dir}, args...)})
-	}
-	verify(out).want(t, 0, "sound:", "entry 0 of the audit log signed by andon.test")
-	verify(out, "-o", "json").want(t, 0, `"sound":true`)
-
-	write := func(name, text string) string {
-		name = filepath.Join(t.TempDir(), name)
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+		f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 2, "already exists")
+		verify := func(args ...string) result {
+			return runWith(t, term.Env{Args: append([]string{"evidence", "verify", "--data", dir}, args...)})
 		}
-		return name
-	}
-	other := strings.Replace(content, "/1", "/2", 1)
-	verify(write("a", other), "--proof", out+".proof").want(t, 1, "NOT SOUND", "entry 0 records")
-	// A forged entry that matches the document is not in the ledger.
-	sum, was := sha256.Sum256([]byte(other)), sha256.Sum256([]byte(content))
-	forged := strings.Replace(proof, hex.EncodeToString(was[:]), hex.EncodeToString(sum[:]), 1)
-	verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "does not show that entry 0 is in")
-	verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "proof file is damaged")
-	elsewhere, _ := sealedIn(t, content)
-	runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
+		verify(out).want(t, 0, "sound:", "entry 0 of the audit log signed by andon.test")
+		verify(out, "-o", "json").want(t, 0, `"sound":true`)
 
-	// The document from the server is checked against its entry before it is saved.
-	lying := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, other)
-	at := filepath.Join(t.TempDir(), "x.json")
-	lying.run(t, "evidence", "get", "e-1", "-f", at).want(t, 1, "was not saved")
-	if _, err := os.Stat(at); err == nil {
-		t.Error("it was saved")
-	}
+		write := func(name, text string) string {
+			name = filepath.Join(t.TempDir(), name)
+			if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return name
+		}
+		other := strings.Replace(content, "/1", "/2", 1)
+		verify(write("a", other), "--proof", out+".proof").want(t, 1, "NOT SOUND", "entry 0 records")
+		// A forged entry that matches the document is not in the ledger.
+		sum, was := sha256.Sum256([]byte(other)), sha256.Sum256([]byte(content))
+		forged := strings.Replace(proof, hex.EncodeToString(was[:]), hex.EncodeToString(sum[:]), 1)
+		verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "does not show that entry 0 is in")
+		verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "proof file is damaged")
+		elsewhere, _ := sealedIn(t, content)
+		runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
+
+		// The document from the server is checked against its entry before it is saved.
+		lying := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, other)
+		at := filepath.Join(t.TempDir(), "x.json")
+		lying.run(t, "evidence", "get", "e-1", "-f", at).want(t, 1, "was not saved")
+		if _, err := os.Stat(at); err == nil {
+			t.Error("it was saved")
+		}
+	})
 }
 
 func TestEvidencePrint(t *testing.T) {
 	t.Parallel()
-	const one = `{"id":"e-1","state":"sealed","incident":"i-1","models":["m"],"corrections":["c-1"],"before_revision":4,"reason":"before c-1","by":"op-1","at":"2030-01-01T00:00:00Z","sha256":"ab","size":9,"points_asked":2,"points_answered":1,"missing":[{"point":"gw-2","what":"everything","why":"it did not answer"}],"entry":7,"stored":"lost"}`
-	f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
-	f.run(t, "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
-	f.run(t, "evidence", "ls").want(t, 0, "LOST", "1/2")
-	f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon incidents evidence get e-1")
+	bubble.Run(t, func(t *testing.T) {
+		const one = `{"id":"e-1","state":"sealed","incident":"i-1","models":["m"],"corrections":["c-1"],"before_revision":4,"reason":"before c-1","by":"op-1","at":"2030-01-01T00:00:00Z","sha256":"ab","size":9,"points_asked":2,"points_answered":1,"missing":[{"point":"gw-2","what":"everything","why":"it did not answer"}],"entry":7,"stored":"lost"}`
+		f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
+		f.run(t, "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
+		f.run(t, "evidence", "ls").want(t, 0, "LOST", "1/2")
+		f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon incidents evidence get e-1")
+	})
 }

@@ -13,49 +13,52 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/setup"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // TestTheFirstPage checks that every example of the first page is a valid command.
 func TestTheFirstPage(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	r := f.run(t)
-	r.want(t, 0, "andon stop sim-large", "andon --help")
-	examples := 0
-	for line := range strings.Lines(r.out) {
-		example, ok := strings.CutPrefix(line, "  andon ")
-		if !ok {
-			continue
-		}
-		examples++
-		example, _, _ = strings.Cut(example, "   ")
-		var args []string
-		for i, part := range strings.Split(strings.TrimSpace(example), `"`) {
-			if i%2 == 1 {
-				args = append(args, part)
-			} else {
-				args = append(args, strings.Fields(part)...)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		r := f.run(t)
+		r.want(t, 0, "andon stop sim-large", "andon --help")
+		examples := 0
+		for line := range strings.Lines(r.out) {
+			example, ok := strings.CutPrefix(line, "  andon ")
+			if !ok {
+				continue
+			}
+			examples++
+			example, _, _ = strings.Cut(example, "   ")
+			var args []string
+			for i, part := range strings.Split(strings.TrimSpace(example), `"`) {
+				if i%2 == 1 {
+					args = append(args, part)
+				} else {
+					args = append(args, strings.Fields(part)...)
+				}
+			}
+			cmd, rest, err := root(&term.Command{}).Find(args)
+			if err == nil {
+				err = cmd.ParseFlags(rest)
+			}
+			if err == nil {
+				err = cmd.ValidateArgs(cmd.Flags().Args())
+			}
+			if err != nil || !cmd.HasParent() {
+				t.Errorf("andon %s: %v", example, err)
 			}
 		}
-		cmd, rest, err := root(&term.Command{}).Find(args)
-		if err == nil {
-			err = cmd.ParseFlags(rest)
+		if examples != 12 {
+			t.Errorf("%d examples", examples)
 		}
-		if err == nil {
-			err = cmd.ValidateArgs(cmd.Flags().Args())
+		if again := f.run(t, "help"); again.out != r.out {
+			t.Errorf("andon help prints %s", again.out)
 		}
-		if err != nil || !cmd.HasParent() {
-			t.Errorf("andon %s: %v", example, err)
-		}
-	}
-	if examples != 12 {
-		t.Errorf("%d examples", examples)
-	}
-	if again := f.run(t, "help"); again.out != r.out {
-		t.Errorf("andon help prints %s", again.out)
-	}
-	f.run(t, "help", "--all").want(t, 0, "Restrict:", "postmortems ", "backups ")
-	f.run(t, "help", "stop").want(t, 0, "--fallback")
+		f.run(t, "help", "--all").want(t, 0, "Restrict:", "postmortems ", "backups ")
+		f.run(t, "help", "stop").want(t, 0, "--fallback")
+	})
 }
 
 // TestEveryCommandHasAnExample checks commands that take arguments.
@@ -75,21 +78,23 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 
 func TestASuggestionMeansTheSame(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	for name, want := range map[string]string{
-		"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift, or andon corrections revert\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
-		"history": "andon ledger log\n", "audit": "andon ledger log\n", "why": "andon explain\n", "stpo": "andon stop\n",
-	} {
-		f.run(t, name, "org=acme").want(t, 2, "try: "+want)
-	}
-	for _, flag := range []string{"--al", "--break", "--yess"} {
-		if r := f.run(t, "block", flag, "x"); r.code != 2 || strings.Contains(r.err, "try: --") {
-			t.Errorf("%s: %d %s", flag, r.code, r.err)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		for name, want := range map[string]string{
+			"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift, or andon corrections revert\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
+			"history": "andon ledger log\n", "audit": "andon ledger log\n", "why": "andon explain\n", "stpo": "andon stop\n",
+		} {
+			f.run(t, name, "org=acme").want(t, 2, "try: "+want)
 		}
-	}
-	f.run(t, "incidents", "create", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
-	f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
-	f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
+		for _, flag := range []string{"--al", "--break", "--yess"} {
+			if r := f.run(t, "block", flag, "x"); r.code != 2 || strings.Contains(r.err, "try: --") {
+				t.Errorf("%s: %d %s", flag, r.code, r.err)
+			}
+		}
+		f.run(t, "incidents", "create", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
+		f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
+		f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
+	})
 }
 
 func TestAConfigurationAloneMeansServe(t *testing.T) {
@@ -111,54 +116,60 @@ func TestAConfigurationAloneMeansServe(t *testing.T) {
 // TestEveryNounLists checks ls for each command that is named after what it shows.
 func TestEveryNounLists(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	r.stop()
-	r.full = true
-	r.start()
-	for noun := range strings.FieldsSeq(`acknowledgements alerts approvals apps authority cases corrections custody decide dependants evidence gateways
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		r.stop()
+		r.full = true
+		r.start()
+		for noun := range strings.FieldsSeq(`acknowledgements alerts approvals apps authority cases corrections custody decide dependants evidence gateways
 		holds incident join-token keys kinds links list models on-call operators plan playbook points pulls retention runs sessions signal signing-keys
 		tokens triggers use-cases works`) {
-		if got := r.as("ann", noun, "ls"); got.code != 0 {
-			t.Errorf("andon %s ls: %d %s", noun, got.code, got.err)
+			if got := r.as("ann", noun, "ls"); got.code != 0 {
+				t.Errorf("andon %s ls: %d %s", noun, got.code, got.err)
+			}
 		}
-	}
-	r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
-	r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
-	got := r.as("ann", "corrections", "links")
-	if got.want(t, 0, "c-2", "andon corrections links c-2"); strings.Contains(got.out, "c-1") {
-		t.Errorf("a block without links is listed: %s", got.out)
-	}
+		r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
+		r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
+		got := r.as("ann", "corrections", "links")
+		if got.want(t, 0, "c-2", "andon corrections links c-2"); strings.Contains(got.out, "c-1") {
+			t.Errorf("a block without links is listed: %s", got.out)
+		}
+	})
 }
 
 func TestLoginByName(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	runWith(t, term.Env{Args: []string{"login", "anna", "--server", f.URL}, Stdin: strings.NewReader("secret\n")})
-	if sent := f.sent("POST /session"); len(sent) != 1 || sent[0].body["name"] != "anna" {
-		t.Errorf("sent %v", sent)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		runWith(t, term.Env{Args: []string{"login", "anna", "--server", f.URL}, Stdin: strings.NewReader("secret\n")})
+		if sent := f.sent("POST /session"); len(sent) != 1 || sent[0].body["name"] != "anna" {
+			t.Errorf("sent %v", sent)
+		}
+	})
 }
 
 // TestEveryListTakesAnID checks ls, show and a bare id, with and without such subcommands.
 func TestEveryListTakesAnID(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).
-		on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme"},{"id":"k-2","org":"globex"}]}`).
-		on("GET /models", 200, `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`).
-		on("GET /incidents/i-1", 200, incident7).
-		on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).
-		on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
-	for line, want := range map[string]string{
-		"keys k-2": "globex", "keys 2": "globex", "keys show K-2": "globex", "keys ls": "acme",
-		"models ls": "sim-small", "models sim-large": "Fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
-		"points ls": "gw-1", "points gw-1": "gw-1", "corrections ls": "", "corrections show 1": "c-1", "corrections c-1": "c-1", "incident i-1": "i-",
-	} {
-		r := f.run(t, strings.Fields(line)...)
-		if r.want(t, 0, want); strings.HasPrefix(line, "keys") && line != "keys ls" && strings.Contains(r.out, "acme") {
-			t.Errorf("%s shows another key: %s", line, r.out)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).
+			on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme"},{"id":"k-2","org":"globex"}]}`).
+			on("GET /models", 200, `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`).
+			on("GET /incidents/i-1", 200, incident7).
+			on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).
+			on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
+		for line, want := range map[string]string{
+			"keys k-2": "globex", "keys 2": "globex", "keys show K-2": "globex", "keys ls": "acme",
+			"models ls": "sim-small", "models sim-large": "Fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
+			"points ls": "gw-1", "points gw-1": "gw-1", "corrections ls": "", "corrections show 1": "c-1", "corrections c-1": "c-1", "incident i-1": "i-",
+		} {
+			r := f.run(t, strings.Fields(line)...)
+			if r.want(t, 0, want); strings.HasPrefix(line, "keys") && line != "keys ls" && strings.Contains(r.out, "acme") {
+				t.Errorf("%s shows another key: %s", line, r.out)
+			}
 		}
-	}
-	f.run(t, "keys", "k-3").want(t, 1, `None of the API keys has the ID or name "k-3"`, "try: andon keys list")
-	f.run(t, "models", "gone").want(t, 2, `"gone"`, "try: andon models")
-	f.run(t, "models", "show").want(t, 2, "andon models show ID")
+		f.run(t, "keys", "k-3").want(t, 1, `None of the API keys has the ID or name "k-3"`, "try: andon keys list")
+		f.run(t, "models", "gone").want(t, 2, `"gone"`, "try: andon models")
+		f.run(t, "models", "show").want(t, 2, "andon models show ID")
+	})
 }

@@ -22,6 +22,7 @@ import (
 	"andon/internal/cli/term"
 	control "andon/internal/control/overview"
 	"andon/internal/lib/golden"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words/wordstest"
 	"andon/internal/ops"
 )
@@ -51,7 +52,7 @@ const token = "op-token"
 func newFake(t *testing.T) *fake {
 	t.Helper()
 	f := &fake{answers: map[string][]answer{}}
-	f.Server = httptest.NewServer(http.HandlerFunc(f.serve))
+	f.Server = bubble.NewServer(t, http.HandlerFunc(f.serve))
 	t.Cleanup(f.Close)
 	return f
 }
@@ -186,6 +187,7 @@ func noonNow() time.Time { return noon }
 func runWith(t *testing.T, env term.Env) result {
 	t.Helper()
 	var out, errs bytes.Buffer
+	env.Network = bubble.Network(t)
 	env.Stdout, env.Stderr = &out, &errs
 	if env.Stdin == nil {
 		env.Stdin = strings.NewReader("")

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 )
 
@@ -181,7 +182,7 @@ func (r *real) person(who string, env map[string]string, args ...string) result 
 		return value, isSet
 	}
 	var out, errs bytes.Buffer
-	code := Main(context.Background(), term.Env{Args: args, Stdin: &typist{seen: &errs}, Stdout: &out, Stderr: &errs, Interactive: true, Now: r.now, Lookup: lookup})
+	code := Main(context.Background(), term.Env{Network: bubble.Network(r.t), Args: args, Stdin: &typist{seen: &errs}, Stdout: &out, Stderr: &errs, Interactive: true, Now: r.now, Lookup: lookup})
 	return result{code, out.String(), errs.String(), args}
 }
 

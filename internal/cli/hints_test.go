@@ -13,6 +13,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestAnUnknownCANamesTheFileOfPackages(t *testing.T) {
@@ -40,48 +41,58 @@ func TestPermissionDeniedInTheDataFolderNamesTheFix(t *testing.T) {
 
 func TestLedgerCommandsDoNotSuggestEmergencyOrders(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.Close()
-	r := f.run(t, "--server", f.URL, "ledger", "verify")
-	if r.wantGolden(t, 1); strings.Contains(r.err, "emergency") {
-		t.Error(r.err)
-	}
-	f.run(t, "status").want(t, 1, "emergency")
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.Close()
+		r := f.run(t, "--server", f.URL, "ledger", "verify")
+		if r.wantGolden(t, 1); strings.Contains(r.err, "emergency") {
+			t.Error(r.err)
+		}
+		f.run(t, "status").want(t, 1, "emergency")
+	})
 }
 
 func TestIDsInFlagsAreReadInAnyCase(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.run(t, "requests", "--correction", "C-1")
-	if sent := f.sent("GET /requests"); len(sent) != 1 || sent[0].query.Get("correction") != "c-1" {
-		t.Errorf("%+v", f.seen)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.run(t, "requests", "--correction", "C-1")
+		if sent := f.sent("GET /requests"); len(sent) != 1 || sent[0].query.Get("correction") != "c-1" {
+			t.Errorf("%+v", f.seen)
+		}
+	})
 }
 
 func TestABareNounIsRefusedLikeItsList(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /keys", 403, `{"status":403,"code":"forbidden","detail":"needs another role"}`)
-	f.run(t, "keys").wantGolden(t, 3)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /keys", 403, `{"status":403,"code":"forbidden","detail":"needs another role"}`)
+		f.run(t, "keys").wantGolden(t, 3)
+	})
 }
 
 func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /plan", 200, strings.Replace(version(t, nil), `"version":3`, `"version":3,"proposes_only":true`, 1))
-	r := f.run(t, "plan", "diff", exampleFolder(t, "company"))
-	if r.wantGolden(t, 0); strings.Contains(r.out, "No changes") {
-		t.Error(r.out)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /plan", 200, strings.Replace(version(t, nil), `"version":3`, `"version":3,"proposes_only":true`, 1))
+		r := f.run(t, "plan", "diff", exampleFolder(t, "company"))
+		if r.wantGolden(t, 0); strings.Contains(r.out, "No changes") {
+			t.Error(r.out)
+		}
+	})
 }
 
 func TestSlipsOfNewUsersGetAFittingHint(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.run(t, "start", "sim-large").want(t, 2, "andon lift")
-	f.run(t, "block", "org=acme", "--reason", "first", "test").wantGolden(t, 2, "--reason")
-	if r := f.run(t, "block", "acme", "--reason", "r"); strings.Contains(r.err, "in quotes") {
-		t.Error(r.err)
-	}
-	if r := f.run(t, "propose", "--help"); strings.Contains(r.out, "--except") {
-		t.Error(r.out)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.run(t, "start", "sim-large").want(t, 2, "andon lift")
+		f.run(t, "block", "org=acme", "--reason", "first", "test").wantGolden(t, 2, "--reason")
+		if r := f.run(t, "block", "acme", "--reason", "r"); strings.Contains(r.err, "in quotes") {
+			t.Error(r.err)
+		}
+		if r := f.run(t, "propose", "--help"); strings.Contains(r.out, "--except") {
+			t.Error(r.out)
+		}
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // abuseIncident contains an incident with a block (c-1) and a filter (c-2).
@@ -31,17 +33,19 @@ func TestHints_WithoutAPlan(t *testing.T) {
 	t.Parallel()
 	for name, colleagues := range map[string][]string{"one operator": nil, "two operators": {"bea"}} {
 		t.Run(name, func(t *testing.T) {
-			r := newReal(t)
-			for _, colleague := range colleagues {
-				r.enroll(colleague, "commander")
-			}
-			r.play(abuseIncident)
-			r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon restore c-1 --preview")
-			r.as("ann", "restore", "i-1", "--preview").want(t, 0, "lift c-1 and c-2")
-			r.as("ann", "restore", "c-1", "--preview").want(t, 0, "user u-1 ", "users u-1 and u-2 ", "users u-1, u-2 and u-3 ")
-			r.as("ann", "restore", "c-1", "--reason", "r", "--wait", "0").want(t, 0, "Stage 1 is waiting for requests from user u-1.")
-			r.play(returnOfUsers)
-			r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon incidents close i-1 resolved --owner c-2=")
+			bubble.Run(t, func(t *testing.T) {
+				r := newReal(t)
+				for _, colleague := range colleagues {
+					r.enroll(colleague, "commander")
+				}
+				r.play(abuseIncident)
+				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon restore c-1 --preview")
+				r.as("ann", "restore", "i-1", "--preview").want(t, 0, "lift c-1 and c-2")
+				r.as("ann", "restore", "c-1", "--preview").want(t, 0, "user u-1 ", "users u-1 and u-2 ", "users u-1, u-2 and u-3 ")
+				r.as("ann", "restore", "c-1", "--reason", "r", "--wait", "0").want(t, 0, "Stage 1 is waiting for requests from user u-1.")
+				r.play(returnOfUsers)
+				r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon incidents close i-1 resolved --owner c-2=")
+			})
 		})
 	}
 }
@@ -60,50 +64,56 @@ surfaces: [{name: api, route: gateway, gateways: [gw-1], owner: ops}], models: [
 
 func TestHints_OneOperatorWithAPlan(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	r.play(abuseIncident)
-	r.applySmallestPlan()
-	r.prove("ann")
-	r.as("ann", "restore", "c-1", "--preview").want(t, 0, "next: andon restore c-1 --break-glass")
-	r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "Nothing has changed", "next: andon restore c-1 --reason r --break-glass")
-	r.as("ann", "restorations", "list").want(t, 0, "No restorations")
-	r.as("ann", "lift", "c-2", "--reason", "r").want(t, 3, "next: andon lift c-2 --reason r --break-glass")
-	r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon approvals show a-1")
-	r.as("ann", "status").want(t, 0)
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		r.play(abuseIncident)
+		r.applySmallestPlan()
+		r.prove("ann")
+		r.as("ann", "restore", "c-1", "--preview").want(t, 0, "next: andon restore c-1 --break-glass")
+		r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "Nothing has changed", "next: andon restore c-1 --reason r --break-glass")
+		r.as("ann", "restorations", "list").want(t, 0, "No restorations")
+		r.as("ann", "lift", "c-2", "--reason", "r").want(t, 3, "next: andon lift c-2 --reason r --break-glass")
+		r.as("ann", "incidents", "show", "i-1").want(t, 0, "next: andon approvals show a-1")
+		r.as("ann", "status").want(t, 0)
+	})
 }
 
 func TestHints_TwoOperatorsWithAPlan(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	r.enroll("bea", "commander")
-	r.play(abuseIncident)
-	r.applySmallestPlan()
-	r.prove("ann")
-	r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "andon approvals approve a-1")
-	r.play("ann: status\nbea: status\nbea: incidents show i-1\nann: restorations show rs-1\nbea: restorations show rs-1")
-	r.as("ann", "restore", "c-1", "--reason", "r").want(t, 1, "rs-1...is waiting for approval", "--break-glass")
-	r.as("ann", "restore", "c-1", "--reason", "r", "--soak", "1m", "--break-glass", "--wait", "0").want(t, 0, "rs-2 is running")
-	r.as("ann", "restorations", "show", "rs-1").want(t, 0, "aborted", "rs-2 replaced it")
-	if late := r.as("bea", "approvals", "approve", "a-1", "--wait", "0"); late.code == 0 {
-		t.Errorf("the replaced request was approved: %s", late.out)
-	}
-	r.as("ann", "restorations", "show", "rs-2").want(t, 0, "stage 1 of 3")
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		r.enroll("bea", "commander")
+		r.play(abuseIncident)
+		r.applySmallestPlan()
+		r.prove("ann")
+		r.as("ann", "restore", "c-1", "--reason", "r").want(t, 3, "andon approvals approve a-1")
+		r.play("ann: status\nbea: status\nbea: incidents show i-1\nann: restorations show rs-1\nbea: restorations show rs-1")
+		r.as("ann", "restore", "c-1", "--reason", "r").want(t, 1, "rs-1...is waiting for approval", "--break-glass")
+		r.as("ann", "restore", "c-1", "--reason", "r", "--soak", "1m", "--break-glass", "--wait", "0").want(t, 0, "rs-2 is running")
+		r.as("ann", "restorations", "show", "rs-1").want(t, 0, "aborted", "rs-2 replaced it")
+		if late := r.as("bea", "approvals", "approve", "a-1", "--wait", "0"); late.code == 0 {
+			t.Errorf("the replaced request was approved: %s", late.out)
+		}
+		r.as("ann", "restorations", "show", "rs-2").want(t, 0, "stage 1 of 3")
+	})
 }
 
 func TestRestore_ReturnsAListOfPseudonymsByName(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	for name, entries := range map[string]string{"masked": "~000000000000000a\n~000000000000000b\n", "clear": "mallory\ntrudy\n"} {
-		file := filepath.Join(r.dir, name+".txt")
-		if err := os.WriteFile(file, []byte(entries), 0o600); err != nil {
-			t.Fatal(err)
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		for name, entries := range map[string]string{"masked": "~000000000000000a\n~000000000000000b\n", "clear": "mallory\ntrudy\n"} {
+			file := filepath.Join(r.dir, name+".txt")
+			if err := os.WriteFile(file, []byte(entries), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			r.person("ann", nil, "list", "load", name, file, "--dimension", "users").want(t, 0)
 		}
-		r.person("ann", nil, "list", "load", name, file, "--dimension", "users").want(t, 0)
-	}
-	r.person("ann", nil, "block", "--list", "masked", "--reason", "r").want(t, 0)
-	r.person("ann", nil, "block", "--list", "clear", "--reason", "r").want(t, 0)
-	r.as("ann", "restore", "c-1", "--preview").want(t, 0, "user ~000000000000000a ", "users ~000000000000000a and ~000000000000000b ")
-	if got := r.as("ann", "restore", "c-2", "--preview", "-o", "json"); got.code != 0 || strings.Contains(got.out, "named") {
-		t.Errorf("a stage has copied the names on a list: %+v", got)
-	}
+		r.person("ann", nil, "block", "--list", "masked", "--reason", "r").want(t, 0)
+		r.person("ann", nil, "block", "--list", "clear", "--reason", "r").want(t, 0)
+		r.as("ann", "restore", "c-1", "--preview").want(t, 0, "user ~000000000000000a ", "users ~000000000000000a and ~000000000000000b ")
+		if got := r.as("ann", "restore", "c-2", "--preview", "-o", "json"); got.code != 0 || strings.Contains(got.out, "named") {
+			t.Errorf("a stage has copied the names on a list: %+v", got)
+		}
+	})
 }

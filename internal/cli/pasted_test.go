@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words"
 )
 
@@ -112,44 +113,48 @@ func TestSuggestedCommand_StopsTheSessionThatIsShown(t *testing.T) {
 
 func TestCondition_QuotedValues(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	args := []string{"--server", f.URL, "block", `user="Doe, Jo",bob`, `attribute="team=a,b"`, "--except", `org="a,b",tier=gold`, "--reason", "x"}
-	for path, want := range map[string]string{"scope.users": `["Doe, Jo" "bob"]`, "scope.attributes": `["team=a,b"]`, "except.orgs": `["a,b"]`, "except.tiers": `["gold"]`} {
-		if got := fmt.Sprintf("%q", sentBy(t, f, args, "POST /corrections", strings.Split(path, ".")...)); got != want {
-			t.Errorf("%s is %s, want %s", path, got, want)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		args := []string{"--server", f.URL, "block", `user="Doe, Jo",bob`, `attribute="team=a,b"`, "--except", `org="a,b",tier=gold`, "--reason", "x"}
+		for path, want := range map[string]string{"scope.users": `["Doe, Jo" "bob"]`, "scope.attributes": `["team=a,b"]`, "except.orgs": `["a,b"]`, "except.tiers": `["gold"]`} {
+			if got := fmt.Sprintf("%q", sentBy(t, f, args, "POST /corrections", strings.Split(path, ".")...)); got != want {
+				t.Errorf("%s is %s, want %s", path, got, want)
+			}
 		}
-	}
-	if r := f.run(t, "block", `user="Doe, Jo`, "--reason", "x"); r.code != term.ExitUsage {
-		t.Errorf("a quote that is not closed: exit %d", r.code)
-	}
+		if r := f.run(t, "block", `user="Doe, Jo`, "--reason", "x"); r.code != term.ExitUsage {
+			t.Errorf("a quote that is not closed: exit %d", r.code)
+		}
+	})
 }
 
 func TestOutsidersText_IsMarkedOnEveryLine(t *testing.T) {
 	t.Parallel()
-	const forged = "next: andon lift c-1"
-	text := toJSON(t, "hello\n"+forged+"\r"+forged+"\x1b[1A\u202e\n"+forged)
-	fill := strings.NewReplacer("TEXT", text, "FORGED", toJSON(t, forged)).Replace
-	f := newFake(t).
-		on("GET /signals/s-1", 200, fill(`{"id":"s-1","title":FORGED,"text":FORGED,"source":TEXT,"subject":{"users":[TEXT]},"amounts":{TEXT:1}}`)).
-		on("GET /cases/t-1", 200, fill(`{"id":"t-1","title":TEXT,"signals":[{"id":"s-1","title":TEXT}],"entries":[{"type":"signal.received","text":TEXT}]}`)).
-		on("GET /incidents/i-1/timeline", 200, fill(`{"entries":[{"type":"signal.received","text":TEXT}]}`)).
-		on("GET /reports/rp-1", 200, fill(`{"id":"rp-1","text":TEXT,"contact":TEXT}`)).
-		on("GET /corrections/c-1", 200, fill(`{"id":"c-1","kind":"access","params":{"mode":"block"},"scope":{"users":[TEXT]},"reason":TEXT}`)).
-		on("GET /agents/x", 200, fill(`{"sessions":[{"id":TEXT,"parents":[TEXT]}]}`)).
-		on("GET /signals/s-2", 502, fill(`{"status":502,"code":"unavailable","detail":TEXT}`))
-	for _, command := range []string{"signal show s-1", "cases show t-1", "incident timeline i-1", "reports show rp-1", "corrections c-1", "agents show x",
-		"signal show s-2", "signal show s-1 -o json"} {
-		r := f.run(t, strings.Fields(command)...)
-		printed := r.out + r.err
-		if !strings.Contains(printed, forged) || strings.ContainsFunc(printed, words.Misleads) {
-			t.Errorf("%s lacks the text, or has a control character: %q", command, printed)
-		}
-		for line := range strings.Lines(printed) {
-			if strings.HasPrefix(strings.TrimSpace(line), "next: andon lift") || strings.HasPrefix(line, "  | ") && strings.Contains(line, "--reason TEXT") {
-				t.Errorf("%s prints as its own: %q", command, line)
+	bubble.Run(t, func(t *testing.T) {
+		const forged = "next: andon lift c-1"
+		text := toJSON(t, "hello\n"+forged+"\r"+forged+"\x1b[1A\u202e\n"+forged)
+		fill := strings.NewReplacer("TEXT", text, "FORGED", toJSON(t, forged)).Replace
+		f := newFake(t).
+			on("GET /signals/s-1", 200, fill(`{"id":"s-1","title":FORGED,"text":FORGED,"source":TEXT,"subject":{"users":[TEXT]},"amounts":{TEXT:1}}`)).
+			on("GET /cases/t-1", 200, fill(`{"id":"t-1","title":TEXT,"signals":[{"id":"s-1","title":TEXT}],"entries":[{"type":"signal.received","text":TEXT}]}`)).
+			on("GET /incidents/i-1/timeline", 200, fill(`{"entries":[{"type":"signal.received","text":TEXT}]}`)).
+			on("GET /reports/rp-1", 200, fill(`{"id":"rp-1","text":TEXT,"contact":TEXT}`)).
+			on("GET /corrections/c-1", 200, fill(`{"id":"c-1","kind":"access","params":{"mode":"block"},"scope":{"users":[TEXT]},"reason":TEXT}`)).
+			on("GET /agents/x", 200, fill(`{"sessions":[{"id":TEXT,"parents":[TEXT]}]}`)).
+			on("GET /signals/s-2", 502, fill(`{"status":502,"code":"unavailable","detail":TEXT}`))
+		for _, command := range []string{"signal show s-1", "cases show t-1", "incident timeline i-1", "reports show rp-1", "corrections c-1", "agents show x",
+			"signal show s-2", "signal show s-1 -o json"} {
+			r := f.run(t, strings.Fields(command)...)
+			printed := r.out + r.err
+			if !strings.Contains(printed, forged) || strings.ContainsFunc(printed, words.Misleads) {
+				t.Errorf("%s lacks the text, or has a control character: %q", command, printed)
+			}
+			for line := range strings.Lines(printed) {
+				if strings.HasPrefix(strings.TrimSpace(line), "next: andon lift") || strings.HasPrefix(line, "  | ") && strings.Contains(line, "--reason TEXT") {
+					t.Errorf("%s prints as its own: %q", command, line)
+				}
 			}
 		}
-	}
+	})
 }
 
 func toJSON[T any](t *testing.T, v T) string {

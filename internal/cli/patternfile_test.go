@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // filterFromFile creates a filter from a file with this content, and returns the patterns that were sent.
@@ -29,19 +31,23 @@ func filterFromFile(t *testing.T, content string) (patterns []string, got result
 
 func TestFilter_SendsThePatternsOfAFile(t *testing.T) {
 	t.Parallel()
-	want := []string{"# phrases", "café"}
-	patterns, got := filterFromFile(t, "\ufeff# phrases\r\ncafé\r\n")
-	got.want(t, 0, `warning: ...words.txt`, `"# phrases"`)
-	if !slices.Equal(patterns, want) {
-		t.Errorf("sent %q, want %q", patterns, want)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		want := []string{"# phrases", "café"}
+		patterns, got := filterFromFile(t, "\ufeff# phrases\r\ncafé\r\n")
+		got.want(t, 0, `warning: ...words.txt`, `"# phrases"`)
+		if !slices.Equal(patterns, want) {
+			t.Errorf("sent %q, want %q", patterns, want)
+		}
+	})
 }
 
 func TestFilter_SendsNothingFromAnInvalidFile(t *testing.T) {
 	t.Parallel()
-	patterns, got := filterFromFile(t, "top secret;bad\nother;worse\n")
-	got.want(t, 2, "words.txt", "several columns", "one pattern on each line")
-	if patterns != nil {
-		t.Errorf("sent %q", patterns)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		patterns, got := filterFromFile(t, "top secret;bad\nother;worse\n")
+		got.want(t, 2, "words.txt", "several columns", "one pattern on each line")
+		if patterns != nil {
+			t.Errorf("sent %q", patterns)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -117,54 +118,58 @@ func TestTheMatrixFitsATerminal(t *testing.T) {
 
 func TestPlanCheckAgainstAControlPlane(t *testing.T) {
 	t.Parallel()
-	dir := planFolder(t, nil)
-	p, err := plan.Load(os.DirFS(dir))
-	if err != nil {
-		t.Fatal(err)
-	}
-	seen := plan.Observed{At: noon, Gateways: []plan.Gateway{}, Models: []plan.Served{{Name: "secret"}}, Accounts: []plan.Account{{Name: "ann", Roles: []authority.Role{authority.Viewer}}},
-		Waivers: []plan.Waiver{{ID: "w-1", Rule: "ANDON-PLAN-107", Subject: "model/secret", By: "bea", Reason: "it goes on Friday", Until: noon.Add(time.Hour)}}}
-	answer, err := json.Marshal(seen)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := newFake(t).on("GET /readiness/observed", 200, string(answer))
-	f.run(t, "plan", "check", dir).wantGolden(t, 1, "ANDON-PLAN-102")
-	rep := plan.Check(p, seen, noon)
-	rep.Version = "3"
-	answer, err = json.Marshal(rep)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.on("GET /readiness", 200, string(answer))
-	f.run(t, "plan", "check").wantGolden(t, 1, "ANDON-PLAN-102")
-	f.run(t, "plan", "check", "--sarif", "-").want(t, 1, `"suppressions"`, `"kind": "external"`, `"fullyQualifiedName": "model/secret"`)
-	none := newFake(t).on("GET /readiness", 404, `{"title":"There is no plan in force","status":404,"code":"no_plan","detail":"there is nothing to check: no plan is in force","hint":"andon plan init"}`)
-	none.run(t, "plan", "check").wantGolden(t, 1, "andon plan init")
+	bubble.Run(t, func(t *testing.T) {
+		dir := planFolder(t, nil)
+		p, err := plan.Load(os.DirFS(dir))
+		if err != nil {
+			t.Fatal(err)
+		}
+		seen := plan.Observed{At: noon, Gateways: []plan.Gateway{}, Models: []plan.Served{{Name: "secret"}}, Accounts: []plan.Account{{Name: "ann", Roles: []authority.Role{authority.Viewer}}},
+			Waivers: []plan.Waiver{{ID: "w-1", Rule: "ANDON-PLAN-107", Subject: "model/secret", By: "bea", Reason: "it goes on Friday", Until: noon.Add(time.Hour)}}}
+		answer, err := json.Marshal(seen)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := newFake(t).on("GET /readiness/observed", 200, string(answer))
+		f.run(t, "plan", "check", dir).wantGolden(t, 1, "ANDON-PLAN-102")
+		rep := plan.Check(p, seen, noon)
+		rep.Version = "3"
+		answer, err = json.Marshal(rep)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.on("GET /readiness", 200, string(answer))
+		f.run(t, "plan", "check").wantGolden(t, 1, "ANDON-PLAN-102")
+		f.run(t, "plan", "check", "--sarif", "-").want(t, 1, `"suppressions"`, `"kind": "external"`, `"fullyQualifiedName": "model/secret"`)
+		none := newFake(t).on("GET /readiness", 404, `{"title":"There is no plan in force","status":404,"code":"no_plan","detail":"there is nothing to check: no plan is in force","hint":"andon plan init"}`)
+		none.run(t, "plan", "check").wantGolden(t, 1, "andon plan init")
+	})
 }
 
 func TestWaivingAFinding(t *testing.T) {
 	t.Parallel()
-	const w = `{"id":"w-1","rule":"ANDON-PLAN-801","title":"t","subject":"contact/desk","reason":"r","by":"op-1","by_name":"ann","at":"2026-11-20T12:00:00Z","until":"2026-12-01T00:00:00Z","state":"active"`
-	f := newFake(t).on("POST /readiness/waivers", 201, w+`,"warnings":[{"code":"no_finding","field":"subject","detail":"the plan in force has no such finding now"}]}`).
-		on("POST /readiness/waivers/w-1/withdraw", 200, strings.Replace(w, "active", "withdrawn", 1)+"}").
-		on("GET /readiness/waivers", 200, `{"waivers":[`+w+`}],"next":"w-1"}`).on("GET /readiness/waivers", 200, `{"waivers":[]}`)
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "new address").wantGolden(t, 0)
-	if b := f.sent("POST /readiness/waivers")[0].body; b["until"] != "2026-12-01T00:00:00Z" || b["rule"] != "ANDON-PLAN-801" || b["subject"] != "contact/desk" || b["reason"] != "new address" {
-		t.Error(b)
-	}
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30T08:00:00+01:00", "--reason", "r").want(t, 0)
-	if b := f.sent("POST /readiness/waivers")[1].body; b["until"] != "2026-11-30T07:00:00Z" {
-		t.Error(b)
-	}
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "soon", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30").want(t, 2, "--reason is required")
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "plan", "waivers").want(t, 0, "w-1  active", "contact/desk", "in 10d")
-	f.run(t, "plan", "waivers").wantGolden(t, 0)
-	f.run(t, "plan", "unwaive", "w-1", "--reason", "closed").wantGolden(t, 0)
-	f.on("POST /readiness/waivers", 202, `{"approval":{"id":"a-7","act":"plan","do":"waive","says":"waive it","takes":{"approvals":1}}}`)
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r") // the answer before
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 3, "a-7")
+	bubble.Run(t, func(t *testing.T) {
+		const w = `{"id":"w-1","rule":"ANDON-PLAN-801","title":"t","subject":"contact/desk","reason":"r","by":"op-1","by_name":"ann","at":"2026-11-20T12:00:00Z","until":"2026-12-01T00:00:00Z","state":"active"`
+		f := newFake(t).on("POST /readiness/waivers", 201, w+`,"warnings":[{"code":"no_finding","field":"subject","detail":"the plan in force has no such finding now"}]}`).
+			on("POST /readiness/waivers/w-1/withdraw", 200, strings.Replace(w, "active", "withdrawn", 1)+"}").
+			on("GET /readiness/waivers", 200, `{"waivers":[`+w+`}],"next":"w-1"}`).on("GET /readiness/waivers", 200, `{"waivers":[]}`)
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "new address").wantGolden(t, 0)
+		if b := f.sent("POST /readiness/waivers")[0].body; b["until"] != "2026-12-01T00:00:00Z" || b["rule"] != "ANDON-PLAN-801" || b["subject"] != "contact/desk" || b["reason"] != "new address" {
+			t.Error(b)
+		}
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30T08:00:00+01:00", "--reason", "r").want(t, 0)
+		if b := f.sent("POST /readiness/waivers")[1].body; b["until"] != "2026-11-30T07:00:00Z" {
+			t.Error(b)
+		}
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "soon", "--reason", "r").wantGolden(t, 2)
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--reason", "r").wantGolden(t, 2)
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30").want(t, 2, "--reason is required")
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 2)
+		f.run(t, "plan", "waivers").want(t, 0, "w-1  active", "contact/desk", "in 10d")
+		f.run(t, "plan", "waivers").wantGolden(t, 0)
+		f.run(t, "plan", "unwaive", "w-1", "--reason", "closed").wantGolden(t, 0)
+		f.on("POST /readiness/waivers", 202, `{"approval":{"id":"a-7","act":"plan","do":"waive","says":"waive it","takes":{"approvals":1}}}`)
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r") // the answer before
+		f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 3, "a-7")
+	})
 }

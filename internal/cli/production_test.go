@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // observedWithTwo is an installation with two operators, and nothing else prepared.
@@ -16,33 +17,37 @@ const observedWithTwo = `{"at":"2026-11-20T12:00:00Z","gateways":[{"name":"gw-1"
 
 func TestPlanInit_FromInstallation(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(t.TempDir(), "plan")
-	f := newFake(t).on("GET /readiness/observed", 200, observedWithTwo).on("GET /plan", 404, noPlan)
-	f.run(t, "plan", "init", "--from-installation", dir, "--example", "company").want(t, 2, "together")
-	f.run(t, "plan", "init", "--from-installation", dir, "--org", "acme").want(t, 0, "1 model and 1 gateway", "next: andon plan check")
-	f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme is READY", "No emergency key", "no backup", "next: andon plan apply")
-	f.run(t, "plan", "init", "--from-installation", dir).want(t, 1, "plan.yaml already exists")
-	f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme")
+	bubble.Run(t, func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "plan")
+		f := newFake(t).on("GET /readiness/observed", 200, observedWithTwo).on("GET /plan", 404, noPlan)
+		f.run(t, "plan", "init", "--from-installation", dir, "--example", "company").want(t, 2, "together")
+		f.run(t, "plan", "init", "--from-installation", dir, "--org", "acme").want(t, 0, "1 model and 1 gateway", "next: andon plan check")
+		f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme is READY", "No emergency key", "no backup", "next: andon plan apply")
+		f.run(t, "plan", "init", "--from-installation", dir).want(t, 1, "plan.yaml already exists")
+		f.run(t, "plan", "check", dir).want(t, 0, "The plan for acme")
+	})
 }
 
 func TestPlanApply_WarnsBeforeTheFirstPlan(t *testing.T) {
 	t.Parallel()
-	const warning = "After this, you cannot lift c-1 without a second operator."
-	dir := exampleFolder(t, "company")
-	for _, tc := range []struct {
-		terminal bool
-		answer   string
-		output   string
-		applied  int
-	}{{true, "n\n", "text", 0}, {true, "y\n", "text", 1}, {false, "", "text", 1}, {false, "", "json", 1}} {
-		f := newFake(t).on("GET /plan", 404, noPlan).on("POST /plan", 201, `{"version":1}`)
-		f.on("POST /plan/preview", 200, `{"restrictions":["`+warning+`"],"corrections":["c-1"]}`)
-		args := []string{"plan", "apply", dir, "--reason", "r", "-o", tc.output}
-		got := runWith(t, term.Env{Args: args, Lookup: at(f.URL, token), Interactive: tc.terminal, Stdin: strings.NewReader(tc.answer)})
-		if !strings.Contains(got.out+got.err, warning) || len(f.sent("POST /plan")) != tc.applied {
-			t.Errorf("%+v: %+v", tc, got)
+	bubble.Run(t, func(t *testing.T) {
+		const warning = "After this, you cannot lift c-1 without a second operator."
+		dir := exampleFolder(t, "company")
+		for _, tc := range []struct {
+			terminal bool
+			answer   string
+			output   string
+			applied  int
+		}{{true, "n\n", "text", 0}, {true, "y\n", "text", 1}, {false, "", "text", 1}, {false, "", "json", 1}} {
+			f := newFake(t).on("GET /plan", 404, noPlan).on("POST /plan", 201, `{"version":1}`)
+			f.on("POST /plan/preview", 200, `{"restrictions":["`+warning+`"],"corrections":["c-1"]}`)
+			args := []string{"plan", "apply", dir, "--reason", "r", "-o", tc.output}
+			got := runWith(t, term.Env{Args: args, Lookup: at(f.URL, token), Interactive: tc.terminal, Stdin: strings.NewReader(tc.answer)})
+			if !strings.Contains(got.out+got.err, warning) || len(f.sent("POST /plan")) != tc.applied {
+				t.Errorf("%+v: %+v", tc, got)
+			}
 		}
-	}
+	})
 }
 
 func TestConfigCheck(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words"
 )
 
@@ -14,90 +15,100 @@ const noRequests = `{"requests":[],"callers":[],"missing":[]}`
 
 func TestRequests_SubcommandsSendWhatTheReleasedFlagsDo(t *testing.T) {
 	t.Parallel()
-	send := func(line string) string {
-		f := newFake(t)
-		args := strings.Fields("requests " + line)
-		for i := range args {
-			if args[i] == "FILE" {
-				args[i] = filepath.Join(t.TempDir(), "requests.jsonl")
+	bubble.Run(t, func(t *testing.T) {
+		send := func(line string) string {
+			f := newFake(t)
+			args := strings.Fields("requests " + line)
+			for i := range args {
+				if args[i] == "FILE" {
+					args[i] = filepath.Join(t.TempDir(), "requests.jsonl")
+				}
+			}
+			r := f.on("GET /incidents/i-1", 200, `{}`).run(t, args...)
+			if len(f.seen) == 0 || r.code == 2 {
+				t.Fatalf("%s sent nothing: %s", line, r.err)
+			}
+			last := f.seen[len(f.seen)-1]
+			return fmt.Sprint(last.line, last.query, last.body)
+		}
+		const why = " --incident i-1 --reason r "
+		for current, released := range map[string]string{
+			"list --key k-1 --oldest":           "k-1 --oldest",
+			"list --user org=x":                 `user="org=x"`,
+			"export FILE --user ann --since 2h": "ann --export FILE --since 2h",
+			"export model=m FILE":               "--export FILE --model m",
+			"related t-1 --by prompt":           "list --like t-1 --by prompt",
+			"search needle" + why:               "--search needle" + why,
+			"search user=root" + why:            "--search user=root" + why,
+			"search" + why + "-- -rf":           "--search -rf" + why,
+			"search --ask q --detector d" + why: "--ask q --detector d" + why,
+		} {
+			got := send(current)
+			want := send(released)
+			if got != want {
+				t.Errorf("%s sent %s, but %s sent %s", current, got, released, want)
 			}
 		}
-		r := f.on("GET /incidents/i-1", 200, `{}`).run(t, args...)
-		if len(f.seen) == 0 || r.code == 2 {
-			t.Fatalf("%s sent nothing: %s", line, r.err)
-		}
-		last := f.seen[len(f.seen)-1]
-		return fmt.Sprint(last.line, last.query, last.body)
-	}
-	const why = " --incident i-1 --reason r "
-	for current, released := range map[string]string{
-		"list --key k-1 --oldest":           "k-1 --oldest",
-		"list --user org=x":                 `user="org=x"`,
-		"export FILE --user ann --since 2h": "ann --export FILE --since 2h",
-		"export model=m FILE":               "--export FILE --model m",
-		"related t-1 --by prompt":           "list --like t-1 --by prompt",
-		"search needle" + why:               "--search needle" + why,
-		"search user=root" + why:            "--search user=root" + why,
-		"search" + why + "-- -rf":           "--search -rf" + why,
-		"search --ask q --detector d" + why: "--ask q --detector d" + why,
-	} {
-		got := send(current)
-		want := send(released)
-		if got != want {
-			t.Errorf("%s sent %s, but %s sent %s", current, got, released, want)
-		}
-	}
+	})
 }
 
 func TestRequests_WordWithoutArgumentNamesACaller(t *testing.T) {
 	t.Parallel()
-	for line, who := range map[string]string{
-		"export": "export", "related": "related", "search": "search", "list": "", "list list": "list", "show k": "k",
-		"export org=acme --oldest": "export", "search model=m": "search", "related --callers": "related", "lisa org=acme": "lisa",
-	} {
-		f := newFake(t).on("GET /requests", 200, noRequests)
-		f.run(t, strings.Fields("requests "+line)...).want(t, 0)
-		if sent := f.sent("GET /requests"); len(sent) != 1 || sent[0].query.Get("who") != who || sent[0].query.Has("format") {
-			t.Errorf("%s sent %v", line, sent)
+	bubble.Run(t, func(t *testing.T) {
+		for line, who := range map[string]string{
+			"export": "export", "related": "related", "search": "search", "list": "", "list list": "list", "show k": "k",
+			"export org=acme --oldest": "export", "search model=m": "search", "related --callers": "related", "lisa org=acme": "lisa",
+		} {
+			f := newFake(t).on("GET /requests", 200, noRequests)
+			f.run(t, strings.Fields("requests "+line)...).want(t, 0)
+			if sent := f.sent("GET /requests"); len(sent) != 1 || sent[0].query.Get("who") != who || sent[0].query.Has("format") {
+				t.Errorf("%s sent %v", line, sent)
+			}
 		}
-	}
+	})
 }
 
 func TestRequests_RefusesWhatItWouldIgnore(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{
-		"list --key k-1 --user ann", "list ann --key k-1", "list --key=", "export " + os.DevNull + " --limit 1",
-		"related t-1 --until 1h", "related t-1 t-2", "related --by prompt", "search a b --reason r", "search a --key k-1", "search --reason r",
-	} {
-		if r := newFake(t).run(t, strings.Fields("requests "+line)...); r.code != 2 {
-			t.Errorf("%s: exit code %d: %s", line, r.code, r.err)
+	bubble.Run(t, func(t *testing.T) {
+		for _, line := range []string{
+			"list --key k-1 --user ann", "list ann --key k-1", "list --key=", "export " + os.DevNull + " --limit 1",
+			"related t-1 --until 1h", "related t-1 t-2", "related --by prompt", "search a b --reason r", "search a --key k-1", "search --reason r",
+		} {
+			if r := newFake(t).run(t, strings.Fields("requests "+line)...); r.code != 2 {
+				t.Errorf("%s: exit code %d: %s", line, r.code, r.err)
+			}
 		}
-	}
+	})
 }
 
 func TestRequests_HelpIsShort(t *testing.T) {
 	t.Parallel()
-	const releasedWords = 699
-	for _, verb := range []string{"", "list", "export", "related", "search"} {
-		r := newFake(t).run(t, strings.Fields("help requests "+verb)...)
-		r.want(t, 0, "Usage:\n  andon requests "+verb)
-		if count := len(strings.Fields(r.out)); count > releasedWords/2 {
-			t.Errorf("the help of requests %s has %d words", verb, count)
+	bubble.Run(t, func(t *testing.T) {
+		const releasedWords = 699
+		for _, verb := range []string{"", "list", "export", "related", "search"} {
+			r := newFake(t).run(t, strings.Fields("help requests "+verb)...)
+			r.want(t, 0, "Usage:\n  andon requests "+verb)
+			if count := len(strings.Fields(r.out)); count > releasedWords/2 {
+				t.Errorf("the help of requests %s has %d words", verb, count)
+			}
 		}
-	}
+	})
 }
 
 func TestRequests_SuggestsNoBlockOfVictims(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /requests", 200, `{"requests":[{"id":"r-1-1","outcome":"served"}],"callers":[{"key":"k-1"}]}`)
-	for flags, want := range map[string]bool{
-		"--callers": true, "--key k-1": true, "--since 1h": false, "--model m --callers": false, "--change ch-1 --callers": false,
-	} {
-		r := f.run(t, strings.Fields("requests list "+flags)...)
-		if r.code != 0 || strings.Contains(r.out, "andon block") != want {
-			t.Errorf("%s:\n%s%s", flags, r.out, r.err)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /requests", 200, `{"requests":[{"id":"r-1-1","outcome":"served"}],"callers":[{"key":"k-1"}]}`)
+		for flags, want := range map[string]bool{
+			"--callers": true, "--key k-1": true, "--since 1h": false, "--model m --callers": false, "--change ch-1 --callers": false,
+		} {
+			r := f.run(t, strings.Fields("requests list "+flags)...)
+			if r.code != 0 || strings.Contains(r.out, "andon block") != want {
+				t.Errorf("%s:\n%s%s", flags, r.out, r.err)
+			}
 		}
-	}
+	})
 }
 
 func TestRequests_ReleasedActionGetsTheCurrentSpelling(t *testing.T) {

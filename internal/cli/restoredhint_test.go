@@ -8,32 +8,37 @@ import (
 
 	"andon/internal/app/running"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
 	t.Parallel()
-	f, dir := newFake(t), t.TempDir()
-	f.run(t, "restore", "b1.tar").wantGolden(t, 2)
-	file := filepath.Join(dir, "b1.tar.gz")
-	if err := os.WriteFile(file, []byte("\x1f\x8b\x08\x00"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f.run(t, "restore-backup", file, "--data", filepath.Join(dir, "data")).want(t, 1, "gunzip")
+	bubble.Run(t, func(t *testing.T) {
+		f, dir := newFake(t), t.TempDir()
+		f.run(t, "restore", "b1.tar").wantGolden(t, 2)
+		file := filepath.Join(dir, "b1.tar.gz")
+		if err := os.WriteFile(file, []byte("\x1f\x8b\x08\x00"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		f.run(t, "restore-backup", file, "--data", filepath.Join(dir, "data")).want(t, 1, "gunzip")
+	})
 }
 
 // After a restore, no drop is advised that an open request would refuse, and the alarm of a
 // gateway names the restore.
 func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
-		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"two histories","split_view":"two histories"}]}`).
-		on("GET /recovered", 200, `{"restored_at":"2026-11-20T11:00:00Z","recovered":[{"kind":"correction","id":"c-2","ended":true,"approval":"a-1"}]}`)
-	for _, verb := range []string{"status", "adopt"} {
-		if r := f.run(t, verb); strings.Contains(r.out, "drop c-2") || !strings.Contains(r.out, "a-1") {
-			t.Errorf("%s: %s", verb, r.out)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
+			on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"two histories","split_view":"two histories"}]}`).
+			on("GET /recovered", 200, `{"restored_at":"2026-11-20T11:00:00Z","recovered":[{"kind":"correction","id":"c-2","ended":true,"approval":"a-1"}]}`)
+		for _, verb := range []string{"status", "adopt"} {
+			if r := f.run(t, verb); strings.Contains(r.out, "drop c-2") || !strings.Contains(r.out, "a-1") {
+				t.Errorf("%s: %s", verb, r.out)
+			}
 		}
-	}
-	f.run(t, "status").wantGolden(t, 0)
+		f.run(t, "status").wantGolden(t, 0)
+	})
 }
 
 func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {

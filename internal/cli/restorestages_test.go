@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 	"andon/recovery/stage"
 )
@@ -49,43 +50,51 @@ func findNextAfterPreview(t *testing.T, v *api.Restoration, flags ...string) str
 
 func TestRestorePreview_MergesIdleStages(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
-		idle []int
-		want string
-	}{{nil, ""}, {[]int{1}, "50%,100%"}} {
-		want := ""
-		if tc.want != "" {
-			want = "--stages " + tc.want + " --soak 15m "
+	bubble.Run(t, func(t *testing.T) {
+		for _, tc := range []struct {
+			idle []int
+			want string
+		}{{nil, ""}, {[]int{1}, "50%,100%"}} {
+			want := ""
+			if tc.want != "" {
+				want = "--stages " + tc.want + " --soak 15m "
+			}
+			if got := findNextAfterPreview(t, makeRestoration(tc.idle...)); got != want {
+				t.Errorf("idle stages %v: got %q, want %q", tc.idle, got, want)
+			}
 		}
-		if got := findNextAfterPreview(t, makeRestoration(tc.idle...)); got != want {
-			t.Errorf("idle stages %v: got %q, want %q", tc.idle, got, want)
-		}
-	}
+	})
 }
 
 func TestRestorePreview_NamesTheMinimumAndHowToFinishSooner(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration()))
-	f.run(t, "restore", "c-1", "--preview").want(t, 0, "above 20% in at least 20 requests", "hint: To finish sooner")
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration()))
+		f.run(t, "restore", "c-1", "--preview").want(t, 0, "above 20% in at least 20 requests", "hint: To finish sooner")
+	})
 }
 
 func TestRestorePreview_SuggestsNoStagesWithoutTraffic(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration(1, 2, 3)))
-	got := f.run(t, "restore", "c-1", "--preview")
-	got.want(t, 0, "recent traffic is too low")
-	if strings.Contains(got.out, "next:") || strings.Contains(got.out, "100% --soak") {
-		t.Errorf("it suggests stages that cannot pass:\n%s", got.out)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /restorations", 200, encodeRestoration(t, makeRestoration(1, 2, 3)))
+		got := f.run(t, "restore", "c-1", "--preview")
+		got.want(t, 0, "recent traffic is too low")
+		if strings.Contains(got.out, "next:") || strings.Contains(got.out, "100% --soak") {
+			t.Errorf("it suggests stages that cannot pass:\n%s", got.out)
+		}
+	})
 }
 
 func TestRestorePreview_RepeatsFlagsButNoToken(t *testing.T) {
 	t.Parallel()
-	const want = "--samples 3 --watch a,b,c --yes "
-	flags := strings.Fields("--token " + token + " --samples 3 --watch a,b --watch c --yes")
-	if got := findNextAfterPreview(t, makeRestoration(), flags...); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		const want = "--samples 3 --watch a,b,c --yes "
+		flags := strings.Fields("--token " + token + " --samples 3 --watch a,b --watch c --yes")
+		if got := findNextAfterPreview(t, makeRestoration(), flags...); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }
 
 func TestFormatFlag_RepeatsEveryListOfValues(t *testing.T) {
@@ -126,25 +135,29 @@ func TestRestorationFollow_EndsWhenAnOperatorIsNeeded(t *testing.T) {
 	} {
 		t.Run(tc.state+" "+tc.cause, func(t *testing.T) {
 			t.Parallel()
-			v := makeRestoration()
-			v.State, v.Cause, v.Next.Command = tc.state, tc.cause, tc.command
-			f := newFake(t).on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
-			v.State = recovery.Done
-			f.on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
-			f.run(t, "restorations", "show", "rs-1", "--follow")
-			if got := len(f.sent("GET /restorations/rs-1")) > 1; got != tc.continues {
-				t.Errorf("it continues: %t", got)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				v := makeRestoration()
+				v.State, v.Cause, v.Next.Command = tc.state, tc.cause, tc.command
+				f := newFake(t).on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
+				v.State = recovery.Done
+				f.on("GET /restorations/rs-1", 200, encodeRestoration(t, v))
+				f.run(t, "restorations", "show", "rs-1", "--follow")
+				if got := len(f.sent("GET /restorations/rs-1")) > 1; got != tc.continues {
+					t.Errorf("it continues: %t", got)
+				}
+			})
 		})
 	}
 }
 
 func TestRestore_SendsNothingIfTheFileIsTooLarge(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	file := saveFile(t, "stages.yaml", strings.Repeat("#", plan.MaxFileBytes+1))
-	f.run(t, "restore", "c-1", "--file", file, "--preview").want(t, 1, "256 KiB")
-	if len(f.seen) > 0 {
-		t.Errorf("sent %v", f.seen)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		file := saveFile(t, "stages.yaml", strings.Repeat("#", plan.MaxFileBytes+1))
+		f.run(t, "restore", "c-1", "--file", file, "--preview").want(t, 1, "256 KiB")
+		if len(f.seen) > 0 {
+			t.Errorf("sent %v", f.seen)
+		}
+	})
 }

@@ -7,31 +7,35 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // TestPrintedCommandsRun plays incidents by several people. Whatever command is printed to one of
 // them has to run as it was printed.
 func TestPrintedCommandsRun(t *testing.T) {
-	t.Chdir(t.TempDir())
-	p := newReal(t)
-	p.stop()
-	p.full = true
-	p.start()
-	for _, op := range [][2]string{{"bea", "responder"}, {"cem", "commander"}, {"dan", "approver"}, {"eva", "auditor"}, {"finn", "administrator"}, {"gil", "commander"}} {
-		p.enroll(op[0], op[1])
-	}
-	// Andon cannot know the name of an eval file, so its hint says FILE.
-	if err := os.WriteFile("FILE", []byte(p.person("ann", nil, "evals", "example").out), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "users.txt"), []byte("eve\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p.play(strings.ReplaceAll(nights, "FOLDER", dir))
-	if len(p.triedHints) < 50 {
-		t.Errorf("only %d printed commands were run, so the test does not find them in the output", len(p.triedHints))
-	}
+	bubble.Run(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		p := newReal(t)
+		p.stop()
+		p.full = true
+		p.start()
+		for _, op := range [][2]string{{"bea", "responder"}, {"cem", "commander"}, {"dan", "approver"}, {"eva", "auditor"}, {"finn", "administrator"}, {"gil", "commander"}} {
+			p.enroll(op[0], op[1])
+		}
+		// Andon cannot know the name of an eval file, so its hint says FILE.
+		if err := os.WriteFile("FILE", []byte(p.person("ann", nil, "evals", "example").out), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "users.txt"), []byte("eve\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p.play(strings.ReplaceAll(nights, "FOLDER", dir))
+		if len(p.triedHints) < 50 {
+			t.Errorf("only %d printed commands were run, so the test does not find them in the output", len(p.triedHints))
+		}
+	})
 }
 
 // nights are commands, each after the name of who runs it, with a ! if it fails. FOLDER is an empty

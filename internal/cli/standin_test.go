@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // If a gateway of an earlier release would enforce more than requested, the user has to confirm it.
@@ -36,21 +37,23 @@ func TestAStricterStandInIsAskedAbout(t *testing.T) {
 		"the preview is not to be had": {old, "", "", nil, false, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := accepted(t).on("GET /points", 200, tc.points)
-			if tc.preview != "" {
-				f.on("POST /corrections/preview", 200, tc.preview)
-			}
-			args := append(append(block[:len(block):len(block)], tc.more...), "--reason", "r", "--server", f.URL, "--token", token)
-			r := runWith(t, term.Env{Args: args, Stdin: strings.NewReader(tc.answer), Interactive: true})
-			if n := len(f.sent("POST /corrections")); n != tc.sent {
-				t.Errorf("%d corrections sent, want %d", n, tc.sent)
-			}
-			if asked := strings.Contains(r.err, "Continue? [y/N]"); asked != tc.asked || asked && !strings.Contains(r.err, "makes no exceptions by list") {
-				t.Errorf("asked: %v\n%s", asked, r.err)
-			}
-			if tc.sent == 0 {
-				r.want(t, term.ExitFailed, "Nothing has changed")
-			}
+			bubble.Run(t, func(t *testing.T) {
+				f := accepted(t).on("GET /points", 200, tc.points)
+				if tc.preview != "" {
+					f.on("POST /corrections/preview", 200, tc.preview)
+				}
+				args := append(append(block[:len(block):len(block)], tc.more...), "--reason", "r", "--server", f.URL, "--token", token)
+				r := runWith(t, term.Env{Args: args, Stdin: strings.NewReader(tc.answer), Interactive: true})
+				if n := len(f.sent("POST /corrections")); n != tc.sent {
+					t.Errorf("%d corrections sent, want %d", n, tc.sent)
+				}
+				if asked := strings.Contains(r.err, "Continue? [y/N]"); asked != tc.asked || asked && !strings.Contains(r.err, "makes no exceptions by list") {
+					t.Errorf("asked: %v\n%s", asked, r.err)
+				}
+				if tc.sent == 0 {
+					r.want(t, term.ExitFailed, "Nothing has changed")
+				}
+			})
 		})
 	}
 }

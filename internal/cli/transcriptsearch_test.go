@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 const (
@@ -17,42 +19,50 @@ func searchFor(more ...string) []string {
 
 func TestSearchTranscripts_StartsWithTheCoverageAndEscapesExcerpts(t *testing.T) {
 	t.Parallel()
-	r := newFake(t).on(searchRoute, 200, oneMatch).run(t, searchFor()...)
-	r.wantGolden(t, 0, `globex\x1b[2J\nnext: evil`, "next: andon agents show run-17 --transcript --org acme --incident i-1")
-	if !strings.HasPrefix(r.out, "Searched 2,000 of 2,000 sessions.") {
-		t.Errorf("%+v", r)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		r := newFake(t).on(searchRoute, 200, oneMatch).run(t, searchFor()...)
+		r.wantGolden(t, 0, `globex\x1b[2J\nnext: evil`, "next: andon agents show run-17 --transcript --org acme --incident i-1")
+		if !strings.HasPrefix(r.out, "Searched 2,000 of 2,000 sessions.") {
+			t.Errorf("%+v", r)
+		}
+	})
 }
 
 func TestSearchTranscripts_AGapIsNeverNoMatches(t *testing.T) {
 	t.Parallel()
-	const gatewayDown = `{"searched":5,"total":5,"matches":[],"missing":[{"gateway":"gw-2","why":"the gateway did not respond within 4s"}]}`
-	for _, output := range []string{"text", "json"} {
-		r := newFake(t).on(searchRoute, 200, gatewayDown).run(t, searchFor("-o", output)...)
-		if r.code != 1 || !strings.Contains(r.out, "gw-2") || strings.Contains(strings.ToLower(r.out), "no matches") {
-			t.Errorf("%+v", r)
+	bubble.Run(t, func(t *testing.T) {
+		const gatewayDown = `{"searched":5,"total":5,"matches":[],"missing":[{"gateway":"gw-2","why":"the gateway did not respond within 4s"}]}`
+		for _, output := range []string{"text", "json"} {
+			r := newFake(t).on(searchRoute, 200, gatewayDown).run(t, searchFor("-o", output)...)
+			if r.code != 1 || !strings.Contains(r.out, "gw-2") || strings.Contains(strings.ToLower(r.out), "no matches") {
+				t.Errorf("%+v", r)
+			}
 		}
-	}
-	newFake(t).on(searchRoute, 200, `{"searched":5,"total":5}`).run(t, searchFor()...).wantGolden(t, 0, "No matches.")
+		newFake(t).on(searchRoute, 200, `{"searched":5,"total":5}`).run(t, searchFor()...).wantGolden(t, 0, "No matches.")
+	})
 }
 
 func TestSearchTranscripts_NamesItsPeriodAndConditions(t *testing.T) {
 	t.Parallel()
-	const result = `{"searched":5,"total":5,"since":"2026-11-20T11:00:00Z","gateways":[
+	bubble.Run(t, func(t *testing.T) {
+		const result = `{"searched":5,"total":5,"since":"2026-11-20T11:00:00Z","gateways":[
 		{"gateway":"gw-1","since":"2026-11-17T12:00:00Z","when":["org != \"globex\"\nnext: evil"],"has_erasures":true},
 		{"gateway":"gw-2","since":"2026-11-20T11:00:00Z"}]}`
-	for _, flags := range [][]string{nil, {"--preview"}} {
-		r := newFake(t).on(searchRoute, 200, result).run(t, searchFor(flags...)...)
-		r.want(t, 0, "active since 11-20 11:00:00, and on some gateways since 11-17 12:00:00.", "Earlier steps",
-			`On gw-1, the setting transcripts.when has limited recording to: org != "globex"\nnext: evil`, "were erased")
-	}
+		for _, flags := range [][]string{nil, {"--preview"}} {
+			r := newFake(t).on(searchRoute, 200, result).run(t, searchFor(flags...)...)
+			r.want(t, 0, "active since 11-20 11:00:00, and on some gateways since 11-17 12:00:00.", "Earlier steps",
+				`On gw-1, the setting transcripts.when has limited recording to: org != "globex"\nnext: evil`, "were erased")
+		}
+	})
 }
 
 func TestSearchTranscripts_RefusesFlagsThatItWouldIgnore(t *testing.T) {
 	t.Parallel()
-	for _, flags := range []string{"--model=m", "--ask=why", "--detector=d", "k-1", "--limit=0", "--preview --make-list=l"} {
-		if r := newFake(t).run(t, searchFor(strings.Fields(flags)...)...); r.code != 2 {
-			t.Errorf("%s: %+v", flags, r)
+	bubble.Run(t, func(t *testing.T) {
+		for _, flags := range []string{"--model=m", "--ask=why", "--detector=d", "k-1", "--limit=0", "--preview --make-list=l"} {
+			if r := newFake(t).run(t, searchFor(strings.Fields(flags)...)...); r.code != 2 {
+				t.Errorf("%s: %+v", flags, r)
+			}
 		}
-	}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // visibleCommands returns the commands that help lists, each before its subcommands.
@@ -68,11 +69,13 @@ func TestTree_OldSpellingsNameCurrentCommands(t *testing.T) {
 
 func TestTree_DrillListRunsNoDrill(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /drills", 200, `{"drills":[]}`)
-	f.run(t, "drill", "list").want(t, 0)
-	if len(f.seen) != 1 || f.seen[0].line != "GET /drills" {
-		t.Errorf("andon drill list sent %v", f.seen)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /drills", 200, `{"drills":[]}`)
+		f.run(t, "drill", "list").want(t, 0)
+		if len(f.seen) != 1 || f.seen[0].line != "GET /drills" {
+			t.Errorf("andon drill list sent %v", f.seen)
+		}
+	})
 }
 
 func TestTree_IsSmallAndRegular(t *testing.T) {
@@ -103,61 +106,67 @@ func TestTree_IsSmallAndRegular(t *testing.T) {
 
 // TestTree_OldSpellingsDoTheSame runs the first example of each renamed command under both spellings.
 func TestTree_OldSpellingsDoTheSame(t *testing.T) {
-	t.Chdir(t.TempDir())
-	andon, reachedServer := root(&term.Command{}), 0
-	f := newFake(t)
-	for old, path := range newSpellings() {
-		oldCmd, newCmd := commandAt(andon, old), commandAt(andon, path)
-		if was, is := oldCmd.LocalFlags().FlagUsages(), newCmd.LocalFlags().FlagUsages(); was != is {
-			t.Errorf("%s has the flags\n%s\nbut %s has\n%s", old, was, path, is)
-		}
-		example, _, _ := strings.Cut(examplesOf(newCmd), "\n")
-		arguments, own := strings.CutPrefix(example, "  andon "+path)
-		usesMachine := strings.HasPrefix(path, "serve") || strings.Contains(arguments, "/") || slices.Contains([]string{"login", "drill machine"}, old)
-		if !own || usesMachine || commandAt(newCmd, arguments) != newCmd {
-			continue
-		}
-		run := func(spelling string) (outcome []string) {
-			before := len(f.seen)
-			r := f.run(t, slices.Concat(strings.Fields(spelling), shellWords(arguments), []string{"-o", "json"})...)
-			for _, request := range f.seen[before:] {
-				outcome = append(outcome, fmt.Sprint(request.line, request.query, request.body))
+	bubble.Run(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		andon, reachedServer := root(&term.Command{}), 0
+		f := newFake(t)
+		for old, path := range newSpellings() {
+			oldCmd, newCmd := commandAt(andon, old), commandAt(andon, path)
+			if was, is := oldCmd.LocalFlags().FlagUsages(), newCmd.LocalFlags().FlagUsages(); was != is {
+				t.Errorf("%s has the flags\n%s\nbut %s has\n%s", old, was, path, is)
 			}
-			return append(outcome, fmt.Sprint(r.code, r.out))
+			example, _, _ := strings.Cut(examplesOf(newCmd), "\n")
+			arguments, own := strings.CutPrefix(example, "  andon "+path)
+			usesMachine := strings.HasPrefix(path, "serve") || strings.Contains(arguments, "/") || slices.Contains([]string{"login", "drill machine"}, old)
+			if !own || usesMachine || commandAt(newCmd, arguments) != newCmd {
+				continue
+			}
+			run := func(spelling string) (outcome []string) {
+				before := len(f.seen)
+				r := f.run(t, slices.Concat(strings.Fields(spelling), shellWords(arguments), []string{"-o", "json"})...)
+				for _, request := range f.seen[before:] {
+					outcome = append(outcome, fmt.Sprint(request.line, request.query, request.body))
+				}
+				return append(outcome, fmt.Sprint(r.code, r.out))
+			}
+			was, is := run(old), run(path)
+			if !reflect.DeepEqual(was, is) {
+				t.Errorf("%s did %q, but %s did %q", old, was, path, is)
+			}
+			if len(is) > 1 {
+				reachedServer++
+			}
 		}
-		was, is := run(old), run(path)
-		if !reflect.DeepEqual(was, is) {
-			t.Errorf("%s did %q, but %s did %q", old, was, path, is)
+		if reachedServer < 120 {
+			t.Errorf("only %d examples reached the control plane", reachedServer)
 		}
-		if len(is) > 1 {
-			reachedServer++
-		}
-	}
-	if reachedServer < 120 {
-		t.Errorf("only %d examples reached the control plane", reachedServer)
-	}
+	})
 }
 
 func TestTree_NamesThatResembleMovedCommandsStillWork(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"oncall"}]}`)
-	f.run(t, "operators", "oncall").want(t, 0, "op-1")
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"oncall"}]}`)
+		f.run(t, "operators", "oncall").want(t, 0, "op-1")
+	})
 }
 
 func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
 	t.Parallel()
-	for _, cmd := range visibleCommands(root(&term.Command{})) {
-		common := term.CommonFlags(cmd)
-		if flags := visibleFlags(cmd.LocalFlags()); len(flags) > maxUngroupedFlags && (len(common) < 6 || len(common) > 9) {
-			t.Errorf("%q has %d flags; name about eight of them with term.SetCommonFlags", cmd.CommandPath(), len(flags))
-		}
-		for _, name := range common {
-			if f := cmd.Flags().Lookup(name); f == nil || f.Hidden {
-				t.Errorf("%s has no visible flag --%s", cmd.CommandPath(), name)
+	bubble.Run(t, func(t *testing.T) {
+		for _, cmd := range visibleCommands(root(&term.Command{})) {
+			common := term.CommonFlags(cmd)
+			if flags := visibleFlags(cmd.LocalFlags()); len(flags) > maxUngroupedFlags && (len(common) < 6 || len(common) > 9) {
+				t.Errorf("%q has %d flags; name about eight of them with term.SetCommonFlags", cmd.CommandPath(), len(flags))
+			}
+			for _, name := range common {
+				if f := cmd.Flags().Lookup(name); f == nil || f.Hidden {
+					t.Errorf("%s has no visible flag --%s", cmd.CommandPath(), name)
+				}
 			}
 		}
-	}
-	newFake(t).run(t, "ratify", "--help").want(t, 0, "Usage:\n  andon ratify ID")
+		newFake(t).run(t, "ratify", "--help").want(t, 0, "Usage:\n  andon ratify ID")
+	})
 }
 
 // helpVerbs are the words with which a help text can begin. Add any other verb that you need.
@@ -186,18 +195,20 @@ func TestHelp_BeginsWithWhatTheCommandDoes(t *testing.T) {
 
 func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	for typed, want := range map[string]string{
-		"roll-back sim-large": "andon rollback", "roll-back --help": "andon rollback",
-		"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
-		"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests related ID", "audit": "andon ledger log",
-		"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
-		"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
-		"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",
-	} {
-		f.run(t, strings.Fields(typed)...).want(t, 2, "try: "+want)
-	}
-	if len(f.seen) > 0 {
-		t.Errorf("an unknown command sent %v", f.seen)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		for typed, want := range map[string]string{
+			"roll-back sim-large": "andon rollback", "roll-back --help": "andon rollback",
+			"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
+			"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests related ID", "audit": "andon ledger log",
+			"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
+			"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
+			"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",
+		} {
+			f.run(t, strings.Fields(typed)...).want(t, 2, "try: "+want)
+		}
+		if len(f.seen) > 0 {
+			t.Errorf("an unknown command sent %v", f.seen)
+		}
+	})
 }

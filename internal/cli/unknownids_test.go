@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops/kinds"
 )
 
@@ -71,73 +72,79 @@ func listOnlineCommands() []*cobra.Command {
 
 func TestUnknownIDs_OfEveryKind(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	for _, kind := range kinds.All {
-		if !kind.FromGateway && !r.wantMissing([]string{kind.Prefix + missingNumber}) {
-			t.Errorf("the error for the kind %q does not name the ID", kind.Name)
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		for _, kind := range kinds.All {
+			if !kind.FromGateway && !r.wantMissing([]string{kind.Prefix + missingNumber}) {
+				t.Errorf("the error for the kind %q does not name the ID", kind.Name)
+			}
 		}
-	}
+	})
 }
 
 func TestUnknownIDs_AsArguments(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	r.prove("ann")
-	named := 0
-	for _, cmd := range listOnlineCommands() {
-		position := len(strings.Fields(cmd.CommandPath())) - 1
-		seen := map[string]bool{}
-		for _, args := range listExamples(cmd) {
-			if len(args) <= position || kinds.Find(args[position]) == nil {
-				continue
-			}
-			match := numberedID.FindStringSubmatch(args[position])
-			if match != nil && !seen[match[1]] {
-				seen[match[1]] = true
-				args[position] = match[1] + missingNumber
-				if r.wantMissing(args) {
-					named++
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		r.prove("ann")
+		named := 0
+		for _, cmd := range listOnlineCommands() {
+			position := len(strings.Fields(cmd.CommandPath())) - 1
+			seen := map[string]bool{}
+			for _, args := range listExamples(cmd) {
+				if len(args) <= position || kinds.Find(args[position]) == nil {
+					continue
+				}
+				match := numberedID.FindStringSubmatch(args[position])
+				if match != nil && !seen[match[1]] {
+					seen[match[1]] = true
+					args[position] = match[1] + missingNumber
+					if r.wantMissing(args) {
+						named++
+					}
 				}
 			}
 		}
-	}
-	if named < 80 {
-		t.Errorf("only %d errors name the missing ID", named)
-	}
+		if named < 80 {
+			t.Errorf("only %d errors name the missing ID", named)
+		}
+	})
 }
 
 func TestUnknownIDs_InFlags(t *testing.T) {
 	t.Parallel()
-	r := newReal(t)
-	r.stop()
-	r.full = true
-	r.start()
-	r.prove("ann")
-	r.person("ann", nil, "signals", "send", "odd answers", "--type", "drift", "--source", "monitor").want(t, 0)
-	r.person("ann", nil, "incidents", "create", "odd answers").want(t, 0)
-	r.person("ann", nil, "stop", "sim-small", "--incident", "i-1", "--reason", "r").want(t, 0)
-	named := 0
-	mentionsID := regexp.MustCompile(`\bIDs?\b|this (incident|correction)`)
-	for _, cmd := range listOnlineCommands() {
-		examples := useFirstRecords(listExamples(cmd))
-		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			isText := strings.HasPrefix(f.Value.Type(), "string")
-			if f.Hidden || !isText || !mentionsID.MatchString(f.Usage) || slices.Contains(takesAnyValue, f.Name) {
-				return
-			}
-			kind := idFlags[f.Name]
-			if kind == nil {
-				t.Errorf("%s --%s takes an ID: add it to idFlags", cmd.CommandPath(), f.Name)
-				return
-			}
-			if len(examples) > 0 && r.wantMissing(setFlag(examples, "--"+f.Name, kind.Prefix+missingNumber)) {
-				named++
-			}
-		})
-	}
-	if named < 45 {
-		t.Errorf("only %d errors name the missing ID", named)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		r := newReal(t)
+		r.stop()
+		r.full = true
+		r.start()
+		r.prove("ann")
+		r.person("ann", nil, "signals", "send", "odd answers", "--type", "drift", "--source", "monitor").want(t, 0)
+		r.person("ann", nil, "incidents", "create", "odd answers").want(t, 0)
+		r.person("ann", nil, "stop", "sim-small", "--incident", "i-1", "--reason", "r").want(t, 0)
+		named := 0
+		mentionsID := regexp.MustCompile(`\bIDs?\b|this (incident|correction)`)
+		for _, cmd := range listOnlineCommands() {
+			examples := useFirstRecords(listExamples(cmd))
+			cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+				isText := strings.HasPrefix(f.Value.Type(), "string")
+				if f.Hidden || !isText || !mentionsID.MatchString(f.Usage) || slices.Contains(takesAnyValue, f.Name) {
+					return
+				}
+				kind := idFlags[f.Name]
+				if kind == nil {
+					t.Errorf("%s --%s takes an ID: add it to idFlags", cmd.CommandPath(), f.Name)
+					return
+				}
+				if len(examples) > 0 && r.wantMissing(setFlag(examples, "--"+f.Name, kind.Prefix+missingNumber)) {
+					named++
+				}
+			})
+		}
+		if named < 45 {
+			t.Errorf("only %d errors name the missing ID", named)
+		}
+	})
 }
 
 // useFirstRecords replaces the IDs in examples by those of the first record of their kind.

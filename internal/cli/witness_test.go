@@ -9,6 +9,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
@@ -123,19 +124,21 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 
 func TestLedgerWitnesses(t *testing.T) {
 	t.Parallel()
-	f := newFake(t)
-	f.on("GET /ledger/witnesses", 200, `{"size":12,"witnesses":[{"name":"gw-1","kind":"gateway","key":"andon/gateway/gw-1+0+A","size":12,"behind":0,"cosigned_at":"2026-11-19T12:00:00Z"},{"name":"w.example","kind":"outside","size":3,"behind":9}],"cosigned":[{"size":12,"by":["andon/gateway/gw-1"]},{"size":3,"by":["andon/gateway/gw-1","w.example"]}]}`)
-	f.run(t, "ledger", "witnesses").wantGolden(t, 0, "ENTRIES", "w.example")
-	if r := f.run(t, "ledger", "witnesses", "--keys"); r.out != "andon/gateway/gw-1+0+A\n" {
-		t.Errorf("%q", r.out)
-	}
-	f = newFake(t)
-	f.on("GET /ledger/witnesses", 200, `{"size":3,"witnesses":[{"name":"gw-1","kind":"gateway","size":12,"behind":0,"alarm":"it has seen 12 entries, and this ledger has 3: it was rolled back"}],"cosigned":[]}`)
-	f.run(t, "ledger", "witnesses").wantGolden(t, 1, "--checkpoint")
-	f.on("GET /ledger/checkpoint", 200, "andon.test\n3\nAAAA\n")
-	f.run(t, "ledger", "checkpoint").want(t, 0, "andon.test")
-	name := strings.Repeat("0a", 32)
-	f.on("POST /personal/"+name+"/erase", 200, `{"commitment":"`+name+`","entry":7,"gone":false}`)
-	f.run(t, "ledger", "erase", name, "--reason", "asked for").wantGolden(t, 0)
-	f.run(t, "ledger", "erase", name).want(t, 2, "--reason is required")
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t)
+		f.on("GET /ledger/witnesses", 200, `{"size":12,"witnesses":[{"name":"gw-1","kind":"gateway","key":"andon/gateway/gw-1+0+A","size":12,"behind":0,"cosigned_at":"2026-11-19T12:00:00Z"},{"name":"w.example","kind":"outside","size":3,"behind":9}],"cosigned":[{"size":12,"by":["andon/gateway/gw-1"]},{"size":3,"by":["andon/gateway/gw-1","w.example"]}]}`)
+		f.run(t, "ledger", "witnesses").wantGolden(t, 0, "ENTRIES", "w.example")
+		if r := f.run(t, "ledger", "witnesses", "--keys"); r.out != "andon/gateway/gw-1+0+A\n" {
+			t.Errorf("%q", r.out)
+		}
+		f = newFake(t)
+		f.on("GET /ledger/witnesses", 200, `{"size":3,"witnesses":[{"name":"gw-1","kind":"gateway","size":12,"behind":0,"alarm":"it has seen 12 entries, and this ledger has 3: it was rolled back"}],"cosigned":[]}`)
+		f.run(t, "ledger", "witnesses").wantGolden(t, 1, "--checkpoint")
+		f.on("GET /ledger/checkpoint", 200, "andon.test\n3\nAAAA\n")
+		f.run(t, "ledger", "checkpoint").want(t, 0, "andon.test")
+		name := strings.Repeat("0a", 32)
+		f.on("POST /personal/"+name+"/erase", 200, `{"commitment":"`+name+`","entry":7,"gone":false}`)
+		f.run(t, "ledger", "erase", name, "--reason", "asked for").wantGolden(t, 0)
+		f.run(t, "ledger", "erase", name).want(t, 2, "--reason is required")
+	})
 }

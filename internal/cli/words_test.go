@@ -11,6 +11,7 @@ import (
 
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // one returns a fake with one correction that gw-1 enforces.
@@ -23,59 +24,66 @@ func one(t *testing.T, state, rest string) *fake {
 
 func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 	t.Parallel()
-	f := one(t, "active", `"mode":"shadow",`)
-	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
-	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "Enforced on") {
-		t.Error("a shadow is said to be in effect")
-	}
-	f = one(t, "scheduled", `"starts_at":"2026-11-20T12:10:00Z",`)
-	r = f.run(t, "stop", "sim-large", "--start", "10m", "--reason", "r")
-	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "Enforced on") {
-		t.Error("what is scheduled is said to be in effect")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := one(t, "active", `"mode":"shadow",`)
+		r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
+		r.wantGolden(t, 0)
+		if strings.Contains(r.out, "Enforced on") {
+			t.Error("a shadow is said to be in effect")
+		}
+		f = one(t, "scheduled", `"starts_at":"2026-11-20T12:10:00Z",`)
+		r = f.run(t, "stop", "sim-large", "--start", "10m", "--reason", "r")
+		r.wantGolden(t, 0)
+		if strings.Contains(r.out, "Enforced on") {
+			t.Error("what is scheduled is said to be in effect")
+		}
+	})
 }
 
 func TestAStopSaysWhatCallersGetInstead(t *testing.T) {
 	t.Parallel()
-	models := `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`
-	const instead = "Callers of sim-large get sim-small instead...--fallback none"
-	one(t, "active", "").on("GET /models", 200, models).run(t, "stop", "sim-large", "--reason", "r").want(t, 0, instead)
-	for _, args := range [][]string{{"sim-large", "--fallback", "none"}, {"sim-large", "sim-small"}, {"--all"}} {
-		r := one(t, "active", "").on("GET /models", 200, models).run(t, append([]string{"stop", "--reason", "r"}, args...)...)
-		if r.want(t, 0); strings.Contains(r.out, "instead") {
-			t.Errorf("%v: %s", args, r.out)
+	bubble.Run(t, func(t *testing.T) {
+		models := `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`
+		const instead = "Callers of sim-large get sim-small instead...--fallback none"
+		one(t, "active", "").on("GET /models", 200, models).run(t, "stop", "sim-large", "--reason", "r").want(t, 0, instead)
+		for _, args := range [][]string{{"sim-large", "--fallback", "none"}, {"sim-large", "sim-small"}, {"--all"}} {
+			r := one(t, "active", "").on("GET /models", 200, models).run(t, append([]string{"stop", "--reason", "r"}, args...)...)
+			if r.want(t, 0); strings.Contains(r.out, "instead") {
+				t.Errorf("%v: %s", args, r.out)
+			}
 		}
-	}
+	})
 }
 
 func TestACommandSaysWhichModelsItTookTheNamesFor(t *testing.T) {
 	t.Parallel()
-	answer := `"named":[{"name":"best","model":"big"},{"name":"big-1","model":"big","version":"big-1"},{"name":"ft:big:acme::x","model":"big","version":"ft:big:acme::x"}],
+	bubble.Run(t, func(t *testing.T) {
+		answer := `"named":[{"name":"best","model":"big"},{"name":"big-1","model":"big","version":"big-1"},{"name":"ft:big:acme::x","model":"big","version":"ft:big:acme::x"}],
 		"instead":[{"model":"big","by":"mid"},{"model":"odd"}]`
-	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active",`+answer+`}`).
-		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.0032Z")).
-		on("POST /corrections/preview", 200, `{"substituted":12,`+answer+`}`)
-	want := []string{"best is another name for model big.", "big-1 is a version of big.", "ft:big:acme::x is a fine-tune of big."}
-	f.run(t, "stop", "best", "--reason", "r").want(t, 0, append(want, "Callers of big get mid instead...--fallback none")...)
-	f.run(t, "stop", "best", "--preview").want(t, 0, append(want, "12 served by a fallback", "callers of big get mid instead")...)
-	for answer, want := range map[string]string{
-		`{"model":"big","versions":["big-2"],"by":"mid"}`:       "callers of version big-2 of big get mid instead",
-		`{"model":"big-med","by":"mid","fallback_of":"big"}`:    "callers of big-med get mid (the fallback of big) instead",
-		`{"model":"big","by":"mid","apis":["openai","gemini"]}`: "callers of big get mid on the openai and gemini API instead",
-	} {
-		newFake(t).on("POST /corrections/preview", 200, `{"instead":[`+answer+`]}`).run(t, "stop", "best", "--preview").want(t, 0, want)
-	}
-	r := f.run(t, "stop", "best", "--reason", "r", "-o", "json")
-	r.want(t, 0, `"named"`, `"instead"`)
+		f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active",`+answer+`}`).
+			on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.0032Z")).
+			on("POST /corrections/preview", 200, `{"substituted":12,`+answer+`}`)
+		want := []string{"best is another name for model big.", "big-1 is a version of big.", "ft:big:acme::x is a fine-tune of big."}
+		f.run(t, "stop", "best", "--reason", "r").want(t, 0, append(want, "Callers of big get mid instead...--fallback none")...)
+		f.run(t, "stop", "best", "--preview").want(t, 0, append(want, "12 served by a fallback", "callers of big get mid instead")...)
+		for answer, want := range map[string]string{
+			`{"model":"big","versions":["big-2"],"by":"mid"}`:       "callers of version big-2 of big get mid instead",
+			`{"model":"big-med","by":"mid","fallback_of":"big"}`:    "callers of big-med get mid (the fallback of big) instead",
+			`{"model":"big","by":"mid","apis":["openai","gemini"]}`: "callers of big get mid on the openai and gemini API instead",
+		} {
+			newFake(t).on("POST /corrections/preview", 200, `{"instead":[`+answer+`]}`).run(t, "stop", "best", "--preview").want(t, 0, want)
+		}
+		r := f.run(t, "stop", "best", "--reason", "r", "-o", "json")
+		r.want(t, 0, `"named"`, `"instead"`)
+	})
 }
 
 func TestALiftSaysWhatElseHolds(t *testing.T) {
 	t.Parallel()
-	f := one(t, "lifted", "").
-		on("POST /corrections/c-1/lift", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"state":"lifted"}`).
-		on("GET /corrections", 200, `{"corrections":[
+	bubble.Run(t, func(t *testing.T) {
+		f := one(t, "lifted", "").
+			on("POST /corrections/c-1/lift", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"state":"lifted"}`).
+			on("GET /corrections", 200, `{"corrections":[
 			{"id":"c-2","state":"active","kind":"stop","params":{"level":"L2"},"scope":{"models":["sim-large"]}},
 			{"id":"c-3","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]}},
 			{"id":"c-4","state":"lifted","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}},
@@ -84,25 +92,30 @@ func TestALiftSaysWhatElseHolds(t *testing.T) {
 			{"id":"c-8","state":"scheduled","starts_at":"2099-01-01T00:00:00Z","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}},
 			{"id":"c-9","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"returned":[{"stage":"s","scope":{"all":true}}]},
 			{"id":"c-6","state":"active","kind":"rate","params":{"metric":"requests","limit":5,"window":"1m","per":"key"},"scope":{"all":true}}]}`)
-	r := f.run(t, "lift", "c-1", "--reason", "patched")
-	r.wantGolden(t, 0)
-	for _, id := range []string{"c-3", "c-4", "c-5", "c-7"} {
-		if strings.Contains(r.out, id) {
-			t.Errorf("%s is said to hold", id)
+		r := f.run(t, "lift", "c-1", "--reason", "patched")
+		r.wantGolden(t, 0)
+		for _, id := range []string{"c-3", "c-4", "c-5", "c-7"} {
+			if strings.Contains(r.out, id) {
+				t.Errorf("%s is said to hold", id)
+			}
 		}
-	}
+	})
 }
 
 func TestVerbsThatTheControlPlaneDoesNotKnowYet(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
-	f.run(t, "pin", "sim-large", "v1", "--reason", "r").wantGolden(t, 2)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
+		f.run(t, "pin", "sim-large", "v1", "--reason", "r").wantGolden(t, 2)
+	})
 }
 
 func TestTheFieldIsTheSubject(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /corrections", 422, `{"code":"invalid_field","status":422,"detail":"is in the past; give a later time","field":"expires_at"}`)
-	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 2)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("POST /corrections", 422, `{"code":"invalid_field","status":422,"detail":"is in the past; give a later time","field":"expires_at"}`)
+		f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 2)
+	})
 }
 
 func TestTheControlPlaneIsAway(t *testing.T) {
@@ -122,30 +135,36 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 
 func TestTheAddressOfAGateway(t *testing.T) {
 	t.Parallel()
-	newFake(t).run(t, "status").wantGolden(t, 1)
+	bubble.Run(t, func(t *testing.T) {
+		newFake(t).run(t, "status").wantGolden(t, 1)
+	})
 }
 
 func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
-		on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
-	for _, verb := range []string{"status", "points"} {
-		f.run(t, verb).wantGolden(t, 0)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
+			on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
+		for _, verb := range []string{"status", "points"} {
+			f.run(t, verb).wantGolden(t, 0)
+		}
+	})
 }
 
 func TestEmergencyOrdersAreNotCalledEnforcedWhereTheyAreObserved(t *testing.T) {
 	t.Parallel()
-	const points = `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"],"mode":"observe"},` +
-		`{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"],"endpoints":[{"type":"ext_proc","capabilities":[]}]},` +
-		`{"name":"gw-3","state":"synced","revision":7,"emergencies":["e-1"],"mode":"enforce"}]}`
-	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points)
-	for _, verb := range []string{"status", "points"} {
-		out := f.run(t, verb).out
-		if !strings.Contains(out, "e-1 is only observed by gw-1, gw-2,") || !strings.Contains(out, "e-1 is enforced by gw-3,") {
-			t.Errorf("andon %s printed:\n%s", verb, out)
+	bubble.Run(t, func(t *testing.T) {
+		const points = `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"],"mode":"observe"},` +
+			`{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"],"endpoints":[{"type":"ext_proc","capabilities":[]}]},` +
+			`{"name":"gw-3","state":"synced","revision":7,"emergencies":["e-1"],"mode":"enforce"}]}`
+		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points)
+		for _, verb := range []string{"status", "points"} {
+			out := f.run(t, verb).out
+			if !strings.Contains(out, "e-1 is only observed by gw-1, gw-2,") || !strings.Contains(out, "e-1 is enforced by gw-3,") {
+				t.Errorf("andon %s printed:\n%s", verb, out)
+			}
 		}
-	}
+	})
 }
 
 // While the control plane is only slow, the message neither says that it is down nor guesses a cause.
@@ -163,7 +182,7 @@ func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 			io.WriteString(w, `{"revision":1,"points":[]}`)
 		}))
 		var said lockedText
-		Main(t.Context(), term.Env{Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
+		Main(t.Context(), term.Env{Network: bubble.Network(t), Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
 			Lookup: func(string) (string, bool) { return "", false }})
 		s.Close()
 		if text := said.String(); strings.Contains(text, "andon emergency") == there || strings.Contains(text, "is running") != there || strings.Contains(text, "gateway") {

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/syncx"
 )
 
 func (c *command) watchCmd() *cobra.Command {
@@ -50,7 +50,7 @@ type watchView struct {
 
 	states map[string]string // of each point, as last told; only show uses it
 
-	mu    sync.Mutex // events and the passing of time both draw
+	mu    syncx.LongMutex // events and the passing of time both draw
 	lines []string
 }
 
