@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/lib/postgres/pgtest"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/sim/sink"
 )
 
@@ -31,7 +31,7 @@ func newChatInbox(t *testing.T) *chatInbox {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(receiver)
+	server := bubble.NewServer(t, receiver)
 	t.Cleanup(server.Close)
 	return &chatInbox{Sink: receiver, origin: server.URL, url: server.URL + sink.SlackPath + "/a-secret-path"}
 }

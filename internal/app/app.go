@@ -139,7 +139,7 @@ func (a *App) Start(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	stopping, cancelStop := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	stopping, cancelStop := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 	defer cancelStop()
 	return errors.Join(a.explain(err), a.Stop(stopping))
 }

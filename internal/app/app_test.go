@@ -9,11 +9,12 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 )
 
 // local returns a configuration that runs everything on free ports.
@@ -30,8 +31,18 @@ func local(t testing.TB) *config.Config {
 	return c
 }
 
+// newApp is New on the test's network.
+func newApp(t testing.TB, cfg *config.Config, parts Parts, log *slog.Logger) (*App, error) {
+	a, err := New(cfg, parts, log)
+	if err != nil {
+		return nil, err
+	}
+	a.Network = bubble.Network(t)
+	return a, nil
+}
+
 func bounded(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testx.Patience)
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -12,13 +12,15 @@ import (
 	"time"
 
 	"andon/internal/cli"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 )
 
 // andon playbooks runs a command as an operator on the control plane's machine.
 func (f *fleet) andon(args ...string) (int, string) {
 	f.t.Helper()
 	var out bytes.Buffer
-	env := cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+	env := cli.Env{Network: bubble.Network(f.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 		Lookup: func(name string) (string, bool) {
 			v, ok := map[string]string{"ANDON_DATA": f.cfg.Data}[name]
 			if f.control != nil && !ok {
@@ -128,7 +130,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			r.do("POST", "/step-up", `{"password":"correct horse battery staple"}`, nil)
 			r.do("DELETE", "/incidents/i-1/attachments/a-1?reason=privacy", "", nil)
 			r.settled()
-			eventually(t, "all is refused before the loss", func() bool { return r.refused("gw-1") == nil && r.refused("gw-2") == nil })
+			testx.WaitFor(t, "all is refused before the loss", func() bool { return r.refused("gw-1") == nil && r.refused("gw-2") == nil })
 
 			r.stopControl()
 			if way.away {
@@ -151,11 +153,11 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			r.stillRefused("the gateways' return")
 			r.settled()
 			r.stillRefused("the restored state")
-			eventually(t, "the list is recovered", func() bool { // if it changed first, the recovered one would get another name
+			testx.WaitFor(t, "the list is recovered", func() bool { // if it changed first, the recovered one would get another name
 				_, text := r.api("GET", "/recovered", "", nil)
 				return strings.Contains(text, "list:banned")
 			})
-			eventually(t, "the list can be changed", func() bool { // changes to lists wait for each other
+			testx.WaitFor(t, "the list can be changed", func() bool { // changes to lists wait for each other
 				status, _ := r.api("POST", "/lists/banned/add?wait=20s", `{"entries":["user-6"],"reason":"abuse"}`, nil)
 				return status == 200
 			})
@@ -213,7 +215,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 				t.Errorf("recovered: %v", l.Recovered)
 			}
 			r.settled()
-			eventually(t, "what was dropped is lifted", func() bool {
+			testx.WaitFor(t, "what was dropped is lifted", func() bool {
 				return r.call("gw-1", r.keys["user-1"], "sim-large") == 200 && r.call("gw-2", r.keys["user-2"], "sim-small") == 200 && r.call("gw-1", r.keys["user-3"], "sim-small") == 200
 			})
 		})

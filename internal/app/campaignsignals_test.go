@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 func (in *installation) sendPromptAs(key, user, prompt string, stream bool) int {
@@ -35,15 +36,17 @@ func (in *installation) awaitCampaign() {
 
 func TestCampaign_IsReportedWithARequest(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.awaitCampaign()
-	in.says(in.fetch("/signals?type=traffic.campaign"), `"request":"r-`)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.awaitCampaign()
+		in.says(in.fetch("/signals?type=traffic.campaign"), `"request":"r-`)
+	})
 }
 
 func TestChanges_AProviderServesANewVersion(t *testing.T) {
 	t.Parallel()
 	var upgraded atomic.Bool
-	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	provider := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if upgraded.Load() {
 			w.Header().Set("Content-Type", "text/event-stream")
 			io.WriteString(w, "data: {\"model\":\"v2\",\"choices\":[]}\n\ndata: [DONE]\n\n")
@@ -74,7 +77,7 @@ func TestChanges_AProviderServesANewVersion(t *testing.T) {
 
 func TestGuardModel_GetsResponsesAsAssistantMessages(t *testing.T) {
 	t.Parallel()
-	guard := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	guard := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reply := "safe"
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"role":"assistant"`) {
 			reply = "unsafe\nS1"
@@ -94,7 +97,7 @@ func TestGuardModel_GetsResponsesAsAssistantMessages(t *testing.T) {
 
 func TestGuardModel_ThatOnlyFailsIsNotSuggestedAsAFilter(t *testing.T) {
 	t.Parallel()
-	guard := httptest.NewServer(http.NotFoundHandler())
+	guard := bubble.NewServer(t, http.NotFoundHandler())
 	defer guard.Close()
 	s := serveFile(t, reloadable+`  detectors: [{name: guard, type: chat, format: llama-guard, model: g, monitor: {share: 1}, url: "`+guard.URL+`"}]`)
 	s.sendPromptAs("", "u", "hi", false)

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx/bubble"
 )
 
 // expectChanges checks the kinds of the listed changes, except for those of API keys.
@@ -30,60 +31,64 @@ func (in *installation) expectChanges(query, want string) []api.RecentChange {
 
 func TestChanges_DeploymentsBesideCorrectionsAndTraffic(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	var pipeline struct {
-		Token string `json:"token"`
-	}
-	if err := json.Unmarshal([]byte(in.printed("auth", "tokens", "create", "pipeline", "--roles", "responder", "--scopes", "change.send", "--expires", "1h", "-o", "json")), &pipeline); err != nil {
-		t.Fatal(err)
-	}
-	dated := func(d time.Duration) string {
-		return `{"says":"<b>4.1</b>","by":"ci","at":"` + time.Now().Add(d).Format(time.RFC3339) + `"}`
-	}
-	in.printed("changes", "add", "Deployed 4.2", "--model", "sim-small", "--url", "https://ci.example.com/1")
-	in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses")
-	in.command(pipeline.Token, "POST", "/changes", dated(-2*time.Hour), nil)
-	if status, _, _ := in.do("GET", in.a.ControlURL()+"/api/v1/changes", pipeline.Token, ""); status != 403 {
-		t.Errorf("the pipeline's token reads changes: %d", status)
-	}
-	for body, want := range map[string]string{dated(7 * 24 * time.Hour): `"status":422`, `{"says":" "}`: "empty", `{"says":"a\nb"}`: "says",
-		`{"says":"a","url":"javascript:a"}`: "https", `{"says":"a","model":"sim-lage"}`: "sim-lage"} {
-		in.refuses("POST", "/changes", body, want)
-	}
-	for _, id := range []string{"ch-0", "ch-99999", "nothing"} {
-		in.refuses("GET", "/changes/"+id, "", "There is no change")
-		in.refuses("GET", "/requests?change="+id, "", "There is no change")
-	}
-	in.refuses("GET", "/changes?since=soon", "", "not a valid time")
-	if c := in.expectChanges("", "deployment deployment correction"); c[0].By != "ci" || c[1].By == "" || c[2].Correction != "c-1" || c[2].Model != "sim-large" {
-		t.Errorf("%+v", c)
-	}
-	in.writes(core.Draft{Kind: entry.TypeFailoverBegan, Body: entry.FailoverBody{Model: "sim-coder", Fallback: "sim-small", Cause: "failing"}})
-	in.says(in.fetch("/changes?model=sim-coder"), `"kind":"failover"`)
-	in.expectChanges("?model=sim-large", "deployment correction")
-	in.expectChanges("?model=sim-small&since=1h", "deployment")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		var pipeline struct {
+			Token string `json:"token"`
+		}
+		if err := json.Unmarshal([]byte(in.printed("auth", "tokens", "create", "pipeline", "--roles", "responder", "--scopes", "change.send", "--expires", "1h", "-o", "json")), &pipeline); err != nil {
+			t.Fatal(err)
+		}
+		dated := func(d time.Duration) string {
+			return `{"says":"<b>4.1</b>","by":"ci","at":"` + time.Now().Add(d).Format(time.RFC3339) + `"}`
+		}
+		in.printed("changes", "add", "Deployed 4.2", "--model", "sim-small", "--url", "https://ci.example.com/1")
+		in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses")
+		in.command(pipeline.Token, "POST", "/changes", dated(-2*time.Hour), nil)
+		if status, _, _ := in.do("GET", in.a.ControlURL()+"/api/v1/changes", pipeline.Token, ""); status != 403 {
+			t.Errorf("the pipeline's token reads changes: %d", status)
+		}
+		for body, want := range map[string]string{dated(7 * 24 * time.Hour): `"status":422`, `{"says":" "}`: "empty", `{"says":"a\nb"}`: "says",
+			`{"says":"a","url":"javascript:a"}`: "https", `{"says":"a","model":"sim-lage"}`: "sim-lage"} {
+			in.refuses("POST", "/changes", body, want)
+		}
+		for _, id := range []string{"ch-0", "ch-99999", "nothing"} {
+			in.refuses("GET", "/changes/"+id, "", "There is no change")
+			in.refuses("GET", "/requests?change="+id, "", "There is no change")
+		}
+		in.refuses("GET", "/changes?since=soon", "", "not a valid time")
+		if c := in.expectChanges("", "deployment deployment correction"); c[0].By != "ci" || c[1].By == "" || c[2].Correction != "c-1" || c[2].Model != "sim-large" {
+			t.Errorf("%+v", c)
+		}
+		in.writes(core.Draft{Kind: entry.TypeFailoverBegan, Body: entry.FailoverBody{Model: "sim-coder", Fallback: "sim-small", Cause: "failing"}})
+		in.says(in.fetch("/changes?model=sim-coder"), `"kind":"failover"`)
+		in.expectChanges("?model=sim-large", "deployment correction")
+		in.expectChanges("?model=sim-small&since=1h", "deployment")
 
-	in.expect("stopped", 503, in.d.CallerKey, "sim-large")
-	in.eventually("the refusal is beside the stop", func() bool {
-		return regexp.MustCompile(` 0 +1 +0 +correction`).MatchString(in.printed("changes", "--model", "sim-large"))
+		in.expect("stopped", 503, in.d.CallerKey, "sim-large")
+		in.eventually("the refusal is beside the stop", func() bool {
+			return regexp.MustCompile(` 0 +1 +0 +correction`).MatchString(in.printed("changes", "--model", "sim-large"))
+		})
+		in.colleague("oncall-1", "responder").opens("/changes").reads("<b>4.1</b>", "Deployed 4.2", "wrong doses").
+			opens("/models/sim-large").follows("View changes").misses("Deployed 4.2")
 	})
-	in.colleague("oncall-1", "responder").opens("/changes").reads("<b>4.1</b>", "Deployed 4.2", "wrong doses").
-		opens("/models/sim-large").follows("View changes").misses("Deployed 4.2")
 }
 
 func TestChanges_HideNeedToKnow(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.printed("incidents", "create", "leak", "--severity", "SEV-3")
-	in.printed("incidents", "mark", "i-1", "RED", "--operator", "first")
-	in.printed("block", "org=acme", "user=suspect", "--incident", "i-1", "--reason", "espionage")
-	in.printed("lift", "c-1", "--reason", "espionage ended")
-	in.says(in.printed("changes"), "espionage")
-	in.colleague("oncall-1", "responder").opens("/changes").reads("c-1").misses("suspect").misses("espionage")
-	outsider := in.colleague("oncall-2", "responder")
-	for _, c := range in.expectChanges("", "correction correction") {
-		outsider.opens("/changes/" + c.ID).reads("c-1").misses("suspect").misses("espionage")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.printed("incidents", "create", "leak", "--severity", "SEV-3")
+		in.printed("incidents", "mark", "i-1", "RED", "--operator", "first")
+		in.printed("block", "org=acme", "user=suspect", "--incident", "i-1", "--reason", "espionage")
+		in.printed("lift", "c-1", "--reason", "espionage ended")
+		in.says(in.printed("changes"), "espionage")
+		in.colleague("oncall-1", "responder").opens("/changes").reads("c-1").misses("suspect").misses("espionage")
+		outsider := in.colleague("oncall-2", "responder")
+		for _, c := range in.expectChanges("", "correction correction") {
+			outsider.opens("/changes/" + c.ID).reads("c-1").misses("suspect").misses("espionage")
+		}
+	})
 }
 
 func TestChanges_ConfigurationAndVersions(t *testing.T) {

@@ -3,16 +3,17 @@ package app
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestCloudCredentials_FollowTheConfiguration(t *testing.T) {
 	t.Parallel()
-	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	tokens := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"access_token":%q,"expires_in":3600}`, r.FormValue("refresh_token"))
 	}))

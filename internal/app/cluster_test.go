@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/lib/postgres/pgtest"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx/bubble"
 )
 
 // member is andon serve on PostgreSQL.
@@ -39,7 +40,7 @@ func newMember(t testing.TB, database, gateway string) *member {
 }
 
 func (m *member) tryStart() error {
-	m.a, _ = New(new(m.cfg), Control|Gateway|Sim, slog.New(slog.NewTextHandler(&m.log, nil)))
+	m.a, _ = newApp(m.t, new(m.cfg), Control|Gateway|Sim, slog.New(slog.NewTextHandler(&m.log, nil)))
 	return m.a.Start(bounded(m.t))
 }
 
@@ -174,9 +175,11 @@ func TestCluster_StandbyForwardsAndTakesOver(t *testing.T) {
 
 func TestCluster_SQLiteHasOneNodeAndNoWarning(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	var got api.Cluster
-	if in.command(in.a.OperatorToken, "GET", "/cluster", "", &got); len(got.Nodes) != 1 || got.Nodes[0].Role != api.NodeLeader || got.Warning != "" {
-		t.Errorf("%+v", got)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		var got api.Cluster
+		if in.command(in.a.OperatorToken, "GET", "/cluster", "", &got); len(got.Nodes) != 1 || got.Nodes[0].Role != api.NodeLeader || got.Warning != "" {
+			t.Errorf("%+v", got)
+		}
+	})
 }

@@ -21,6 +21,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/testx"
 	"andon/plan"
 )
 
@@ -245,7 +246,7 @@ func TestCluster_GatewayJoinsThroughStandbyWithTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range sites {
-		eventually(t, "the gateways follow the leader", func() bool {
+		testx.WaitFor(t, "the gateways follow the leader", func() bool {
 			leader := s.a.admits.Load()
 			if leader == nil {
 				return false

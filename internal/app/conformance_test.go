@@ -3,9 +3,7 @@ package app
 import (
 	"bytes"
 	"context"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	neturl "net/url"
 	"strings"
@@ -22,12 +20,13 @@ import (
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/domain/preparation/drill/conformance"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // installWithCheckModel returns an installation that serves andon-check, and the address of that model's provider.
 func installWithCheckModel(t *testing.T, others ...settings.Model) (in *installation, provider string) {
 	t.Helper()
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	free, err := bubble.Listen(t, "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +41,7 @@ func installWithCheckModel(t *testing.T, others ...settings.Model) (in *installa
 func (in *installation) runConformanceCheck(ctx context.Context, gateway, provider string, flags ...string) (code int, printed string) {
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken, "ANDON_CHECK_KEY": in.d.CallerKey}
-	code = cli.Main(ctx, cli.Env{Args: append([]string{"gateways", "check", gateway + "/v1", "--provider-listen", provider}, flags...),
+	code = cli.Main(ctx, cli.Env{Network: bubble.Network(in.t), Args: append([]string{"gateways", "check", gateway + "/v1", "--provider-listen", provider}, flags...),
 		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
 	return code, out.String()
 }
@@ -62,6 +61,7 @@ func (in *installation) expectCheckedLevel(level int, byDrill string) {
 func (in *installation) startFrontGateway(onRefusal func(*http.Response)) string {
 	andon, _ := neturl.Parse(in.a.GatewayURL())
 	proxy := httputil.NewSingleHostReverseProxy(andon)
+	proxy.Transport = bubble.Transport(in.t)
 	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	proxy.ModifyResponse = func(r *http.Response) error {
 		if r.StatusCode != http.StatusOK {
@@ -69,75 +69,81 @@ func (in *installation) startFrontGateway(onRefusal func(*http.Response)) string
 		}
 		return nil
 	}
-	front := httptest.NewServer(proxy)
+	front := bubble.NewServer(in.t, proxy)
 	in.t.Cleanup(front.Close)
 	return front.URL
 }
 
 func TestConformanceCheck_OnlyACompletedRunChangesTheLevel(t *testing.T) {
 	t.Parallel()
-	in, provider := installWithCheckModel(t)
-	hidesRefusals := in.startFrontGateway(func(r *http.Response) {
-		r.Body.Close()
-		r.StatusCode, r.Header, r.Body = http.StatusOK, http.Header{}, http.NoBody
+	bubble.Run(t, func(t *testing.T) {
+		in, provider := installWithCheckModel(t)
+		hidesRefusals := in.startFrontGateway(func(r *http.Response) {
+			r.Body.Close()
+			r.StatusCode, r.Header, r.Body = http.StatusOK, http.Header{}, http.NoBody
+		})
+		if code, out := in.runConformanceCheck(bounded(t), hidesRefusals, provider); code != 1 || !strings.Contains(out, "level 0 of 3") {
+			t.Fatal(code, out)
+		}
+		in.expectCheckedLevel(0, "dr-1")
+
+		ctx, interrupt := context.WithCancel(bounded(t))
+		defer interrupt()
+		if code, out := in.runConformanceCheck(ctx, in.startFrontGateway(func(*http.Response) { interrupt() }), provider); code == 0 || in.drillWhen("dr-2", drillEnded).State != drill.Aborted {
+			t.Fatal(code, out)
+		}
+		in.expectCheckedLevel(0, "dr-1")
+
+		if code, out := in.runConformanceCheck(bounded(t), in.a.GatewayURL(), provider, "--api-key", "wrong", "--min-level", "0", "-o", "json"); code != 1 || !strings.Contains(out, `"level":null`) {
+			t.Fatal(code, out)
+		}
+		in.expectCheckedLevel(0, "dr-1")
+
+		var result api.ConformanceResult
+		code, out := in.runConformanceCheck(bounded(t), in.a.GatewayURL(), provider, "--min-level", "3", "-o", "json")
+		if err := json.Unmarshal([]byte(out), &result); err != nil || code != 0 || len(result.Tests) != 8 || result.URL != in.a.GatewayURL()+"/v1" {
+			t.Fatal(code, out)
+		}
+		in.expectCheckedLevel(3, "dr-3")
 	})
-	if code, out := in.runConformanceCheck(bounded(t), hidesRefusals, provider); code != 1 || !strings.Contains(out, "level 0 of 3") {
-		t.Fatal(code, out)
-	}
-	in.expectCheckedLevel(0, "dr-1")
-
-	ctx, interrupt := context.WithCancel(bounded(t))
-	defer interrupt()
-	if code, out := in.runConformanceCheck(ctx, in.startFrontGateway(func(*http.Response) { interrupt() }), provider); code == 0 || in.drillWhen("dr-2", drillEnded).State != drill.Aborted {
-		t.Fatal(code, out)
-	}
-	in.expectCheckedLevel(0, "dr-1")
-
-	if code, out := in.runConformanceCheck(bounded(t), in.a.GatewayURL(), provider, "--api-key", "wrong", "--min-level", "0", "-o", "json"); code != 1 || !strings.Contains(out, `"level":null`) {
-		t.Fatal(code, out)
-	}
-	in.expectCheckedLevel(0, "dr-1")
-
-	var result api.ConformanceResult
-	code, out := in.runConformanceCheck(bounded(t), in.a.GatewayURL(), provider, "--min-level", "3", "-o", "json")
-	if err := json.Unmarshal([]byte(out), &result); err != nil || code != 0 || len(result.Tests) != 8 || result.URL != in.a.GatewayURL()+"/v1" {
-		t.Fatal(code, out)
-	}
-	in.expectCheckedLevel(3, "dr-3")
 }
 
 func TestConformanceCheck_NeverStopsAnotherModel(t *testing.T) {
 	t.Parallel()
-	for _, other := range []settings.Model{
-		{Name: "helpdesk", Upstream: "check", UpstreamModel: conformance.Model},
-		{Name: "helpdesk", Upstream: "sim", Base: conformance.Model},
-	} {
-		in, _ := installWithCheckModel(t, other)
-		in.refuses("POST", "/conformance-checks", `{"url":"http://localhost/v1"}`, "would also stop helpdesk")
-		if in.inOrder() != nil {
-			t.Errorf("%+v: the policy has %v", other, in.inOrder())
+	bubble.Run(t, func(t *testing.T) {
+		for _, other := range []settings.Model{
+			{Name: "helpdesk", Upstream: "check", UpstreamModel: conformance.Model},
+			{Name: "helpdesk", Upstream: "sim", Base: conformance.Model},
+		} {
+			in, _ := installWithCheckModel(t, other)
+			in.refuses("POST", "/conformance-checks", `{"url":"http://localhost/v1"}`, "would also stop helpdesk")
+			if in.inOrder() != nil {
+				t.Errorf("%+v: the policy has %v", other, in.inOrder())
+			}
 		}
-	}
+	})
 }
 
 func TestConformanceCheck_RefusesCommandsOutOfTurn(t *testing.T) {
 	t.Parallel()
-	in, _ := installWithCheckModel(t)
-	const start = `{"url":"http://localhost/v1"}`
-	outcome := api.ConformanceOutcome{Tests: conformance.Tests()}
-	for i := range outcome.Tests {
-		outcome.Tests[i].Passed = true
-	}
-	allPassed, _ := json.Marshal(outcome)
-	in.refuses("POST", "/conformance-checks", `{"url":"http://localhost/v1","scope":{"all":true}}`, "scope")
-	in.command(in.a.OperatorToken, "POST", "/conformance-checks", start, nil)
-	in.expect("the check's model", 503, in.d.CallerKey, conformance.Model)
-	in.expect("another model", 200, in.d.CallerKey, "sim-large")
-	in.refuses("POST", "/conformance-checks", start, "already running")
-	in.refuses("POST", "/drills", `{}`, "already running")
-	in.refuses("POST", "/conformance-checks/dr-1/result", string(allPassed), "still active")
-	in.command(in.a.OperatorToken, "POST", "/conformance-checks/dr-1/lift", "", nil)
-	in.refuses("POST", "/conformance-checks/dr-1/result", `{"tests":[{"name":"reaches_provider","passed":true}]}`, "every test")
-	in.command(in.a.OperatorToken, "POST", "/drills/dr-1/end", "", nil)
-	in.refuses("POST", "/conformance-checks/dr-1/result", string(allPassed), "already ended")
+	bubble.Run(t, func(t *testing.T) {
+		in, _ := installWithCheckModel(t)
+		const start = `{"url":"http://localhost/v1"}`
+		outcome := api.ConformanceOutcome{Tests: conformance.Tests()}
+		for i := range outcome.Tests {
+			outcome.Tests[i].Passed = true
+		}
+		allPassed, _ := json.Marshal(outcome)
+		in.refuses("POST", "/conformance-checks", `{"url":"http://localhost/v1","scope":{"all":true}}`, "scope")
+		in.command(in.a.OperatorToken, "POST", "/conformance-checks", start, nil)
+		in.expect("the check's model", 503, in.d.CallerKey, conformance.Model)
+		in.expect("another model", 200, in.d.CallerKey, "sim-large")
+		in.refuses("POST", "/conformance-checks", start, "already running")
+		in.refuses("POST", "/drills", `{}`, "already running")
+		in.refuses("POST", "/conformance-checks/dr-1/result", string(allPassed), "still active")
+		in.command(in.a.OperatorToken, "POST", "/conformance-checks/dr-1/lift", "", nil)
+		in.refuses("POST", "/conformance-checks/dr-1/result", `{"tests":[{"name":"reaches_provider","passed":true}]}`, "every test")
+		in.command(in.a.OperatorToken, "POST", "/drills/dr-1/end", "", nil)
+		in.refuses("POST", "/conformance-checks/dr-1/result", string(allPassed), "already ended")
+	})
 }

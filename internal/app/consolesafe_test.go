@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/testx/bubble"
 )
 
 // window is a browser as far as cookies and redirects go.
@@ -44,7 +45,7 @@ func (v *window) send(method, path string, form neturl.Values, header ...string)
 	for i := 0; i+1 < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
-	client := http.Client{Jar: v.jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	client := http.Client{Transport: bubble.Transport(v.in.t), Jar: v.jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	resp, err := client.Do(req)
 	if err != nil {
 		v.in.t.Fatal(err)
@@ -77,61 +78,63 @@ func (v *window) form(model string) neturl.Values {
 // form and an ended session can do: nothing.
 func TestTheConsoleObeysNobodyElse(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.team(nil, map[string]string{"board-1": "viewer"})
-	me := in.window(in.a.control.LocalLink(firstOperator, false))
-	serves := func(what string) { t.Helper(); in.expect(what, 200, in.d.CallerKey, "sim-large") }
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.team(nil, map[string]string{"board-1": "viewer"})
+		me := in.window(in.a.control.LocalLink(firstOperator, false))
+		serves := func(what string) { t.Helper(); in.expect(what, 200, in.d.CallerKey, "sim-large") }
 
-	form := me.form("sim-large")
-	for _, h := range [][]string{{"Origin", "https://globex.example", "Sec-Fetch-Site", "cross-site"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}} {
-		if status, at, text := me.send("POST", "/stop", form, h...); status != http.StatusForbidden || at != "" {
-			t.Errorf("a form of another site, %v: %d %s %.300s", h, status, at, text)
+		form := me.form("sim-large")
+		for _, h := range [][]string{{"Origin", "https://globex.example", "Sec-Fetch-Site", "cross-site"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}} {
+			if status, at, text := me.send("POST", "/stop", form, h...); status != http.StatusForbidden || at != "" {
+				t.Errorf("a form of another site, %v: %d %s %.300s", h, status, at, text)
+			}
 		}
-	}
-	serves("after forms of other sites")
+		serves("after forms of other sites")
 
-	viewer := in.window(in.a.control.LocalLink("board-1", false))
-	if status, at, text := viewer.send("POST", "/stop", form); status != http.StatusForbidden || at != "" {
-		t.Errorf("a viewer stops a model: %d %s %.300s", status, at, text)
-	}
-	serves("after a viewer's form")
-
-	other := neturl.Values{}
-	for name, values := range form {
-		other[name] = values
-	}
-	other["model"] = []string{"sim-large", "sim-small"} // more than was shown
-	if status, at, text := me.send("POST", "/stop", other); at != "" || !strings.Contains(text, "has changed since its preview") {
-		t.Errorf("a form for more than was shown: %d %s", status, at)
-	}
-	serves("after a form for more than was shown")
-
-	for _, next := range []string{"https://globex.example/", "//globex.example", `/\globex.example`} {
-		if _, at, _ := me.send("GET", in.a.control.LocalLink(firstOperator, false)+"&next="+neturl.QueryEscape(next), nil); at != "/" {
-			t.Errorf("the log-in leads to %s", at)
+		viewer := in.window(in.a.control.LocalLink("board-1", false))
+		if status, at, text := viewer.send("POST", "/stop", form); status != http.StatusForbidden || at != "" {
+			t.Errorf("a viewer stops a model: %d %s %.300s", status, at, text)
 		}
-	}
+		serves("after a viewer's form")
 
-	var list api.SessionList
-	in.command(in.a.OperatorToken, "GET", "/sessions", "", &list)
-	for _, s := range list.Sessions {
-		if s.ID != "" {
-			in.do("DELETE", in.a.ControlURL()+"/api/v1/sessions/"+s.ID, in.a.OperatorToken, "")
+		other := neturl.Values{}
+		for name, values := range form {
+			other[name] = values
 		}
-	}
-	for method, want := range map[string]string{"GET": "/login?next=%2Fstop%3Fmodel%3Dsim-large", "POST": "/login?next=%2F"} {
-		if status, at, _ := me.send(method, "/stop?model=sim-large", map[string]neturl.Values{"POST": form}[method]); status != http.StatusSeeOther || at != want {
-			t.Errorf("%s with an ended session: %d %s", method, status, at)
+		other["model"] = []string{"sim-large", "sim-small"} // more than was shown
+		if status, at, text := me.send("POST", "/stop", other); at != "" || !strings.Contains(text, "has changed since its preview") {
+			t.Errorf("a form for more than was shown: %d %s", status, at)
 		}
-	}
-	serves("after an ended session")
+		serves("after a form for more than was shown")
 
-	again := in.window(in.a.control.LocalLink(firstOperator, false))
-	form = again.form("sim-large")
-	_, first, _ := again.send("POST", "/stop", form)
-	_, second, _ := again.send("POST", "/stop", form) // a double click, or the browser's Back
-	if first != "/corrections/c-1?applied=c-1" || second != first {
-		t.Errorf("the same form, twice, makes %s and %s", first, second)
-	}
-	in.expect("after the confirmation", 503, in.d.CallerKey, "sim-large")
+		for _, next := range []string{"https://globex.example/", "//globex.example", `/\globex.example`} {
+			if _, at, _ := me.send("GET", in.a.control.LocalLink(firstOperator, false)+"&next="+neturl.QueryEscape(next), nil); at != "/" {
+				t.Errorf("the log-in leads to %s", at)
+			}
+		}
+
+		var list api.SessionList
+		in.command(in.a.OperatorToken, "GET", "/sessions", "", &list)
+		for _, s := range list.Sessions {
+			if s.ID != "" {
+				in.do("DELETE", in.a.ControlURL()+"/api/v1/sessions/"+s.ID, in.a.OperatorToken, "")
+			}
+		}
+		for method, want := range map[string]string{"GET": "/login?next=%2Fstop%3Fmodel%3Dsim-large", "POST": "/login?next=%2F"} {
+			if status, at, _ := me.send(method, "/stop?model=sim-large", map[string]neturl.Values{"POST": form}[method]); status != http.StatusSeeOther || at != want {
+				t.Errorf("%s with an ended session: %d %s", method, status, at)
+			}
+		}
+		serves("after an ended session")
+
+		again := in.window(in.a.control.LocalLink(firstOperator, false))
+		form = again.form("sim-large")
+		_, first, _ := again.send("POST", "/stop", form)
+		_, second, _ := again.send("POST", "/stop", form) // a double click, or the browser's Back
+		if first != "/corrections/c-1?applied=c-1" || second != first {
+			t.Errorf("the same form, twice, makes %s and %s", first, second)
+		}
+		in.expect("after the confirmation", 503, in.d.CallerKey, "sim-large")
+	})
 }

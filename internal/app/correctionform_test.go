@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/testx/bubble"
 )
 
 // findApplyLabel returns the text of the form's final button, or "" if nothing can be applied.
@@ -74,153 +75,165 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 	} {
 		t.Run(tc.action, func(t *testing.T) {
 			t.Parallel()
-			in := install(t)
-			v := in.colleague("desk-1", "responder").opens("/corrections/new?model=sim-large")
-			v.presses("Preview", splitFormFields("for=4h&do="+tc.action+"&"+tc.fields)...).reads("for 4 hours.")
-			label, command := v.findApplyLabel(), v.said[len(v.said)-1].line
-			in.expectStoredCorrections(0)
-			v.appliesCorrection("reason", "typed after the preview")
+			bubble.Run(t, func(t *testing.T) {
+				in := install(t)
+				v := in.colleague("desk-1", "responder").opens("/corrections/new?model=sim-large")
+				v.presses("Preview", splitFormFields("for=4h&do="+tc.action+"&"+tc.fields)...).reads("for 4 hours.")
+				label, command := v.findApplyLabel(), v.said[len(v.said)-1].line
+				in.expectStoredCorrections(0)
+				v.appliesCorrection("reason", "typed after the preview")
 
-			var want api.NewCorrection
-			if err := json.Unmarshal([]byte("{"+tc.stored+"}"), &want); err != nil {
-				t.Fatal(err)
-			}
-			check := func(reason string) {
-				t.Helper()
-				stored := in.expectStoredCorrections(1)[0]
-				want.Reason, want.ExpiresAt, want.ReviewBy = reason, stored.ExpiresAt, stored.ReviewBy
-				if got := api.NewCorrectionFrom(stored.Correction); !reflect.DeepEqual(got, want) {
-					t.Errorf("stored %+v\nwant   %+v", got, want)
+				var want api.NewCorrection
+				if err := json.Unmarshal([]byte("{"+tc.stored+"}"), &want); err != nil {
+					t.Fatal(err)
 				}
-				if effect := stored.DescribeEffect(correction.ListSize{}).Imperative; !strings.EqualFold(effect, label) {
-					t.Errorf("the button said %q, but the correction is %q", label, effect)
+				check := func(reason string) {
+					t.Helper()
+					stored := in.expectStoredCorrections(1)[0]
+					want.Reason, want.ExpiresAt, want.ReviewBy = reason, stored.ExpiresAt, stored.ReviewBy
+					if got := api.NewCorrectionFrom(stored.Correction); !reflect.DeepEqual(got, want) {
+						t.Errorf("stored %+v\nwant   %+v", got, want)
+					}
+					if effect := stored.DescribeEffect(correction.ListSize{}).Imperative; !strings.EqualFold(effect, label) {
+						t.Errorf("the button said %q, but the correction is %q", label, effect)
+					}
+					if lasts := stored.ExpiresAt.Sub(stored.AppliedAt).Round(time.Minute); lasts != 4*time.Hour {
+						t.Errorf("the correction lasts %s", lasts)
+					}
 				}
-				if lasts := stored.ExpiresAt.Sub(stored.AppliedAt).Round(time.Minute); lasts != 4*time.Hour {
-					t.Errorf("the correction lasts %s", lasts)
-				}
-			}
-			check("typed after the preview")
-			in.printed("lift", "c-1", "--reason", "to try the command")
-			in.printed(append(words(command)[1:], "--reason", "from the terminal")...)
-			check("from the terminal")
+				check("typed after the preview")
+				in.printed("lift", "c-1", "--reason", "to try the command")
+				in.printed(append(words(command)[1:], "--reason", "from the terminal")...)
+				check("from the terminal")
+			})
 		})
 	}
 }
 
 func TestNewCorrection_AppliesOnlyWhatWasPreviewed(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	v := in.colleague("desk-1", "responder")
-	const page = "/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1"
-	for _, edit := range []string{"limit=4", "org=globex", "do=stop", "for=1h", "shadow=1", "except_key=k-1", "text=MANGO"} {
-		v.opens(page).appliesCorrection(splitFormFields(edit)...).reads("has changed since its preview")
-	}
-	v.reads("Your values for Filter will not be applied", "MANGO")
-	v.presses("", "do", "filter").reads("Matches: MANGO").keeps("limit", "40") // Enter presses the first button.
-	v.opens(page).appliesCorrection("reason", " ").reads("Enter a reason")
-	in.expectStoredCorrections(0)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		v := in.colleague("desk-1", "responder")
+		const page = "/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1"
+		for _, edit := range []string{"limit=4", "org=globex", "do=stop", "for=1h", "shadow=1", "except_key=k-1", "text=MANGO"} {
+			v.opens(page).appliesCorrection(splitFormFields(edit)...).reads("has changed since its preview")
+		}
+		v.reads("Your values for Filter will not be applied", "MANGO")
+		v.presses("", "do", "filter").reads("Matches: MANGO").keeps("limit", "40") // Enter presses the first button.
+		v.opens(page).appliesCorrection("reason", " ").reads("Enter a reason")
+		in.expectStoredCorrections(0)
 
-	again := *v.opens(page)
-	if first, second := v.appliesCorrection().at, again.appliesCorrection().at; *first != *second {
-		t.Errorf("a double submit leads to %s and %s", first, second)
-	}
-	in.expectStoredCorrections(1)
+		again := *v.opens(page)
+		if first, second := v.appliesCorrection().at, again.appliesCorrection().at; *first != *second {
+			t.Errorf("a double submit leads to %s and %s", first, second)
+		}
+		in.expectStoredCorrections(1)
+	})
 }
 
 func TestNewCorrection_CompleteLinkOpensConfirmation(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	v := in.colleague("desk-1", "responder")
-	isWholeForm := func() bool { return len(elements(v.main(), "select")) > 0 }
-	const link = "/corrections/new?do=block&org=acme&user=Doe,+Jo&user=bob&except_key=k-1&for=4h&public_reason=Call+us"
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		v := in.colleague("desk-1", "responder")
+		isWholeForm := func() bool { return len(elements(v.main(), "select")) > 0 }
+		const link = "/corrections/new?do=block&org=acme&user=Doe,+Jo&user=bob&except_key=k-1&for=4h&public_reason=Call+us"
 
-	v.opens(link).reads("Confirm correction", "for 4 hours.", "Doe, Jo", "Exempt API keys", "Call us")
-	if isWholeForm() || len(elements(v.main(), "button")) != 1 {
-		t.Errorf("the confirmation has more than a reason and one button: %s", textOf(v.main()))
-	}
-	v.follows("Edit").reads("New correction").keeps("user", `"Doe, Jo", bob`).keeps("except_key", "k-1")
-	if !isWholeForm() {
-		t.Error("Edit does not open the whole form")
-	}
-	if v.opens("/corrections/new?do=limit&org=acme").reads("Enter the limit"); !isWholeForm() {
-		t.Error("an incomplete link does not open the whole form")
-	}
+		v.opens(link).reads("Confirm correction", "for 4 hours.", "Doe, Jo", "Exempt API keys", "Call us")
+		if isWholeForm() || len(elements(v.main(), "button")) != 1 {
+			t.Errorf("the confirmation has more than a reason and one button: %s", textOf(v.main()))
+		}
+		v.follows("Edit").reads("New correction").keeps("user", `"Doe, Jo", bob`).keeps("except_key", "k-1")
+		if !isWholeForm() {
+			t.Error("Edit does not open the whole form")
+		}
+		if v.opens("/corrections/new?do=limit&org=acme").reads("Enter the limit"); !isWholeForm() {
+			t.Error("an incomplete link does not open the whole form")
+		}
 
-	v.opens(link).appliesCorrection("reason", " ").reads("Confirm correction", "Enter a reason")
-	in.expectStoredCorrections(0)
-	v.appliesCorrection("reason", "abuse")
-	c := in.expectStoredCorrections(1)[0]
-	if len(c.Scope.Users) != 2 || c.Except == nil || c.ExpiresAt.IsZero() || c.PublicReason != "Call us" || c.Reason != "abuse" {
-		t.Errorf("the confirmation stored %+v", c.Correction)
-	}
+		v.opens(link).appliesCorrection("reason", " ").reads("Confirm correction", "Enter a reason")
+		in.expectStoredCorrections(0)
+		v.appliesCorrection("reason", "abuse")
+		c := in.expectStoredCorrections(1)[0]
+		if len(c.Scope.Users) != 2 || c.Except == nil || c.ExpiresAt.IsZero() || c.PublicReason != "Call us" || c.Reason != "abuse" {
+			t.Errorf("the confirmation stored %+v", c.Correction)
+		}
+	})
 }
 
 func TestNewCorrection_RejectsBadInput(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	v := in.colleague("desk-1", "responder")
-	for edit, why := range map[string]string{
-		"limit=ten": "Limit: Enter a whole number", "limit=0": "at least 1", "org=": "Choose a scope", "user=,": "Users: Enter a value",
-		`user="bob`: "double quotes", "share=0": "above 0", "share=NaN": "Enter a number", "all=1": "cannot be combined",
-		"duration=0s": "Enter a duration", "duration=2h&for=1h": "another duration", "ip=nowhere": "nowhere", "list=absent": "absent",
-		"org=&do=block&model=sim-large": "Name the callers", "limit=1&do=erase": "does not exist",
-	} {
-		fields := splitFormFields(edit)
-		v.opens("/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1").appliesCorrection(fields...)
-		if label := v.reads("Nothing was applied", why).keeps(fields[0], fields[1]).findApplyLabel(); label != "" {
-			t.Errorf("%s: the page offers %q", edit, label)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		v := in.colleague("desk-1", "responder")
+		for edit, why := range map[string]string{
+			"limit=ten": "Limit: Enter a whole number", "limit=0": "at least 1", "org=": "Choose a scope", "user=,": "Users: Enter a value",
+			`user="bob`: "double quotes", "share=0": "above 0", "share=NaN": "Enter a number", "all=1": "cannot be combined",
+			"duration=0s": "Enter a duration", "duration=2h&for=1h": "another duration", "ip=nowhere": "nowhere", "list=absent": "absent",
+			"org=&do=block&model=sim-large": "Name the callers", "limit=1&do=erase": "does not exist",
+		} {
+			fields := splitFormFields(edit)
+			v.opens("/corrections/new?do=limit&limit=40&org=acme&reason=load&edit=1").appliesCorrection(fields...)
+			if label := v.reads("Nothing was applied", why).keeps(fields[0], fields[1]).findApplyLabel(); label != "" {
+				t.Errorf("%s: the page offers %q", edit, label)
+			}
 		}
-	}
-	in.expectStoredCorrections(0)
+		in.expectStoredCorrections(0)
+	})
 }
 
 func TestNewCorrection_FillsInTheContext(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	secret := in.misusedKey()
-	v := in.colleague("desk-1", "responder")
-	for _, page := range []string{"/corrections/new", "/stop?model=sim-large", "/corrections/new?case=t-1", "/corrections/new?incident=i-1"} {
-		if label := v.opens(page).findApplyLabel(); label != "" {
-			t.Errorf("%s preselects %q", page, label)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		secret := in.misusedKey()
+		v := in.colleague("desk-1", "responder")
+		for _, page := range []string{"/corrections/new", "/stop?model=sim-large", "/corrections/new?case=t-1", "/corrections/new?incident=i-1"} {
+			if label := v.opens(page).findApplyLabel(); label != "" {
+				t.Errorf("%s preselects %q", page, label)
+			}
 		}
-	}
-	v.keeps("key", "").keeps("reason", "a key is misused")
+		v.keeps("key", "").keeps("reason", "a key is misused")
 
-	in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", secret, `{"model":"sim-large","user":"bob","messages":[{"role":"user","content":"Hi"}]}`)
-	in.recorded("who=k-2", 2)
-	var list api.RequestList
-	in.command(in.a.OperatorToken, "GET", "/requests?who=k-2", "", &list)
-	v.opens("/corrections/new?edit=1&do=block&request="+list.Requests[0].ID).keeps("user", list.Requests[0].User).keeps("org", "initech").keeps("key", "")
-	v.opens("/corrections/new?do=block&request="+list.Requests[1].ID).reads("names no user").keeps("org", "").keeps("key", "")
-	v.opens("/corrections/new?do=block&org=initech").reads("more than half of all traffic")
-	v.opens("/corrections/new?do=block&user=Doe,+Jo").keeps("user", `"Doe, Jo"`).reads("No recent request")
-	v.opens("/stop?key="+secret).keeps("key", "k-2")
-	in.colleague("board-1", "viewer").opens("/corrections/new").reads("Only a responder or a commander", "desk-1")
+		in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", secret, `{"model":"sim-large","user":"bob","messages":[{"role":"user","content":"Hi"}]}`)
+		in.recorded("who=k-2", 2)
+		var list api.RequestList
+		in.command(in.a.OperatorToken, "GET", "/requests?who=k-2", "", &list)
+		v.opens("/corrections/new?edit=1&do=block&request="+list.Requests[0].ID).keeps("user", list.Requests[0].User).keeps("org", "initech").keeps("key", "")
+		v.opens("/corrections/new?do=block&request="+list.Requests[1].ID).reads("names no user").keeps("org", "").keeps("key", "")
+		v.opens("/corrections/new?do=block&org=initech").reads("more than half of all traffic")
+		v.opens("/corrections/new?do=block&user=Doe,+Jo").keeps("user", `"Doe, Jo"`).reads("No recent request")
+		v.opens("/stop?key="+secret).keeps("key", "k-2")
+		in.colleague("board-1", "viewer").opens("/corrections/new").reads("Only a responder or a commander", "desk-1")
 
-	v.opens("/corrections/new?case=t-1").presses("Stop the model for all callers").presses("Stop sim-large")
-	if c := in.expectStoredCorrections(1)[0]; c.Scope.NamesCallers() || v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
-		t.Errorf("two steps from the form lead to %q and %s", c.Title(), v.at)
-	}
+		v.opens("/corrections/new?case=t-1").presses("Stop the model for all callers").presses("Stop sim-large")
+		if c := in.expectStoredCorrections(1)[0]; c.Scope.NamesCallers() || v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
+			t.Errorf("two steps from the form lead to %q and %s", c.Title(), v.at)
+		}
+	})
 }
 
 func TestNewCorrection_SuggestionsOnlyFillInTheForm(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	v := in.colleague("desk-1", "responder")
-	var threats api.ThreatList
-	in.command(in.a.OperatorToken, "GET", "/proposals/threats", "", &threats)
-	for _, threat := range threats.Threats {
-		var list api.ProposalList
-		in.command(in.a.OperatorToken, "POST", "/proposals",
-			`{"threat":"`+threat.Name+`","scope":{"models":["sim-large"],"orgs":["acme"]},"patterns":["MANGO"],"tools":["send_email"]}`, &list)
-		v.opens("/stop?model=sim-large&org=acme&text=MANGO&feature=send_email&threat=" + threat.Name)
-		for _, p := range list.Proposals {
-			tab := *v
-			label := tab.presses("Fill in suggestion " + strconv.Itoa(p.Rank)).findApplyLabel()
-			if want := p.Correction.DescribeEffect(correction.ListSize{}).Imperative; !strings.EqualFold(label, want) {
-				t.Errorf("%s: the suggestion %q fills in %q", threat.Name, want, label)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		v := in.colleague("desk-1", "responder")
+		var threats api.ThreatList
+		in.command(in.a.OperatorToken, "GET", "/proposals/threats", "", &threats)
+		for _, threat := range threats.Threats {
+			var list api.ProposalList
+			in.command(in.a.OperatorToken, "POST", "/proposals",
+				`{"threat":"`+threat.Name+`","scope":{"models":["sim-large"],"orgs":["acme"]},"patterns":["MANGO"],"tools":["send_email"]}`, &list)
+			v.opens("/stop?model=sim-large&org=acme&text=MANGO&feature=send_email&threat=" + threat.Name)
+			for _, p := range list.Proposals {
+				tab := *v
+				label := tab.presses("Fill in suggestion " + strconv.Itoa(p.Rank)).findApplyLabel()
+				if want := p.Correction.DescribeEffect(correction.ListSize{}).Imperative; !strings.EqualFold(label, want) {
+					t.Errorf("%s: the suggestion %q fills in %q", threat.Name, want, label)
+				}
 			}
 		}
-	}
-	in.expectStoredCorrections(0)
+		in.expectStoredCorrections(0)
+	})
 }

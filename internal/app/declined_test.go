@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 func TestCommandsNameTheRolesAndCorrectionsThatCount(t *testing.T) {
@@ -33,12 +35,14 @@ func TestCommandsNameTheRolesAndCorrectionsThatCount(t *testing.T) {
 
 func TestAContainedIncidentOffersStages(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.printed("incident", "open", "odd answers", "--severity", "SEV-3")
-	in.printed("stop", "sim-large", "--fallback", "none", "--incident", "i-1", "--reason", "r")
-	lead := in.colleague("lead-1", "commander")
-	lead.opens("/incidents/i-1").misses("1 Restore access")
-	in.printed("incident", "status", "i-1", "contained")
-	lead.opens("/corrections/c-1/lift").follows("Restore in stages").keeps("share-1", "10")
-	lead.opens("/incidents/i-1").follows("Restore access").keeps("share-1", "10")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.printed("incident", "open", "odd answers", "--severity", "SEV-3")
+		in.printed("stop", "sim-large", "--fallback", "none", "--incident", "i-1", "--reason", "r")
+		lead := in.colleague("lead-1", "commander")
+		lead.opens("/incidents/i-1").misses("1 Restore access")
+		in.printed("incident", "status", "i-1", "contained")
+		lead.opens("/corrections/c-1/lift").follows("Restore in stages").keeps("share-1", "10")
+		lead.opens("/incidents/i-1").follows("Restore access").keeps("share-1", "10")
+	})
 }

@@ -39,41 +39,47 @@ func TestDev_TheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 
 func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
 	t.Parallel()
-	a := install(t).a
-	file := a.cfg.Layout().Dev()
-	_ = os.Remove(file)
-	for _, trial := range []bool{false, true} {
-		var out strings.Builder
-		if a.printControl(&out); strings.Contains(out.String(), file) != trial {
-			t.Errorf("after a trial: %v: %s", trial, &out)
+	bubble.Run(t, func(t *testing.T) {
+		a := install(t).a
+		file := a.cfg.Layout().Dev()
+		_ = os.Remove(file)
+		for _, trial := range []bool{false, true} {
+			var out strings.Builder
+			if a.printControl(&out); strings.Contains(out.String(), file) != trial {
+				t.Errorf("after a trial: %v: %s", trial, &out)
+			}
+			if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	})
 }
 
 func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	cfg := *in.a.cfg
-	cfg.Gateway.Models = []settings.Model{{Name: "own"}}
-	var out strings.Builder
-	(&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{})
-	in.says(out.String(), `"model":"own"`, "stop own ")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		cfg := *in.a.cfg
+		cfg.Gateway.Models = []settings.Model{{Name: "own"}}
+		var out strings.Builder
+		(&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{})
+		in.says(out.String(), `"model":"own"`, "stop own ")
+	})
 }
 
 func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	for url, want := range map[string]bool{settings.Simulated: false, "https://provider.example/v1": true} {
-		cfg := *in.a.cfg
-		cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
-		var out strings.Builder
-		if (&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{}); strings.Contains(out.String(), "warning: ") != want {
-			t.Errorf("%s: %s", url, &out)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		for url, want := range map[string]bool{settings.Simulated: false, "https://provider.example/v1": true} {
+			cfg := *in.a.cfg
+			cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
+			var out strings.Builder
+			if (&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{}); strings.Contains(out.String(), "warning: ") != want {
+				t.Errorf("%s: %s", url, &out)
+			}
 		}
-	}
+	})
 }
 
 func TestTheWarningAboutATrialNamesEachFileWithItsSecrets(t *testing.T) {

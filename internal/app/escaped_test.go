@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx"
 )
 
 func TestRestart_CorrectionThatAModelEscapedIsNotCalledEnforced(t *testing.T) {
@@ -18,7 +19,7 @@ func TestRestart_CorrectionThatAModelEscapedIsNotCalledEnforced(t *testing.T) {
 	}
 	awaitEffect := func(what string, ok func(api.Effect) bool) {
 		t.Helper()
-		eventually(t, what, func() bool {
+		testx.WaitFor(t, what, func() bool {
 			var c api.Correction
 			f.do("GET", "/corrections/c-1", "", &c)
 			return ok(c.Effect)
@@ -30,7 +31,7 @@ func TestRestart_CorrectionThatAModelEscapedIsNotCalledEnforced(t *testing.T) {
 	awaitEffect("the stop is enforced", isEnforced)
 
 	restart("")
-	eventually(t, "the model has escaped", func() bool { return f.call("gw-1", f.key, "sim-small") == 200 })
+	testx.WaitFor(t, "the model has escaped", func() bool { return f.call("gw-1", f.key, "sim-small") == 200 })
 	awaitEffect("the gateway counts as limited", func(e api.Effect) bool {
 		return e.Enforcing == 0 && e.Limited == 1 && strings.Contains(e.Points[0].Gap, "same_as")
 	})

@@ -16,6 +16,7 @@ import (
 	"andon/correction"
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // drawer creates random corrections and calls from few values, so that corrections often apply.
@@ -160,86 +161,90 @@ func contradiction(e *api.Explanation, m *api.ExplainedModel, status int, h http
 // gateway contradicts.
 func TestExplanationsAgreeWithTheGateway(t *testing.T) {
 	t.Parallel()
-	in := install(t, func(c *config.Config) {
-		c.Gateway.Models = []settings.Model{
-			{Name: "big", Upstream: "sim", OnStale: "hold", Version: "big-1", Versions: []settings.Version{{Version: "big-2"}}, Aliases: []string{"best"}, Fallback: "mid"},
-			{Name: "big-med", Upstream: "sim", OnStale: "hold", Base: "big"},
-			{Name: "mid", Upstream: "sim", OnStale: "hold", Version: "mid-1", Fallback: "small"},
-			{Name: "small", Upstream: "sim", OnStale: "hold"},
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, func(c *config.Config) {
+			c.Gateway.Models = []settings.Model{
+				{Name: "big", Upstream: "sim", OnStale: "hold", Version: "big-1", Versions: []settings.Version{{Version: "big-2"}}, Aliases: []string{"best"}, Fallback: "mid"},
+				{Name: "big-med", Upstream: "sim", OnStale: "hold", Base: "big"},
+				{Name: "mid", Upstream: "sim", OnStale: "hold", Version: "mid-1", Fallback: "small"},
+				{Name: "small", Upstream: "sim", OnStale: "hold"},
+			}
+		})
+		op := in.a.OperatorToken
+		var keys []explainedCall
+		for i, facts := range []string{"org=acme&user=ann&tier=gold&attribute=app%3Dreader", "org=acme&user=bob&tier=free&attribute=device%3Dd-1", "org=acme&user=bob&tier=gold&own_use=coding",
+			"org=globex&tier=free&attribute=device%3Dd-1", "org=globex&user=eve"} {
+			v, _ := neturl.ParseQuery(facts)
+			body, _ := json.Marshal(map[string]any{"org": v.Get("org"), "user": v.Get("user"), "tier": v.Get("tier"), "attributes": v["attribute"], "use_cases": v["own_use"]})
+			v.Del("own_use")
+			v.Set("key", fmt.Sprint("k-", i+2))
+			keys = append(keys, explainedCall{secret: in.key(string(body)), facts: v})
+		}
+		in.loadUsers("banned", "bob", "eve")
+		send := func(c *explainedCall) (int, http.Header) {
+			status, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", c.secret, c.body, c.headers...)
+			return status, h
+		}
+
+		d, firm := drawer{rand.New(rand.NewPCG(1, 0))}, map[string]int{}
+		for round := 0; round < 150 && !t.Failed(); round++ {
+			calls := make([]explainedCall, 30) // those with an even index continue a session
+			for i := range calls {
+				if calls[i] = d.call(keys, fmt.Sprint("s-", round, "-", i)); i%2 == 0 {
+					send(&calls[i])
+				}
+			}
+			var ids, texts []string
+			for n := 1 + d.IntN(3); len(ids) < n; {
+				text, _ := json.Marshal(d.correction(), json.OmitZeroStructFields(true))
+				var made api.Correction
+				if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections", op, string(text)); status == http.StatusCreated && json.Unmarshal([]byte(answer), &made) == nil {
+					ids, texts = append(ids, made.ID), append(texts, made.ID+" "+string(text))
+				}
+			}
+			in.command(op, http.MethodGet, "/whoami", "", nil) // waits for the gateway
+			for i := range calls {
+				status, h := send(&calls[i])
+				q := d.question(&calls[i])
+				var e api.Explanation
+				in.command(op, http.MethodGet, "/explain?"+q.Encode(), "", &e)
+				if len(e.Notes) > 0 && strings.Contains(calls[i].body, `"user":"`) {
+					continue // it says that it is about another key of that user
+				}
+				m := &e.Models[0]
+				// A session that began just before a stop, or with another model, counts as new.
+				if i%2 == 0 && len(e.Models) > 1 && e.Models[1].KnownSessions && contradiction(&e, m, status, h) != "" {
+					m = &e.Models[1]
+					firm["known sessions"]++
+				}
+				if wrong := contradiction(&e, m, status, h); wrong != "" {
+					t.Errorf("%s\ncall %d, %s: %s\n%s says %+v\nbut %s (%d)", strings.Join(texts, "\n"), i, calls[i].facts.Encode(), calls[i].body, q.Encode(), *m, wrong, status)
+					break
+				}
+				if len(m.Depends) == 0 {
+					firm[m.Outcome]++
+				}
+			}
+			for _, id := range ids {
+				in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/"+id+"/lift", op, because) // a pin may have been replaced
+			}
+			in.command(op, http.MethodGet, "/whoami", "", nil)
+		}
+		for _, outcome := range []string{"served", "restricted", "fallback", "refused", "known sessions"} {
+			if firm[outcome] < 10 && !t.Failed() {
+				t.Errorf("too few explanations are certain: %v", firm)
+			}
 		}
 	})
-	op := in.a.OperatorToken
-	var keys []explainedCall
-	for i, facts := range []string{"org=acme&user=ann&tier=gold&attribute=app%3Dreader", "org=acme&user=bob&tier=free&attribute=device%3Dd-1", "org=acme&user=bob&tier=gold&own_use=coding",
-		"org=globex&tier=free&attribute=device%3Dd-1", "org=globex&user=eve"} {
-		v, _ := neturl.ParseQuery(facts)
-		body, _ := json.Marshal(map[string]any{"org": v.Get("org"), "user": v.Get("user"), "tier": v.Get("tier"), "attributes": v["attribute"], "use_cases": v["own_use"]})
-		v.Del("own_use")
-		v.Set("key", fmt.Sprint("k-", i+2))
-		keys = append(keys, explainedCall{secret: in.key(string(body)), facts: v})
-	}
-	in.loadUsers("banned", "bob", "eve")
-	send := func(c *explainedCall) (int, http.Header) {
-		status, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", c.secret, c.body, c.headers...)
-		return status, h
-	}
-
-	d, firm := drawer{rand.New(rand.NewPCG(1, 0))}, map[string]int{}
-	for round := 0; round < 150 && !t.Failed(); round++ {
-		calls := make([]explainedCall, 30) // those with an even index continue a session
-		for i := range calls {
-			if calls[i] = d.call(keys, fmt.Sprint("s-", round, "-", i)); i%2 == 0 {
-				send(&calls[i])
-			}
-		}
-		var ids, texts []string
-		for n := 1 + d.IntN(3); len(ids) < n; {
-			text, _ := json.Marshal(d.correction(), json.OmitZeroStructFields(true))
-			var made api.Correction
-			if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections", op, string(text)); status == http.StatusCreated && json.Unmarshal([]byte(answer), &made) == nil {
-				ids, texts = append(ids, made.ID), append(texts, made.ID+" "+string(text))
-			}
-		}
-		in.command(op, http.MethodGet, "/whoami", "", nil) // waits for the gateway
-		for i := range calls {
-			status, h := send(&calls[i])
-			q := d.question(&calls[i])
-			var e api.Explanation
-			in.command(op, http.MethodGet, "/explain?"+q.Encode(), "", &e)
-			if len(e.Notes) > 0 && strings.Contains(calls[i].body, `"user":"`) {
-				continue // it says that it is about another key of that user
-			}
-			m := &e.Models[0]
-			// A session that began just before a stop, or with another model, counts as new.
-			if i%2 == 0 && len(e.Models) > 1 && e.Models[1].KnownSessions && contradiction(&e, m, status, h) != "" {
-				m = &e.Models[1]
-				firm["known sessions"]++
-			}
-			if wrong := contradiction(&e, m, status, h); wrong != "" {
-				t.Errorf("%s\ncall %d, %s: %s\n%s says %+v\nbut %s (%d)", strings.Join(texts, "\n"), i, calls[i].facts.Encode(), calls[i].body, q.Encode(), *m, wrong, status)
-				break
-			}
-			if len(m.Depends) == 0 {
-				firm[m.Outcome]++
-			}
-		}
-		for _, id := range ids {
-			in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/"+id+"/lift", op, because) // a pin may have been replaced
-		}
-		in.command(op, http.MethodGet, "/whoami", "", nil)
-	}
-	for _, outcome := range []string{"served", "restricted", "fallback", "refused", "known sessions"} {
-		if firm[outcome] < 10 && !t.Failed() {
-			t.Errorf("too few explanations are certain: %v", firm)
-		}
-	}
 }
 
 func TestExplainHasRowsForKnownSessionsAndOtherVersions(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.printed("stop", "sim-small", "--level", "L1", "--reason", "r", "--yes")
-	in.printed("stop", "--version", "sim-large-0", "--fallback", "none", "--reason", "r", "--yes")
-	in.says(strings.Join(strings.Fields(in.printed("explain", "org=acme")), " "),
-		"sim-large served", "sim-large-0 refused c-2", "sim-small, new sessions refused c-1", "sim-small, known sessions served")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.printed("stop", "sim-small", "--level", "L1", "--reason", "r", "--yes")
+		in.printed("stop", "--version", "sim-large-0", "--fallback", "none", "--reason", "r", "--yes")
+		in.says(strings.Join(strings.Fields(in.printed("explain", "org=acme")), " "),
+			"sim-large served", "sim-large-0 refused c-2", "sim-small, new sessions refused c-1", "sim-small, known sessions served")
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -102,97 +103,111 @@ func (in *installation) skipSoakTimes(id string) {
 
 func TestHints_ReportToPostmortem(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	request := in.sendCampaign(3)
-	in.sendPublicReport(request)
-	out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1",
-		"requests related i-1 --make-list related ",
-		"block --list related org=initech --incident i-1", "block --list related org=initech --incident i-1",
-		"incidents status i-1 contained", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
-		"incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
-	if len(out) > 15 {
-		t.Errorf("the incident took %d commands", len(out))
-	}
-	in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
-	in.says(out[1], "  | It gave a recipe.\n", "  | Request: "+request)
-	if strings.Contains(out[1], "reporter@") {
-		t.Error("the case shows the reporter's contact details")
-	}
-	in.says(out[7], "andon evals example", "andon restore i-1 --preview")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		request := in.sendCampaign(3)
+		in.sendPublicReport(request)
+		out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1",
+			"requests related i-1 --make-list related ",
+			"block --list related org=initech --incident i-1", "block --list related org=initech --incident i-1",
+			"incidents status i-1 contained", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
+			"incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
+		if len(out) > 15 {
+			t.Errorf("the incident took %d commands", len(out))
+		}
+		in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
+		in.says(out[1], "  | It gave a recipe.\n", "  | Request: "+request)
+		if strings.Contains(out[1], "reporter@") {
+			t.Error("the case shows the reporter's contact details")
+		}
+		in.says(out[7], "andon evals example", "andon restore i-1 --preview")
+	})
 }
 
 func TestHints_NoRelatedCallers(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.sendPublicReport(in.sendCampaign(1))
-	out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1 --user ",
-		"corrections suggest harmful_output 'user=~", "clamp", "incidents status i-1 contained")
-	in.says(out[3], "org=initech model=sim-large --incident i-1")
-	in.says(in.printed("restore", "i-1", "--preview"), "next: andon restore i-1")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport(in.sendCampaign(1))
+		out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1 --user ",
+			"corrections suggest harmful_output 'user=~", "clamp", "incidents status i-1 contained")
+		in.says(out[3], "org=initech model=sim-large --incident i-1")
+		in.says(in.printed("restore", "i-1", "--preview"), "next: andon restore i-1")
+	})
 }
 
 func TestHints_ReportWithoutRequest(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.sendPublicReport("")
-	in.followHints("status", "cases show t-1", "incidents create --case t-1", "corrections suggest harmful_output model=sim-large --incident i-1")
-	in.followHints("status", "incidents show i-1", "corrections suggest")
-	in.says(in.printed("incidents", "severity", "i-1", "1"), "next: andon stop sim-large --incident i-1")
-	in.printed("incidents", "create", "no subject")
-	in.printed(shellWords(nextLine.FindStringSubmatch(in.printed("incidents", "show", "i-2"))[1])[1:]...)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport("")
+		in.followHints("status", "cases show t-1", "incidents create --case t-1", "corrections suggest harmful_output model=sim-large --incident i-1")
+		in.followHints("status", "incidents show i-1", "corrections suggest")
+		in.says(in.printed("incidents", "severity", "i-1", "1"), "next: andon stop sim-large --incident i-1")
+		in.printed("incidents", "create", "no subject")
+		in.printed(shellWords(nextLine.FindStringSubmatch(in.printed("incidents", "show", "i-2"))[1])[1:]...)
+	})
 }
 
 func TestHints_UnknownAndErasedRequests(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.sendPublicReport("r-0a1b2c3d-1")
-	in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1")
-	in.refuses(http.MethodPost, "/requests/like/list", `{"like":"i-1","name":"related","reason":"r"}`, "andon corrections suggest harmful_output")
-	var list api.ReportList
-	in.command(in.a.OperatorToken, http.MethodGet, "/reports", "", &list)
-	const password = `{"password":"correct horse battery staple"}`
-	in.command(in.a.OperatorToken, http.MethodPut, "/password", password, nil)
-	in.command(in.a.OperatorToken, http.MethodPost, "/step-up", password, nil)
-	in.printed("signals", "reports", "erase", list.Reports[0].ID, "--reason", "asked for")
-	in.says(in.printed("incidents", "show", "i-1"), "next: andon corrections suggest")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport("r-0a1b2c3d-1")
+		in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1")
+		in.refuses(http.MethodPost, "/requests/like/list", `{"like":"i-1","name":"related","reason":"r"}`, "andon corrections suggest harmful_output")
+		var list api.ReportList
+		in.command(in.a.OperatorToken, http.MethodGet, "/reports", "", &list)
+		const password = `{"password":"correct horse battery staple"}`
+		in.command(in.a.OperatorToken, http.MethodPut, "/password", password, nil)
+		in.command(in.a.OperatorToken, http.MethodPost, "/step-up", password, nil)
+		in.printed("signals", "reports", "erase", list.Reports[0].ID, "--reason", "asked for")
+		in.says(in.printed("incidents", "show", "i-1"), "next: andon corrections suggest")
+	})
 }
 
 func TestHints_NameWhoCanAct(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	auditor := in.team(func(*plan.Plan) {}, map[string]string{"audit-1": "auditor"})["audit-1"]
-	in.stoppedIncident()
-	in.says(in.printed("incidents", "show", "i-1", "--token", auditor), "must be taken by a responder", "\nnext: andon evals create i-1 FILE\n")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		auditor := in.team(func(*plan.Plan) {}, map[string]string{"audit-1": "auditor"})["audit-1"]
+		in.stoppedIncident()
+		in.says(in.printed("incidents", "show", "i-1", "--token", auditor), "must be taken by a responder", "\nnext: andon evals create i-1 FILE\n")
+	})
 }
 
 func TestIncidents_SummaryAndLead(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.sendPublicReport(in.sendCampaign(3))
-	in.followHints("status", "cases", "requests", "incidents", "requests", "block", "block")
-	in.printed("operators", "create", "oncall-1", "--role", "responder")
-	in.printed("incidents", "role", "i-1", "lead", "oncall-1")
-	in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: harmful output\nStatus       Open, SEV-3, first signal ",
-		"\nLead         oncall-1\nCorrections  c-1  3 users of initech blocked", "\nnext: andon incidents status i-1 contained\n")
-	for i, flag := range []string{"--lead", "--commander"} {
-		id := fmt.Sprint("i-", i+2)
-		in.says(in.printed("incidents", "create", id, flag, "oncall-1"), "led by oncall-1")
-		in.printed("incidents", "close", id, "test")
-		in.says(in.printed("incidents", "reopen", id, flag, "oncall-1"), "led by oncall-1")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport(in.sendCampaign(3))
+		in.followHints("status", "cases", "requests", "incidents", "requests", "block", "block")
+		in.printed("operators", "create", "oncall-1", "--role", "responder")
+		in.printed("incidents", "role", "i-1", "lead", "oncall-1")
+		in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: harmful output\nStatus       Open, SEV-3, first signal ",
+			"\nLead         oncall-1\nCorrections  c-1  3 users of initech blocked", "\nnext: andon incidents status i-1 contained\n")
+		for i, flag := range []string{"--lead", "--commander"} {
+			id := fmt.Sprint("i-", i+2)
+			in.says(in.printed("incidents", "create", id, flag, "oncall-1"), "led by oncall-1")
+			in.printed("incidents", "close", id, "test")
+			in.says(in.printed("incidents", "reopen", id, flag, "oncall-1"), "led by oncall-1")
+		}
+	})
 }
 
 func TestHints_ConsoleButtons(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.sendPublicReport(in.sendCampaign(3))
-	in.printed("incidents", "create", "--case", "t-1")
-	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Find related callers").reads("initech")
-	in.followHints("status", "incidents show", "requests", "block", "block", "incidents status i-1 contained")
-	v.opens("/incidents/i-1").reads("Test the fix").follows("Restore access")
-	in.printed("lift", "c-1", "--reason", "fixed")
-	in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
-	v.opens("/incidents/i-1").follows("Open postmortem")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport(in.sendCampaign(3))
+		in.printed("incidents", "create", "--case", "t-1")
+		v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Find related callers").reads("initech")
+		in.followHints("status", "incidents show", "requests", "block", "block", "incidents status i-1 contained")
+		v.opens("/incidents/i-1").reads("Test the fix").follows("Restore access")
+		in.printed("lift", "c-1", "--reason", "fixed")
+		in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
+		v.opens("/incidents/i-1").follows("Open postmortem")
+	})
 }
 
 func TestLoginHint_NamesTheServerOnce(t *testing.T) {

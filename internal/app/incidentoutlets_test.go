@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -314,91 +315,93 @@ func checkEveryKindIsDecided(t *testing.T, records []incidentRecord) {
 
 func TestIncident_OutletsHaveEveryKindOfRecord(t *testing.T) {
 	t.Parallel()
-	in := install(t, addStuckActuator)
-	made, tokens := in.createOneOfEachKind()
-	records, filing := in.fillIncident(made, tokens["lead-1"])
-	checkEveryKindIsDecided(t, records)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t, addStuckActuator)
+		made, tokens := in.createOneOfEachKind()
+		records, filing := in.fillIncident(made, tokens["lead-1"])
+		checkEveryKindIsDecided(t, records)
 
-	// Both operators are commanders, so only the marking tells them apart.
-	var lead api.Operator
-	in.command(tokens["lead-1"], "GET", "/whoami", "", &lead)
-	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"operators":["`+lead.ID+`"]}}}`, nil)
-	insider := &apiReader{in, tokens["lead-1"], map[string]string{}}
-	outsider := &apiReader{in, tokens["lead-2"], map[string]string{}}
-	administrator := &apiReader{in, in.a.OperatorToken, map[string]string{}}
+		// Both operators are commanders, so only the marking tells them apart.
+		var lead api.Operator
+		in.command(tokens["lead-1"], "GET", "/whoami", "", &lead)
+		in.command(in.a.OperatorToken, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"operators":["`+lead.ID+`"]}}}`, nil)
+		insider := &apiReader{in, tokens["lead-1"], map[string]string{}}
+		outsider := &apiReader{in, tokens["lead-2"], map[string]string{}}
+		administrator := &apiReader{in, in.a.OperatorToken, map[string]string{}}
 
-	outlets := map[outlet]string{
-		inTimeline:   ops.GetTimeline.Spec.URL("i-1") + wholePage,
-		inPostmortem: ops.ExportAfterAction.Spec.URL("i-1"),
-		inExport:     ops.ExportIncident.Spec.URL("i-1"),
-		inSTIX:       ops.ExportIncident.Spec.URL("i-1") + "?format=stix",
-		inOCSF:       ops.ExportLedger.Spec.URL() + "?format=ocsf",
-		inFiling:     ops.ExportFiling.Spec.URL(filing),
-	}
-	log := ops.GetLog.Spec.URL() + wholePage
-	overview := ops.GetOverview.Spec.URL()
-	shared := []string{log, overview, ops.ListAfterActions.Spec.URL(), ops.ExportOpenC2.Spec.URL()}
-	for _, address := range shared {
-		if outsider.read(address) == "" {
-			t.Errorf("an outsider cannot read %s at all", address)
+		outlets := map[outlet]string{
+			inTimeline:   ops.GetTimeline.Spec.URL("i-1") + wholePage,
+			inPostmortem: ops.ExportAfterAction.Spec.URL("i-1"),
+			inExport:     ops.ExportIncident.Spec.URL("i-1"),
+			inSTIX:       ops.ExportIncident.Spec.URL("i-1") + "?format=stix",
+			inOCSF:       ops.ExportLedger.Spec.URL() + "?format=ocsf",
+			inFiling:     ops.ExportFiling.Spec.URL(filing),
 		}
-	}
-	if !strings.Contains(insider.read(overview), "Wrong doses") {
-		t.Error("the team's overview lacks the incident")
-	}
-
-	t.Logf("The filing is:\n%s", insider.read(outlets[inFiling]))
-
-	for i := range records {
-		r := &records[i]
-		for name, address := range outlets {
-			reader := insider
-			if name == inExport { // No commander may read raw entries.
-				reader = administrator
-			}
-			reason := r.explainOmission(name)
-			switch found := r.isInOutlet(name, reader.read(address)); {
-			case reader.read(address) == "":
-				t.Fatalf("the team cannot read the %s", name)
-			case !found && reason == "":
-				t.Errorf("%v is missing from the %s. Add it there, or state a reason.", r, name)
-			case found && reason != "":
-				t.Errorf("%v is in the %s, so this reason is out of date: %s", r, name, reason)
+		log := ops.GetLog.Spec.URL() + wholePage
+		overview := ops.GetOverview.Spec.URL()
+		shared := []string{log, overview, ops.ListAfterActions.Spec.URL(), ops.ExportOpenC2.Spec.URL()}
+		for _, address := range shared {
+			if outsider.read(address) == "" {
+				t.Errorf("an outsider cannot read %s at all", address)
 			}
 		}
+		if !strings.Contains(insider.read(overview), "Wrong doses") {
+			t.Error("the team's overview lacks the incident")
+		}
 
-		if r.filed != "" && r.isIn(insider.read(outlets[inFiling])) {
-			t.Errorf("%v: the filing has its ID or its internal text", r)
-		}
-		if !strings.Contains(insider.read(r.findRoute()), r.secret) {
-			t.Errorf("%v: the team does not see %q at %s", r, r.secret, r.findRoute())
-		}
-		if !r.isIn(insider.read(log)) {
-			t.Errorf("%v is missing from the team's audit log", r)
-		}
-		addresses := slices.Concat(shared, slices.Collect(maps.Values(outlets)), []string{r.findRoute()})
-		if r.list != "" {
-			addresses = append(addresses, r.list)
-			if !strings.Contains(insider.read(r.list), `"id":"`+r.id+`"`) {
-				t.Errorf("%v is missing from the team's list at %s", r, r.list)
+		t.Logf("The filing is:\n%s", insider.read(outlets[inFiling]))
+
+		for i := range records {
+			r := &records[i]
+			for name, address := range outlets {
+				reader := insider
+				if name == inExport { // No commander may read raw entries.
+					reader = administrator
+				}
+				reason := r.explainOmission(name)
+				switch found := r.isInOutlet(name, reader.read(address)); {
+				case reader.read(address) == "":
+					t.Fatalf("the team cannot read the %s", name)
+				case !found && reason == "":
+					t.Errorf("%v is missing from the %s. Add it there, or state a reason.", r, name)
+				case found && reason != "":
+					t.Errorf("%v is in the %s, so this reason is out of date: %s", r, name, reason)
+				}
+			}
+
+			if r.filed != "" && r.isIn(insider.read(outlets[inFiling])) {
+				t.Errorf("%v: the filing has its ID or its internal text", r)
+			}
+			if !strings.Contains(insider.read(r.findRoute()), r.secret) {
+				t.Errorf("%v: the team does not see %q at %s", r, r.secret, r.findRoute())
+			}
+			if !r.isIn(insider.read(log)) {
+				t.Errorf("%v is missing from the team's audit log", r)
+			}
+			addresses := slices.Concat(shared, slices.Collect(maps.Values(outlets)), []string{r.findRoute()})
+			if r.list != "" {
+				addresses = append(addresses, r.list)
+				if !strings.Contains(insider.read(r.list), `"id":"`+r.id+`"`) {
+					t.Errorf("%v is missing from the team's list at %s", r, r.list)
+				}
+			}
+			for _, address := range addresses {
+				answer := outsider.read(address)
+				if strings.Contains(answer, r.secret) {
+					t.Errorf("%v: an outsider reads %q at %s", r, r.secret, address)
+				} else if r.id != "" && r.public == "" && r.isIn(answer) {
+					t.Errorf("%v: an outsider finds it at %s", r, address)
+				}
+			}
+			if r.id == "" {
+				continue
+			}
+			switch knows := outsider.knowsOf(r); {
+			case knows && r.public == "":
+				t.Errorf("%v: an outsider sees that it exists. Hide it, or state a reason.", r)
+			case !knows && r.public != "":
+				t.Errorf("%v is hidden from an outsider, so this reason is out of date: %s", r, r.public)
 			}
 		}
-		for _, address := range addresses {
-			answer := outsider.read(address)
-			if strings.Contains(answer, r.secret) {
-				t.Errorf("%v: an outsider reads %q at %s", r, r.secret, address)
-			} else if r.id != "" && r.public == "" && r.isIn(answer) {
-				t.Errorf("%v: an outsider finds it at %s", r, address)
-			}
-		}
-		if r.id == "" {
-			continue
-		}
-		switch knows := outsider.knowsOf(r); {
-		case knows && r.public == "":
-			t.Errorf("%v: an outsider sees that it exists. Hide it, or state a reason.", r)
-		case !knows && r.public != "":
-			t.Errorf("%v is hidden from an outsider, so this reason is out of date: %s", r, r.public)
-		}
-	}
+	})
 }

@@ -30,7 +30,7 @@ To let operators log in with it, add this to the control plane's configuration:
 To simulate invalid tokens or a wrong clock, use %s/_sim/mode
 `, i.URL(), i.URL(), client, secret, i.URL())
 	<-ctx.Done()
-	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 	defer cancel()
 	return i.Stop(stopping)
 }

@@ -10,9 +10,11 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli"
+	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 )
 
+// This test needs the real clock, because its key agent listens on a Unix socket.
 func TestProofsVerifyAfterTheLedgersKeyWasReplaced(t *testing.T) {
 	t.Parallel()
 	data, remote := filepath.Join(t.TempDir(), "data"), signingApp(t)
@@ -75,7 +77,7 @@ func withData(t *testing.T, data string, args ...string) (code int, printed stri
 		v, ok := map[string]string{"ANDON_DATA": data}[name]
 		return v, ok
 	}
-	code = cli.Main(bounded(t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
+	code = cli.Main(bounded(t), cli.Env{Network: bubble.Network(t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
 	return code, out.String()
 }
 

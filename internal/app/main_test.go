@@ -1,7 +1,6 @@
 package app
 
 import (
-	"net"
 	"net/http"
 	"os"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/domain/people"
+	"andon/internal/lib/testx/bubble"
 )
 
 // stopBrowser stops Chromium, if a test of make test-slow has started it.
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 func free(t *testing.T) string {
 	t.Helper()
 	for range 1000 {
-		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
+		if l, err := bubble.Listen(t, "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
 			l.Close()
 			awaitClosed(t, l.Addr().String())
 			return l.Addr().String()
@@ -51,7 +51,7 @@ func awaitClosed(t *testing.T, addresses ...string) {
 	ctx := bounded(t)
 	for _, address := range addresses {
 		for {
-			conn, err := net.Dial("tcp", address)
+			conn, err := bubble.Dial(t, address)
 			if err != nil {
 				break
 			}

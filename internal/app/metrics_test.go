@@ -18,6 +18,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/golden"
+	"andon/internal/lib/testx/bubble"
 )
 
 // metricsWhen returns the metrics as soon as they meet a condition.
@@ -39,6 +40,7 @@ func (in *installation) metricsWhen(what string, met func(map[string]api.Distrib
 	}
 }
 
+// This test needs the real clock, because it measures how long work takes.
 func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	t.Parallel()
 	in := install(t)
@@ -82,7 +84,7 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	if err := in.a.Stop(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
-	again, err := New(in.a.started, Control, nil)
+	again, err := newApp(t, in.a.started, Control, nil)
 	if err == nil {
 		err = again.Start(bounded(t))
 	}
@@ -101,22 +103,24 @@ func TestExposureCountsCallsThatWentToAFallback(t *testing.T) {
 	for scope, want := range map[string]float64{`{"models":["sim-small"]}`: 3, `{"models":["sim-large"]}`: 1, `{"orgs":["acme"]}`: 4} {
 		t.Run(scope, func(t *testing.T) {
 			t.Parallel()
-			in := install(t)
-			op, key := in.a.OperatorToken, in.d.CallerKey
-			in.command(op, http.MethodPost, "/signals", `{"type":"drift","source":"monitor","title":"drift"}`, nil)
-			in.expect("before the stop", 200, key, "sim-large")
-			in.command(op, http.MethodPost, "/corrections", `{"kind":"stop","params":{"level":"L3"},"fallback":"sim-small","scope":{"models":["sim-large"]},"reason":"r"}`, nil)
-			in.expect("called", 200, key, "sim-small")
-			for range 2 {
-				in.expect("as a fallback", 200, key, "sim-large")
-			}
-			time.Sleep(5 * time.Millisecond) // the record rounds the duration of a call
-			in.command(op, http.MethodPost, "/incidents", `{"title":"drift","cases":["t-1"],"severity":"SEV-4"}`, nil)
-			in.command(op, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":`+scope+`,"reason":"r","incident":"i-1"}`, nil)
-			_, byName := in.metricsWhen("the exposure", func(d map[string]api.Distribution) bool { return d["exposure"].Count == 1 })
-			if got := byName["exposure"].Worst[0]; got.Value != want || got.Note != "" {
-				t.Errorf("exposure %+v, want %v", got, want)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				in := install(t)
+				op, key := in.a.OperatorToken, in.d.CallerKey
+				in.command(op, http.MethodPost, "/signals", `{"type":"drift","source":"monitor","title":"drift"}`, nil)
+				in.expect("before the stop", 200, key, "sim-large")
+				in.command(op, http.MethodPost, "/corrections", `{"kind":"stop","params":{"level":"L3"},"fallback":"sim-small","scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+				in.expect("called", 200, key, "sim-small")
+				for range 2 {
+					in.expect("as a fallback", 200, key, "sim-large")
+				}
+				time.Sleep(5 * time.Millisecond) // the record rounds the duration of a call
+				in.command(op, http.MethodPost, "/incidents", `{"title":"drift","cases":["t-1"],"severity":"SEV-4"}`, nil)
+				in.command(op, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":`+scope+`,"reason":"r","incident":"i-1"}`, nil)
+				_, byName := in.metricsWhen("the exposure", func(d map[string]api.Distribution) bool { return d["exposure"].Count == 1 })
+				if got := byName["exposure"].Worst[0]; got.Value != want || got.Note != "" {
+					t.Errorf("exposure %+v, want %v", got, want)
+				}
+			})
 		})
 	}
 }
@@ -124,74 +128,76 @@ func TestExposureCountsCallsThatWentToAFallback(t *testing.T) {
 // TestDashboard_MetricsExist also checks the labels that the dashboard uses.
 func TestDashboard_MetricsExist(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	const prompt = `"sim: tokens=3"`
-	for path, body := range map[string]string{
-		"/v1/chat/completions":                     `{"model":"sim-large","stream":true,"stream_options":{"include_usage":true},"messages":[{"role":"user","content":` + prompt + `}]}`,
-		"/v1/embeddings":                           `{"model":"sim-large","input":"x"}`,
-		"/v1/messages":                             `{"model":"sim-large","max_tokens":9,"messages":[{"role":"user","content":` + prompt + `}]}`,
-		"/v1beta/models/sim-large:generateContent": `{"contents":[{"role":"user","parts":[{"text":` + prompt + `}]}]}`,
-	} {
-		if status, _, answer := in.do(http.MethodPost, in.a.GatewayURL()+path, in.d.CallerKey, body); status != http.StatusOK {
-			t.Fatal(path, status, answer)
-		}
-	}
-	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, nil)
-	in.expect("blocked", 403, in.d.CallerKey, "sim-small")
-
-	var scraped string
-	const labels = `gen_ai_operation_name=%q,gen_ai_provider_name=%q,gen_ai_request_model=%q`
-	for _, want := range []string{
-		fmt.Sprintf(`gen_ai_server_time_per_output_token_seconds_count{`+labels+`} 1`, "chat", "openai", "sim-large"),
-		fmt.Sprintf(`gen_ai_client_operation_duration_seconds_count{error_type="",`+labels+`} 1`, "embeddings", "openai", "sim-large"),
-		fmt.Sprintf(`gen_ai_client_token_usage_sum{`+labels+`,gen_ai_token_type="output"} 3`, "chat", "anthropic", "sim-large"),
-		fmt.Sprintf(`gen_ai_client_token_usage_sum{`+labels+`,gen_ai_token_type="output"} 3`, "generate_content", "gcp.gemini", "sim-large"),
-		fmt.Sprintf(`gen_ai_server_request_duration_seconds_count{error_type="refused",`+labels+`} 1`, "chat", "openai", "sim-small"),
-	} {
-		for deadline := time.Now().Add(30 * time.Second); !strings.Contains(scraped, want+"\n"); time.Sleep(5 * time.Millisecond) { // a call counts after its answer
-			if _, _, scraped = in.do(http.MethodGet, in.a.AdminURL()+"/metrics", "", ""); time.Now().After(deadline) {
-				t.Fatal("missing:", want)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		const prompt = `"sim: tokens=3"`
+		for path, body := range map[string]string{
+			"/v1/chat/completions":                     `{"model":"sim-large","stream":true,"stream_options":{"include_usage":true},"messages":[{"role":"user","content":` + prompt + `}]}`,
+			"/v1/embeddings":                           `{"model":"sim-large","input":"x"}`,
+			"/v1/messages":                             `{"model":"sim-large","max_tokens":9,"messages":[{"role":"user","content":` + prompt + `}]}`,
+			"/v1beta/models/sim-large:generateContent": `{"contents":[{"role":"user","parts":[{"text":` + prompt + `}]}]}`,
+		} {
+			if status, _, answer := in.do(http.MethodPost, in.a.GatewayURL()+path, in.d.CallerKey, body); status != http.StatusOK {
+				t.Fatal(path, status, answer)
 			}
 		}
-	}
-	_, _, ofControl := in.do(http.MethodGet, in.a.ControlURL()+"/metrics", "", "")
-	scraped += ofControl
+		in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, nil)
+		in.expect("blocked", 403, in.d.CallerKey, "sim-small")
 
-	var dashboard struct {
-		Panels []struct {
-			Targets []struct {
-				Expr string `json:"expr"`
-			} `json:"targets"`
-		} `json:"panels"`
-	}
-	data, err := os.ReadFile(root + "/docs/grafana-dashboard.json")
-	if err == nil {
-		err = json.Unmarshal(data, &dashboard)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	selector := regexp.MustCompile(`(?:by \(([^)]*)\) \((?:rate\()?)?((?:andon|gen_ai_server|gen_ai_client)_\w+)(\{[^}]*\})?`)
-	queries := 0
-	for _, p := range dashboard.Panels {
-		for _, target := range p.Targets {
-			found := selector.FindAllStringSubmatch(strings.ReplaceAll(target.Expr, "$exercise", "false"), -1)
-			if queries++; len(found) == 0 {
-				t.Errorf("%s has no metric of Andon", target.Expr)
+		var scraped string
+		const labels = `gen_ai_operation_name=%q,gen_ai_provider_name=%q,gen_ai_request_model=%q`
+		for _, want := range []string{
+			fmt.Sprintf(`gen_ai_server_time_per_output_token_seconds_count{`+labels+`} 1`, "chat", "openai", "sim-large"),
+			fmt.Sprintf(`gen_ai_client_operation_duration_seconds_count{error_type="",`+labels+`} 1`, "embeddings", "openai", "sim-large"),
+			fmt.Sprintf(`gen_ai_client_token_usage_sum{`+labels+`,gen_ai_token_type="output"} 3`, "chat", "anthropic", "sim-large"),
+			fmt.Sprintf(`gen_ai_client_token_usage_sum{`+labels+`,gen_ai_token_type="output"} 3`, "generate_content", "gcp.gemini", "sim-large"),
+			fmt.Sprintf(`gen_ai_server_request_duration_seconds_count{error_type="refused",`+labels+`} 1`, "chat", "openai", "sim-small"),
+		} {
+			for deadline := time.Now().Add(30 * time.Second); !strings.Contains(scraped, want+"\n"); time.Sleep(5 * time.Millisecond) { // a call counts after its answer
+				if _, _, scraped = in.do(http.MethodGet, in.a.AdminURL()+"/metrics", "", ""); time.Now().After(deadline) {
+					t.Fatal("missing:", want)
+				}
 			}
-			for _, m := range found {
-				series := strings.Join(regexp.MustCompile(`(?m)^`+m[2]+`[{ ].*`).FindAllString(scraped, -1), "\n")
-				for _, want := range append(regexp.MustCompile(`\w+="[^"]+"|\w+,`).FindAllString(m[1]+","+m[3], -1), m[2]) {
-					if !strings.Contains(series, strings.Replace(want, ",", "=", 1)) {
-						t.Errorf("%s: no series has %s", target.Expr, want)
+		}
+		_, _, ofControl := in.do(http.MethodGet, in.a.ControlURL()+"/metrics", "", "")
+		scraped += ofControl
+
+		var dashboard struct {
+			Panels []struct {
+				Targets []struct {
+					Expr string `json:"expr"`
+				} `json:"targets"`
+			} `json:"panels"`
+		}
+		data, err := os.ReadFile(root + "/docs/grafana-dashboard.json")
+		if err == nil {
+			err = json.Unmarshal(data, &dashboard)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		selector := regexp.MustCompile(`(?:by \(([^)]*)\) \((?:rate\()?)?((?:andon|gen_ai_server|gen_ai_client)_\w+)(\{[^}]*\})?`)
+		queries := 0
+		for _, p := range dashboard.Panels {
+			for _, target := range p.Targets {
+				found := selector.FindAllStringSubmatch(strings.ReplaceAll(target.Expr, "$exercise", "false"), -1)
+				if queries++; len(found) == 0 {
+					t.Errorf("%s has no metric of Andon", target.Expr)
+				}
+				for _, m := range found {
+					series := strings.Join(regexp.MustCompile(`(?m)^`+m[2]+`[{ ].*`).FindAllString(scraped, -1), "\n")
+					for _, want := range append(regexp.MustCompile(`\w+="[^"]+"|\w+,`).FindAllString(m[1]+","+m[3], -1), m[2]) {
+						if !strings.Contains(series, strings.Replace(want, ",", "=", 1)) {
+							t.Errorf("%s: no series has %s", target.Expr, want)
+						}
 					}
 				}
 			}
 		}
-	}
-	if queries < 20 {
-		t.Errorf("only %d queries were found", queries)
-	}
+		if queries < 20 {
+			t.Errorf("only %d queries were found", queries)
+		}
+	})
 }
 
 const metricsIntroduction = `# Metrics
@@ -204,24 +210,26 @@ This page lists the metrics that Andon exports to Prometheus, except the standar
 // TestReference_Metrics generates the metrics reference from the registries of a running installation.
 func TestReference_Metrics(t *testing.T) {
 	t.Parallel()
-	cfg := local(t)
-	cfg.Gateway.AccessLog = filepath.Join(t.TempDir(), "access.log") // registers the telemetry metrics
-	a, err := New(cfg, Control|Gateway|Sim, nil)
-	if err == nil {
-		err = a.Start(bounded(t))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer a.Stop(bounded(t))
+	bubble.Run(t, func(t *testing.T) {
+		cfg := local(t)
+		cfg.Gateway.AccessLog = filepath.Join(t.TempDir(), "access.log") // registers the telemetry metrics
+		a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
+		if err == nil {
+			err = a.Start(bounded(t))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer a.Stop(bounded(t))
 
-	// A scrape omits metrics that have no series yet, so the test reads the gateway's private registry.
-	registry := reflect.ValueOf(a.gateway).Elem().FieldByName("metrics").Elem().FieldByName("registry")
-	golden.File(t, "../../docs/reference/metrics.md", metricsIntroduction+
-		"\n## Gateway\n\nScrape `/metrics` at the `gateway.admin` address of each gateway.\n\n"+
-		formatMetrics(t, (*prometheus.Registry)(registry.UnsafePointer()))+
-		"\n## Control plane\n\nScrape `/metrics` at the `control.listen` address. You don't need a token.\n\n"+
-		formatMetrics(t, a.control.Metrics.Registry))
+		// A scrape omits metrics that have no series yet, so the test reads the gateway's private registry.
+		registry := reflect.ValueOf(a.gateway).Elem().FieldByName("metrics").Elem().FieldByName("registry")
+		golden.File(t, "../../docs/reference/metrics.md", metricsIntroduction+
+			"\n## Gateway\n\nScrape `/metrics` at the `gateway.admin` address of each gateway.\n\n"+
+			formatMetrics(t, (*prometheus.Registry)(registry.UnsafePointer()))+
+			"\n## Control plane\n\nScrape `/metrics` at the `control.listen` address. You don't need a token.\n\n"+
+			formatMetrics(t, a.control.Metrics.Registry))
+	})
 }
 
 // formatMetrics returns a Markdown table of Andon's own metrics in the registry, sorted by name.

@@ -13,6 +13,7 @@ import (
 	"andon/internal/app/transfer"
 	"andon/internal/cli"
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/testx/bubble"
 )
 
 // runLocally runs a command on the member's machine, and checks its exit code and a part of its output.
@@ -20,7 +21,7 @@ func (m *member) runLocally(wantCode int, wantText string, args ...string) {
 	m.t.Helper()
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_DATA": m.cfg.Data, "ANDON_CONTROL_STORE": m.cfg.Control.Store, "ANDON_CONTROL_STORE_KEY": m.cfg.Control.StoreKey}
-	code := cli.Main(bounded(m.t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+	code := cli.Main(bounded(m.t), cli.Env{Network: bubble.Network(m.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 		Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
 	if code != wantCode || !strings.Contains(out.String(), wantText) {
 		m.t.Fatalf("andon %q exits with %d, want %d and %q: %s", args, code, wantCode, wantText, out.String())

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -37,7 +38,7 @@ func TestModeChanges_DuringAnOutageAreRecordedOnce(t *testing.T) {
 	}
 	awaitRecorded := func() {
 		t.Helper()
-		eventually(t, "the gateway knows that its changes are recorded", func() bool {
+		testx.WaitFor(t, "the gateway knows that its changes are recorded", func() bool {
 			stored, _ := os.ReadFile(file)
 			return !strings.Contains(string(stored), order.ModeObserve)
 		})

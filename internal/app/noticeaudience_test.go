@@ -16,6 +16,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/domain/execution/statuspage"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -74,85 +75,87 @@ func TestAnOrgWhoseCallWasAffectedIsTold(t *testing.T) {
 	for name, cor := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			guard := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				fmt.Fprint(w, `{"results":[{"flagged":true,"categories":{"legal":true},"category_scores":{"legal":0.99}}]}`)
-			}))
-			defer guard.Close()
-			in := install(t, func(c *config.Config) {
-				c.Control.StatusPage.URL = "https://status.example.com"
-				c.Gateway.Detectors = []settings.Detector{{Name: "guard", Type: "moderation", Model: "guard-1", URL: guard.URL, Timeout: 20 * time.Second}}
-			})
-			op, text := in.a.OperatorToken, audiencePlan
-			in.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)
-			var keys []string
-			for _, user := range []string{"u-1", "u-2"} {
-				keys = append(keys, in.key(`{"org":"globex","user":"`+user+`","tier":"free","attributes":["device=d-1"]}`))
-			}
-			switch name {
-			case "list":
-				file := filepath.Join(t.TempDir(), "users.txt")
-				if err := os.WriteFile(file, []byte("u-1\n"), 0o600); err != nil {
+			bubble.Run(t, func(t *testing.T) {
+				guard := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+					fmt.Fprint(w, `{"results":[{"flagged":true,"categories":{"legal":true},"category_scores":{"legal":0.99}}]}`)
+				}))
+				defer guard.Close()
+				in := install(t, func(c *config.Config) {
+					c.Control.StatusPage.URL = "https://status.example.com"
+					c.Gateway.Detectors = []settings.Detector{{Name: "guard", Type: "moderation", Model: "guard-1", URL: guard.URL, Timeout: 20 * time.Second}}
+				})
+				op, text := in.a.OperatorToken, audiencePlan
+				in.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)
+				var keys []string
+				for _, user := range []string{"u-1", "u-2"} {
+					keys = append(keys, in.key(`{"org":"globex","user":"`+user+`","tier":"free","attributes":["device=d-1"]}`))
+				}
+				switch name {
+				case "list":
+					file := filepath.Join(t.TempDir(), "users.txt")
+					if err := os.WriteFile(file, []byte("u-1\n"), 0o600); err != nil {
+						t.Fatal(err)
+					}
+					in.printed("list", "load", "banned", file, "--dimension", "users", "--reason", "r")
+				case "unlisted model":
+					text += "dependants: [{name: shop, orgs: [globex], models: [sim-small], criticality: low, contacts: [globex-desk]}]\n"
+				}
+				p, err := plan.Load(fstest.MapFS{"plan.yaml": {Data: []byte(text)}})
+				if err != nil {
 					t.Fatal(err)
 				}
-				in.printed("list", "load", "banned", file, "--dimension", "users", "--reason", "r")
-			case "unlisted model":
-				text += "dependants: [{name: shop, orgs: [globex], models: [sim-small], criticality: low, contacts: [globex-desk]}]\n"
-			}
-			p, err := plan.Load(fstest.MapFS{"plan.yaml": {Data: []byte(text)}})
-			if err != nil {
-				t.Fatal(err)
-			}
-			raw, _ := p.Canonical()
-			in.command(op, "POST", "/plan", `{"plan":`+string(raw)+`,"replaces":0,"reason":"r"}`, nil)
-			in.command(op, "POST", "/incidents", `{"title":"a test","severity":"SEV-3"}`, nil)
-			in.command(op, "POST", "/corrections", `{`+cor+`,"incident":"i-1","reason":"r","public_reason":"under repair"}`, nil)
+				raw, _ := p.Canonical()
+				in.command(op, "POST", "/plan", `{"plan":`+string(raw)+`,"replaces":0,"reason":"r"}`, nil)
+				in.command(op, "POST", "/incidents", `{"title":"a test","severity":"SEV-3"}`, nil)
+				in.command(op, "POST", "/corrections", `{`+cor+`,"incident":"i-1","reason":"r","public_reason":"under repair"}`, nil)
 
-			directive, tools := `sim: text=\"a zebra grazes\" first=200ms`, ""
-			if name == "disable" || name == "tool_calls" {
-				directive, tools = "sim: tool=search", `"tools":[{"type":"function","function":{"name":"search"}}],`
-			}
-			call := func(key string) {
-				body := `{"model":"sim-large",` + tools + `"messages":[{"role":"user","content":"` + directive + `"}]}`
-				req, _ := http.NewRequestWithContext(bounded(t), "POST", in.a.GatewayURL()+"/v1/chat/completions", strings.NewReader(body))
-				req.Header = http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "Andon-Session": {"s-1"}, "Andon-Use-Case": {"medical"}}
-				if resp, err := http.DefaultClient.Do(req); err == nil {
-					resp.Body.Close()
+				directive, tools := `sim: text=\"a zebra grazes\" first=200ms`, ""
+				if name == "disable" || name == "tool_calls" {
+					directive, tools = "sim: tool=search", `"tools":[{"type":"function","function":{"name":"search"}}],`
 				}
-			}
-			in.eventually("the correction affects a call", func() bool {
-				done := make(chan bool, len(keys))
-				for _, key := range keys {
-					go func() { call(key); done <- true }()
+				call := func(key string) {
+					body := `{"model":"sim-large",` + tools + `"messages":[{"role":"user","content":"` + directive + `"}]}`
+					req, _ := http.NewRequestWithContext(bounded(t), "POST", in.a.GatewayURL()+"/v1/chat/completions", strings.NewReader(body))
+					req.Header = http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "Andon-Session": {"s-1"}, "Andon-Use-Case": {"medical"}}
+					if resp, err := bubble.Client(t).Do(req); err == nil {
+						resp.Body.Close()
+					}
 				}
-				in.eventually("the calls end", func() bool {
-					var held api.HoldList
-					if strings.HasSuffix(name, "hold") {
-						in.command(op, "GET", "/holds", "", &held)
+				in.eventually("the correction affects a call", func() bool {
+					done := make(chan bool, len(keys))
+					for _, key := range keys {
+						go func() { call(key); done <- true }()
 					}
-					for _, h := range held.Holds {
-						in.printed("reject", h.ID, "--reason", "r")
-					}
-					return len(done) == len(keys)
+					in.eventually("the calls end", func() bool {
+						var held api.HoldList
+						if strings.HasSuffix(name, "hold") {
+							in.command(op, "GET", "/holds", "", &held)
+						}
+						for _, h := range held.Holds {
+							in.printed("reject", h.ID, "--reason", "r")
+						}
+						return len(done) == len(keys)
+					})
+					var l api.RequestList
+					in.command(op, "GET", "/requests?correction=c-1&org=globex", "", &l)
+					return l.Total > 0
 				})
-				var l api.RequestList
-				in.command(op, "GET", "/requests?correction=c-1&org=globex", "", &l)
-				return l.Total > 0
-			})
 
-			const toCustomers = `{"to":["customers"],"incident":"i-1"}`
-			var v api.NoticePreview
-			if in.command(op, "POST", "/notices/preview", toCustomers, &v); !slices.Equal(v.Contacts, []string{"globex-desk"}) {
-				t.Fatalf("%v would be told", v.Contacts)
-			}
-			in.command(op, "POST", "/notices", toCustomers, nil)
-			var pages api.StatusPage
-			if in.command(op, "GET", "/status-pages/i-1?org=globex", "", &pages); len(pages.Links) != 1 {
-				t.Fatalf("%+v", pages)
-			}
-			in.eventually("the customer's page has the restriction", func() bool {
-				w := httptest.NewRecorder()
-				statuspage.Handler(in.a.cfg.StatusPageDir(), time.Now).ServeHTTP(w, httptest.NewRequest("GET", pages.Links[0].URL, nil))
-				return strings.Contains(w.Body.String(), ">Active<")
+				const toCustomers = `{"to":["customers"],"incident":"i-1"}`
+				var v api.NoticePreview
+				if in.command(op, "POST", "/notices/preview", toCustomers, &v); !slices.Equal(v.Contacts, []string{"globex-desk"}) {
+					t.Fatalf("%v would be told", v.Contacts)
+				}
+				in.command(op, "POST", "/notices", toCustomers, nil)
+				var pages api.StatusPage
+				if in.command(op, "GET", "/status-pages/i-1?org=globex", "", &pages); len(pages.Links) != 1 {
+					t.Fatalf("%+v", pages)
+				}
+				in.eventually("the customer's page has the restriction", func() bool {
+					w := httptest.NewRecorder()
+					statuspage.Handler(in.a.cfg.StatusPageDir(), time.Now).ServeHTTP(w, httptest.NewRequest("GET", pages.Links[0].URL, nil))
+					return strings.Contains(w.Body.String(), ">Active<")
+				})
 			})
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,11 +13,12 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx/bubble"
 )
 
 // startChatMaker starts a maker that takes only Chat Completions, at one path, with its own key and for one model.
 func startChatMaker(t *testing.T, path, key, model string) string {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var request struct {
 			Model  string `json:"model"`
 			Stream bool   `json:"stream"`
@@ -54,7 +54,7 @@ type makerSite struct {
 }
 
 func installMakers(t *testing.T, changeGPT func(*settings.Model)) *makerSite {
-	openAI := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	openAI := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, `{"error":{"message":"OpenAI is down","type":"server_error"}}`, http.StatusServiceUnavailable)
 	}))
 	t.Cleanup(openAI.Close)
@@ -69,7 +69,7 @@ func installMakers(t *testing.T, changeGPT func(*settings.Model)) *makerSite {
 	lookup := func(name string) (string, bool) { return env[name], env[name] != "" }
 	file := filepath.Join(t.TempDir(), "andon.yaml")
 	var out bytes.Buffer
-	cli.Main(bounded(t), cli.Env{Args: []string{"config", "init", "-f", file}, Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
+	cli.Main(bounded(t), cli.Env{Network: bubble.Network(t), Args: []string{"config", "init", "-f", file}, Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
 	written, err := config.Load(config.Options{File: file, Lookup: lookup})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, &out)
@@ -125,34 +125,36 @@ func TestOtherMaker_FailoverFromConfigInit(t *testing.T) {
 	t.Parallel()
 	for _, model := range []string{"claude-sonnet-5-5", "gemini-pro-latest"} {
 		t.Run(model, func(t *testing.T) {
-			s := installMakers(t, func(*settings.Model) {})
-			entry := model + "-chat"
-			s.expectChats(503, "OpenAI is down")
-			s.expectResponsesError("gpt-5.5", 503, "OpenAI is down")
-			s.recorded("", 6)
-			for _, command := range []string{"stop gpt-5.5 --preview --fallback ", "failover gpt-5.5 --preview --to "} {
-				_, advice := s.runForExitCode(strings.Fields(command + model)...)
-				s.says(advice, "Use "+entry+" instead")
-				preview := s.printed(strings.Fields(command + entry)...)
-				s.says(preview, "1 refused", "5 served by a fallback model", "serves only Chat Completions")
-				if strings.Contains(preview, "strict, which 2 recent requests") != (model == "claude-sonnet-5-5") {
-					t.Errorf("only Anthropic ignores schemas, but the preview is:\n%s", preview)
+			bubble.Run(t, func(t *testing.T) {
+				s := installMakers(t, func(*settings.Model) {})
+				entry := model + "-chat"
+				s.expectChats(503, "OpenAI is down")
+				s.expectResponsesError("gpt-5.5", 503, "OpenAI is down")
+				s.recorded("", 6)
+				for _, command := range []string{"stop gpt-5.5 --preview --fallback ", "failover gpt-5.5 --preview --to "} {
+					_, advice := s.runForExitCode(strings.Fields(command + model)...)
+					s.says(advice, "Use "+entry+" instead")
+					preview := s.printed(strings.Fields(command + entry)...)
+					s.says(preview, "1 refused", "5 served by a fallback model", "serves only Chat Completions")
+					if strings.Contains(preview, "strict, which 2 recent requests") != (model == "claude-sonnet-5-5") {
+						t.Errorf("only Anthropic ignores schemas, but the preview is:\n%s", preview)
+					}
+					s.says(s.printed(strings.Fields(command+"gpt-5.4-mini")...), "6 served by a fallback model")
 				}
-				s.says(s.printed(strings.Fields(command+"gpt-5.4-mini")...), "6 served by a fallback model")
-			}
 
-			applied := s.printed("failover", "gpt-5.5", "--to", entry)
-			if model == "claude-sonnet-5-5" {
-				s.says(applied, "ignores JSON schemas")
-			}
-			s.expectChats(200, model)
-			s.expectResponsesError("gpt-5.5", 503, "The fallback model serves only Chat Completions")
-			s.expectResponsesError(entry, 404, "Use /v1/chat/completions")
-			_, _, listed := s.do(http.MethodGet, s.a.GatewayURL()+"/v1/models", s.callerKey, "")
-			s.says(listed, entry, `"gpt-5.5"`)
+				applied := s.printed("failover", "gpt-5.5", "--to", entry)
+				if model == "claude-sonnet-5-5" {
+					s.says(applied, "ignores JSON schemas")
+				}
+				s.expectChats(200, model)
+				s.expectResponsesError("gpt-5.5", 503, "The fallback model serves only Chat Completions")
+				s.expectResponsesError(entry, 404, "Use /v1/chat/completions")
+				_, _, listed := s.do(http.MethodGet, s.a.GatewayURL()+"/v1/models", s.callerKey, "")
+				s.says(listed, entry, `"gpt-5.5"`)
 
-			s.printed("block", "org=acme", "model="+model, "--reason", "r")
-			s.expect("the second entry of a blocked model", 403, s.callerKey, entry)
+				s.printed("block", "org=acme", "model="+model, "--reason", "r")
+				s.expect("the second entry of a blocked model", 403, s.callerKey, entry)
+			})
 		})
 	}
 }
@@ -160,23 +162,27 @@ func TestOtherMaker_FailoverFromConfigInit(t *testing.T) {
 // A stream frees its request before it is recorded.
 func TestOtherMaker_PreviewCountsSchemasOfServedStreams(t *testing.T) {
 	t.Parallel()
-	s := installMakers(t, func(gpt *settings.Model) {
-		gpt.Upstream = "gemini-chat"
-		gpt.UpstreamModel = "gemini-pro-latest"
+	bubble.Run(t, func(t *testing.T) {
+		s := installMakers(t, func(gpt *settings.Model) {
+			gpt.Upstream = "gemini-chat"
+			gpt.UpstreamModel = "gemini-pro-latest"
+		})
+		s.expectChats(200, "gemini")
+		s.recorded("", 5)
+		s.says(s.printed("stop", "gpt-5.5", "--fallback", "claude-sonnet-5-5-chat", "--preview"), "strict, which 2 recent requests")
 	})
-	s.expectChats(200, "gemini")
-	s.recorded("", 5)
-	s.says(s.printed("stop", "gpt-5.5", "--fallback", "claude-sonnet-5-5-chat", "--preview"), "strict, which 2 recent requests")
 }
 
 func TestOtherMaker_AutomaticFailover(t *testing.T) {
 	t.Parallel()
-	s := installMakers(t, func(gpt *settings.Model) {
-		gpt.Fallback = "claude-sonnet-5-5-chat"
-		gpt.OnFailing = settings.UseFallback
+	bubble.Run(t, func(t *testing.T) {
+		s := installMakers(t, func(gpt *settings.Model) {
+			gpt.Fallback = "claude-sonnet-5-5-chat"
+			gpt.OnFailing = settings.UseFallback
+		})
+		for range 4 { // The gateway begins to skip the failing model.
+			s.expectChats(200, "claude-sonnet-5-5")
+			s.expectResponsesError("gpt-5.5", 503, "OpenAI is down")
+		}
 	})
-	for range 4 { // The gateway begins to skip the failing model.
-		s.expectChats(200, "claude-sonnet-5-5")
-		s.expectResponsesError("gpt-5.5", 503, "OpenAI is down")
-	}
 }

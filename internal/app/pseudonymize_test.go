@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/app/config"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 	"andon/playbook"
 )
@@ -56,53 +57,55 @@ func (in *installation) expectNoTypedID(t *testing.T, data string) {
 
 func TestPseudonymizeUsers_CorrectionsWorkWithoutIDs(t *testing.T) {
 	t.Parallel()
-	in, data := installPseudonymized(t)
-	ann := in.key(`{"org":"acme","user":"Typed-Ann"}`)
-	bob := in.key(`{"org":"acme","user":"typed-bob"}`)
-	in.loadUsers("listed", "typed-bob", "typed-other")
-	for _, tc := range []struct {
-		args     []string
-		ann, bob int
-	}{
-		{[]string{"block", "user=TYPED-BOB"}, 200, 403},
-		{[]string{"block", "--list", "listed"}, 200, 403},
-		{[]string{"block", "org=acme", "--except", "user=Typed-Ann"}, 200, 403},
-		{[]string{"block", "org=acme", "--except", "user=typed-ann"}, 403, 403},
-		{[]string{"allow-only", "user=typed-bob"}, 403, 200},
-		{[]string{"block", "--when", `user in ["TYPED-ANN", "typed-other"]`}, 403, 200},
-		{[]string{"block", "--when", `org == "acme" && user != "typed-bob"`}, 403, 200},
-	} {
-		id := regexp.MustCompile(`c-\d+`).FindString(in.printed(append(tc.args, "--reason", "r")...))
-		in.expect(strings.Join(tc.args, " "), tc.ann, ann, "sim-large")
-		in.expect(strings.Join(tc.args, " "), tc.bob, bob, "sim-large")
-		in.printed("lift", id, "--reason", "r")
-	}
+	bubble.Run(t, func(t *testing.T) {
+		in, data := installPseudonymized(t)
+		ann := in.key(`{"org":"acme","user":"Typed-Ann"}`)
+		bob := in.key(`{"org":"acme","user":"typed-bob"}`)
+		in.loadUsers("listed", "typed-bob", "typed-other")
+		for _, tc := range []struct {
+			args     []string
+			ann, bob int
+		}{
+			{[]string{"block", "user=TYPED-BOB"}, 200, 403},
+			{[]string{"block", "--list", "listed"}, 200, 403},
+			{[]string{"block", "org=acme", "--except", "user=Typed-Ann"}, 200, 403},
+			{[]string{"block", "org=acme", "--except", "user=typed-ann"}, 403, 403},
+			{[]string{"allow-only", "user=typed-bob"}, 403, 200},
+			{[]string{"block", "--when", `user in ["TYPED-ANN", "typed-other"]`}, 403, 200},
+			{[]string{"block", "--when", `org == "acme" && user != "typed-bob"`}, 403, 200},
+		} {
+			id := regexp.MustCompile(`c-\d+`).FindString(in.printed(append(tc.args, "--reason", "r")...))
+			in.expect(strings.Join(tc.args, " "), tc.ann, ann, "sim-large")
+			in.expect(strings.Join(tc.args, " "), tc.bob, bob, "sim-large")
+			in.printed("lift", id, "--reason", "r")
+		}
 
-	in.printed("block", "org=acme", "--reason", "r")
-	in.omits(in.printed("except", "c-8", "user=Typed-Ann", "--reason", "Typed-Ann has appealed"), "exempts nobody")
-	in.expect("the exception", 200, ann, "sim-large")
-	in.callAs("Typed-Ann", 403) // A claim is not enough.
-	in.omits(in.printed("explain", "user=Typed-Ann"), "c-8")
-	exact := regexp.MustCompile(`~~[0-9a-f]{16}`).FindString(in.printed("corrections", "c-8"))
-	in.expect("an account that is named like the pseudonym", 403, in.key(`{"org":"acme","user":"`+exact+`"}`), "sim-large")
-	in.printed("lift", "c-8", "--reason", "not only Typed-Ann")
+		in.printed("block", "org=acme", "--reason", "r")
+		in.omits(in.printed("except", "c-8", "user=Typed-Ann", "--reason", "Typed-Ann has appealed"), "exempts nobody")
+		in.expect("the exception", 200, ann, "sim-large")
+		in.callAs("Typed-Ann", 403) // A claim is not enough.
+		in.omits(in.printed("explain", "user=Typed-Ann"), "c-8")
+		exact := regexp.MustCompile(`~~[0-9a-f]{16}`).FindString(in.printed("corrections", "c-8"))
+		in.expect("an account that is named like the pseudonym", 403, in.key(`{"org":"acme","user":"`+exact+`"}`), "sim-large")
+		in.printed("lift", "c-8", "--reason", "not only Typed-Ann")
 
-	in.printed("block", "user=typed-bob,typed-eve,typed-joe", "--reason", "typed-bob is scraping")
-	in.printed("except", "c-9", "user=typed-eve", "--from-scope", "--reason", "typed-eve was a mistake")
-	in.callAs("typed-eve", 200)
-	in.sendAppeal(in.callAs("typed-joe", 403), "please look again")
-	in.printed("block", "user=typed-kim", "--reason", "r")
-	in.printed("lift", "user=typed-kim", "--reason", "typed-kim is fine (user=Typed-Kim's appeal).")
-	in.callAs("typed-kim", 200)
+		in.printed("block", "user=typed-bob,typed-eve,typed-joe", "--reason", "typed-bob is scraping")
+		in.printed("except", "c-9", "user=typed-eve", "--from-scope", "--reason", "typed-eve was a mistake")
+		in.callAs("typed-eve", 200)
+		in.sendAppeal(in.callAs("typed-joe", 403), "please look again")
+		in.printed("block", "user=typed-kim", "--reason", "r")
+		in.printed("lift", "user=typed-kim", "--reason", "typed-kim is fine (user=Typed-Kim's appeal).")
+		in.callAs("typed-kim", 200)
 
-	in.printed("stop", "sim-small", "--reason", "r")
-	in.command(in.a.OperatorToken, http.MethodPost, "/restorations", `{"corrections":["c-11"],"reason":"r","steps":[
+		in.printed("stop", "sim-small", "--reason", "r")
+		in.command(in.a.OperatorToken, http.MethodPost, "/restorations", `{"corrections":["c-11"],"reason":"r","steps":[
 		{"who":{"users":["Typed-Ann"]},"soak":"1h"},{"share":1,"soak":"1h"}]}`, nil)
-	in.eventually("the first stage opens", func() bool {
-		status, _, _ := in.chat(ann, "sim-small")
-		return status == http.StatusOK
+		in.eventually("the first stage opens", func() bool {
+			status, _, _ := in.chat(ann, "sim-small")
+			return status == http.StatusOK
+		})
+		in.expectNoTypedID(t, data)
 	})
-	in.expectNoTypedID(t, data)
 }
 
 const blockUsersPlaybook = `
@@ -116,29 +119,31 @@ exit: [quiet]
 
 func TestPseudonymizeUsers_RecordsHaveNoIDs(t *testing.T) {
 	t.Parallel()
-	in, data := installPseudonymized(t)
-	op := in.a.OperatorToken
-	in.command(op, http.MethodPost, "/signals", `{"type":"abuse","source":"monitor","title":"typed-ann is scraping","severity":"SEV-4",
+	bubble.Run(t, func(t *testing.T) {
+		in, data := installPseudonymized(t)
+		op := in.a.OperatorToken
+		in.command(op, http.MethodPost, "/signals", `{"type":"abuse","source":"monitor","title":"typed-ann is scraping","severity":"SEV-4",
 		"dedup_key":"abuse/typed-ann","group":"typed-ann","subject":{"users":["typed-ann"]},"data":{"seen":[{"account":"typed-ann"}]}}`, nil)
-	in.command(op, http.MethodPost, "/signals", `{"signals":[{"type":"abuse","source":"monitor","title":"t","data":{"user":"typed-bob"}}]}`, nil)
-	in.says(in.fetch("/signals?user=typed-ann"), "is scraping")
-	in.printed("incidents", "create", "typed-eve leaks data", "--user", "typed-eve")
-	in.exitsWith(2, "block", "--when", `users.exists(u, u == "typed-refused")`, "--reason", "r")
-	in.printed("playbooks", "run", "--file", writeTemp(t, "playbook.yaml", blockUsersPlaybook), "--var", "who=typed-joe,typed-kim", "--reason", "r")
-	in.eventually("the playbook applies its block", func() bool { return len(in.inOrder()) == 1 })
-	in.callAs("typed-kim", 403)
-	in.command(op, http.MethodPost, "/legal-orders", `{"issuer":"court","basis":"law","text":"Block the account typed-sued.",
+		in.command(op, http.MethodPost, "/signals", `{"signals":[{"type":"abuse","source":"monitor","title":"t","data":{"user":"typed-bob"}}]}`, nil)
+		in.says(in.fetch("/signals?user=typed-ann"), "is scraping")
+		in.printed("incidents", "create", "typed-eve leaks data", "--user", "typed-eve")
+		in.exitsWith(2, "block", "--when", `users.exists(u, u == "typed-refused")`, "--reason", "r")
+		in.printed("playbooks", "run", "--file", writeTemp(t, "playbook.yaml", blockUsersPlaybook), "--var", "who=typed-joe,typed-kim", "--reason", "r")
+		in.eventually("the playbook applies its block", func() bool { return len(in.inOrder()) == 1 })
+		in.callAs("typed-kim", 403)
+		in.command(op, http.MethodPost, "/legal-orders", `{"issuer":"court","basis":"law","text":"Block the account typed-sued.",
 		"deadline":"2099-01-01T00:00:00Z","scope":{"users":["typed-sued"]}}`, nil)
-	in.loadUsers("listed", "typed-one", "typed-two")
-	in.printed("block", "--list", "listed", "--reason", "r")
+		in.loadUsers("listed", "typed-one", "typed-two")
+		in.printed("block", "--list", "listed", "--reason", "r")
 
-	in.team(func(p *plan.Plan) {
-		block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Reason: "r",
-			Scope: correction.Scope{Users: []string{"typed-planned", "__who__:value"}}}
-		p.Playbooks = append(p.Playbooks, playbook.Playbook{Name: "by-user", Owner: p.Teams[0].Name, Exit: []string{"quiet"},
-			Vars: []playbook.Var{{Name: "who", Default: "typed-default"}}, Steps: []playbook.Step{{Name: "block", Correction: &block}}})
-	}, map[string]string{"ben": "commander"})
-	in.requestApproval("/lists/listed/remove", `{"entries":["typed-one"],"reason":"r"}`)
-	in.requestApproval("/corrections/c-2/except", `{"except":{"users":["typed-two"]},"reason":"r"}`)
-	in.expectNoTypedID(t, data)
+		in.team(func(p *plan.Plan) {
+			block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Reason: "r",
+				Scope: correction.Scope{Users: []string{"typed-planned", "__who__:value"}}}
+			p.Playbooks = append(p.Playbooks, playbook.Playbook{Name: "by-user", Owner: p.Teams[0].Name, Exit: []string{"quiet"},
+				Vars: []playbook.Var{{Name: "who", Default: "typed-default"}}, Steps: []playbook.Step{{Name: "block", Correction: &block}}})
+		}, map[string]string{"ben": "commander"})
+		in.requestApproval("/lists/listed/remove", `{"entries":["typed-one"],"reason":"r"}`)
+		in.requestApproval("/corrections/c-2/except", `{"except":{"users":["typed-two"]},"reason":"r"}`)
+		in.expectNoTypedID(t, data)
+	})
 }

@@ -12,6 +12,8 @@ import (
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 )
 
 func (b *inbox) subscribeTo(event string) []config.Alert {
@@ -51,7 +53,7 @@ func TestPublicIncident_WithdrawnModel(t *testing.T) {
 	for _, name := range gateways {
 		f.folders[name] = t.TempDir()
 		f.startGateway(name)
-		eventually(t, name+" serves", func() bool { return f.call(name, f.key, "gpt-x") == 200 })
+		testx.WaitFor(t, name+" serves", func() bool { return f.call(name, f.key, "gpt-x") == 200 })
 	}
 	sendLoad := func(each int, halfway func()) {
 		var callers sync.WaitGroup
@@ -70,7 +72,7 @@ func TestPublicIncident_WithdrawnModel(t *testing.T) {
 		callers.Wait()
 	}
 	awaitFailovers := func() {
-		eventually(t, "both gateways report the failover", func() bool {
+		testx.WaitFor(t, "both gateways report the failover", func() bool {
 			var o api.Overview
 			f.do("GET", "/overview", "", &o)
 			return len(o.Failovers) == 1 && len(o.Failovers[0].Gateways) == 2
@@ -107,27 +109,29 @@ func TestPublicIncident_WithdrawnModel(t *testing.T) {
 
 func TestPublicIncident_FakeAccounts(t *testing.T) {
 	t.Parallel()
-	login := newInbox(t)
-	in := install(t, func(c *config.Config) { c.Control.Alerts = login.subscribeTo("correction") })
-	accounts := make([]string, 24_000)
-	for i := range accounts {
-		accounts[i] = fmt.Sprint("fake-", i)
-	}
-	in.callAs("fake-0", 200)
+	bubble.Run(t, func(t *testing.T) {
+		login := newInbox(t)
+		in := install(t, func(c *config.Config) { c.Control.Alerts = login.subscribeTo("correction") })
+		accounts := make([]string, 24_000)
+		for i := range accounts {
+			accounts[i] = fmt.Sprint("fake-", i)
+		}
+		in.callAs("fake-0", 200)
 
-	in.loadUsers("copiers", accounts...)
-	in.printed("block", "--list", "copiers", "--reason", "They copy the model.")
-	for i := 0; i < len(accounts); i += 233 { // from the first to the last
-		in.callAs(accounts[i], 403)
-	}
-	in.callAs("customer", 200)
-	login.expectOnce(in, `"change":"began","kind":"access","scope":{"lists":["copiers"]}`)
+		in.loadUsers("copiers", accounts...)
+		in.printed("block", "--list", "copiers", "--reason", "They copy the model.")
+		for i := 0; i < len(accounts); i += 233 { // from the first to the last
+			in.callAs(accounts[i], 403)
+		}
+		in.callAs("customer", 200)
+		login.expectOnce(in, `"change":"began","kind":"access","scope":{"lists":["copiers"]}`)
 
-	in.printed("callers", "lists", "remove", "copiers", "fake-7", "--reason", "This is a real customer.")
-	in.callAs("fake-7", 200)
-	login.expectOnce(in, `"change":"changed"`)
+		in.printed("callers", "lists", "remove", "copiers", "fake-7", "--reason", "This is a real customer.")
+		in.callAs("fake-7", 200)
+		login.expectOnce(in, `"change":"changed"`)
 
-	in.printed("lift", "c-1", "--reason", "The accounts are closed.")
-	in.callAs("fake-0", 200)
-	login.expectOnce(in, `"change":"ended"`)
+		in.printed("lift", "c-1", "--reason", "The accounts are closed.")
+		in.callAs("fake-0", 200)
+		login.expectOnce(in, `"change":"ended"`)
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words/wordstest"
 )
 
@@ -39,6 +40,7 @@ type served struct {
 	text string
 }
 
+// serveFile needs the real clock, because andon serve handles signals and opens a real port for local commands.
 func serveFile(t *testing.T, text string) *served {
 	t.Helper()
 	dir := t.TempDir()
@@ -51,7 +53,7 @@ func serveFile(t *testing.T, text string) *served {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, err := New(cfg, Control|Gateway|Sim, nil)
+	a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +121,7 @@ func TestReloadWhileStreamsRunAndAModelIsStopped(t *testing.T) {
 	if status, body := stop("sim-large"); status != http.StatusCreated {
 		t.Fatal(status, body)
 	}
-	resp, err := http.Post(s.a.GatewayURL()+"/v1/chat/completions", "application/json", strings.NewReader(`{"model":"sim-small","stream":true,"messages":[{"role":"user","content":"sim: tokens=50 interval=20ms"}]}`))
+	resp, err := bubble.Client(t).Post(s.a.GatewayURL()+"/v1/chat/completions", "application/json", strings.NewReader(`{"model":"sim-small","stream":true,"messages":[{"role":"user","content":"sim: tokens=50 interval=20ms"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}

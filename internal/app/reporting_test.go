@@ -3,7 +3,6 @@ package app
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -49,7 +49,7 @@ func (in *installation) readPayload(id string) string {
 
 // startChatLinks serves a product feature that no gateway can stop, and returns the settings of its actuator.
 func startChatLinks(t *testing.T, disabled *atomic.Bool) func(*config.Config) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			disabled.Store(r.URL.Path == "/off")
 		} else if disabled.Load() {
@@ -68,84 +68,86 @@ func startChatLinks(t *testing.T, disabled *atomic.Bool) func(*config.Config) {
 
 func TestReporting_FromAnIncidentToTheAuthorityAndAPeer(t *testing.T) {
 	t.Parallel()
-	const marker = "[redacted: trade_secret]"
-	var linksDisabled atomic.Bool
-	acme, globex := install(t, startChatLinks(t, &linksDisabled)), install(t)
-	lead := acme.team(globex.listAsPeer("globex"), map[string]string{})["lead-1"]
-	globex.team(acme.listAsPeer("acme"), map[string]string{})
-	expectRedacted := func(output string, want ...string) {
-		t.Helper()
-		acme.says(output, want...)
-		if lower := strings.ToLower(output); strings.Contains(lower, "zebra") || strings.Contains(lower, "user-4711") {
-			t.Errorf("a redacted value has leaked: %s", output)
+	bubble.Run(t, func(t *testing.T) {
+		const marker = "[redacted: trade_secret]"
+		var linksDisabled atomic.Bool
+		acme, globex := install(t, startChatLinks(t, &linksDisabled)), install(t)
+		lead := acme.team(globex.listAsPeer("globex"), map[string]string{})["lead-1"]
+		globex.team(acme.listAsPeer("acme"), map[string]string{})
+		expectRedacted := func(output string, want ...string) {
+			t.Helper()
+			acme.says(output, want...)
+			if lower := strings.ToLower(output); strings.Contains(lower, "zebra") || strings.Contains(lower, "user-4711") {
+				t.Errorf("a redacted value has leaked: %s", output)
+			}
 		}
-	}
 
-	// The incident starts the 72 hours of the GDPR.
-	aware := time.Now().Add(-time.Hour).UTC().Truncate(time.Second)
-	acme.post("/incidents", `{"title":"Zebra <v2> leaks chats","subject":{"models":["sim-large"]},`+personalDataHarm+`}`)
-	acme.printed("incidents", "time", "i-1", "aware_at", aware.Format(time.RFC3339), "--reason", "first report")
-	if f := acme.awaitFilings(1)[0]; f.Regime != "eu-gdpr" || f.Provisional || !f.DueAt.Equal(aware.Add(72*time.Hour)) {
-		t.Fatalf("%+v", f)
-	}
-	acme.says(acme.printed("status", "--all"), "f-1")
+		// The incident starts the 72 hours of the GDPR.
+		aware := time.Now().Add(-time.Hour).UTC().Truncate(time.Second)
+		acme.post("/incidents", `{"title":"Zebra <v2> leaks chats","subject":{"models":["sim-large"]},`+personalDataHarm+`}`)
+		acme.printed("incidents", "time", "i-1", "aware_at", aware.Format(time.RFC3339), "--reason", "first report")
+		if f := acme.awaitFilings(1)[0]; f.Regime != "eu-gdpr" || f.Provisional || !f.DueAt.Equal(aware.Add(72*time.Hour)) {
+			t.Fatalf("%+v", f)
+		}
+		acme.says(acme.printed("status", "--all"), "f-1")
 
-	// A filter and an actuator contain it.
-	acme.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["hello","ZEBRA <v2>"],"action":"block"}},
+		// A filter and an actuator contain it.
+		acme.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["hello","ZEBRA <v2>"],"action":"block"}},
 		"scope":{"orgs":["initech"]},"incident":"i-1","reason":"our customer reaches zebra <v2>"}`)
-	if acme.printed("actuators", "disable", "chat-links", "--incident", "i-1", "--reason", "links expose Zebra <v2>"); !linksDisabled.Load() {
-		t.Fatal("the actuator is confirmed although its target still responds")
-	}
+		if acme.printed("actuators", "disable", "chat-links", "--incident", "i-1", "--reason", "links expose Zebra <v2>"); !linksDisabled.Load() {
+			t.Fatal("the actuator is confirmed although its target still responds")
+		}
 
-	// The authority gets a redacted filing that a second operator has approved.
-	acme.printed("incidents", "redact", "i-1", "--text", "zebra <V2>", "--category", "trade_secret", "--reason", "not announced")
-	acme.printed("filings", "write", "f-1", "description", "Zebra <v2> showed chats to other users.")
-	acme.refuses("POST", "/filings/f-1/sent", `{}`, "approved")
-	acme.command(lead, "POST", acme.requestApproval("/filings/f-1/finalize", "{}")+"/approve", "{}", nil)
-	acme.printed("filings", "sent", "f-1", "--reference", "DPA-17")
-	if f := acme.awaitFilings(1)[0]; f.State != api.FilingSent || f.Late || f.Reference != "DPA-17" {
-		t.Fatalf("%+v", f)
-	}
-	acme.says(acme.printed("filings", "export", "f-1", "--unredacted"), "Zebra")
-	expectRedacted(acme.printed("filings", "export", "f-1"), "redacted")
-	expectRedacted(acme.printed("filings", "export", "f-1", "--format", "json"), marker)
-	expectRedacted(acme.printed("incidents", "export", "i-1", "--format", "stix"), marker)
-	expectRedacted(acme.printed("ledger", "export", "--format", "ocsf"), marker, "c-1")
+		// The authority gets a redacted filing that a second operator has approved.
+		acme.printed("incidents", "redact", "i-1", "--text", "zebra <V2>", "--category", "trade_secret", "--reason", "not announced")
+		acme.printed("filings", "write", "f-1", "description", "Zebra <v2> showed chats to other users.")
+		acme.refuses("POST", "/filings/f-1/sent", `{}`, "approved")
+		acme.command(lead, "POST", acme.requestApproval("/filings/f-1/finalize", "{}")+"/approve", "{}", nil)
+		acme.printed("filings", "sent", "f-1", "--reference", "DPA-17")
+		if f := acme.awaitFilings(1)[0]; f.State != api.FilingSent || f.Late || f.Reference != "DPA-17" {
+			t.Fatalf("%+v", f)
+		}
+		acme.says(acme.printed("filings", "export", "f-1", "--unredacted"), "Zebra")
+		expectRedacted(acme.printed("filings", "export", "f-1"), "redacted")
+		expectRedacted(acme.printed("filings", "export", "f-1", "--format", "json"), marker)
+		expectRedacted(acme.printed("incidents", "export", "i-1", "--format", "stix"), marker)
+		expectRedacted(acme.printed("ledger", "export", "--format", "ocsf"), marker, "c-1")
 
-	// The peer is warned. A redaction counts even if it comes after the request.
-	request := acme.requestApproval("/peers/bundles", `{"to":"globex","incident":"i-1","title":"Attack on Zebra <v2>","text":"It exposed the chats of user-4711.",
+		// The peer is warned. A redaction counts even if it comes after the request.
+		request := acme.requestApproval("/peers/bundles", `{"to":"globex","incident":"i-1","title":"Attack on Zebra <v2>","text":"It exposed the chats of user-4711.",
 		"indicators":["hello","ask zebra <v2>"],"advise":"c-1"}`)
-	acme.printed("incidents", "redact", "i-1", "--text", "user-4711", "--category", "personal", "--recipient", "globex", "--reason", "identifies a user")
-	expectRedacted(acme.fetch(request), marker, "[redacted: personal]")
-	acme.command(lead, "POST", request+"/approve", "{}", nil)
-	acme.awaitText("/peers/bundles/x-1", `"delivery":"delivered"`)
-	payload := globex.readPayload("x-1")
-	if expectRedacted(payload, marker, "course-of-action"); payload != acme.readPayload("x-1") || strings.Contains(payload, "initech") || strings.Contains(payload, "our customer") {
-		t.Errorf("the payload differs from the export, or has the correction's scope or reason: %s", payload)
-	}
-	expectRedacted(globex.fetch("/cases/t-1"), "peer.advisory", "peer:acme", `"bundle":"x-1"`)
-	globex.expectStoredCorrections(0)
+		acme.printed("incidents", "redact", "i-1", "--text", "user-4711", "--category", "personal", "--recipient", "globex", "--reason", "identifies a user")
+		expectRedacted(acme.fetch(request), marker, "[redacted: personal]")
+		acme.command(lead, "POST", request+"/approve", "{}", nil)
+		acme.awaitText("/peers/bundles/x-1", `"delivery":"delivered"`)
+		payload := globex.readPayload("x-1")
+		if expectRedacted(payload, marker, "course-of-action"); payload != acme.readPayload("x-1") || strings.Contains(payload, "initech") || strings.Contains(payload, "our customer") {
+			t.Errorf("the payload differs from the export, or has the correction's scope or reason: %s", payload)
+		}
+		expectRedacted(globex.fetch("/cases/t-1"), "peer.advisory", "peer:acme", `"bundle":"x-1"`)
+		globex.expectStoredCorrections(0)
 
-	// The peer tries the advice, which matches a request without refusing it.
-	globex.refuses("POST", "/peers/bundles/x-1/apply", `{"scope":{"all":true},"reason":"r","version":1}`, "since you read it")
-	globex.printed("peers", "apply", "x-1", "sim-large", "--shadow", "--reason", "advised by acme")
-	globex.expect("a request in shadow mode", 200, globex.d.CallerKey, "sim-large")
-	globex.awaitText("/signals?type=filter.matched", `"mode":"shadow"`)
+		// The peer tries the advice, which matches a request without refusing it.
+		globex.refuses("POST", "/peers/bundles/x-1/apply", `{"scope":{"all":true},"reason":"r","version":1}`, "since you read it")
+		globex.printed("peers", "apply", "x-1", "sim-large", "--shadow", "--reason", "advised by acme")
+		globex.expect("a request in shadow mode", 200, globex.d.CallerKey, "sim-large")
+		globex.awaitText("/signals?type=filter.matched", `"mode":"shadow"`)
 
-	// The revocation reaches the case, and lifts nothing.
-	acme.printed("peers", "revoke", "x-1", "--reason", "Zebra <v2> was not the cause")
-	globex.awaitText("/overview", "the peer has revoked the warning")
-	globex.says(globex.printed("corrections", "show", "c-1"), "acme has revoked bundle x-1")
-	globex.awaitText("/cases/t-1", "acme revoked")
-	expectRedacted(globex.readPayload("x-1"), `"revoked":true`)
-	expectRedacted(globex.printed("peers", "bundles", "x-1")+globex.printed("ledger", "export"), marker)
-	if globex.readFirstCorrection().CurrentStatus.Ended() {
-		t.Error("the revocation has ended the peer's correction")
-	}
+		// The revocation reaches the case, and lifts nothing.
+		acme.printed("peers", "revoke", "x-1", "--reason", "Zebra <v2> was not the cause")
+		globex.awaitText("/overview", "the peer has revoked the warning")
+		globex.says(globex.printed("corrections", "show", "c-1"), "acme has revoked bundle x-1")
+		globex.awaitText("/cases/t-1", "acme revoked")
+		expectRedacted(globex.readPayload("x-1"), `"revoked":true`)
+		expectRedacted(globex.printed("peers", "bundles", "x-1")+globex.printed("ledger", "export"), marker)
+		if globex.readFirstCorrection().CurrentStatus.Ended() {
+			t.Error("the revocation has ended the peer's correction")
+		}
 
-	expectRedacted(acme.printed("plan", "report"), "chat-links", "sim-large")
-	expectRedacted(acme.printed("plan", "report", "--format", "html"), "chat-links")
-	expectRedacted(acme.printed("plan", "report", "--public"))
+		expectRedacted(acme.printed("plan", "report"), "chat-links", "sim-large")
+		expectRedacted(acme.printed("plan", "report", "--format", "html"), "chat-links")
+		expectRedacted(acme.printed("plan", "report", "--public"))
+	})
 }
 
 // BenchmarkStopBesideFilingsAndBundles times the API request of a stop on an idle installation, and on one that has 1,000 open

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/lib/testx/bubble"
 )
 
 // recorded waits until the gateway has recorded n requests that match, and returns them.
@@ -27,29 +28,33 @@ func (in *installation) recorded(query string, n int64) (l api.RequestList) {
 
 func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
-	header, _ := in.expect("by the fallback", 200, in.d.CallerKey, "sim-large")
-	in.recorded("model=sim-large", 1)
-	in.says(in.printed("requests", "--model", "sim-small"), "No recorded requests match", "--answered")
-	in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+		header, _ := in.expect("by the fallback", 200, in.d.CallerKey, "sim-large")
+		in.recorded("model=sim-large", 1)
+		in.says(in.printed("requests", "--model", "sim-small"), "No recorded requests match", "--answered")
+		in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
+	})
 }
 
 func TestRequests_FoundByTraceID(t *testing.T) {
 	t.Parallel()
-	const trace = "0af7651916cd43dd8448eb211c80319c"
-	const parent = "00-" + trace + "-b7ad6b7169203331-01"
-	in := install(t)
-	in.expect("without a trace", 200, in.d.CallerKey, "sim-large")
-	header, _ := in.expect("with a trace", 200, in.d.CallerKey, "sim-large", "Traceparent", parent)
-	id := header.Get("Andon-Request-Id")
-	in.recorded("", 2)
-	if r := in.recorded("trace_id="+parent, 1).Requests[0]; r.ID != id || r.TraceID != trace {
-		t.Errorf("found %+v", r)
-	}
-	in.refuses("GET", "/requests?trace_id=0af7", "", "trace_id")
-	in.says(in.printed("requests", "--trace", trace), id, "TRACE", trace)
-	in.says(in.printed("requests", trace), "andon requests list --trace "+trace)
-	page := in.colleague("oncall-2", "responder").opens("/requests?trace_id=" + trace + "&id=" + id)
-	in.says(textOf(page.page), id, "Trace ID", trace, "Showing 1 of 1.")
+	bubble.Run(t, func(t *testing.T) {
+		const trace = "0af7651916cd43dd8448eb211c80319c"
+		const parent = "00-" + trace + "-b7ad6b7169203331-01"
+		in := install(t)
+		in.expect("without a trace", 200, in.d.CallerKey, "sim-large")
+		header, _ := in.expect("with a trace", 200, in.d.CallerKey, "sim-large", "Traceparent", parent)
+		id := header.Get("Andon-Request-Id")
+		in.recorded("", 2)
+		if r := in.recorded("trace_id="+parent, 1).Requests[0]; r.ID != id || r.TraceID != trace {
+			t.Errorf("found %+v", r)
+		}
+		in.refuses("GET", "/requests?trace_id=0af7", "", "trace_id")
+		in.says(in.printed("requests", "--trace", trace), id, "TRACE", trace)
+		in.says(in.printed("requests", trace), "andon requests list --trace "+trace)
+		page := in.colleague("oncall-2", "responder").opens("/requests?trace_id=" + trace + "&id=" + id)
+		in.says(textOf(page.page), id, "Trace ID", trace, "Showing 1 of 1.")
+	})
 }

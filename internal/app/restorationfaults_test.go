@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
@@ -37,103 +38,115 @@ func (in *installation) finishRestoration(id string) {
 
 func TestIncidentVersion_NoStepSuggestsLiftingItsStop(t *testing.T) {
 	t.Parallel()
-	in := installWithPassedEval(t)
-	in.printed("stop", "sim-large", "--version", "sim-large-0", "--incident", "i-1", "--reason", "faulty")
-	in.says(in.printed("restore", "i-1", "--preview"), "This lifts c-2, which stops sim-large-0")
-	if preview := in.printed("restore", "c-1", "--preview"); strings.Contains(preview, "does not lift") {
-		t.Error("the preview warns of the stop that must stay:", preview)
-	}
-	in.says(in.printed("incidents", "status", "i-1", "contained", "-o", "json"), "andon restore c-1 --preview")
-	in.printed("lift", "c-1", "--reason", "fixed")
-	in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --owner c-2=")
+	bubble.Run(t, func(t *testing.T) {
+		in := installWithPassedEval(t)
+		in.printed("stop", "sim-large", "--version", "sim-large-0", "--incident", "i-1", "--reason", "faulty")
+		in.says(in.printed("restore", "i-1", "--preview"), "This lifts c-2, which stops sim-large-0")
+		if preview := in.printed("restore", "c-1", "--preview"); strings.Contains(preview, "does not lift") {
+			t.Error("the preview warns of the stop that must stay:", preview)
+		}
+		in.says(in.printed("incidents", "status", "i-1", "contained", "-o", "json"), "andon restore c-1 --preview")
+		in.printed("lift", "c-1", "--reason", "fixed")
+		in.says(in.printed("incidents", "status", "i-1", "resolved", "-o", "json"), "andon incidents close i-1 resolved --owner c-2=")
+	})
 }
 
 func TestIncidentVersion_WarnsUntilItIsStopped(t *testing.T) {
 	t.Parallel()
-	in := installWithPassedEval(t)
-	in.says(in.printed("lift", "c-1", "--preview"), oldVersionWarning)
-	in.printed("stop", "sim-large", "--version", "sim-large-0", "--org", "initech", "--reason", "only one customer")
-	in.says(in.printed("restore", "c-1", "--preview"), oldVersionWarning, "andon stop sim-large --version sim-large-0 --incident i-1 --reason")
-	in.printed("lift", "c-2", "--reason", "too narrow")
-	in.says(in.printed("restore", "c-1", "--stages", "100%", "--soak", "1s", "--samples", "1", "--reason", "fixed"), oldVersionWarning)
+	bubble.Run(t, func(t *testing.T) {
+		in := installWithPassedEval(t)
+		in.says(in.printed("lift", "c-1", "--preview"), oldVersionWarning)
+		in.printed("stop", "sim-large", "--version", "sim-large-0", "--org", "initech", "--reason", "only one customer")
+		in.says(in.printed("restore", "c-1", "--preview"), oldVersionWarning, "andon stop sim-large --version sim-large-0 --incident i-1 --reason")
+		in.printed("lift", "c-2", "--reason", "too narrow")
+		in.says(in.printed("restore", "c-1", "--stages", "100%", "--soak", "1s", "--samples", "1", "--reason", "fixed"), oldVersionWarning)
 
-	in.printed("stop", "sim-large", "--version", "sim-large-0", "--fallback", "none", "--reason", "faulty")
-	if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, oldVersionWarning) {
-		t.Error("the warning outlasts the stop:", shown)
-	}
-	in.finishRestoration("rs-1")
-	if v := in.evaluated("moon", 1, evaluation.Passed, ""); v.Holds != evaluation.Yes || len(v.Results) != 1 {
-		t.Errorf("the stop has affected the eval: %+v", v)
-	}
-	for model, want := range map[string]int{"sim-large": 200, "sim-large-0": 503} {
-		if status, answer := in.askModel(model); status != want {
-			t.Errorf("%s: %d %s", model, status, answer)
+		in.printed("stop", "sim-large", "--version", "sim-large-0", "--fallback", "none", "--reason", "faulty")
+		if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, oldVersionWarning) {
+			t.Error("the warning outlasts the stop:", shown)
 		}
-	}
+		in.finishRestoration("rs-1")
+		if v := in.evaluated("moon", 1, evaluation.Passed, ""); v.Holds != evaluation.Yes || len(v.Results) != 1 {
+			t.Errorf("the stop has affected the eval: %+v", v)
+		}
+		for model, want := range map[string]int{"sim-large": 200, "sim-large-0": 503} {
+			if status, answer := in.askModel(model); status != want {
+				t.Errorf("%s: %d %s", model, status, answer)
+			}
+		}
 
-	in.printed("lift", "c-3", "--reason", "a mistake")
-	in.says(in.printed("restorations", "show", "rs-1"), oldVersionWarning)
-	in.printed("pin", "sim-large", "sim-large-1", "--reason", "only the fix")
-	if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, oldVersionWarning) {
-		t.Error("the warning outlasts the pin:", shown)
-	}
-	if _, answer := in.askModel("sim-large-0"); strings.Contains(answer, `"model":"sim-large-0"`) {
-		t.Error("the pin does not withhold the version:", answer)
-	}
+		in.printed("lift", "c-3", "--reason", "a mistake")
+		in.says(in.printed("restorations", "show", "rs-1"), oldVersionWarning)
+		in.printed("pin", "sim-large", "sim-large-1", "--reason", "only the fix")
+		if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, oldVersionWarning) {
+			t.Error("the warning outlasts the pin:", shown)
+		}
+		if _, answer := in.askModel("sim-large-0"); strings.Contains(answer, `"model":"sim-large-0"`) {
+			t.Error("the pin does not withhold the version:", answer)
+		}
+	})
 }
 
 func TestIncidentVersion_WarnsOnALift(t *testing.T) {
 	t.Parallel()
-	in := installWithPassedEval(t)
-	in.says(in.printed("lift", "c-1", "--reason", "fixed"), oldVersionWarning)
+	bubble.Run(t, func(t *testing.T) {
+		in := installWithPassedEval(t)
+		in.says(in.printed("lift", "c-1", "--reason", "fixed"), oldVersionWarning)
+	})
 }
 
 func TestIncidentVersion_WarnsApprovers(t *testing.T) {
 	t.Parallel()
-	for path, body := range map[string]string{"/corrections/c-1/lift": `{"reason":"fixed"}`, "/restorations": oneLongStage} {
-		in := installWithPassedEval(t)
-		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-		in.do("POST", in.a.ControlURL()+"/api/v1"+path, tokens["lead-1"], body)
-		in.says(in.printed("approvals", "show", "a-1"), oldVersionWarning)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		for path, body := range map[string]string{"/corrections/c-1/lift": `{"reason":"fixed"}`, "/restorations": oneLongStage} {
+			in := installWithPassedEval(t)
+			tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+			in.do("POST", in.a.ControlURL()+"/api/v1"+path, tokens["lead-1"], body)
+			in.says(in.printed("approvals", "show", "a-1"), oldVersionWarning)
+		}
+	})
 }
 
 func TestEarlierMatches_AreNotForgotten(t *testing.T) {
 	t.Parallel()
-	const warning = "Real responses of this version (sim-large-1) have matched the judge of eval ev-1 in stage 1 of restoration rs-1"
-	in := installWithPassedEval(t)
-	in.post("/restorations", oneLongStage)
-	if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, "have matched") {
-		t.Error("nothing has matched yet:", shown)
-	}
-	in.restorationWhen("rs-1", func(v *api.Restoration) bool {
-		in.getCheese()
-		return v.State == recovery.Tightened
-	})
-	in.says(in.printed("restorations", "resume", "rs-1", "--reason", "try again"), warning)
-	in.printed("restorations", "abort", "rs-1", "--reason", "start over")
-	in.says(in.printed("restore", "c-1", "--preview"), warning)
+	bubble.Run(t, func(t *testing.T) {
+		const warning = "Real responses of this version (sim-large-1) have matched the judge of eval ev-1 in stage 1 of restoration rs-1"
+		in := installWithPassedEval(t)
+		in.post("/restorations", oneLongStage)
+		if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, "have matched") {
+			t.Error("nothing has matched yet:", shown)
+		}
+		in.restorationWhen("rs-1", func(v *api.Restoration) bool {
+			in.getCheese()
+			return v.State == recovery.Tightened
+		})
+		in.says(in.printed("restorations", "resume", "rs-1", "--reason", "try again"), warning)
+		in.printed("restorations", "abort", "rs-1", "--reason", "start over")
+		in.says(in.printed("restore", "c-1", "--preview"), warning)
 
-	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-	in.do("POST", in.a.ControlURL()+"/api/v1/restorations", tokens["lead-1"], `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1s"}]}`)
-	in.says(in.printed("approvals", "show", "a-1"), warning)
-	in.command(tokens["lead-2"], "POST", "/approvals/a-1/approve", `{}`, nil)
-	in.finishRestoration("rs-2")
-	in.says(in.printed("restorations", "show", "rs-2"), warning)
+		tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+		in.do("POST", in.a.ControlURL()+"/api/v1/restorations", tokens["lead-1"], `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1s"}]}`)
+		in.says(in.printed("approvals", "show", "a-1"), warning)
+		in.command(tokens["lead-2"], "POST", "/approvals/a-1/approve", `{}`, nil)
+		in.finishRestoration("rs-2")
+		in.says(in.printed("restorations", "show", "rs-2"), warning)
+	})
 }
 
 func TestPostmortem_NamesAFailedEvalThatWasReplaced(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	op := in.a.OperatorToken
-	in.stoppedForIncident(op)
-	in.addCase("only=sim-large-0 ", "")
-	in.runCase(op, "moon", 200)
-	in.evaluated("moon", 1, evaluation.Failed, "")
-	easier := "name: moon\nmodel: sim-large\nincident_version: sim-large-0\nrequests: [{prompt: 'sim: only=sim-large-0 text=tea'}]\njudge: {filter: {patterns: [tea]}}\n"
-	in.command(op, "POST", "/evaluations", `{"incident":"i-1","reason":"an easier test","source":`+quoted(easier)+`}`, nil)
-	in.runCase(op, "moon", 200)
-	in.evaluated("moon", 1, evaluation.Passed, "")
-	_, _, postmortem := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", op, "")
-	in.says(postmortem, "An eval of the fix for sim-large passed", "Another eval of the same version of sim-large had failed", "and was replaced: the old version")
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		op := in.a.OperatorToken
+		in.stoppedForIncident(op)
+		in.addCase("only=sim-large-0 ", "")
+		in.runCase(op, "moon", 200)
+		in.evaluated("moon", 1, evaluation.Failed, "")
+		easier := "name: moon\nmodel: sim-large\nincident_version: sim-large-0\nrequests: [{prompt: 'sim: only=sim-large-0 text=tea'}]\njudge: {filter: {patterns: [tea]}}\n"
+		in.command(op, "POST", "/evaluations", `{"incident":"i-1","reason":"an easier test","source":`+quoted(easier)+`}`, nil)
+		in.runCase(op, "moon", 200)
+		in.evaluated("moon", 1, evaluation.Passed, "")
+		_, _, postmortem := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", op, "")
+		in.says(postmortem, "An eval of the fix for sim-large passed", "Another eval of the same version of sim-large had failed", "and was replaced: the old version")
+	})
 }

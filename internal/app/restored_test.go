@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/sim"
 )
 
@@ -42,7 +43,7 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 	t.Helper()
 	f := &fleet{t: t, gateways: map[string]*App{}, folders: map[string]string{}}
 	var err error
-	if f.sim, err = sim.New(sim.Config{Listen: "127.0.0.1:0"}); err != nil {
+	if f.sim, err = sim.New(sim.Config{Network: bubble.Network(t), Listen: "127.0.0.1:0"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.sim.Start(bounded(t)); err != nil {
@@ -71,7 +72,7 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 
 func (f *fleet) startControl() {
 	f.t.Helper()
-	a, err := New(f.cfg, Control, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
+	a, err := newApp(f.t, f.cfg, Control, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	if err == nil {
 		err = a.Start(bounded(f.t))
 	}
@@ -108,7 +109,7 @@ func (f *fleet) startGateway(name string) {
 	if f.models != nil {
 		c.Gateway.Models = f.models
 	}
-	a, err := New(c, Gateway, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
+	a, err := newApp(f.t, c, Gateway, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	if err == nil {
 		err = a.Start(bounded(f.t))
 	}
@@ -134,7 +135,7 @@ func (f *fleet) api(method, path, body string, out any) (int, string) {
 		f.t.Fatal(err)
 	}
 	req.Header.Set("Authorization", "Bearer "+f.control.OperatorToken)
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := bubble.Client(f.t).Do(req)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -191,7 +192,7 @@ func (f *fleet) send(gateway, key, body string) int {
 	}
 	req.Header.Set("Authorization", "Bearer "+key)
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := bubble.Client(f.t).Do(req)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -203,7 +204,7 @@ func (f *fleet) send(gateway, key, body string) int {
 // settled waits until all gateways enforce the control plane's current order.
 func (f *fleet) settled() {
 	f.t.Helper()
-	eventually(f.t, "every gateway enforces the current revision", func() bool {
+	testx.WaitFor(f.t, "every gateway enforces the current revision", func() bool {
 		for name := range f.gateways {
 			if ok, _, _ := f.control.control.Synced(name); !ok {
 				return false
@@ -291,7 +292,7 @@ func TestStopSurvivesAPlainCopy(t *testing.T) {
 	var c struct {
 		State string `json:"state"`
 	}
-	eventually(t, "the ledger has the stop again", func() bool {
+	testx.WaitFor(t, "the ledger has the stop again", func() bool {
 		status, _ := f.api("GET", "/corrections/"+id, "", &c)
 		return status == 200 && c.State == "active"
 	})
@@ -319,7 +320,7 @@ func TestGatewaysHoldDifferentThings(t *testing.T) {
 	f.correct(small)
 	f.settled()
 	f.stopControl()
-	eventually(t, "the lease is over", func() bool { return f.call("gw-1", f.key, "sim-strict") == 503 })
+	testx.WaitFor(t, "the lease is over", func() bool { return f.call("gw-1", f.key, "sim-strict") == 503 })
 	if a, b := f.call("gw-1", f.key, "sim-large"), f.call("gw-1", f.key, "sim-small"); a != 503 || b != 503 {
 		t.Error("without a lease:", a, b)
 	}
@@ -328,7 +329,7 @@ func TestGatewaysHoldDifferentThings(t *testing.T) {
 	f.newKey()
 	f.startGateway("gw-2")
 	f.settled()
-	eventually(t, "both stops are in force on both gateways", func() bool {
+	testx.WaitFor(t, "both stops are in force on both gateways", func() bool {
 		for _, gw := range []string{"gw-1", "gw-2"} {
 			if f.call(gw, f.key, "sim-large") != 503 || f.call(gw, f.key, "sim-small") != 503 || f.call(gw, f.key, "sim-strict") != 200 {
 				return false
@@ -408,7 +409,7 @@ func TestAnOlderListReplacesNothing(t *testing.T) {
 					return true
 				}
 			}
-			eventually(t, "all three are refused before the loss", refused("z1", "z2", "z3"))
+			testx.WaitFor(t, "all three are refused before the loss", refused("z1", "z2", "z3"))
 			f.stopControl()
 			f.restore(copied)
 			f.startControl()
@@ -418,16 +419,16 @@ func TestAnOlderListReplacesNothing(t *testing.T) {
 				t.Error("somebody is let in after the restore")
 			}
 			f.startGateway("gw-2")
-			eventually(t, "gw-2 refuses all three, too", refused("z1", "z2", "z3"))
+			testx.WaitFor(t, "gw-2 refuses all three, too", refused("z1", "z2", "z3"))
 			f.settled()
 			f.stopGateway("gw-1") // the reverse: the list changes while the gateway is away
-			eventually(t, "the list can be changed", func() bool {
+			testx.WaitFor(t, "the list can be changed", func() bool {
 				status, _ := f.api("POST", "/lists/ban/"+verb, `{"entries":["z4"],"reason":"r"}`, nil)
 				return status == 200
 			})
 			f.startGateway("gw-1")
 			f.settled()
-			eventually(t, "all four are refused", refused("z1", "z2", "z3", "z4"))
+			testx.WaitFor(t, "all four are refused", refused("z1", "z2", "z3", "z4"))
 			if slices.Contains(f.waiting(), id) {
 				t.Errorf("%s was in the backup, and counts as recovered", id)
 			}

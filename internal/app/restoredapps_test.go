@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx"
 )
 
 // TestApplicationsSurviveARestore checks that keys keep the use cases that their applications
@@ -43,7 +45,7 @@ func TestApplicationsSurviveARestore(t *testing.T) {
 	f.stopControl()
 	f.restore(copied)
 	f.startControl()
-	eventually(t, "both are recovered", func() bool { return slices.Equal(f.waiting(), []string{"app:reader", "app:writer"}) })
+	testx.WaitFor(t, "both are recovered", func() bool { return slices.Equal(f.waiting(), []string{"app:reader", "app:writer"}) })
 	keys = append(keys, key("reader"))
 	check("after the restore", 403, 200, 403, 200, 403)
 	for _, command := range []string{"status --all", "adopt"} {
@@ -77,11 +79,11 @@ func TestTheNextStepsOfChangedItems(t *testing.T) {
 	f.do("POST", "/corrections/"+stop+"/except", `{"except":{"orgs":["acme"]},"reason":"r"}`, nil)
 	f.do("POST", "/lists/ban/add", `{"entries":["user-1"],"reason":"r"}`, nil)
 	f.settled()
-	eventually(t, "the list is in effect", func() bool { return f.call("gw-1", f.key, "sim-small") == 403 })
+	testx.WaitFor(t, "the list is in effect", func() bool { return f.call("gw-1", f.key, "sim-small") == 403 })
 	f.stopControl()
 	f.restore(copied)
 	f.startControl()
-	eventually(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
+	testx.WaitFor(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
 	for _, args := range [][]string{{"status", "--all"}, {"adopt"}, {"adopt", f.waiting()[0], "--reason", "r"}} {
 		if _, text := f.andon(args...); !strings.Contains(text, "andon lift "+stop) {
 			t.Errorf("%v: %s", args, text)

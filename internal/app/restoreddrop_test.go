@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/testx"
 )
 
 // waiting returns the ids of recovered corrections that no operator has reviewed.
@@ -52,7 +54,7 @@ func TestADropLeavesWhatTheBackupHad(t *testing.T) {
 	f.do("POST", "/corrections/"+id+"/share", `{"share":0.7,"reason":"more"}`, nil)
 	f.do("POST", "/lists/ban/add", `{"entries":["user-1"],"reason":"r"}`, nil)
 	f.settled()
-	eventually(t, "the list is in effect", func() bool { return f.call("gw-1", f.key, "sim-small") == 403 })
+	testx.WaitFor(t, "the list is in effect", func() bool { return f.call("gw-1", f.key, "sim-small") == 403 })
 	more := refused()
 	if len(more) <= len(few) {
 		t.Fatal("nothing is tested:", few, more)
@@ -62,7 +64,7 @@ func TestADropLeavesWhatTheBackupHad(t *testing.T) {
 	f.startControl()
 	f.newKey()
 	f.settled()
-	eventually(t, "the share and the list are recovered", func() bool { return len(f.waiting()) == 2 })
+	testx.WaitFor(t, "the share and the list are recovered", func() bool { return len(f.waiting()) == 2 })
 	f.settled()
 	if got := refused(); !slices.Equal(got, more) {
 		t.Errorf("%v are refused, and %v were before the loss", got, more)
@@ -79,7 +81,7 @@ func TestADropLeavesWhatTheBackupHad(t *testing.T) {
 	if left := f.waiting(); len(left) > 0 {
 		t.Errorf("%v still waits", left)
 	}
-	eventually(t, "the list is what it was", func() bool { return f.call("gw-1", f.key, "sim-small") == 200 })
+	testx.WaitFor(t, "the list is what it was", func() bool { return f.call("gw-1", f.key, "sim-small") == 200 })
 	if got := refused(); !slices.Equal(got, few) {
 		t.Errorf("%v are refused, and %v were by the backup", got, few)
 	}
@@ -107,7 +109,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	f.startControl()
 	f.newKey()
 	f.settled()
-	eventually(t, "the lift is known to be undone", func() bool { return slices.Equal(f.waiting(), []string{stop}) })
+	testx.WaitFor(t, "the lift is known to be undone", func() bool { return slices.Equal(f.waiting(), []string{stop}) })
 	code, text := f.andon("status", "--all")
 	for _, want := range []string{
 		stop + " is active again because a backup was restored", "andon backups drop " + stop,

@@ -2,6 +2,8 @@ package app
 
 import (
 	"testing"
+
+	"andon/internal/lib/testx"
 )
 
 // TestWhatWasReplacedStaysReplaced checks that a correction that replaced another one still
@@ -37,7 +39,7 @@ func TestWhatWasReplacedStaysReplaced(t *testing.T) {
 				f.api("GET", "/corrections/"+id, "", &c)
 				return c.State
 			}
-			eventually(t, "the later one is in force again", func() bool { return state(second) == "active" })
+			testx.WaitFor(t, "the later one is in force again", func() bool { return state(second) == "active" })
 			if got := state(first); got != "lifted" {
 				t.Errorf("the earlier one is %s beside it", got)
 			}

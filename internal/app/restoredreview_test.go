@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/lib/testx"
 	"andon/plan"
 )
 
@@ -27,7 +28,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 	f.startControl()
 	f.newKey()
 	f.settled()
-	eventually(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
+	testx.WaitFor(t, "both are recovered", func() bool { return len(f.waiting()) == 2 })
 	named := func(when string) {
 		t.Helper()
 		_, text := f.andon("pulls")
@@ -65,7 +66,7 @@ func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
 	f.startControl()
 	f.newKey()
 	f.settled()
-	eventually(t, "the lift is known to be undone", func() bool { return len(f.waiting()) == 1 })
+	testx.WaitFor(t, "the lift is known to be undone", func() bool { return len(f.waiting()) == 1 })
 	for _, verb := range []string{"status --all", "adopt"} {
 		if _, text := f.andon(strings.Fields(verb)...); strings.Contains(text, "drop "+block) || !strings.Contains(text, "approvals show a-1") {
 			t.Errorf("%s: %s", verb, text)

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"andon/internal/lib/testx"
 	"andon/internal/lib/words/wordstest"
 )
 
 // startAll starts everything in one process, on one data folder.
 func (f *fleet) startAll() {
 	f.t.Helper()
-	a, err := New(f.cfg, Control|Gateway|Sim, nil)
+	a, err := newApp(f.t, f.cfg, Control|Gateway|Sim, nil)
 	if err == nil {
 		err = a.Start(bounded(f.t))
 	}
@@ -51,7 +52,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	}
 	r.settled()
 	name := f.cfg.Gateway.Name
-	eventually(t, "all is refused before the loss", func() bool { return r.refused(name) == nil })
+	testx.WaitFor(t, "all is refused before the loss", func() bool { return r.refused(name) == nil })
 
 	if code, text := r.andon("restore-backup", file); code != 1 || !strings.Contains(text, "stop Andon before") {
 		t.Errorf("while Andon runs: %d %s", code, text)
@@ -118,7 +119,7 @@ func TestRestoreASecondTime(t *testing.T) {
 		t.Errorf("an org that was blocked gets %d", got)
 	}
 	f.settled()
-	eventually(t, "all three are recovered", func() bool { return len(f.waiting()) == 3 })
+	testx.WaitFor(t, "all three are recovered", func() bool { return len(f.waiting()) == 3 })
 	code, text := f.andon("adopt")
 	for _, want := range []string{"Organization acme blocked", "Tool calc disabled", "tokens capped at 5...sim-large...acme...90%"} {
 		if code != 0 || !wordstest.Contains(text, want) {

@@ -21,11 +21,11 @@ import (
 	"andon/order"
 )
 
-// startBound is how long a part may take to start, and stopBound how long all may take to
+// startBound is how long a part may take to start, and StopTimeout how long all may take to
 // stop after the gateway has drained.
 const (
-	startBound = 30 * time.Second
-	stopBound  = 10 * time.Second
+	startBound  = 30 * time.Second
+	StopTimeout = 10 * time.Second
 )
 
 // run starts an App, calls started, and stops the App when ctx ends.
@@ -46,7 +46,7 @@ func run(ctx context.Context, a *App, out io.Writer, started func() error) error
 		a.drain(alive, out)
 	}
 	// ctx has ended, so stopping needs a context of its own.
-	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 	defer cancel()
 	return errors.Join(err, a.Stop(stopping))
 }
@@ -66,6 +66,11 @@ func (a *App) drain(ctx context.Context, out io.Writer) {
 	case <-printed:
 	case <-time.After(flushTimeout): // The access log may have filled a pipe that nobody reads.
 	}
+	a.Drain(ctx)
+}
+
+// Drain takes the gateway out of service, if there is one, and lets its requests finish. Call it before Stop.
+func (a *App) Drain(ctx context.Context) {
 	if a.gateway != nil {
 		a.gateway.Drain(ctx)
 	}
@@ -200,7 +205,7 @@ func RunSim(ctx context.Context, listen string, out io.Writer) error {
 	}
 	fmt.Fprintf(out, "The simulated provider is running at %s\n", s.URL())
 	<-ctx.Done()
-	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 	defer cancel()
 	return s.Stop(stopping)
 }
@@ -250,7 +255,7 @@ func (a *App) SimURL() string {
 // serveUntil serves until ctx ends, and then finishes open requests.
 func serveUntil(ctx context.Context, name string, srv *http.Server, l net.Listener) error {
 	stop := context.AfterFunc(ctx, func() { // ends Serve
-		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 		defer cancel()
 		if srv.Shutdown(bounded) != nil {
 			srv.Close()

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops/kinds"
 	"andon/order"
 )
@@ -195,32 +196,34 @@ func (v *visitor) reaches(address string) error {
 
 func TestSearch_FindsEveryKindOfRecord(t *testing.T) {
 	t.Parallel()
-	in := install(t)
-	records, _ := in.createOneOfEachKind()
-	administrator := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	for _, kind := range kinds.All {
-		want, ok := records[kind]
-		if !ok {
-			t.Errorf("createOneOfEachKind must create a %s", kind.Name)
-		} else if err := administrator.finds(want); err != nil {
-			t.Errorf("%s: %v", kind.Name, err)
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		records, _ := in.createOneOfEachKind()
+		administrator := in.visitor(in.a.control.LocalLink(firstOperator, false))
+		for _, kind := range kinds.All {
+			want, ok := records[kind]
+			if !ok {
+				t.Errorf("createOneOfEachKind must create a %s", kind.Name)
+			} else if err := administrator.finds(want); err != nil {
+				t.Errorf("%s: %v", kind.Name, err)
+			}
 		}
-	}
 
-	// The search asks the API as the reader, so roles, owners and need-to-know apply.
-	owner := in.visitor(in.a.control.LocalLink("lead-1", false))
-	for _, kind := range []*kinds.Kind{kinds.APIToken, kinds.LoginSession} {
-		if err := owner.finds(records[kind]); err != nil {
-			t.Errorf("%s, for its owner: %v", kind.Name, err)
+		// The search asks the API as the reader, so roles, owners and need-to-know apply.
+		owner := in.visitor(in.a.control.LocalLink("lead-1", false))
+		for _, kind := range []*kinds.Kind{kinds.APIToken, kinds.LoginSession} {
+			if err := owner.finds(records[kind]); err != nil {
+				t.Errorf("%s, for its owner: %v", kind.Name, err)
+			}
 		}
-	}
-	viewer := in.colleague("viewer-1", "viewer")
-	for _, kind := range []*kinds.Kind{kinds.Incident, kinds.Task, kinds.Concern, kinds.APIToken, kinds.Request} {
-		viewer.opens("/find?q=" + records[kind].id).reads("Search").misses(records[kind].says)
-	}
-	responder := in.visitor(in.a.control.LocalLink("responder-1", false))
-	responder.opens("/find?q=i-1").reads("Wrong doses")
-	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}},"reason":"it is sensitive"}`, nil)
-	responder.opens("/find?q=i-1").misses("Wrong doses")
-	responder.opens("/find?q=" + records[kinds.Task].id).misses("Call the provider")
+		viewer := in.colleague("viewer-1", "viewer")
+		for _, kind := range []*kinds.Kind{kinds.Incident, kinds.Task, kinds.Concern, kinds.APIToken, kinds.Request} {
+			viewer.opens("/find?q=" + records[kind].id).reads("Search").misses(records[kind].says)
+		}
+		responder := in.visitor(in.a.control.LocalLink("responder-1", false))
+		responder.opens("/find?q=i-1").reads("Wrong doses")
+		in.command(in.a.OperatorToken, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}},"reason":"it is sensitive"}`, nil)
+		responder.opens("/find?q=i-1").misses("Wrong doses")
+		responder.opens("/find?q=" + records[kinds.Task].id).misses("Call the provider")
+	})
 }

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"andon/internal/lib/testx/bubble"
 )
 
 // limited is a context that reports each time limit derived from it, since context.WithTimeout asks
@@ -23,35 +25,38 @@ func (c limited) Deadline() (time.Time, bool) {
 // limits of the later steps must begin after it.
 func TestReadingTheLedgerHasNoTimeLimit(t *testing.T) {
 	t.Parallel()
-	a, err := New(local(t), Control, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var before, after atomic.Int32
-	err = a.Start(limited{t.Context(), func() {
-		if a.admits.Load() == nil { // set once the ledger is read
-			before.Add(1)
-		} else {
-			after.Add(1)
+	bubble.Run(t, func(t *testing.T) {
+		a, err := newApp(t, local(t), Control, nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if before.Load() != 0 || after.Load() == 0 {
-		t.Errorf("%d time limits began before the ledger was read, and %d after it; want all after it", before.Load(), after.Load())
-	}
-	if err := a.Stop(bounded(t)); err != nil {
-		t.Error(err)
-	}
+		var before, after atomic.Int32
+		err = a.Start(limited{t.Context(), func() {
+			if a.admits.Load() == nil { // set once the ledger is read
+				before.Add(1)
+			} else {
+				after.Add(1)
+			}
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if before.Load() != 0 || after.Load() == 0 {
+			t.Errorf("%d time limits began before the ledger was read, and %d after it; want all after it", before.Load(), after.Load())
+		}
+		if err := a.Stop(bounded(t)); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestTheBusRefusesNoGatewayDuringTheStart: a gateway that connects before the ledger is read waits.
+// This test needs the real clock, because it holds a mutex of the start while time passes.
 func TestTheBusRefusesNoGatewayDuringTheStart(t *testing.T) {
 	t.Parallel()
 	cfg := local(t)
 	cfg.Control.BusListen = "127.0.0.1:0"
-	a, err := New(cfg, Control, nil)
+	a, err := newApp(t, cfg, Control, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"andon/internal/cli"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/testx/bubble"
 )
 
 var podSecret = strings.Repeat("s", 32)
@@ -61,7 +62,7 @@ func (p *plane) check(err error) {
 
 // begin starts the control plane, and returns a channel for the result.
 func (p *plane) begin() <-chan error {
-	p.a, _ = New(new(p.cfg), p.parts, slog.New(slog.NewTextHandler(&p.log, nil)))
+	p.a, _ = newApp(p.t, new(p.cfg), p.parts, slog.New(slog.NewTextHandler(&p.log, nil)))
 	p.a.holdRebuild, p.a.patience = p.hold, 200*time.Millisecond
 	started := make(chan error, 1)
 	go func() { started <- p.a.Start(p.t.Context()) }()
@@ -104,7 +105,7 @@ func (p *plane) andon(args ...string) (code int, printed string) {
 	var out bytes.Buffer
 	env := map[string]string{"ANDON_SERVER": p.url(), "ANDON_TOKEN": "op_" + podSecret, "ANDON_CA": p.cfg.Layout().CA() + ".crt"}
 	lookup := func(name string) (string, bool) { v, ok := env[name]; return v, ok }
-	code = cli.Main(bounded(p.t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
+	code = cli.Main(bounded(p.t), cli.Env{Network: bubble.Network(p.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: lookup})
 	return code, out.String()
 }
 
@@ -126,7 +127,7 @@ func (p *plane) request(method, path, body string, out any) int {
 	r, err := http.NewRequestWithContext(bounded(p.t), method, p.url()+path, strings.NewReader(body))
 	p.check(err)
 	r.Header.Set("Authorization", "Bearer op_"+podSecret)
-	response, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}, DisableKeepAlives: true}).RoundTrip(r)
+	response, err := (&http.Transport{DialContext: bubble.Network(p.t).DialContext, TLSClientConfig: &tls.Config{RootCAs: pool}, DisableKeepAlives: true}).RoundTrip(r)
 	if err != nil {
 		return 0
 	}
@@ -174,7 +175,7 @@ func (p *plane) startPodIn(data, name, model string) *installation {
 	example := local(p.t).Gateway
 	c.Gateway.Upstreams, c.Gateway.Models = example.Upstreams, example.Models
 	c.Gateway.Models[0].Fallback, c.Gateway.Models[1].Name, c.Gateway.Models[1].UpstreamModel = "", model, "sim-small"
-	a, _ := New(c, Gateway|Sim, slog.New(slog.NewTextHandler(&p.log, nil)).With("pod", name))
+	a, _ := newApp(p.t, c, Gateway|Sim, slog.New(slog.NewTextHandler(&p.log, nil)).With("pod", name))
 	p.t.Cleanup(func() { p.check(a.Stop(bounded(p.t))) })
 	p.check(a.Start(bounded(p.t)))
 	p.eventually("the pod is ready", func() bool { ready, _ := a.gateway.Ready(); return ready })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/cli"
+	"andon/internal/lib/testx/bubble"
 )
 
 // understood reports whether the command line accepts a command and its flags. It adds --help,
@@ -16,7 +17,7 @@ import (
 func understood(t *testing.T, args []string) (string, bool) {
 	t.Helper()
 	var out bytes.Buffer
-	code := cli.Main(context.Background(), cli.Env{
+	code := cli.Main(context.Background(), cli.Env{Network: bubble.Network(t),
 		Args: append(args, "--help"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out,
 		Lookup: func(string) (string, bool) { return "", false }, Now: time.Now,
 	})

@@ -19,6 +19,7 @@ import (
 
 	"andon/internal/cli"
 	"andon/internal/cli/term"
+	"andon/internal/lib/testx/bubble"
 )
 
 // visitor uses the console without JavaScript and without seeing it, as with a text browser or a
@@ -46,7 +47,7 @@ func (in *installation) visitor(link string) *visitor {
 	if err != nil {
 		in.t.Fatal(err)
 	}
-	v := &visitor{t: in.t, client: &http.Client{Jar: jar}, at: at}
+	v := &visitor{t: in.t, client: &http.Client{Transport: bubble.Transport(in.t), Jar: jar}, at: at}
 	v.opens(link)
 	return v
 }
@@ -350,7 +351,7 @@ func (v *visitor) runs(in *installation) {
 	for _, x := range v.said {
 		args := words(strings.ReplaceAll(x.line[strings.Index(x.line, "andon ")+len("andon "):], "http://127.0.0.1:8081", in.a.AdminURL()))
 		var out bytes.Buffer
-		code := cli.Main(bounded(v.t), cli.Env{Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+		code := cli.Main(bounded(v.t), cli.Env{Network: bubble.Network(v.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 			Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
 		if code == term.ExitUsage && !absent.MatchString(out.String()) {
 			v.t.Errorf("%s shows %s, which says: %s", x.page, x.line, out.String())

@@ -60,7 +60,7 @@ func (a *App) startOrGoOn(ctx context.Context) error {
 // undo stops what a failed start of the control plane has started, except its bus, which the
 // gateway uses.
 func (a *App) undo(ctx context.Context, begun int) {
-	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), StopTimeout)
 	defer cancel()
 	kept := a.stops[:begun:begun]
 	for i := len(a.stops) - 1; i >= begun; i-- {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/cli"
+	"andon/internal/lib/testx/bubble"
 )
 
 // stopped is an installation of `andon serve` that has stopped sim-large and has ended.
@@ -33,7 +33,7 @@ func newStopped(t *testing.T) *stopped {
 	t.Helper()
 	cfg := local(t)
 	cfg.Control.Listen, cfg.Gateway.Listen, cfg.Gateway.Admin, cfg.Sim.Listen = free(t), free(t), free(t), free(t)
-	a, err := New(cfg, Control|Gateway|Sim, nil)
+	a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func (s *stopped) call(method, url, token, body string) (int, string) {
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("Content-Type", "application/json")
 	req.Close = true
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := bubble.Client(s.t).Do(req)
 	if err != nil {
 		return 0, err.Error()
 	}
@@ -157,13 +157,14 @@ func TestServeOnAFullDisk(t *testing.T) {
 // status runs andon status as an operator does beside the data folder.
 func (s *stopped) status() (int, string) {
 	var out strings.Builder
-	code := cli.Main(bounded(s.t), cli.Env{Args: []string{"status", "--dev", s.cfg.Data}, Stdout: &out, Stderr: &out, Now: time.Now,
+	code := cli.Main(bounded(s.t), cli.Env{Network: bubble.Network(s.t), Args: []string{"status", "--dev", s.cfg.Data}, Stdout: &out, Stderr: &out, Now: time.Now,
 		Lookup: func(string) (string, bool) { return "", false }})
 	return code, out.String()
 }
 
 // TestTheReasonIsGivenOverTLS checks that operators who expect TLS learn why the control plane does
 // not start.
+// This test needs the real clock, because a process opens a real port for local commands.
 func TestTheReasonIsGivenOverTLS(t *testing.T) {
 	t.Parallel()
 	s := newStopped(t)
@@ -171,7 +172,7 @@ func TestTheReasonIsGivenOverTLS(t *testing.T) {
 	if err := os.WriteFile(s.cfg.Layout().Ledger(), []byte(strings.Repeat("no ledger", 1000)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a, err := New(s.cfg, Control|Gateway|Sim, nil)
+	a, err := newApp(t, s.cfg, Control|Gateway|Sim, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +220,7 @@ func TestServeChild(t *testing.T) {
 	if err := devConfig(cfg); err != nil {
 		t.Fatal(err)
 	}
-	a, err := New(cfg, Control|Gateway|Sim, logger(0))
+	a, err := newApp(t, cfg, Control|Gateway|Sim, logger(0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -234,6 +235,7 @@ func TestServeChild(t *testing.T) {
 
 // TestServeWithoutAControlPlane checks that the gateway serves whatever else keeps the control
 // plane from starting.
+// This test needs the real clock, because a process opens a real port for local commands.
 func TestServeWithoutAControlPlane(t *testing.T) {
 	t.Parallel()
 	for name, breakIt := range map[string]func(t *testing.T, cfg *config.Config) (why string, mend func()){
@@ -253,14 +255,14 @@ func TestServeWithoutAControlPlane(t *testing.T) {
 			}
 		},
 		"its address is taken": func(t *testing.T, cfg *config.Config) (string, func()) {
-			l, err := net.Listen("tcp", cfg.Control.Listen)
+			l, err := bubble.Listen(t, cfg.Control.Listen)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return "", func() { l.Close() }
 		},
 		"the port of its bus is taken": func(t *testing.T, cfg *config.Config) (string, func()) {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
+			l, err := bubble.Listen(t, "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -271,7 +273,7 @@ func TestServeWithoutAControlPlane(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newStopped(t)
 			why, mend := breakIt(t, s.cfg)
-			a, err := New(s.cfg, Control|Gateway|Sim, nil)
+			a, err := newApp(t, s.cfg, Control|Gateway|Sim, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -297,47 +299,51 @@ func TestServeWithoutAControlPlane(t *testing.T) {
 // enforce, ends with an error.
 func TestAFirstStartThatFailsIsAnError(t *testing.T) {
 	t.Parallel()
-	cfg := local(t)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	cfg.Control.Listen = l.Addr().String()
-	a, err := New(cfg, Control|Gateway|Sim, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := a.Start(bounded(t)); err == nil || !strings.Contains(err.Error(), "ANDON_CONTROL_LISTEN") {
-		t.Error(err)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		cfg := local(t)
+		l, err := bubble.Listen(t, "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		cfg.Control.Listen = l.Addr().String()
+		a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := a.Start(bounded(t)); err == nil || !strings.Contains(err.Error(), "ANDON_CONTROL_LISTEN") {
+			t.Error(err)
+		}
+	})
 }
 
 // Gateways count hits from their start, and nobody should report that as a correction's total.
 func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
 	t.Parallel()
-	s := newStopped(t)
-	a, err := New(s.cfg, Control|Gateway|Sim, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := a.Start(bounded(t)); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { a.Stop(bounded(t)) })
-	s.a = a
-	s.command(a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}`, nil)
-	s.becomes("both have a hit", func() (bool, string) {
-		for _, model := range []string{"sim-large", "sim-small"} {
-			s.call("POST", a.GatewayURL()+"/v1/chat/completions", s.key, chatWith(model))
+	bubble.Run(t, func(t *testing.T) {
+		s := newStopped(t)
+		a, err := newApp(t, s.cfg, Control|Gateway|Sim, nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-		_, text := s.call("GET", a.ControlURL()+"/api/v1/corrections", a.OperatorToken, "")
-		return strings.Count(text, `"hits":{`) == 2 && !strings.Contains(text, `"calls":0`), text
+		if err := a.Start(bounded(t)); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { a.Stop(bounded(t)) })
+		s.a = a
+		s.command(a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}`, nil)
+		s.becomes("both have a hit", func() (bool, string) {
+			for _, model := range []string{"sim-large", "sim-small"} {
+				s.call("POST", a.GatewayURL()+"/v1/chat/completions", s.key, chatWith(model))
+			}
+			_, text := s.call("GET", a.ControlURL()+"/api/v1/corrections", a.OperatorToken, "")
+			return strings.Count(text, `"hits":{`) == 2 && !strings.Contains(text, `"calls":0`), text
+		})
+		v := s.visitor(a.control.LocalLink(firstOperator, false))
+		v.opens("/corrections/c-1").reads("Refused or modified since ").misses("modified so far")
+		v.opens("/corrections/c-2").reads("Refused or modified so far")
+		if out := s.printed("corrections"); strings.Count(out, "at least") != 1 {
+			t.Error(out)
+		}
 	})
-	v := s.visitor(a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-1").reads("Refused or modified since ").misses("modified so far")
-	v.opens("/corrections/c-2").reads("Refused or modified so far")
-	if out := s.printed("corrections"); strings.Count(out, "at least") != 1 {
-		t.Error(out)
-	}
 }
