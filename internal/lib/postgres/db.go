@@ -36,6 +36,7 @@ type DB struct {
 	config   *pgx.ConnConfig
 	sealer   sealer
 	lease    time.Duration
+	timeout  time.Duration // of one attempt to write or to hold an election
 	lifetime context.Context
 	cancel   context.CancelFunc
 }
@@ -63,7 +64,7 @@ func open(ctx context.Context, url, storeKey string, writable bool) (*DB, error)
 	if writable {
 		config.ConnConfig.ValidateConnect = requireWritable
 	}
-	db := &DB{config: config.ConnConfig, sealer: sealer{key: storeKey}, lease: leaseDuration}
+	db := &DB{config: config.ConnConfig, sealer: sealer{key: storeKey}, lease: leaseDuration, timeout: attemptTimeout}
 	db.lifetime, db.cancel = context.WithCancel(context.Background())
 	for i := range db.pools {
 		if db.pools[i], err = pgxpool.NewWithConfig(db.lifetime, config.Copy()); err != nil {

@@ -75,7 +75,7 @@ func (s *script) send(ctx context.Context, conn *pgx.Conn) error {
 
 // commit runs a script that is safe to repeat. unsure reports whether a failed attempt may have committed, or still may.
 func (db *DB) commit(ctx context.Context, pool int, patience time.Duration, s *script) (unsure bool, err error) {
-	err = db.retry(ctx, attemptTimeout, patience, func(ctx context.Context) error {
+	err = db.retry(ctx, db.timeout, patience, func(ctx context.Context) error {
 		conn, err := db.pools[pool].Acquire(ctx)
 		if err != nil {
 			return err
@@ -106,7 +106,7 @@ func (db *DB) newSource(lifetime context.Context) source {
 
 // newElectionSource returns a source whose queries fail soon, and never wait for other reads.
 func (db *DB) newElectionSource() source {
-	return source{db: db, lifetime: db.lifetime, pool: leasePool, timeout: attemptTimeout, patience: retryPause}
+	return source{db: db, lifetime: db.lifetime, pool: leasePool, timeout: db.timeout, patience: retryPause}
 }
 
 // queryRows returns the rows of a query. The fields of T are its columns, in order.

@@ -20,7 +20,7 @@ import (
 func TestServer_RestartKeepsTheTerm(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t, "default_transaction_isolation = serializable")
-	term := lead(t, connect(t, server.URL(t)))
+	term := lead(t, connectWithTimeouts(t, server.URL(t)))
 	log := openLog(t, term)
 	large := make([]byte, pageSize+pieceSize+1)
 	rand.Read(large)
@@ -41,7 +41,7 @@ func TestServer_ReplicaFailsAndIsPromotedWithoutTheLastWrites(t *testing.T) {
 	ctx, primary := t.Context(), pgtest.Start(t, "synchronous_standby_names = '*'")
 	url := primary.URL(t)
 	replica := primary.StartReplica(t)
-	db := connect(t, strings.Replace(url, primary.Addr(), replica.Addr()+","+primary.Addr(), 1))
+	db := connectWithTimeouts(t, strings.Replace(url, primary.Addr(), replica.Addr()+","+primary.Addr(), 1))
 	term := lead(t, db)
 	signer, _ := ledgertest.Keys(t, "example.com/andon")
 	log, reader := must(ledger.OpenStore(term.Ledger(), signer)), must(ledger.OpenReader(ctx, db.Ledger()))
@@ -78,14 +78,15 @@ func TestServer_ASilentHostIsSkipped(t *testing.T) {
 	t.Parallel()
 	silent := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
-	db := connect(t, strings.Replace(newSchema(t), "@", "@"+silent.Addr().String()+",", 1))
+	url := strings.Replace(newSchema(t), longConnectTimeout, "", 1)
+	db := connectWithTimeouts(t, strings.Replace(url, "@", "@"+silent.Addr().String()+",", 1))
 	expect(t, appendEntry(openLog(t, lead(t, db))), nil)
 }
 
 func TestServer_WorksBehindPgBouncer(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Start(t, "synchronous_standby_names = 'absent'")
-	db := connect(t, strings.Replace(server.URL(t), server.Addr(), server.StartPgBouncer(t), 1))
+	db := connectWithTimeouts(t, strings.Replace(server.URL(t), server.Addr(), server.StartPgBouncer(t), 1))
 	term := lead(t, db)
 	storetest.Run(t, func(*testing.T) store.Store { return term.Files() })
 	expect(t, term.WaitReplicated(t.Context()), ErrNotReplicated)

@@ -13,6 +13,7 @@ import (
 	"andon/internal/lib/postgres/pgtest"
 	"andon/internal/lib/store"
 	"andon/internal/lib/store/storetest"
+	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/ledger/ledgertest"
 )
@@ -31,11 +32,22 @@ func newSchema(t *testing.T) string {
 	}
 	name := "s" + strings.ToLower(rand.Text())
 	pgtest.Exec(t, sharedDatabase.url, "CREATE SCHEMA "+name)
-	return sharedDatabase.url + "&search_path=" + name
+	return sharedDatabase.url + longConnectTimeout + "&search_path=" + name
 }
 
-// connect opens a database whose leases do not run out on a busy machine.
+// longConnectTimeout is the option of a URL that lets a connection open on a busy machine.
+const longConnectTimeout = "&connect_timeout=120"
+
+// connect opens a database whose leases and timeouts do not run out on a busy machine.
 func connect(t *testing.T, url string) *DB {
+	t.Helper()
+	db := connectWithTimeouts(t, url)
+	db.timeout = testx.Patience
+	return db
+}
+
+// connectWithTimeouts is connect for the tests of a database that does not respond.
+func connectWithTimeouts(t *testing.T, url string) *DB {
 	t.Helper()
 	db, err := Open(t.Context(), url, pgtest.Key)
 	expect(t, err, nil)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/lib/postgres/pgtest"
+	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/ledger/ledgertest"
 )
@@ -56,9 +57,10 @@ func takeOver(t *testing.T, db *DB, minimum uint64) *Term {
 
 func TestTerm_EndsBeforeAStandbyTakesOver(t *testing.T) {
 	t.Parallel()
+	testx.SkipUnderStress(t, "its lease of one second runs out by PostgreSQL's clock")
 	url := newSchema(t)
 	proxy := pgtest.NewProxy(t, url)
-	leader, standby := connect(t, proxy.URL), connect(t, url)
+	leader, standby := connectWithTimeouts(t, proxy.URL), connect(t, url)
 	leader.lease = time.Second
 	old := lead(t, leader)
 	proxy.Cut()
