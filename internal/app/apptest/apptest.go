@@ -1,0 +1,187 @@
+// Package apptest runs a whole installation in memory and in virtual time. Only tests import it, and they call Start
+// inside bubble.Run.
+//
+//	caller ─▶ balancer ─▶ gateway-1, gateway-2, … ─▶ provider
+//	                          │ joins, and follows the bus
+//	operator ─────────────▶ control ─▶ receiver of alerts
+//
+// Each part is a host of the bubble's network, so bubble.Hosts can cut or delay any link. The control plane and the
+// gateways are those of andon serve, with every interval and timeout at its default. As in the Helm chart, gateways
+// join with a secret, use the bus over TLS, and start with an empty disk and a new name.
+//
+// There is one control plane, on SQLite. Test standbys on the real clock, because PostgreSQL is another process.
+package apptest
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/internal/app"
+	"andon/internal/app/config"
+	"andon/internal/cli"
+	"andon/internal/lib/credential"
+	"andon/internal/lib/testx/bubble"
+	"andon/internal/ops"
+	"andon/internal/sim"
+	"andon/internal/sim/sink"
+)
+
+// The hosts of an installation, besides its gateways and bubble.TestHost.
+const (
+	ControlHost  = "control"
+	BalancerHost = "balancer"
+	ProviderHost = "provider"
+)
+
+// The addresses of an installation.
+const (
+	ControlURL  = "https://" + ControlHost + ":7070"
+	GatewayURL  = "http://" + BalancerHost // Callers send their requests here.
+	ProviderURL = "http://" + ProviderHost
+)
+
+// DefaultConfig serves two models of the simulated provider.
+const DefaultConfig = `
+gateway:
+  upstreams:
+    - {name: sim, wire: all, base_url: "` + ProviderURL + `"}
+  models:
+    - {name: sim-large, upstream: sim}
+    - {name: sim-small, upstream: sim}
+`
+
+// Options describe an installation. The zero value has one gateway and DefaultConfig.
+type Options struct {
+	Gateways int
+
+	// Config is the andon.yaml of the control plane and of all gateways. Start sets the folders, names, addresses
+	// and TLS modes itself.
+	Config string
+}
+
+// Installation is a running installation, which stops when its test ends. Its methods fail that test if Andon cannot
+// be set up or reached. Only SendRequest may be called from other goroutines.
+type Installation struct {
+	Operator *client.Client // It calls the API as the first administrator.
+	Provider *sim.Sim
+	Alerts   *sink.Sink // It gets the control plane's alerts as webhooks.
+
+	t          *testing.T
+	configFile string
+	control    *process
+	balancer   *balancer
+	gateways   []*process // The oldest one is first.
+	lastNumber int        // It is in the name of the newest gateway.
+}
+
+// Start starts an installation, and returns when the balancer uses all its gateways.
+func Start(t *testing.T, options Options) *Installation {
+	t.Helper()
+	in := &Installation{t: t, configFile: filepath.Join(t.TempDir(), "andon.yaml")}
+	in.failOnError(os.WriteFile(in.configFile, []byte(cmp.Or(options.Config, DefaultConfig)), 0o600))
+	in.startProvider()
+	in.startControl()
+	in.startBalancer()
+	for range cmp.Or(options.Gateways, 1) {
+		in.AddGateway()
+	}
+	return in
+}
+
+func (in *Installation) startProvider() {
+	provider, err := sim.New(sim.Config{Network: bubble.Hosts(in.t).Host(ProviderHost), Listen: ":80"})
+	in.failOnError(err)
+	in.failOnError(provider.Start(in.t.Context()))
+	in.t.Cleanup(func() { in.failOnError(provider.Stop(context.Background())) })
+	in.Provider = provider
+}
+
+func (in *Installation) startControl() {
+	cfg := in.loadConfig(map[string]string{
+		"control.listen":       ControlHost + ":7070",
+		"control.bus_listen":   ControlHost + ":4222",
+		"control.tls.mode":     "auto",
+		"control.bus_tls.mode": "auto",
+	})
+	cfg.Control.Alerts = append(cfg.Control.Alerts, in.startAlertReceiver())
+	in.failOnError(cfg.CheckControl())
+	in.control = in.startProcess(ControlHost, cfg, app.Control)
+
+	authorities, err := credential.ReadPool(in.locateCA())
+	in.failOnError(err)
+	trusted := &credential.Trusted{CA: authorities}
+	in.Operator, err = client.NewWithDialer(ControlURL, in.control.OperatorToken, trusted, bubble.Network(in.t).DialContext)
+	in.failOnError(err)
+}
+
+// startAlertReceiver listens on the control plane's own host, because alerts use plain HTTP only on loopback.
+func (in *Installation) startAlertReceiver() config.Alert {
+	const address = "127.0.0.1:9000"
+	secret := sink.NewSecret()
+	receiver, err := sink.New(secret, time.Now)
+	in.failOnError(err)
+	in.serveHTTP(ControlHost, address, receiver)
+	in.Alerts = receiver
+	return config.Alert{Name: "receiver", URL: "http://" + address, Secret: secret}
+}
+
+func (in *Installation) locateCA() string { return in.control.cfg.Layout().CA() + ".crt" }
+
+// CreateKey returns a new API key of an organization. Gateways accept it at once, unless they are cut off or delayed.
+func (in *Installation) CreateKey(org string) string {
+	in.t.Helper()
+	key, err := ops.Do(in.t.Context(), in.Operator, ops.Send(ops.CreateKey, api.NewKey{Org: org}))
+	in.failOnError(err)
+	synctest.Wait()
+	return key.Secret
+}
+
+// RunCommand runs andon with these arguments as the first administrator. The output includes the error messages.
+func (in *Installation) RunCommand(args ...string) (output string, exitCode int) {
+	variables := map[string]string{
+		"ANDON_SERVER": ControlURL,
+		"ANDON_TOKEN":  in.control.OperatorToken,
+		"ANDON_CA":     in.locateCA(),
+	}
+	var printed textBuffer
+	exitCode = cli.Main(in.t.Context(), cli.Env{
+		Args:    args,
+		Stdin:   strings.NewReader(""),
+		Stdout:  &printed,
+		Stderr:  &printed,
+		Now:     time.Now,
+		Network: bubble.Network(in.t),
+		Lookup: func(name string) (string, bool) {
+			value, ok := variables[name]
+			return value, ok
+		},
+	})
+	return printed.String(), exitCode
+}
+
+// SendRequest posts a caller's JSON to a path such as /v1/chat/completions, through the balancer.
+func (in *Installation) SendRequest(ctx context.Context, apiKey, path, body string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, GatewayURL+path, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Authorization", "Bearer "+apiKey)
+	request.Header.Set("Content-Type", "application/json")
+	return bubble.Client(in.t).Do(request)
+}
+
+func (in *Installation) failOnError(err error) {
+	in.t.Helper()
+	if err != nil {
+		in.t.Fatal(err)
+	}
+}

@@ -1,0 +1,67 @@
+package apptest
+
+import (
+	"fmt"
+	"os"
+	"slices"
+
+	"andon/internal/app"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx"
+)
+
+// The ports of every gateway.
+const (
+	requestPort = ":8080"
+	adminPort   = ":8081"
+)
+
+// ListGateways returns the names of the running gateways, oldest first. A gateway's host has the same name.
+func (in *Installation) ListGateways() []string {
+	return slicesx.Map(in.gateways, func(p *process) string { return p.host })
+}
+
+// AddGateway starts another gateway, and returns its name when the balancer uses it.
+func (in *Installation) AddGateway() string {
+	in.t.Helper()
+	in.lastNumber++
+	name := fmt.Sprint("gateway-", in.lastNumber)
+	cfg := in.loadConfig(map[string]string{
+		"gateway.name":           name,
+		"gateway.listen":         name + requestPort,
+		"gateway.admin":          name + adminPort,
+		"gateway.tls.mode":       "off",
+		"gateway.admin_tls.mode": "off",
+		"gateway.join_url":       ControlURL,
+	})
+	in.failOnError(cfg.CheckGateway())
+	in.gateways = append(in.gateways, in.startProcess(name, cfg, app.Gateway))
+	in.balancer.addGateway(in.t.Context(), name)
+	testx.WaitFor(in.t, name+" is ready", func() bool { return in.balancer.isReady(name) })
+	return name
+}
+
+// RemoveGateway shuts a gateway down as Kubernetes deletes a pod. The balancer sends it no new requests, it drains and
+// stops, and its disk is deleted.
+func (in *Installation) RemoveGateway(name string) {
+	in.t.Helper()
+	index := slices.Index(in.ListGateways(), name)
+	if index < 0 {
+		in.t.Fatalf("cannot remove %q, because the running gateways are %v", name, in.ListGateways())
+	}
+	gateway := in.gateways[index]
+	in.gateways = slices.Delete(in.gateways, index, index+1)
+	in.balancer.removeGateway(name)
+	gateway.Drain(in.t.Context())
+	in.stopProcess(gateway)
+	in.failOnError(os.RemoveAll(gateway.cfg.Data))
+}
+
+// ReplaceGateway takes one step of a rolling update: it adds a gateway, and then removes the named one. It returns the
+// name of the new gateway.
+func (in *Installation) ReplaceGateway(name string) string {
+	in.t.Helper()
+	replacement := in.AddGateway()
+	in.RemoveGateway(name)
+	return replacement
+}
