@@ -16,4 +16,5 @@ var All = []Release{
 	{Name: "0.2", Commit: "f3384aa4", EntryTypes: 176},
 	{Name: "0.3", Commit: "10272234", EntryTypes: 206, PostgreSQL: true},
 	{Name: "0.4", Commit: "344610f8", EntryTypes: 238, PostgreSQL: true},
+	{Name: "0.5", Commit: "4eb5cffc", EntryTypes: 285, PostgreSQL: true},
 }
