@@ -50,6 +50,9 @@ func (n Name) RefuseCheck(c *Check, reason string, endsRun bool) Answer {
 	if c.asksPermission {
 		return Answer{Tool: ToolAnswer{Event: permissionRequest, Request: PermissionAnswer{Behavior: "deny", Message: reason}}}
 	}
+	if c.sender == anyAgent {
+		return n.refuseAnyAgent(c.Event, reason, endsRun)
+	}
 	return cmp.Or(c.sender, n).Refuse(c.Event, reason, endsRun)
 }
 
@@ -59,9 +62,8 @@ func (n Name) RefuseCheck(c *Check, reason string, endsRun bool) Answer {
 func (n Name) Refuse(event Event, reason string, endsRun bool) Answer {
 	var answer Answer
 	switch {
-	case n == anyAgent, event == Unreadable && n != Codex:
-		answer = newRefusalForAnyAgent(reason)
-		endsRun = endsRun || event != ToolCall // Cursor refuses a prompt only with continue: false.
+	case event == Unreadable && n != Codex:
+		return n.refuseAnyAgent(event, reason, endsRun)
 	case n == CopilotCLI: // It goes on whatever the answer says about the run.
 		return Answer{Decision: "block", Reason: reason, PermissionDecision: "deny", PermissionReason: reason}
 	case n == GeminiCLI:
@@ -78,13 +80,22 @@ func (n Name) Refuse(event Event, reason string, endsRun bool) Answer {
 	return answer
 }
 
-func newRefusalForAnyAgent(reason string) Answer {
-	return Answer{
+// refuseAnyAgent returns this route's refusal for a sender that Andon cannot identify.
+func (n Name) refuseAnyAgent(event Event, reason string, endsRun bool) Answer {
+	answer := Answer{
 		Decision: "block", Reason: reason,
 		PermissionDecision: "deny", PermissionReason: reason,
 		Behavior: "deny", Message: reason,
 		Permission: "deny", UserMessage: reason, AgentMessage: reason,
 	}
+	if n == GeminiCLI { // Clients of this route may compare the decision with this word.
+		answer.Decision = "deny"
+	}
+	if endsRun || event != ToolCall { // Cursor refuses a prompt only with continue: false.
+		answer.Continue = new(false)
+		answer.StopReason = reason
+	}
+	return answer
 }
 
 // Encode returns the answer as JSON.
