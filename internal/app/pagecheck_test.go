@@ -58,7 +58,7 @@ func (p *pageCheck) runExample(shell *readerShell, command string, example manua
 	changedAt := time.Now()
 	retryUntil(p.t, func() bool {
 		previous := output
-		output = shell.run(command)
+		output = shell.runAsReader(command)
 		if p.Mask(output) != p.Mask(previous) {
 			changedAt = time.Now()
 		}

@@ -172,7 +172,7 @@ func TestStatusBoundsWhatItLists(t *testing.T) {
 			acts = append(acts, `{"id":"`+id+`","says":"x","state":"open","until":"2026-11-20T12:10:00Z","takes":{"approvals":1}}`)
 		}
 		f := newFake(t).on("GET /points", 200, `{"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 200, `{"approvals":[`+strings.Join(acts, ",")+`]}`)
-		r := f.run(t, "status")
+		r := f.runOnTerminal(t, "status")
 		r.wantGolden(t, 0, "a-5 has 0 of 1")
 		if strings.Contains(r.out, "a-6") {
 			t.Error("it lists all")

@@ -267,12 +267,12 @@ func TestStatusSumsUpReviews(t *testing.T) {
 		f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).on("GET /whoami", 200, `{"id":"op-1","roles":["auditor"]}`).
 			on("GET /reviews", 200, `{"reviews":[{"id":"v-1","says":"stop L3 of a","by":"op-2","due":"2026-11-01T12:00:00Z"},{"id":"v-2","says":"stop L3 of b","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 			on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
-		r := f.run(t, "status")
+		r := f.runOnTerminal(t, "status")
 		r.wantGolden(t, 0)
 		if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "2 chores: reviews") {
 			t.Errorf("reviews do not come last, in one line:\n%s", r.out)
 		}
-		f.run(t, "status", "--chores").want(t, 0, "v-1", "v-2")
+		f.runOnTerminal(t, "status", "--chores").want(t, 0, "v-1", "v-2")
 	})
 }
 

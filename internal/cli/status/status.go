@@ -59,9 +59,12 @@ func (c *command) statusCmd() *cobra.Command {
 are up to date. A "!" marks items that are overdue or failing. If you cannot handle an item yourself,
 it names who can. Gateways are listed individually only if one of them has a problem.
 
-The status fits a terminal of 30 rows and 100 columns. It lists the most urgent items first, and
-corrections that have failed or are unverified before the others. If it has to omit something, it
-says how much. In a script, use --all or -o json, which omit nothing and wrap no lines.`,
+On a terminal, the status fits 30 rows and 100 columns, and says how much it has to omit. It lists
+the most urgent items first. Among corrections, stops of models come first, and then those that have
+failed or are unverified.
+
+In a pipe or a file, or with --all, the status omits nothing and wraps no lines. It then lists
+corrections oldest first, with their operators and reasons.`,
 		Example: "  andon status\n  andon status --all\n  andon status --watch",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.showStatus(cmd.Context(), watch, showAll, from)
@@ -91,6 +94,9 @@ func (c *command) showStatus(ctx context.Context, watch, showAll bool, from stri
 	}
 	if c.Output == "json" {
 		return c.JSON(s)
+	}
+	if !c.Terminal { // A script or a saved file cannot ask for the rest.
+		showAll = true
 	}
 	c.printStatus(s, showAll, func() { c.printProductionSteps(ctx, cl, &s.overview) })
 	return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/slicesx"
@@ -97,10 +98,29 @@ func rankCorrection(v *api.Correction) int {
 
 func compareVerdicts(a, b api.Correction) int { return rankCorrection(&a) - rankCorrection(&b) }
 
+// stopsModels reports whether a correction is a stop of models, and not only a stop of certain callers or agents.
+func stopsModels(v *api.Correction) bool {
+	if v.Kind != correction.Stop || v.IsOfAgents() {
+		return false
+	}
+	return v.Scope.Has(correction.DimModels|correction.DimVersions) || !v.Scope.NamesCallers()
+}
+
+// compareImportance puts stops of models first, so that many blocks of single users cannot push one off the screen.
+func compareImportance(a, b api.Correction) int {
+	switch {
+	case stopsModels(&a) == stopsModels(&b):
+		return compareVerdicts(a, b)
+	case stopsModels(&a):
+		return -1
+	}
+	return 1
+}
+
 func (s *screen) addCorrections(all []api.Correction) {
 	sorted := slices.Clone(all)
 	slices.Reverse(sorted) // The newest ones belong to the current incident.
-	slices.SortStableFunc(sorted, compareVerdicts)
+	slices.SortStableFunc(sorted, compareImportance)
 	rows := s.tabulateCorrections(sorted)
 	dropColumns(rows, "OPERATOR", "REASON")
 	ends := slices.Index(rows[0], "ENDS")
@@ -167,6 +187,9 @@ func (s *screen) convertLine(noun, line string) block {
 		}
 		return b
 	case "hint":
+		if s.showsAll {
+			return s.newTextBlock("hint", "", line)
+		}
 		purpose, _, hasCommand := strings.Cut(line, ": "+words.Command()+" ")
 		b := s.newTextBlock("hint", "", purpose)
 		b.brief = nil // A hint is useless without its command.
