@@ -37,7 +37,7 @@ func (m *member) expectRefusedStart(text string) {
 
 func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := pgtest.URL(t) + pgtest.LongConnectTimeout
 	m := newMember(t, "sqlite", "gw-1").start()
 	key, token := m.createKey(), m.a.OperatorToken
 	m.stopModel("sim-large")
@@ -63,7 +63,7 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	m.cfg.Control.StoreKey = storeKey
 	m.runLocally(0, "root hash is unchanged", "ledger", "migrate", "--to", database)
 	m.expectRefusedStart("stored in PostgreSQL")
-	empty := pgtest.URL(t)
+	empty := pgtest.URL(t) + pgtest.LongConnectTimeout
 	m.runLocally(1, "already migrated", "ledger", "migrate", "--to", empty)
 	m.cfg.Control.Store = empty
 	m.expectRefusedStart("is empty")
@@ -93,7 +93,7 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 
 func TestMigrate_CompletesAfterAnInterruption(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := pgtest.URL(t) + pgtest.LongConnectTimeout
 	m := newMember(t, "sqlite", "gw-1").start()
 	m.stopModel("sim-large")
 	m.stop()

@@ -32,7 +32,7 @@ func envoyHeaders(path string, more ...string) string {
 // askAsEnvoy sends a request, and receives the answer to its headers.
 func askAsEnvoy(t *testing.T, g *Gateway, path, body string) *envoy.Stream {
 	t.Helper()
-	s := envoy.Open(t, g.ExtProcAddr(), envoyHeaders(path)+envoy.Enforcing, envoy.RequestBody(body, true))
+	s := envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders(path)+envoy.Enforcing, envoy.RequestBody(body, true))
 	s.Expect("request_headers")
 	return s
 }
@@ -57,7 +57,7 @@ func TestEnvoy_RemovesPrivateHeadersAndRewrites(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		p, g := startForEnvoy(t, nil)
 		clamp := p.apply(1, clampOutputTo7)
-		s := envoy.Open(t, g.ExtProcAddr(), envoyHeaders(envoyChat+"?a=1&key="+secret, "accept-encoding", "gzip", "andon-org", "globex", "x-copy", secret, "x-kept", "1")+envoy.Enforcing)
+		s := envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders(envoyChat+"?a=1&key="+secret, "accept-encoding", "gzip", "andon-org", "globex", "x-copy", secret, "x-kept", "1")+envoy.Enforcing)
 		if got := s.Expect("request_headers").Removed; !slices.Equal(slices.Sorted(slices.Values(got)), []string{"accept-encoding", "andon-org", "authorization", "x-copy"}) {
 			t.Errorf("Envoy removes %q", got)
 		}
@@ -158,7 +158,7 @@ func TestEnvoy_RefusesBadRequestsAndWrongFilters(t *testing.T) {
 			"unknown_route":             envoyHeaders("/v1/%zz") + envoy.Enforcing,
 			"no_upgrade":                socket + envoy.Enforcing,
 		} {
-			if a := envoy.Open(t, g.ExtProcAddr(), first).Expect("immediate_response"); !strings.Contains(a.Body, want) {
+			if a := envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), first).Expect("immediate_response"); !strings.Contains(a.Body, want) {
 				t.Errorf("got %+v, want %q", a, want)
 			}
 		}
@@ -183,7 +183,7 @@ func TestEnvoy_ObserveModePassesEverything(t *testing.T) {
 		if r := awaitReport(p, g, 5); len(r.UnknownModels) != 1 || len(r.UnknownRoutes) != 2 || r.Unreadable != 1 || len(r.Corrections) != 1 {
 			t.Errorf("the report is %+v", r)
 		}
-		envoy.Open(t, g.ExtProcAddr(), envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/models", "x-api-key", secret)+envoy.Enforcing).Expect("request_headers")
+		envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/models", "x-api-key", secret)+envoy.Enforcing).Expect("request_headers")
 	})
 }
 
@@ -192,14 +192,14 @@ func TestEnvoy_EndOfTheBodyInAMessageOfItsOwn(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		p, g := startForEnvoy(t, func(c *Config) { c.Mode = settings.Observe })
 		body := chat("sim-large", "hi")
-		s := envoy.Open(t, g.ExtProcAddr(), envoyHeaders(envoyChat, "content-length", strconv.Itoa(len(body)))+envoy.Observing, envoy.RequestBody(body, false),
+		s := envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders(envoyChat, "content-length", strconv.Itoa(len(body)))+envoy.Observing, envoy.RequestBody(body, false),
 			envoy.RequestBody("", true), envoy.ResponseHeaders(false, ":status", "200"), envoy.ResponseBody(`{"choices":[]}`, true))
 		s.Expect("OK")
 		awaitReport(p, g, 1)
 		if metrics := scrapeForEnvoy(g); !strings.Contains(metrics, `outcome="ok",wire="openai"} 1`) {
 			t.Errorf("the request was not counted as served:\n%s", metrics)
 		}
-		s = envoy.Open(t, g.ExtProcAddr(), envoyHeaders("/v1/summaries", "content-length", "0")+envoy.Enforcing, envoy.RequestBody("", true))
+		s = envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders("/v1/summaries", "content-length", "0")+envoy.Enforcing, envoy.RequestBody("", true))
 		s.Expect("request_headers", "request_body")
 	})
 }
@@ -223,7 +223,7 @@ func TestEnvoy_ObservabilityModeSurvivesARestart(t *testing.T) {
 		configure := func(c *Config) { c.ExtProc.Listen, c.Data = "127.0.0.1:0", data }
 		g, stop := p.launch(sim, configure)
 		p.apply(1, stopToFallback)
-		envoy.Open(t, g.ExtProcAddr(), envoyHeaders(envoyChat)+envoy.Observing, envoy.RequestBody(chat("sim-large", "hi"), true)).Expect("OK")
+		envoy.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders(envoyChat)+envoy.Observing, envoy.RequestBody(chat("sim-large", "hi"), true)).Expect("OK")
 		if counts, notice := scrapeForEnvoy(g), g.notice(); counts != "" || !strings.Contains(notice, "observability mode") {
 			t.Errorf("an ignored decision was counted as %q, with the notice %q", counts, notice)
 		}

@@ -127,7 +127,7 @@ func TestAccount_BehindEnvoy(t *testing.T) {
 		_, g := startForEnvoy(t, func(c *Config) {
 			c.Models = append(c.Models, settings.Model{Name: "claude-x", UpstreamModel: "anthropic.claude-x"})
 		})
-		s := extproctest.Open(t, g.ExtProcAddr(), envoyHeaders("/v1/messages", "anthropic-workspace-id", "globex")+extproctest.Enforcing)
+		s := extproctest.Open(t, bubble.Network(t), g.ExtProcAddr(), envoyHeaders("/v1/messages", "anthropic-workspace-id", "globex")+extproctest.Enforcing)
 		if removed := s.Expect("request_headers").Removed; !slices.Contains(removed, "anthropic-workspace-id") {
 			t.Errorf("Envoy removes only %q", removed)
 		}

@@ -9,9 +9,6 @@ import (
 )
 
 func TestDemo_PausesAnAgent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a control plane and three gateways")
-	}
 	elsewhere(t)
 	var out bytes.Buffer
 	var checked []scene

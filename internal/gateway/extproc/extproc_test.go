@@ -14,6 +14,7 @@ import (
 
 	envoy "andon/internal/gateway/extproc/extproctest"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/testx/bubble"
 )
 
 func startServer(t *testing.T, serve func(*Stream, *http.Request)) (*Server, string) {
@@ -61,7 +62,7 @@ var (
 // openForwarded returns a stream whose request has been allowed.
 func openForwarded(t *testing.T, address string, messages ...string) *envoy.Stream {
 	t.Helper()
-	s := envoy.Open(t, address, request...)
+	s := envoy.Open(t, bubble.Network(t), address, request...)
 	if a := s.Expect("request_headers"); !slices.Equal(a.Removed, []string{"andon-org"}) {
 		t.Errorf("the request's headers got %+v", a)
 	}
@@ -91,10 +92,10 @@ func TestResponse_EndsInEachOfEnvoysWays(t *testing.T) {
 	}
 	s.Expect("response_trailers")
 
-	s = envoy.Open(t, address, post+envoy.Enforcing, envoy.RequestTrailers)
+	s = envoy.Open(t, bubble.Network(t), address, post+envoy.Enforcing, envoy.RequestTrailers)
 	s.Expect("request_headers", "request_trailers")
 
-	s = envoy.Open(t, address, envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/x")+envoy.Enforcing)
+	s = envoy.Open(t, bubble.Network(t), address, envoy.RequestHeaders(true, ":method", "GET", ":path", "/v1/x")+envoy.Enforcing)
 	if a := s.Expect("request_headers"); len(a.Removed) != 1 {
 		t.Errorf("a request without a body got %+v", a)
 	}
@@ -149,7 +150,7 @@ func TestUnfinishedStream_IsNeverClosedWithOK(t *testing.T) {
 	openForwarded(t, address, envoy.RequestBody("unchecked", true)).Expect("Unavailable")
 	openForwarded(t, address, envoy.ResponseHeaders(false, ":status", "none")).Expect("Unavailable")
 	openForwarded(t, address, statusOK[:len(statusOK)-1]).Expect("Internal")
-	envoy.Open(t, address, envoy.Field(2, envoy.Field(1, "\xff"))+envoy.Enforcing).Expect("Unavailable")
+	envoy.Open(t, bubble.Network(t), address, envoy.Field(2, envoy.Field(1, "\xff"))+envoy.Enforcing).Expect("Unavailable")
 
 	s := openForwarded(t, address, statusOK, envoy.ResponseBody("a", false))
 	s.Expect("response_headers", "response_body")
@@ -193,7 +194,7 @@ func TestObservabilityMode_SendsNothing(t *testing.T) {
 		s.Flush()
 		panic("a bug")
 	})
-	s := envoy.Open(t, address, post+envoy.Observing, envoy.RequestBody("{", false), envoy.RequestBody("}", true),
+	s := envoy.Open(t, bubble.Network(t), address, post+envoy.Observing, envoy.RequestBody("{", false), envoy.RequestBody("}", true),
 		statusOK, envoy.ResponseBody("a", false), envoy.ResponseBody("b", true))
 	s.CloseSend()
 	s.Expect("OK")

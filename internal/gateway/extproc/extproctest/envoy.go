@@ -14,8 +14,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
-
-	"andon/internal/lib/testx/bubble"
 )
 
 // RawCodec lets gRPC send a []byte and receive a *[]byte.
@@ -138,10 +136,17 @@ type Stream struct {
 	t testing.TB
 }
 
+// Dialer is the test's network.
+type Dialer interface {
+	DialContext(ctx context.Context, protocol, address string) (net.Conn, error)
+}
+
 // Open connects to an ext_proc server and sends the first messages of a request.
-func Open(t testing.TB, address string, messages ...string) *Stream {
+func Open(t testing.TB, network Dialer, address string, messages ...string) *Stream {
 	t.Helper()
-	dial := func(_ context.Context, address string) (net.Conn, error) { return bubble.Dial(t, address) }
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		return network.DialContext(ctx, "tcp", address)
+	}
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithContextDialer(dial),
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithStaticStreamWindowSize(64<<10))
 	if err != nil {

@@ -136,7 +136,7 @@ func (p Policy) Client(timeout time.Duration) *http.Client {
 }
 
 func (p *Policy) transport() *http.Transport {
-	return &http.Transport{TLSClientConfig: p.TLS.Clone(), TLSHandshakeTimeout: connectTime, ForceAttemptHTTP2: true,
+	return &http.Transport{DialContext: p.Network.DialContext, TLSClientConfig: p.TLS.Clone(), TLSHandshakeTimeout: connectTime, ForceAttemptHTTP2: true,
 		MaxIdleConns: 256, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: 32 << 10}
 }
 
@@ -198,7 +198,6 @@ func (r *router) route(req *http.Request) (*http.Response, error) {
 	}
 	t := r.transport()
 	t.Proxy, t.DisableKeepAlives = http.ProxyURL(proxy), true
-	t.DialContext = r.Network.DialContext
 	if !r.Configured { // the proxy gets the checked address, so that it does not resolve the name again
 		req = req.Clone(req.Context())
 		port := cmp.Or(req.URL.Port(), "443")
