@@ -115,21 +115,25 @@ func TestMigrate_CompletesAfterAnInterruption(t *testing.T) {
 
 func TestLocalCommands_NeedTheStoreKeyOnlyForTheDatabase(t *testing.T) {
 	t.Parallel()
-	m := newMember(t, "sqlite", "gw-1").start()
-	m.stop()
-	file := filepath.Join(t.TempDir(), "andon.yaml")
-	m.check(os.WriteFile(file, []byte("control:\n  store_key: ${ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME}\n"), 0o600))
-	m.cfg.Control.StoreKey = ""
-	m.runLocally(0, "Created and verified", "backups", "create", file+".tar", "--config", file)
-	m.runLocally(1, "variable that is not set", "ledger", "migrate", "--config", file, "--to", "postgres://127.0.0.1:1/andon")
+	bubble.Run(t, func(t *testing.T) {
+		m := newMember(t, "sqlite", "gw-1").start()
+		m.stop()
+		file := filepath.Join(t.TempDir(), "andon.yaml")
+		m.check(os.WriteFile(file, []byte("control:\n  store_key: ${ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME}\n"), 0o600))
+		m.cfg.Control.StoreKey = ""
+		m.runLocally(0, "Created and verified", "backups", "create", file+".tar", "--config", file)
+		m.runLocally(1, "variable that is not set", "ledger", "migrate", "--config", file, "--to", "postgres://127.0.0.1:1/andon")
+	})
 }
 
 func TestBackupDrill_RefusesAnUnsetStoreKey(t *testing.T) {
 	t.Parallel()
-	m := newMember(t, "sqlite", "gw-1")
-	file := filepath.Join(t.TempDir(), "andon.yaml")
-	m.check(os.WriteFile(file, []byte("control:\n  store_key: ${ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME}\n"), 0o600))
-	m.cfg.Control.Store, m.cfg.Control.StoreKey = "postgres://127.0.0.1:1/andon", ""
-	// No control plane runs, so a drill that began would fail with another error.
-	m.runLocally(1, "export ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME", "plan", "drills", "backup", "--config", file)
+	bubble.Run(t, func(t *testing.T) {
+		m := newMember(t, "sqlite", "gw-1")
+		file := filepath.Join(t.TempDir(), "andon.yaml")
+		m.check(os.WriteFile(file, []byte("control:\n  store_key: ${ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME}\n"), 0o600))
+		m.cfg.Control.Store, m.cfg.Control.StoreKey = "postgres://127.0.0.1:1/andon", ""
+		// No control plane runs, so a drill that began would fail with another error.
+		m.runLocally(1, "export ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME", "plan", "drills", "backup", "--config", file)
+	})
 }

@@ -184,34 +184,37 @@ func (p *plane) startPodIn(data, name, model string) *installation {
 
 func TestPods_ReplacedPodIsNotForgotten(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t, "").start()
-	stays, leaves := p.startPod("pod-1", "sim-small"), p.startPod("pod-2", "m-own")
-	key := p.createKey()
-	since := time.Now().Format(time.RFC3339Nano)
-	stays.expect("a request", 200, key, "sim-large")
-	leaves.expect("a request", 200, key, "m-own")
-	p.check(leaves.a.Stop(bounded(t)))
-	after := time.Now().Format(time.RFC3339Nano)
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t, "").start()
+		stays, leaves := p.startPod("pod-1", "sim-small"), p.startPod("pod-2", "m-own")
+		key := p.createKey()
+		since := time.Now().Format(time.RFC3339Nano)
+		stays.expect("a request", 200, key, "sim-large")
+		leaves.expect("a request", 200, key, "m-own")
+		p.check(leaves.a.Stop(bounded(t)))
+		time.Sleep(time.Second)
+		after := time.Now().Format(time.RFC3339Nano)
 
-	file := filepath.Join(t.TempDir(), "requests")
-	p.says(p.expectExit(1, "requests", "--export", file+"1", "--since", since), "gateway pod-2", "the gateway left")
-	p.says(p.expectExit(1, "requests", "--export", file+"2"), "gateway pod-2")
-	p.expectExit(0, "requests", "--export", file+"3", "--since", after)
-	for _, path := range []string{"/requests", "/traffic", "/usage"} {
-		var answer struct {
-			Missing []api.MissingRecord `json:"missing"`
+		file := filepath.Join(t.TempDir(), "requests")
+		p.says(p.expectExit(1, "requests", "--export", file+"1", "--since", since), "gateway pod-2", "the gateway left")
+		p.says(p.expectExit(1, "requests", "--export", file+"2"), "gateway pod-2")
+		p.expectExit(0, "requests", "--export", file+"3", "--since", after)
+		for _, path := range []string{"/requests", "/traffic", "/usage"} {
+			var answer struct {
+				Missing []api.MissingRecord `json:"missing"`
+			}
+			p.request("GET", "/api/v1"+path, "", &answer)
+			if !slices.ContainsFunc(answer.Missing, func(m api.MissingRecord) bool { return m.Gateway == "pod-2" }) {
+				t.Errorf("%s does not name the pod that left: %+v", path, answer.Missing)
+			}
 		}
-		p.request("GET", "/api/v1"+path, "", &answer)
-		if !slices.ContainsFunc(answer.Missing, func(m api.MissingRecord) bool { return m.Gateway == "pod-2" }) {
-			t.Errorf("%s does not name the pod that left: %+v", path, answer.Missing)
-		}
-	}
 
-	p.says(p.expectExit(0, "stop", "m-own", "--reason", "test", "--yes"), "No gateway serves m-own at the moment")
-	if code, printed := p.andon("stop", "m-owm", "--reason", "test", "--yes"); code == 0 {
-		t.Error("a mistyped model was stopped:", printed)
-	}
-	p.startPod("pod-3", "m-own").expect("the stop", 503, key, "m-own")
+		p.says(p.expectExit(0, "stop", "m-own", "--reason", "test", "--yes"), "No gateway serves m-own at the moment")
+		if code, printed := p.andon("stop", "m-owm", "--reason", "test", "--yes"); code == 0 {
+			t.Error("a mistyped model was stopped:", printed)
+		}
+		p.startPod("pod-3", "m-own").expect("the stop", 503, key, "m-own")
+	})
 }
 
 func TestRebuild_StopTakesEffect(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -44,37 +43,39 @@ func (w *linkWatcher) Write(text []byte) (int, error) {
 
 func TestStepUp_OldSessionAtTheIssuer(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case "/api/v1/whoami":
-			io.WriteString(w, `{"kind":"session","method":"oidc"}`)
-		case "/api/v1/oidc":
-			io.WriteString(w, `{"enabled":true,"reachable":true,"device":true}`)
-		case "/api/v1/oidc/device":
-			io.WriteString(w, `{}`)
-		default:
-			w.Header().Set("Content-Type", "application/problem+json")
-			w.WriteHeader(http.StatusUnauthorized)
-			io.WriteString(w, `{"status":401,"code":"oidc_failed","field":"auth_time","detail":"The session is too old."}`)
+	bubble.Run(t, func(t *testing.T) {
+		server := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch r.URL.Path {
+			case "/api/v1/whoami":
+				io.WriteString(w, `{"kind":"session","method":"oidc"}`)
+			case "/api/v1/oidc":
+				io.WriteString(w, `{"enabled":true,"reachable":true,"device":true}`)
+			case "/api/v1/oidc/device":
+				io.WriteString(w, `{}`)
+			default:
+				w.Header().Set("Content-Type", "application/problem+json")
+				w.WriteHeader(http.StatusUnauthorized)
+				io.WriteString(w, `{"status":401,"code":"oidc_failed","field":"auth_time","detail":"The session is too old."}`)
+			}
+		}))
+		defer server.Close()
+		for _, tc := range []struct {
+			command, variable string
+			wantsLink         bool
+		}{{"auth step-up", "", true}, {"auth step-up --device", "", false}, {"auth step-up", "SSH_TTY", false}} {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			lookup := func(name string) (string, bool) {
+				value, isSet := map[string]string{"ANDON_SERVER": server.URL, "ANDON_TOKEN": token, tc.variable: "set"}[name]
+				return value, isSet
+			}
+			stderr := &linkWatcher{found: cancel}
+			code := Main(ctx, term.Env{Network: bubble.Network(t), Args: strings.Fields(tc.command), Stdout: io.Discard, Stderr: stderr, Lookup: lookup, Now: noonNow})
+			gotLink := errors.Is(ctx.Err(), context.Canceled)
+			wasRefused := code != 0 && strings.Contains(stderr.text.String(), "too old")
+			if gotLink != tc.wantsLink || wasRefused == tc.wantsLink {
+				t.Errorf("%+v: exit code %d:\n%s", tc, code, &stderr.text)
+			}
+			cancel()
 		}
-	}))
-	defer server.Close()
-	for _, tc := range []struct {
-		command, variable string
-		wantsLink         bool
-	}{{"auth step-up", "", true}, {"auth step-up --device", "", false}, {"auth step-up", "SSH_TTY", false}} {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		lookup := func(name string) (string, bool) {
-			value, isSet := map[string]string{"ANDON_SERVER": server.URL, "ANDON_TOKEN": token, tc.variable: "set"}[name]
-			return value, isSet
-		}
-		stderr := &linkWatcher{found: cancel}
-		code := Main(ctx, term.Env{Network: bubble.Network(t), Args: strings.Fields(tc.command), Stdout: io.Discard, Stderr: stderr, Lookup: lookup, Now: noonNow})
-		gotLink := errors.Is(ctx.Err(), context.Canceled)
-		wasRefused := code != 0 && strings.Contains(stderr.text.String(), "too old")
-		if gotLink != tc.wantsLink || wasRefused == tc.wantsLink {
-			t.Errorf("%+v: exit code %d:\n%s", tc, code, &stderr.text)
-		}
-		cancel()
-	}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
 
@@ -104,53 +104,55 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 
 func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
 	t.Parallel()
-	const signed = `{"payloadType":"application/vnd.andon.emergency+json","payload":"","signatures":[]}` + "\n"
-	var got atomic.Int64
-	serve := func(status int, body string) string {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			data, _ := io.ReadAll(r.Body)
-			if r.URL.Path == "/emergency" && string(data) == signed {
-				got.Add(1)
-			}
-			w.WriteHeader(status)
-			io.WriteString(w, body)
-		}))
-		t.Cleanup(s.Close)
-		return s.URL
-	}
-	good := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":4,"kept":true}`)
-	full := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":0,"kept":false}`)
-	bad := serve(403, `{"status":403,"detail":"signed by a key that is not trusted here"}`)
-	dead := "http://127.0.0.1:1"
-	file := filepath.Join(t.TempDir(), "order.json")
-	if err := os.WriteFile(file, []byte(signed), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	run := func(to ...string) result {
-		return runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", strings.Join(to, ",")}})
-	}
-	run(good).want(t, 0, good+" is enforcing...e-1...ended 4", `andon lift e-1-1`)
-	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "already recorded this order", "Sign a new order")
-	run(good, serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 4, "1 of 2 gateways get it from there")
-	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"enforces":false,"gaps":["gw-1 is in observe mode."]}`)).want(t, 4, "does NOT enforce it", "observe mode")
-	run(full).want(t, 0, "could not save...to disk")
-	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
-		want(t, 1, "NO EFFECT on bgi...no such model", "big go to the fallback model small", `warning: no key was issued to org "ACME"`)
-	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept...Sign the order with a key")
-	run(dead, bad, good).want(t, 1, good+" is enforcing", bad+" refused", "Could not reach the gateway at "+dead, "2 of 3 gateways did NOT accept")
-	if got.Load() != 10 {
-		t.Errorf("%d orders arrived, want 10", got.Load())
-	}
-	runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", good, "-o", "json"}}).want(t, 0, `"cut":4`)
+	bubble.Run(t, func(t *testing.T) {
+		const signed = `{"payloadType":"application/vnd.andon.emergency+json","payload":"","signatures":[]}` + "\n"
+		var got atomic.Int64
+		serve := func(status int, body string) string {
+			s := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				data, _ := io.ReadAll(r.Body)
+				if r.URL.Path == "/emergency" && string(data) == signed {
+					got.Add(1)
+				}
+				w.WriteHeader(status)
+				io.WriteString(w, body)
+			}))
+			t.Cleanup(s.Close)
+			return s.URL
+		}
+		good := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":4,"kept":true}`)
+		full := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":0,"kept":false}`)
+		bad := serve(403, `{"status":403,"detail":"signed by a key that is not trusted here"}`)
+		dead := "http://127.0.0.1:1"
+		file := filepath.Join(t.TempDir(), "order.json")
+		if err := os.WriteFile(file, []byte(signed), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		run := func(to ...string) result {
+			return runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", strings.Join(to, ",")}})
+		}
+		run(good).want(t, 0, good+" is enforcing...e-1...ended 4", `andon lift e-1-1`)
+		run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "already recorded this order", "Sign a new order")
+		run(good, serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 4, "1 of 2 gateways get it from there")
+		run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"enforces":false,"gaps":["gw-1 is in observe mode."]}`)).want(t, 4, "does NOT enforce it", "observe mode")
+		run(full).want(t, 0, "could not save...to disk")
+		run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
+			want(t, 1, "NO EFFECT on bgi...no such model", "big go to the fallback model small", `warning: no key was issued to org "ACME"`)
+		run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept...Sign the order with a key")
+		run(dead, bad, good).want(t, 1, good+" is enforcing", bad+" refused", "Could not reach the gateway at "+dead, "2 of 3 gateways did NOT accept")
+		if got.Load() != 10 {
+			t.Errorf("%d orders arrived, want 10", got.Load())
+		}
+		runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", good, "-o", "json"}}).want(t, 0, `"cut":4`)
 
-	// A file that is not an order is not sent, and not reported as untrusted.
-	if err := os.WriteFile(file, []byte("data: ./x\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	run(good).want(t, 2, "is not a signed emergency order", "andon emergency sign")
-	if got.Load() != 11 {
-		t.Errorf("%d orders arrived, want 11", got.Load())
-	}
+		// A file that is not an order is not sent, and not reported as untrusted.
+		if err := os.WriteFile(file, []byte("data: ./x\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		run(good).want(t, 2, "is not a signed emergency order", "andon emergency sign")
+		if got.Load() != 11 {
+			t.Errorf("%d orders arrived, want 11", got.Load())
+		}
+	})
 }
 
 // releasedInEmergencies are the members, at any depth, that gateways of release 4d5ee7b accept in an

@@ -63,23 +63,25 @@ func TestSuggestedCommand_MeansExactlyItsValue(t *testing.T) {
 	for name, s := range suggestions {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newFake(t)
-			var lines []string
-			showCase := newCaseViewer(t, f)
-			for i, value := range values {
-				id := "t-" + strconv.Itoa(i+1)
-				f.on("GET /cases/"+id, 200, toJSON(t, api.TriageCase{ID: id, Status: "promoted", Step: &api.Step{Action: s.action(value)}}))
-				lines = append(lines, showCase(id).lineAfter(t, "next: "))
-			}
-			for i, args := range readByShell(t, lines) {
-				want := any(values[i])
-				if s.inList {
-					want = []any{values[i]}
+			bubble.Run(t, func(t *testing.T) {
+				f := newFake(t)
+				var lines []string
+				showCase := newCaseViewer(t, f)
+				for i, value := range values {
+					id := "t-" + strconv.Itoa(i+1)
+					f.on("GET /cases/"+id, 200, toJSON(t, api.TriageCase{ID: id, Status: "promoted", Step: &api.Step{Action: s.action(value)}}))
+					lines = append(lines, showCase(id).lineAfter(t, "next: "))
 				}
-				if got := sentBy(t, f, args, s.request, s.member...); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
-					t.Errorf("%s\nsends %q, want %q", lines[i], got, want)
+				for i, args := range readByShell(t, lines) {
+					want := any(values[i])
+					if s.inList {
+						want = []any{values[i]}
+					}
+					if got := sentBy(t, f, args, s.request, s.member...); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
+						t.Errorf("%s\nsends %q, want %q", lines[i], got, want)
+					}
 				}
-			}
+			})
 		})
 	}
 }
@@ -101,14 +103,16 @@ func newCaseViewer(t *testing.T, f *fake) func(id string) result {
 // No argument of a process can have a NUL, so only a condition can express one.
 func TestSuggestedCommand_StopsTheSessionThatIsShown(t *testing.T) {
 	t.Parallel()
-	for _, id := range []string{"run-b,run-a", "a\x00b"} {
-		f := newFake(t).on("GET /agents/x", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{{ID: id, Org: "acme, inc."}}}))
-		args := readByShell(t, []string{printedAfter(t, f, "hint: To stop this session: ", "agents", "show", "x")})[0]
-		want := map[string]any{"sessions": []any{id}, "orgs": []any{"acme, inc."}}
-		if got := sentBy(t, f, args, "POST /corrections", "scope"); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
-			t.Errorf("%q sends %q, want %q", args, got, want)
+	bubble.Run(t, func(t *testing.T) {
+		for _, id := range []string{"run-b,run-a", "a\x00b"} {
+			f := newFake(t).on("GET /agents/x", 200, toJSON(t, api.AgentTree{Sessions: []api.Agent{{ID: id, Org: "acme, inc."}}}))
+			args := readByShell(t, []string{printedAfter(t, f, "hint: To stop this session: ", "agents", "show", "x")})[0]
+			want := map[string]any{"sessions": []any{id}, "orgs": []any{"acme, inc."}}
+			if got := sentBy(t, f, args, "POST /corrections", "scope"); fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
+				t.Errorf("%q sends %q, want %q", args, got, want)
+			}
 		}
-	}
+	})
 }
 
 func TestCondition_QuotedValues(t *testing.T) {

@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -120,17 +119,19 @@ func TestTheFieldIsTheSubject(t *testing.T) {
 
 func TestTheControlPlaneIsAway(t *testing.T) {
 	t.Parallel()
-	away := func(args ...string) result {
-		return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
-	}
-	away("stop", "x", "--reason", "r").wantGolden(t, 1, "andon emergency --help")
-	away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency --help")
+	bubble.Run(t, func(t *testing.T) {
+		away := func(args ...string) result {
+			return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
+		}
+		away("stop", "x", "--reason", "r").wantGolden(t, 1, "andon emergency --help")
+		away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency --help")
 
-	// The connection breaks during the request: it may have been applied.
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
-	defer s.Close()
-	runWith(t, term.Env{Args: []string{"stop", "x", "--reason", "r", "--server", s.URL, "--token", token}}).
-		wantGolden(t, 1)
+		// The connection breaks during the request: it may have been applied.
+		s := bubble.NewServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+		defer s.Close()
+		runWith(t, term.Env{Args: []string{"stop", "x", "--reason", "r", "--server", s.URL, "--token", token}}).
+			wantGolden(t, 1)
+	})
 }
 
 func TestTheAddressOfAGateway(t *testing.T) {
@@ -170,25 +171,27 @@ func TestEmergencyOrdersAreNotCalledEnforcedWhereTheyAreObserved(t *testing.T) {
 // While the control plane is only slow, the message neither says that it is down nor guesses a cause.
 func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 	t.Parallel()
-	for _, there := range []bool{true, false} {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == "/healthz" && there {
-				return
+	bubble.Run(t, func(t *testing.T) {
+		for _, there := range []bool{true, false} {
+			s := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/healthz" && there {
+					return
+				}
+				select {
+				case <-time.After(apiclient.LateAfter + 1500*time.Millisecond):
+				case <-r.Context().Done():
+				}
+				io.WriteString(w, `{"revision":1,"points":[]}`)
+			}))
+			var said lockedText
+			Main(t.Context(), term.Env{Network: bubble.Network(t), Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
+				Lookup: func(string) (string, bool) { return "", false }})
+			s.Close()
+			if text := said.String(); strings.Contains(text, "andon emergency") == there || strings.Contains(text, "is running") != there || strings.Contains(text, "gateway") {
+				t.Errorf("there %v: %q", there, text)
 			}
-			select {
-			case <-time.After(apiclient.LateAfter + 1500*time.Millisecond):
-			case <-r.Context().Done():
-			}
-			io.WriteString(w, `{"revision":1,"points":[]}`)
-		}))
-		var said lockedText
-		Main(t.Context(), term.Env{Network: bubble.Network(t), Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
-			Lookup: func(string) (string, bool) { return "", false }})
-		s.Close()
-		if text := said.String(); strings.Contains(text, "andon emergency") == there || strings.Contains(text, "is running") != there || strings.Contains(text, "gateway") {
-			t.Errorf("there %v: %q", there, text)
 		}
-	}
+	})
 }
 
 type lockedText struct {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/testx"
 	"andon/playbook"
 )
 
@@ -26,7 +27,7 @@ func TestManyWaysDoNotGrow(t *testing.T) {
 	if err != nil || len(imp.Playbook.Steps) != n+1 {
 		t.Fatal(err)
 	}
-	if took := time.Since(begun); took > 5*time.Second {
+	if took := time.Since(begun); took > testx.Patience {
 		t.Error("it took", took)
 	}
 }
