@@ -67,6 +67,7 @@ test-race: ## the short tests of the control plane and the gateway with the race
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
 test-stress: ## the tests of make test beside a busy processor, paused at random for up to 3 s; options: PACKAGES=./ledger/... ONLY=Hold COUNT=10
+	@case "$(COUNT)" in *[!0-9]* | 0*) echo "COUNT must be a positive number, such as 10."; exit 2 ;; esac
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" STRESS=1 \
 		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
 

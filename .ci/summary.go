@@ -27,6 +27,9 @@ type event struct {
 
 type name struct{ pkg, test string }
 
+// tally counts the events of one test by their action, because -count runs a test several times.
+type tally map[string]int
+
 func main() {
 	started := flag.Int64("started", time.Now().Unix(), "when the setup began, in seconds since 1970")
 	flag.Parse()
@@ -60,6 +63,7 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 	in.Buffer(nil, 16<<20)
 	output := map[name][]string{}
 	result := map[name]string{}
+	tallies := map[name]tally{}
 	for in.Scan() {
 		var e event
 		if json.Unmarshal(in.Bytes(), &e) != nil || e.Action == "" {
@@ -70,6 +74,10 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 		if e.Test == "" && e.Elapsed > 0 {
 			seconds[e.Package] = e.Elapsed
 		}
+		if tallies[n] == nil {
+			tallies[n] = tally{}
+		}
+		tallies[n][e.Action]++
 		switch e.Action {
 		case "build-output":
 			fmt.Print(e.Output)
@@ -103,7 +111,7 @@ func follow(events io.Reader) (seconds map[string]float64, bad bool) {
 			delete(output, n)
 		}
 	}
-	return seconds, report(result, output) || bad || in.Err() != nil
+	return seconds, report(result, output, tallies) || bad || in.Err() != nil
 }
 
 // markUnfinished records and shows the tests of a failed package that have no result, as after a timeout or a crash.
@@ -132,7 +140,7 @@ func closing(line string) bool {
 	return strings.HasPrefix(line, "ok  \t") || strings.HasPrefix(line, "FAIL\t") || strings.HasPrefix(line, "?   \t") || strings.HasPrefix(line, "---\t")
 }
 
-func report(result map[name]string, output map[name][]string) (bad bool) {
+func report(result map[name]string, output map[name][]string, tallies map[name]tally) (bad bool) {
 	count := map[string]int{}
 	packages := 0
 	var failed []string
@@ -150,7 +158,11 @@ func report(result map[name]string, output map[name][]string) (bad bool) {
 		count[r]++
 		switch r {
 		case "fail":
-			failed = append(failed, n.pkg+" "+n.test)
+			line := n.pkg + " " + n.test
+			if runs := tallies[n]["run"]; runs > 1 {
+				line += fmt.Sprintf(" (%d of %d runs)", tallies[n]["fail"], runs)
+			}
+			failed = append(failed, line)
 		case "unfinished":
 			failed = append(failed, n.pkg+" "+n.test+" (did not finish)")
 		case "skip":

@@ -62,7 +62,7 @@ type Config struct {
 	Network netx.Network
 
 	// Now is the clock for timestamps in answers and in the journal. The pace of answers
-	// always uses real time. Nil means time.Now.
+	// does not follow it. Nil means time.Now.
 	Now func() time.Time
 }
 

@@ -3,18 +3,20 @@
 //
 //	caller ─▶ balancer ─▶ gateway-1, gateway-2, … ─▶ provider
 //	                          │ joins, and follows the bus
-//	operator ─────────────▶ control ─▶ receiver of alerts
+//	operator ─────────────▶ control ─▶ webhook receiver
 //
 // Each part is a host of the bubble's network, so bubble.Hosts can cut or delay any link. The control plane and the
 // gateways are those of andon serve, with every interval and timeout at its default. As in the Helm chart, gateways
 // join with a secret, use the bus over TLS, and start with an empty disk and a new name.
 //
 // There is one control plane, on SQLite. Test standbys on the real clock, because PostgreSQL is another process.
+// Commands that look for a local process, such as andon config reload, do not find this installation.
 package apptest
 
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -63,8 +65,8 @@ gateway:
 type Options struct {
 	Gateways int
 
-	// Config is the andon.yaml of the control plane and of all gateways. Start sets the folders, names, addresses
-	// and TLS modes itself.
+	// Config is the andon.yaml of the control plane and of all gateways, instead of DefaultConfig. Start sets the
+	// folders, names, addresses and TLS modes itself.
 	Config string
 }
 
@@ -106,9 +108,12 @@ func (in *Installation) startProvider() {
 }
 
 func (in *Installation) startControl() {
+	in.t.Helper()
+	const busPort = 4222
+	bubble.Hosts(in.t).ExemptHandshakes(busPort) // The NATS client holds a mutex while it connects.
 	cfg := in.loadConfig(map[string]string{
 		"control.listen":       ControlHost + ":7070",
-		"control.bus_listen":   ControlHost + ":4222",
+		"control.bus_listen":   fmt.Sprint(ControlHost, ":", busPort),
 		"control.tls.mode":     "auto",
 		"control.bus_tls.mode": "auto",
 	})

@@ -159,6 +159,7 @@ func TestInstallation_CutOffGatewayGetsAStopWhenItsLinkHeals(t *testing.T) {
 		a.expectStatuses("sim-large", map[string]int{"gateway-1": 503, "gateway-2": 200, "gateway-3": 503})
 
 		bubble.Hosts(t).Heal("gateway-2", apptest.ControlHost)
+		bubble.Hosts(t).Delay("gateway-2", apptest.ControlHost, 200*time.Millisecond)
 		time.Sleep(10 * time.Second)
 		a.expectStatuses("sim-large", map[string]int{"gateway-1": 503, "gateway-2": 503, "gateway-3": 503})
 	})

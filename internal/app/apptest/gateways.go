@@ -45,10 +45,7 @@ func (in *Installation) AddGateway() string {
 // stops, and its disk is deleted.
 func (in *Installation) RemoveGateway(name string) {
 	in.t.Helper()
-	index := slices.Index(in.ListGateways(), name)
-	if index < 0 {
-		in.t.Fatalf("cannot remove %q, because the running gateways are %v", name, in.ListGateways())
-	}
+	index := in.findGateway(name)
 	gateway := in.gateways[index]
 	in.gateways = slices.Delete(in.gateways, index, index+1)
 	in.balancer.removeGateway(name)
@@ -61,7 +58,18 @@ func (in *Installation) RemoveGateway(name string) {
 // name of the new gateway.
 func (in *Installation) ReplaceGateway(name string) string {
 	in.t.Helper()
+	in.findGateway(name)
 	replacement := in.AddGateway()
 	in.RemoveGateway(name)
 	return replacement
+}
+
+// findGateway returns the index of a running gateway, and fails the test if none has this name.
+func (in *Installation) findGateway(name string) int {
+	in.t.Helper()
+	index := slices.Index(in.ListGateways(), name)
+	if index < 0 {
+		in.t.Fatalf("no gateway is named %q; the running gateways are %v", name, in.ListGateways())
+	}
+	return index
 }

@@ -24,6 +24,7 @@ type process struct {
 
 // loadConfig reads the installation's file for a process with these flags and a new data folder.
 func (in *Installation) loadConfig(flags map[string]string) *config.Config {
+	in.t.Helper()
 	flags["data"] = filepath.Join(in.t.TempDir(), "data")
 	flags["control.join_secret"] = joinSecret
 	cfg, err := config.Load(config.Options{File: in.configFile, Flags: flags})

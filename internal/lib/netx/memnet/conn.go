@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
@@ -18,6 +19,10 @@ type conn struct {
 func (n *Network) newConnectionLocked(l *link, from, to netip.AddrPort) (client, server *conn) {
 	toServer := &stream{link: l, changed: sync.NewCond(&n.mu)}
 	toClient := &stream{link: l, changed: sync.NewCond(&n.mu)}
+	if slices.Contains(n.exemptPorts, to.Port()) {
+		toServer.exemptAt = time.Now()
+		toClient.exemptAt = time.Now()
+	}
 	client = &conn{network: n, local: from, remote: to, in: toClient, out: toServer}
 	server = &conn{network: n, local: to, remote: from, in: toServer, out: toClient}
 	n.conns[client] = true

@@ -9,7 +9,10 @@
 package memnet
 
 import (
+	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +27,8 @@ type Network struct {
 	links     map[[2]string]*link // by the sorted names of both hosts
 	listeners map[*listener]bool
 	conns     map[*conn]bool
+
+	exemptPorts []uint16 // see ExemptHandshakes
 }
 
 // link is the path between two hosts, in both directions.
@@ -64,6 +69,14 @@ func (n *Network) Delay(a, b string, delay time.Duration) {
 	n.changeLink(a, b, func(l *link) { l.delay = delay })
 }
 
+// ExemptHandshakes lets a new connection to this port ignore delays and cuts until the virtual clock next moves. Use it
+// if a client holds a sync.Mutex during its handshake, because the clock would stop while that client waits.
+func (n *Network) ExemptHandshakes(port uint16) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.exemptPorts = append(n.exemptPorts, port)
+}
+
 // Heal ends the cut and the delay between two hosts. Open connections then deliver what was sent during the cut.
 func (n *Network) Heal(a, b string) {
 	n.changeLink(a, b, func(l *link) { *l = link{} })
@@ -74,7 +87,7 @@ func (n *Network) changeLink(a, b string, change func(*link)) {
 	defer n.mu.Unlock()
 	for _, name := range []string{a, b} {
 		if n.hosts[name] == nil { // A test with a misspelled name would otherwise pass without its fault.
-			panic("memnet: cannot change a link, because no host is named " + name)
+			panic(fmt.Sprintf("memnet: cannot change a link of %q, because the hosts are %v", name, slices.Sorted(maps.Keys(n.hosts))))
 		}
 	}
 	change(n.findLinkLocked(a, b))

@@ -16,6 +16,7 @@ const bufferSize = 1 << 20
 // stream is one direction of a connection. The network's lock guards it.
 type stream struct {
 	link     *link
+	exemptAt time.Time // At this instant, the stream ignores the faults of its link.
 	segments []segment
 	unread   int // bytes in segments
 	changed  *sync.Cond
@@ -54,9 +55,17 @@ func (s *stream) readLocked(p []byte) (int, error) {
 	}
 }
 
+// findLinkLocked returns the state of the link as it affects this stream now.
+func (s *stream) findLinkLocked() link {
+	if time.Now().Equal(s.exemptAt) {
+		return link{}
+	}
+	return *s.link
+}
+
 // isReadableLocked reports whether data or the end of the stream has arrived.
 func (s *stream) isReadableLocked() bool {
-	return len(s.segments) > 0 && !s.link.isCut && hasPassed(s.segments[0].arrival)
+	return len(s.segments) > 0 && !s.findLinkLocked().isCut && hasPassed(s.segments[0].arrival)
 }
 
 func (s *stream) copyArrivedLocked(p []byte) (total int) {
@@ -92,7 +101,7 @@ func (s *stream) writeLocked(p []byte) (written int, err error) {
 			return written, os.ErrDeadlineExceeded
 		case written == len(p):
 			return written, nil
-		case s.isReset && !s.link.isCut:
+		case s.isReset && !s.findLinkLocked().isCut:
 			return written, os.NewSyscallError("write", syscall.EPIPE)
 		case s.unread == bufferSize:
 			s.waitLocked(s.writeDeadline)
@@ -106,11 +115,12 @@ func (s *stream) writeLocked(p []byte) (written int, err error) {
 }
 
 func (s *stream) sendLocked(data []byte) {
-	s.segments = append(s.segments, segment{data: data, arrival: time.Now().Add(s.link.delay)})
+	delay := s.findLinkLocked().delay
+	s.segments = append(s.segments, segment{data: data, arrival: time.Now().Add(delay)})
 	s.unread += len(data)
 	s.changed.Broadcast()
-	if s.link.delay > 0 {
-		time.AfterFunc(s.link.delay, s.wakeWaiters)
+	if delay > 0 {
+		time.AfterFunc(delay, s.wakeWaiters)
 	}
 }
 

@@ -18,8 +18,8 @@
 //
 //   - Call t.Parallel and t.Run outside the bubble.
 //   - The clock stands still while a goroutine waits for a real socket, a process or a mutex, or loops without
-//     waiting. If a test hangs, look for a goroutine that sleeps while it holds a sync.Mutex, and use a
-//     syncx.LongMutex there.
+//     waiting. If a test hangs, run it with -timeout 30s, and look for the goroutine of its bubble that is not
+//     marked as durable. If that waits for a sync.Mutex whose holder sleeps, use a syncx.LongMutex.
 //   - Work takes no time, so a bubble cannot test overload or speed.
 //   - A channel or a timer must not be shared with another bubble, for example through a global pool. The
 //     decoders of zstd bodies are in such a pool, so test those bodies on the real clock.
@@ -27,6 +27,7 @@
 package bubble
 
 import (
+	"context"
 	"net/http"
 	"sync"
 	"testing"
@@ -61,8 +62,10 @@ func Run(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(start))
 		network := memnet.New()
-		environments.Store(t.Name(), &environment{network: network, client: newClient(network.Host(TestHost))})
+		lifetime, endRequests := context.WithCancel(context.Background())
+		environments.Store(t.Name(), &environment{network: network, client: newClient(lifetime, network.Host(TestHost))})
 		t.Cleanup(func() {
+			endRequests()
 			Hosts(t).CloseConnections()
 			time.Sleep(windDown)
 			environments.Delete(t.Name())

@@ -43,3 +43,13 @@ func TestRun_DurableFilesHaveVirtualTimes(t *testing.T) {
 		}
 	})
 }
+
+func TestRun_EndsAResponseThatTheTestLeavesOpen(t *testing.T) {
+	Run(t, func(t *testing.T) { // It would panic if the client's goroutines were left.
+		server := NewServer(t, http.NotFoundHandler())
+		defer server.Close()
+		if _, err := Client(t).Get(server.URL); err != nil {
+			t.Fatal(err)
+		}
+	})
+}

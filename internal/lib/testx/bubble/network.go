@@ -59,14 +59,21 @@ func Client(t testing.TB) *http.Client {
 // Transport replaces http.DefaultTransport. It is the transport of Client.
 func Transport(t testing.TB) http.RoundTripper { return Client(t).Transport }
 
-func newClient(network netx.Network) *http.Client {
-	return &http.Client{Transport: pacedTransport{&http.Transport{DialContext: network.DialContext}}}
+func newClient(lifetime context.Context, network netx.Network) *http.Client {
+	transport := &http.Transport{DialContext: network.DialContext}
+	return &http.Client{Transport: pacedTransport{Transport: transport, lifetime: lifetime}}
 }
 
 // pacedTransport waits before each request.
-type pacedTransport struct{ *http.Transport }
+type pacedTransport struct {
+	*http.Transport
+	lifetime context.Context // It ends after the test's cleanup.
+}
 
 func (p pacedTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	time.Sleep(time.Millisecond)
+	if request.Context() == context.Background() { // Otherwise an unclosed response would outlive the bubble.
+		request = request.WithContext(p.lifetime)
+	}
 	return p.Transport.RoundTrip(request)
 }
