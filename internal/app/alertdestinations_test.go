@@ -46,7 +46,7 @@ const customerReport = `{"type":"report.customer","source":"desk","title":"Wrong
 
 func TestCluster_AddedDestinationOutlivesTheLeaderAndTheDatabase(t *testing.T) {
 	t.Parallel()
-	link := pgtest.NewProxy(t, pgtest.URL(t))
+	link := pgtest.NewProxy(t, newClusterDatabase(t))
 	leader := newPlane(t, link.URL).start()
 	standby := newPlane(t, link.URL).start()
 	standby.awaitHealth(200)
@@ -107,7 +107,7 @@ func TestReload_AppliesAlertsAndTheMailServer(t *testing.T) {
 
 func TestCluster_OnlyTheLeaderTakesClicks(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := newClusterDatabase(t)
 	leader := newPlane(t, database).start()
 	standby := newPlane(t, database).start()
 	standby.awaitHealth(200)

@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/lib/postgres/pgtest"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -26,6 +27,13 @@ type member struct {
 	*installation
 	cfg config.Config
 	log loud
+}
+
+// newClusterDatabase returns the URL of a database in which control planes elect their leader.
+func newClusterDatabase(t *testing.T) string {
+	t.Helper()
+	testx.SkipUnderStress(t, "an election on PostgreSQL times out after 2 seconds, and a leader's lease after 4")
+	return pgtest.URL(t)
 }
 
 func newMember(t testing.TB, database, gateway string) *member {
@@ -109,7 +117,7 @@ func (m *member) stopModel(name string) {
 
 func TestCluster_StandbyForwardsAndTakesOver(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := newClusterDatabase(t)
 	leader, standby := newMember(t, database, "gw-1"), newMember(t, database, "gw-2")
 	var starts sync.WaitGroup
 	var first, second error

@@ -9,12 +9,11 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/people/passkey/passkeytest"
-	"andon/internal/lib/postgres/pgtest"
 )
 
 func TestCluster_PasskeysWorkAtAStandbyAndAfterAFailover(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := newClusterDatabase(t)
 	leader := newMember(t, database, "gw-1").start()
 	standby := newMember(t, database, "gw-2").start()
 	device := passkeytest.New(strings.Replace(standby.a.ControlURL(), "127.0.0.1", "localhost", 1))

@@ -2,14 +2,12 @@ package app
 
 import (
 	"testing"
-
-	"andon/internal/lib/postgres/pgtest"
 )
 
 // The pod's lease of ten minutes outlasts the test.
 func TestPods_FindMovedBusWithinLease(t *testing.T) {
 	t.Parallel()
-	p := newPlane(t, pgtest.URL(t)).start()
+	p := newPlane(t, newClusterDatabase(t)).start()
 	pod := p.startPod("pod", "sim-small")
 	key := p.createKey()
 	p.eventually("the pod has a lease", pod.a.gateway.HasLease)

@@ -12,7 +12,6 @@ import (
 	"andon/api"
 	"andon/internal/app/transfer"
 	"andon/internal/cli"
-	"andon/internal/lib/postgres/pgtest"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -37,7 +36,7 @@ func (m *member) expectRefusedStart(text string) {
 
 func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t) + pgtest.LongConnectTimeout
+	database := newClusterDatabase(t)
 	m := newMember(t, "sqlite", "gw-1").start()
 	key, token := m.createKey(), m.a.OperatorToken
 	m.stopModel("sim-large")
@@ -63,7 +62,7 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	m.cfg.Control.StoreKey = storeKey
 	m.runLocally(0, "root hash is unchanged", "ledger", "migrate", "--to", database)
 	m.expectRefusedStart("stored in PostgreSQL")
-	empty := pgtest.URL(t) + pgtest.LongConnectTimeout
+	empty := newClusterDatabase(t)
 	m.runLocally(1, "already migrated", "ledger", "migrate", "--to", empty)
 	m.cfg.Control.Store = empty
 	m.expectRefusedStart("is empty")
@@ -93,7 +92,7 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 
 func TestMigrate_CompletesAfterAnInterruption(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t) + pgtest.LongConnectTimeout
+	database := newClusterDatabase(t)
 	m := newMember(t, "sqlite", "gw-1").start()
 	m.stopModel("sim-large")
 	m.stop()

@@ -2,8 +2,6 @@ package app
 
 import (
 	"testing"
-
-	"andon/internal/lib/postgres/pgtest"
 )
 
 func (m *member) checkProfile(base, path, token string, want int) string {
@@ -68,7 +66,7 @@ func TestProfiles_AreServedWithLimits(t *testing.T) {
 // The leader has no profiles here, so those that arrive are the standby's own.
 func TestProfiles_StandbyServesItsOwn(t *testing.T) {
 	t.Parallel()
-	database := pgtest.URL(t)
+	database := newClusterDatabase(t)
 	leader := newMember(t, database, "gw-1").start()
 	standby := newMember(t, database, "gw-2")
 	standby.cfg.Control.Pprof = true

@@ -224,7 +224,7 @@ func TestRebuild_StopTakesEffect(t *testing.T) {
 			t.Parallel()
 			database := ""
 			if store == "postgres" {
-				database = pgtest.URL(t)
+				database = newClusterDatabase(t)
 			}
 			p := newPlane(t, database)
 			p.addGateway()

@@ -78,7 +78,7 @@ func TestServer_ASilentHostIsSkipped(t *testing.T) {
 	t.Parallel()
 	silent := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
-	url := strings.Replace(newSchema(t), pgtest.LongConnectTimeout, "", 1)
+	url := strings.Replace(newSchema(t), longConnectTimeout, "", 1)
 	db := connectWithTimeouts(t, strings.Replace(url, "@", "@"+silent.Addr().String()+",", 1))
 	expect(t, appendEntry(openLog(t, lead(t, db))), nil)
 }

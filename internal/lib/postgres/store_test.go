@@ -32,8 +32,11 @@ func newSchema(t *testing.T) string {
 	}
 	name := "s" + strings.ToLower(rand.Text())
 	pgtest.Exec(t, sharedDatabase.url, "CREATE SCHEMA "+name)
-	return sharedDatabase.url + pgtest.LongConnectTimeout + "&search_path=" + name
+	return sharedDatabase.url + longConnectTimeout + "&search_path=" + name
 }
+
+// longConnectTimeout is the option of a URL that lets a connection open on a busy machine.
+const longConnectTimeout = "&connect_timeout=120"
 
 // connect opens a database whose leases and timeouts do not run out on a busy machine.
 func connect(t *testing.T, url string) *DB {

@@ -18,9 +18,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// LongConnectTimeout can be appended to a URL, so that connections also open on a busy machine.
-const LongConnectTimeout = "&connect_timeout=120"
-
 // Key is a store key for tests.
 const Key = "a-store-key-that-is-only-for-tests"
 
