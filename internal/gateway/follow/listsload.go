@@ -112,12 +112,15 @@ func (a *Agent) missList(ctx context.Context, ref order.ListRef, err error) {
 	a.lists.mu.Lock()
 	p := a.lists.progress[ref.Digest]
 	a.lists.mu.Unlock()
-	if p.trouble != err.Error() {
+	isNew := p.trouble != err.Error()
+	if isNew {
 		a.log.Warn("cannot fetch a caller list from the control plane", "list", ref.Name, "digest", ref.Digest.String(), "error", err)
 	}
 	p.trouble, p.lost = err.Error(), errors.Is(err, errListLost)
 	a.lists.note(ref.Digest, p)
-	if errors.Is(err, errListGone) {
+	// A state makes the gateway fetch its lists at once. If the newest state still names this one, as after a restored
+	// backup, asking each time would never pause. The heartbeat notices any later revision.
+	if isNew && errors.Is(err, errListGone) {
 		a.ask(a.resync)
 	}
 	a.Do(ctx, a.relist)
