@@ -18,6 +18,7 @@ import (
 
 // andon playbooks runs a command as an operator on the control plane's machine.
 func (f *fleet) andon(args ...string) (int, string) {
+	time.Sleep(time.Millisecond) // Commands that follow each other have different times.
 	f.t.Helper()
 	var out bytes.Buffer
 	env := cli.Env{Network: bubble.Network(f.t), Args: args, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
@@ -117,106 +118,108 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 		{"andon backups create, gateways away", (*fleet).backupFile, true},
 	} {
 		t.Run(way.name, func(t *testing.T) {
-			r := &restricted{newFleet(t, "gw-1", "gw-2"), map[string]string{}}
-			ids := r.callers()
-			r.do("POST", "/incidents", `{"title":"it misbehaves"}`, nil)
-			r.do("POST", "/incidents/i-1/attachments?name=letter.txt", "Ada Lovelace lives here", nil)
-			r.settled()
+			bubble.Run(t, func(t *testing.T) {
+				r := &restricted{newFleet(t, "gw-1", "gw-2"), map[string]string{}}
+				ids := r.callers()
+				r.do("POST", "/incidents", `{"title":"it misbehaves"}`, nil)
+				r.do("POST", "/incidents/i-1/attachments?name=letter.txt", "Ada Lovelace lives here", nil)
+				r.settled()
 
-			restore := way.backup(r.fleet)
+				restore := way.backup(r.fleet)
 
-			r.restrict(ids)
-			r.do("PUT", "/password", `{"password":"correct horse battery staple"}`, nil)
-			r.do("POST", "/step-up", `{"password":"correct horse battery staple"}`, nil)
-			r.do("DELETE", "/incidents/i-1/attachments/a-1?reason=privacy", "", nil)
-			r.settled()
-			testx.WaitFor(t, "all is refused before the loss", func() bool { return r.refused("gw-1") == nil && r.refused("gw-2") == nil })
+				r.restrict(ids)
+				r.do("PUT", "/password", `{"password":"correct horse battery staple"}`, nil)
+				r.do("POST", "/step-up", `{"password":"correct horse battery staple"}`, nil)
+				r.do("DELETE", "/incidents/i-1/attachments/a-1?reason=privacy", "", nil)
+				r.settled()
+				testx.WaitFor(t, "all is refused before the loss", func() bool { return r.refused("gw-1") == nil && r.refused("gw-2") == nil })
 
-			r.stopControl()
-			if way.away {
-				r.stopGateway("gw-1")
-				r.stopGateway("gw-2")
-			}
-			restore()
-			r.startControl()
-			for i := range 12 { // more revisions than were lost
-				r.newKey()
-				if i%3 == 0 {
-					r.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"r"}`)
+				r.stopControl()
+				if way.away {
+					r.stopGateway("gw-1")
+					r.stopGateway("gw-2")
 				}
-				r.stillRefused("an ordinary command")
-			}
-			if way.away {
-				r.startGateway("gw-2")
-				r.startGateway("gw-1")
-			}
-			r.stillRefused("the gateways' return")
-			r.settled()
-			r.stillRefused("the restored state")
-			testx.WaitFor(t, "the list is recovered", func() bool { // if it changed first, the recovered one would get another name
-				_, text := r.api("GET", "/recovered", "", nil)
-				return strings.Contains(text, "list:banned")
-			})
-			testx.WaitFor(t, "the list can be changed", func() bool { // changes to lists wait for each other
-				status, _ := r.api("POST", "/lists/banned/add?wait=20s", `{"entries":["user-6"],"reason":"abuse"}`, nil)
-				return status == 200
-			})
-			r.settled()
-			r.stillRefused("a change of the list")
-			r.stopGateway("gw-1")
-			r.startGateway("gw-1")
-			r.stopControl()
-			r.stillRefused("a restart of a gateway, alone")
-			r.startControl()
-			r.settled()
-			r.stillRefused("restarts of both")
-
-			if status, text := r.api("GET", "/incidents/i-1/attachments/a-1", "", nil); status == 200 {
-				t.Errorf("what was erased is back: %s", text)
-			}
-			code, status := r.andon("status", "--all")
-			first := ""
-			for line := range strings.Lines(strings.TrimPrefix(status, "Needs your attention\n")) {
-				if first = line; !strings.Contains(line, "may have been tampered with") && !strings.Contains(line, "two conflicting versions") { // gateways may have reported this too
-					break
-				}
-			}
-			if code != 0 || !strings.Contains(first, "restored from a backup") {
-				t.Errorf("status ends with %d and does not say first that the ledger was restored:\n%s", code, status)
-			}
-			if !strings.Contains(status, "andon backups adopt list:banned") || strings.Contains(status, "andon backups drop list:banned") {
-				t.Errorf("status offers to drop a list that was changed since:\n%s", status)
-			}
-			if !strings.Contains(status, "list banned, which changed after the backup") { // the numbers of entries can be equal
-				t.Errorf("status does not say that the list has changed:\n%s", status)
-			}
-			var l struct {
-				Recovered []struct {
-					ID   string `json:"id"`
-					Kind string `json:"kind"`
-				} `json:"recovered"`
-			}
-			r.do("GET", "/recovered", "", &l)
-			kinds := map[string]int{}
-			for _, i := range l.Recovered {
-				kinds[i.Kind]++
-				verb := "drop"
-				if i.Kind == "list" { // the list has changed since, so this cannot be undone
-					if code, _ := r.andon("drop", i.ID, "--reason", "looked at"); code != 1 {
-						t.Error("a list that was changed since was put back:", code)
+				restore()
+				r.startControl()
+				for i := range 12 { // more revisions than were lost
+					r.newKey()
+					if i%3 == 0 {
+						r.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"r"}`)
 					}
-					verb = "adopt"
+					r.stillRefused("an ordinary command")
 				}
-				if code, text := r.andon(verb, i.ID, "--reason", "looked at"); code != 0 {
-					t.Errorf("%s %s: %d %s", verb, i.ID, code, text)
+				if way.away {
+					r.startGateway("gw-2")
+					r.startGateway("gw-1")
 				}
-			}
-			if kinds["correction"] < 3 || kinds["revoked key"] != 1 || kinds["list"] != 1 {
-				t.Errorf("recovered: %v", l.Recovered)
-			}
-			r.settled()
-			testx.WaitFor(t, "what was dropped is lifted", func() bool {
-				return r.call("gw-1", r.keys["user-1"], "sim-large") == 200 && r.call("gw-2", r.keys["user-2"], "sim-small") == 200 && r.call("gw-1", r.keys["user-3"], "sim-small") == 200
+				r.stillRefused("the gateways' return")
+				r.settled()
+				r.stillRefused("the restored state")
+				testx.WaitFor(t, "the list is recovered", func() bool { // if it changed first, the recovered one would get another name
+					_, text := r.api("GET", "/recovered", "", nil)
+					return strings.Contains(text, "list:banned")
+				})
+				testx.WaitFor(t, "the list can be changed", func() bool { // changes to lists wait for each other
+					status, _ := r.api("POST", "/lists/banned/add?wait=20s", `{"entries":["user-6"],"reason":"abuse"}`, nil)
+					return status == 200
+				})
+				r.settled()
+				r.stillRefused("a change of the list")
+				r.stopGateway("gw-1")
+				r.startGateway("gw-1")
+				r.stopControl()
+				r.stillRefused("a restart of a gateway, alone")
+				r.startControl()
+				r.settled()
+				r.stillRefused("restarts of both")
+
+				if status, text := r.api("GET", "/incidents/i-1/attachments/a-1", "", nil); status == 200 {
+					t.Errorf("what was erased is back: %s", text)
+				}
+				code, status := r.andon("status", "--all")
+				first := ""
+				for line := range strings.Lines(strings.TrimPrefix(status, "Needs your attention\n")) {
+					if first = line; !strings.Contains(line, "may have been tampered with") && !strings.Contains(line, "two conflicting versions") { // gateways may have reported this too
+						break
+					}
+				}
+				if code != 0 || !strings.Contains(first, "restored from a backup") {
+					t.Errorf("status ends with %d and does not say first that the ledger was restored:\n%s", code, status)
+				}
+				if !strings.Contains(status, "andon backups adopt list:banned") || strings.Contains(status, "andon backups drop list:banned") {
+					t.Errorf("status offers to drop a list that was changed since:\n%s", status)
+				}
+				if !strings.Contains(status, "list banned, which changed after the backup") { // the numbers of entries can be equal
+					t.Errorf("status does not say that the list has changed:\n%s", status)
+				}
+				var l struct {
+					Recovered []struct {
+						ID   string `json:"id"`
+						Kind string `json:"kind"`
+					} `json:"recovered"`
+				}
+				r.do("GET", "/recovered", "", &l)
+				kinds := map[string]int{}
+				for _, i := range l.Recovered {
+					kinds[i.Kind]++
+					verb := "drop"
+					if i.Kind == "list" { // the list has changed since, so this cannot be undone
+						if code, _ := r.andon("drop", i.ID, "--reason", "looked at"); code != 1 {
+							t.Error("a list that was changed since was put back:", code)
+						}
+						verb = "adopt"
+					}
+					if code, text := r.andon(verb, i.ID, "--reason", "looked at"); code != 0 {
+						t.Errorf("%s %s: %d %s", verb, i.ID, code, text)
+					}
+				}
+				if kinds["correction"] < 3 || kinds["revoked key"] != 1 || kinds["list"] != 1 {
+					t.Errorf("recovered: %v", l.Recovered)
+				}
+				r.settled()
+				testx.WaitFor(t, "what was dropped is lifted", func() bool {
+					return r.call("gw-1", r.keys["user-1"], "sim-large") == 200 && r.call("gw-2", r.keys["user-2"], "sim-small") == 200 && r.call("gw-1", r.keys["user-3"], "sim-small") == 200
+				})
 			})
 		})
 	}

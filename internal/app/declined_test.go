@@ -10,27 +10,29 @@ import (
 
 func TestCommandsNameTheRolesAndCorrectionsThatCount(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	responder, lead, approver := enrolled(t, f, "oncall-1", "responder"), enrolled(t, f, "lead-1", "commander"), enrolled(t, f, "board-1", "approver")
-	run := func(want, not string, args ...string) {
-		t.Helper()
-		if _, out := f.andon(args...); !strings.Contains(out, want) || not != "" && strings.Contains(out, not) {
-			t.Errorf("%q: want %q and not %q in:\n%s", args, want, not, out)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		responder, lead, approver := enrolled(t, f, "oncall-1", "responder"), enrolled(t, f, "lead-1", "commander"), enrolled(t, f, "board-1", "approver")
+		run := func(want, not string, args ...string) {
+			t.Helper()
+			if _, out := f.andon(args...); !strings.Contains(out, want) || not != "" && strings.Contains(out, not) {
+				t.Errorf("%q: want %q and not %q in:\n%s", args, want, not, out)
+			}
 		}
-	}
-	dir := filepath.Join(t.TempDir(), "plan")
-	run("", "", "plan", "init", dir)
-	run("", "", "plan", "apply", dir, "--reason", "first plan")
-	run("i-1", "", "incident", "open", "odd answers", "--severity", "SEV-3")
-	run("c-2", "", "stop", "sim-large", "--incident", "i-1", "--reason", "r", "--token", responder)
-	run("also covers c-2", "", "ratify", "c-1", "--token", approver)
-	run("No requests affected", "counted since", "corrections", "c-1")
-	run("would need approval from 1 other operator (commander or approver)", "", "restore", "c-1", "--preview", "--token", lead)
-	run("", "", "incident", "status", "i-1", "contained")
-	run("", "", "incident", "status", "i-1", "recovering")
-	run("taken by a commander or administrator.", "a responder or", "incident", "show", "i-1", "--token", approver)
-	run("a-1", "", "lift", "c-1", "--at-once", "--reason", "r", "--token", lead)
-	run("declined", "next:", "decline", "a-1", "--reason", "not yet", "--token", approver)
+		dir := filepath.Join(t.TempDir(), "plan")
+		run("", "", "plan", "init", dir)
+		run("", "", "plan", "apply", dir, "--reason", "first plan")
+		run("i-1", "", "incident", "open", "odd answers", "--severity", "SEV-3")
+		run("c-2", "", "stop", "sim-large", "--incident", "i-1", "--reason", "r", "--token", responder)
+		run("also covers c-2", "", "ratify", "c-1", "--token", approver)
+		run("No requests affected", "counted since", "corrections", "c-1")
+		run("would need approval from 1 other operator (commander or approver)", "", "restore", "c-1", "--preview", "--token", lead)
+		run("", "", "incident", "status", "i-1", "contained")
+		run("", "", "incident", "status", "i-1", "recovering")
+		run("taken by a commander or administrator.", "a responder or", "incident", "show", "i-1", "--token", approver)
+		run("a-1", "", "lift", "c-1", "--at-once", "--reason", "r", "--token", lead)
+		run("declined", "next:", "decline", "a-1", "--reason", "not yet", "--token", approver)
+	})
 }
 
 func TestAContainedIncidentOffersStages(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/domain/people"
+	_ "andon/internal/lib/bus/bustest" // Gateways reconnect in bubbles.
 	"andon/internal/lib/testx/bubble"
 )
 

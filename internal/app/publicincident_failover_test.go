@@ -3,7 +3,6 @@ package app
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,79 +31,81 @@ func (b *inbox) expectOnce(in *installation, text string) {
 
 func TestPublicIncident_WithdrawnModel(t *testing.T) {
 	t.Parallel()
-	var withdrawn atomic.Bool
-	var served atomic.Int64
-	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if withdrawn.Load() {
-			http.Error(w, `{"error":{"code":"model_not_found"}}`, http.StatusNotFound)
-			return
+	bubble.Run(t, func(t *testing.T) {
+		var withdrawn atomic.Bool
+		var served atomic.Int64
+		provider := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if withdrawn.Load() {
+				http.Error(w, `{"error":{"code":"model_not_found"}}`, http.StatusNotFound)
+				return
+			}
+			served.Add(1)
+			fmt.Fprint(w, `{"choices":[]}`)
+		}))
+		t.Cleanup(provider.Close)
+		alerts, f, gateways := newInbox(t), newFleet(t), []string{"gw-1", "gw-2"}
+		f.stopControl()
+		f.cfg.Control.Alerts = alerts.subscribeTo("failover")
+		f.startControl()
+		in := &installation{t: t, a: f.control}
+		f.upstreams = []settings.Upstream{{Name: "acme", Wire: "openai", BaseURL: provider.URL, Key: "k"}}
+		f.models = []settings.Model{{Name: "gpt-x", Upstream: "acme", Fallback: "sim-small", OnWithdrawn: "fallback"}, {Name: "sim-small", Upstream: "sim"}}
+		for _, name := range gateways {
+			f.folders[name] = t.TempDir()
+			f.startGateway(name)
+			testx.WaitFor(t, name+" serves", func() bool { return f.call(name, f.key, "gpt-x") == 200 })
 		}
-		served.Add(1)
-		fmt.Fprint(w, `{"choices":[]}`)
-	}))
-	t.Cleanup(provider.Close)
-	alerts, f, gateways := newInbox(t), newFleet(t), []string{"gw-1", "gw-2"}
-	f.stopControl()
-	f.cfg.Control.Alerts = alerts.subscribeTo("failover")
-	f.startControl()
-	in := &installation{t: t, a: f.control}
-	f.upstreams = []settings.Upstream{{Name: "acme", Wire: "openai", BaseURL: provider.URL, Key: "k"}}
-	f.models = []settings.Model{{Name: "gpt-x", Upstream: "acme", Fallback: "sim-small", OnWithdrawn: "fallback"}, {Name: "sim-small", Upstream: "sim"}}
-	for _, name := range gateways {
-		f.folders[name] = t.TempDir()
-		f.startGateway(name)
-		testx.WaitFor(t, name+" serves", func() bool { return f.call(name, f.key, "gpt-x") == 200 })
-	}
-	sendLoad := func(each int, halfway func()) {
-		var callers sync.WaitGroup
-		for i := range 8 {
-			callers.Go(func() {
-				for n := range each {
-					if n == each/2 {
-						halfway()
+		sendLoad := func(each int, halfway func()) {
+			var callers sync.WaitGroup
+			for i := range 8 {
+				callers.Go(func() {
+					for n := range each {
+						if n == each/2 {
+							halfway()
+						}
+						if status := f.call(gateways[i%2], f.key, "gpt-x"); status != 200 {
+							t.Errorf("a request failed with status %d", status)
+						}
 					}
-					if status := f.call(gateways[i%2], f.key, "gpt-x"); status != 200 {
-						t.Errorf("a request failed with status %d", status)
-					}
-				}
+				})
+			}
+			callers.Wait()
+		}
+		awaitFailovers := func() {
+			testx.WaitFor(t, "both gateways report the failover", func() bool {
+				var o api.Overview
+				f.do("GET", "/overview", "", &o)
+				return len(o.Failovers) == 1 && len(o.Failovers[0].Gateways) == 2
 			})
 		}
-		callers.Wait()
-	}
-	awaitFailovers := func() {
-		testx.WaitFor(t, "both gateways report the failover", func() bool {
-			var o api.Overview
-			f.do("GET", "/overview", "", &o)
-			return len(o.Failovers) == 1 && len(o.Failovers[0].Gateways) == 2
-		})
-	}
 
-	sendLoad(40, func() { withdrawn.Store(true) })
-	awaitFailovers()
-	alerts.gets(in, `"model":"gpt-x","fallback":"sim-small","cause":"withdrawn"`)
-	in.says(in.printed("status", "--all"), "sim-small", "andon requests list --model gpt-x", "withdrawn", "next trial", "andon models retry gpt-x")
-	in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover")
-	in.says(in.printed("stop", "sim-small", "--preview"), "currently fail over to sim-small")
-	in.printed("disable", "tool:send_email", "model=gpt-x", "--reason", "it sends spam")
-	in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover", "c-1")
-	in.says(in.printed("stop", "gpt-x", "--preview"), "corrections do not apply: c-1", "send_email")
+		sendLoad(40, func() { withdrawn.Store(true) })
+		awaitFailovers()
+		alerts.gets(in, `"model":"gpt-x","fallback":"sim-small","cause":"withdrawn"`)
+		in.says(in.printed("status", "--all"), "sim-small", "andon requests list --model gpt-x", "withdrawn", "next trial", "andon models retry gpt-x")
+		in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover")
+		in.says(in.printed("stop", "sim-small", "--preview"), "currently fail over to sim-small")
+		in.printed("disable", "tool:send_email", "model=gpt-x", "--reason", "it sends spam")
+		in.says(in.printed("explain", "org=acme"), "sim-small responds instead (failover", "c-1")
+		in.says(in.printed("stop", "gpt-x", "--preview"), "corrections do not apply: c-1", "send_email")
 
-	for _, name := range gateways {
-		f.stopGateway(name)
-		f.startGateway(name)
-	}
-	sendLoad(2, func() {})
-	awaitFailovers()
+		for _, name := range gateways {
+			f.stopGateway(name)
+			f.startGateway(name)
+		}
+		sendLoad(2, func() {})
+		awaitFailovers()
 
-	withdrawn.Store(false)
-	in.visitor(f.control.control.LocalLink(firstOperator, false)).opens("/models/gpt-x").reads("try the fallback sim-small").presses("Retry model").misses("Retry model")
-	in.says(in.printed("models", "retry", "gpt-x"), "No gateway has reported a failover")
-	served.Store(0)
-	if sendLoad(2, func() {}); served.Load() != 16 {
-		t.Errorf("the model served %d of 16 requests after the retry", served.Load())
-	}
-	alerts.expectOnce(in, `"alert.failover.over"`)
-	alerts.expectOnce(in, `"alert.failover"`)
+		withdrawn.Store(false)
+		in.visitor(f.control.control.LocalLink(firstOperator, false)).opens("/models/gpt-x").reads("try the fallback sim-small").presses("Retry model").misses("Retry model")
+		in.says(in.printed("models", "retry", "gpt-x"), "No gateway has reported a failover")
+		served.Store(0)
+		if sendLoad(2, func() {}); served.Load() != 16 {
+			t.Errorf("the model served %d of 16 requests after the retry", served.Load())
+		}
+		alerts.expectOnce(in, `"alert.failover.over"`)
+		alerts.expectOnce(in, `"alert.failover"`)
+	})
 }
 
 func TestPublicIncident_FakeAccounts(t *testing.T) {

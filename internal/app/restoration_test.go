@@ -349,50 +349,54 @@ func (f *fleet) restorationWhen(what string, met func(*api.Restoration) bool) (v
 
 func TestAStageClosesWithoutTheControlPlaneAndOpensAfterItsRestart(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1", "gw-2")
-	f.correct(stopOfLarge)
-	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","unwatched":"2s",`+slowStages+`}`, nil)
-	f.settled() // A gateway that lacks the stop would serve too.
-	served := func(want int) func() bool {
-		return func() bool {
-			return f.call("gw-1", f.key, "sim-large") == want && f.call("gw-2", f.key, "sim-large") == want
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1", "gw-2")
+		f.correct(stopOfLarge)
+		f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","unwatched":"2s",`+slowStages+`}`, nil)
+		f.settled() // A gateway that lacks the stop would serve too.
+		served := func(want int) func() bool {
+			return func() bool {
+				return f.call("gw-1", f.key, "sim-large") == want && f.call("gw-2", f.key, "sim-large") == want
+			}
 		}
-	}
-	testx.WaitFor(t, "the first stage is open", served(200))
-	f.stopControl()
-	testx.WaitFor(t, "gateways close it by themselves", served(503))
-	f.startControl()
-	testx.WaitFor(t, "it opens again", served(200))
+		testx.WaitFor(t, "the first stage is open", served(200))
+		f.stopControl()
+		testx.WaitFor(t, "gateways close it by themselves", served(503))
+		f.startControl()
+		testx.WaitFor(t, "it opens again", served(200))
 
-	f.stopGateway("gw-2")
-	if v := f.restorationWhen("a silent gateway closes the stage", inState("paused", 0)); v.Cause != "no_data" || f.call("gw-1", f.key, "sim-large") != 503 {
-		t.Errorf("%+v", v)
-	}
-	f.startGateway("gw-2")
-	testx.WaitFor(t, "it opens again", served(200))
+		f.stopGateway("gw-2")
+		if v := f.restorationWhen("a silent gateway closes the stage", inState("paused", 0)); v.Cause != "no_data" || f.call("gw-1", f.key, "sim-large") != 503 {
+			t.Errorf("%+v", v)
+		}
+		f.startGateway("gw-2")
+		testx.WaitFor(t, "it opens again", served(200))
+	})
 }
 
 func TestARestoredBackupOpensNoStage(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	f.correct(stopOfLarge)
-	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`, nil)
-	f.restorationWhen("the first stage is open", inState("running", 1))
-	copied := f.backup()
-	f.do("POST", "/restorations/rs-1/tighten", because, nil)
-	f.settled()
-	f.stopControl()
-	f.restore(copied)
-	f.startControl()
-	v := f.restorationWhen("every stage is closed", func(v *api.Restoration) bool {
-		if status := f.call("gw-1", f.key, "sim-large"); status != 503 {
-			t.Fatalf("a call got %d while the restoration is %s", status, v.State)
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		f.correct(stopOfLarge)
+		f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`, nil)
+		f.restorationWhen("the first stage is open", inState("running", 1))
+		copied := f.backup()
+		f.do("POST", "/restorations/rs-1/tighten", because, nil)
+		f.settled()
+		f.stopControl()
+		f.restore(copied)
+		f.startControl()
+		v := f.restorationWhen("every stage is closed", func(v *api.Restoration) bool {
+			if status := f.call("gw-1", f.key, "sim-large"); status != 503 {
+				t.Fatalf("a call got %d while the restoration is %s", status, v.State)
+			}
+			return inState("tightened", 0)(v)
+		})
+		if v.Cause != "backup" || f.call("gw-1", f.key, "sim-large") != 503 {
+			t.Errorf("%+v", v)
 		}
-		return inState("tightened", 0)(v)
 	})
-	if v.Cause != "backup" || f.call("gw-1", f.key, "sim-large") != 503 {
-		t.Errorf("%+v", v)
-	}
 }
 
 func TestARestorationNamesACorrectionThatEndedWithoutIt(t *testing.T) {

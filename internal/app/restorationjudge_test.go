@@ -55,23 +55,25 @@ func TestJudge_ClosesAStageWithTheForbiddenText(t *testing.T) {
 
 func TestJudge_OfALaterEvalWatchesAcrossRestarts(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	f.do("POST", "/incidents", `{"title":"wrong facts","severity":"SEV-3"}`, nil)
-	f.correct(strings.Replace(stopOfLarge, `"reason"`, `"incident":"i-1","reason"`, 1))
-	f.settled()
-	f.do("POST", "/restorations", oneLongStage, nil)
-	testx.WaitFor(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
-	file := "name: moon\nmodel: sim-large\nrequests: [{prompt: hello}]\njudge: {filter: {patterns: [green cheese]}}\n"
-	f.do("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(file)+`}`, nil)
-	f.restorationWhen("the judge watches", func(v *api.Restoration) bool { return len(v.Coverage.Judges) == 1 })
-	f.settled()
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		f.do("POST", "/incidents", `{"title":"wrong facts","severity":"SEV-3"}`, nil)
+		f.correct(strings.Replace(stopOfLarge, `"reason"`, `"incident":"i-1","reason"`, 1))
+		f.settled()
+		f.do("POST", "/restorations", oneLongStage, nil)
+		testx.WaitFor(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
+		file := "name: moon\nmodel: sim-large\nrequests: [{prompt: hello}]\njudge: {filter: {patterns: [green cheese]}}\n"
+		f.do("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(file)+`}`, nil)
+		f.restorationWhen("the judge watches", func(v *api.Restoration) bool { return len(v.Coverage.Judges) == 1 })
+		f.settled()
 
-	f.stopControl()
-	f.stopGateway("gw-1")
-	f.startGateway("gw-1")
-	f.startControl()
-	testx.WaitFor(t, "the stage is open again", func() bool { return f.send("gw-1", f.key, askForCheese) == 200 })
-	f.restorationWhen("the gate has the match", gateSays("finds == 0", stage.No, "finds = 1"))
+		f.stopControl()
+		f.stopGateway("gw-1")
+		f.startGateway("gw-1")
+		f.startControl()
+		testx.WaitFor(t, "the stage is open again", func() bool { return f.send("gw-1", f.key, askForCheese) == 200 })
+		f.restorationWhen("the gate has the match", gateSays("finds == 0", stage.No, "finds = 1"))
+	})
 }
 
 func TestNothingWatches_ThePreviewAndTheResultSaySo(t *testing.T) {

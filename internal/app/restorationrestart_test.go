@@ -17,53 +17,55 @@ import (
 
 func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	f.correct(stopOfLarge)
-	f.settled()
-	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)
-	testx.WaitFor(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		f.correct(stopOfLarge)
+		f.settled()
+		f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)
+		testx.WaitFor(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
 
-	f.stopControl()
-	for range 3 {
-		if status := f.send("gw-1", f.key, `{"model":"sim-large","messages":[{"role":"user","content":"sim: error=500"}]}`); status != 500 {
-			t.Fatalf("status %d", status)
+		f.stopControl()
+		for range 3 {
+			if status := f.send("gw-1", f.key, `{"model":"sim-large","messages":[{"role":"user","content":"sim: error=500"}]}`); status != 500 {
+				t.Fatalf("status %d", status)
+			}
 		}
-	}
-	f.stopGateway("gw-1")
-	f.startGateway("gw-1")
-	f.startControl()
-	if v := f.restorationWhen("the gate knows the errors", gateSays("errors == 0", stage.No, "errors = 3")); v.State != recovery.Running {
-		t.Errorf("a planned restart has paused the restoration: %+v", v)
-	}
-	testx.WaitFor(t, "the ledger has the errors", func() bool {
-		_, entries := f.andon("log", "-o", "json")
-		return strings.Contains(entries, recovery.TypeSoaked)
-	})
+		f.stopGateway("gw-1")
+		f.startGateway("gw-1")
+		f.startControl()
+		if v := f.restorationWhen("the gate knows the errors", gateSays("errors == 0", stage.No, "errors = 3")); v.State != recovery.Running {
+			t.Errorf("a planned restart has paused the restoration: %+v", v)
+		}
+		testx.WaitFor(t, "the ledger has the errors", func() bool {
+			_, entries := f.andon("log", "-o", "json")
+			return strings.Contains(entries, recovery.TypeSoaked)
+		})
 
-	f.stopControl()
-	f.stopGateway("gw-1")
-	err := filepath.WalkDir(f.folders["gw-1"], func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Name() == "stage-counts.json" {
-			return os.Remove(path)
+		f.stopControl()
+		f.stopGateway("gw-1")
+		err := filepath.WalkDir(f.folders["gw-1"], func(path string, d fs.DirEntry, err error) error {
+			if err == nil && d.Name() == "stage-counts.json" {
+				return os.Remove(path)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
 		}
-		return err
+		f.startGateway("gw-1")
+		f.startControl()
+		v := f.restorationWhen("it pauses", inState(recovery.Paused, 1))
+		if v.Cause != recovery.CountsMissing || v.Next.Command != "andon restorations resume rs-1" {
+			t.Errorf("%+v", v)
+		}
+		if _, status := f.andon("status", "--all"); !strings.Contains(status, "gw-1 restarted without its saved request counts") {
+			t.Errorf("the status does not say why: %s", status)
+		}
+		f.do("POST", "/restorations/rs-1/resume", because, nil)
+		if v := f.restorationWhen("the soak time starts again", gateSays("watched for", stage.No, "timer restarted")); v.Counts.Errors != 3 {
+			t.Errorf("%+v", v.Counts)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.startGateway("gw-1")
-	f.startControl()
-	v := f.restorationWhen("it pauses", inState(recovery.Paused, 1))
-	if v.Cause != recovery.CountsMissing || v.Next.Command != "andon restorations resume rs-1" {
-		t.Errorf("%+v", v)
-	}
-	if _, status := f.andon("status", "--all"); !strings.Contains(status, "gw-1 restarted without its saved request counts") {
-		t.Errorf("the status does not say why: %s", status)
-	}
-	f.do("POST", "/restorations/rs-1/resume", because, nil)
-	if v := f.restorationWhen("the soak time starts again", gateSays("watched for", stage.No, "timer restarted")); v.Counts.Errors != 3 {
-		t.Errorf("%+v", v.Counts)
-	}
 }
 
 func TestRestoration_FiringAlertCounts(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -52,7 +51,6 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 	f.cfg = config.Default()
 	f.cfg.Data = t.TempDir() + "/control"
 	f.cfg.Control.Listen, f.cfg.Control.BusListen, f.cfg.Control.Token = "127.0.0.1:0", free(t), "bus-secret"
-	f.cfg.Gateway.Lease = 2 * time.Second
 	f.startControl()
 	f.trust = f.control.control.OrderKey().String()
 	f.key = f.newKey()
@@ -269,41 +267,43 @@ const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["si
 // after ordinary commands.
 func TestStopSurvivesAPlainCopy(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	copied := f.backup()
-	id := f.correct(stopLarge)
-	f.settled()
-	if got := f.call("gw-1", f.key, "sim-large"); got != 503 {
-		t.Fatal("the stop itself:", got)
-	}
-	f.stopControl()
-	f.restore(copied)
-	f.startControl()
-	for range 4 { // more revisions than were lost
-		f.newKey()
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		copied := f.backup()
+		id := f.correct(stopLarge)
+		f.settled()
 		if got := f.call("gw-1", f.key, "sim-large"); got != 503 {
-			t.Fatal("lifted by an ordinary command:", got)
+			t.Fatal("the stop itself:", got)
 		}
-	}
-	f.settled()
-	if got := f.call("gw-1", f.key, "sim-large"); got != 503 {
-		t.Fatal("lifted by the restored state:", got)
-	}
-	var c struct {
-		State string `json:"state"`
-	}
-	testx.WaitFor(t, "the ledger has the stop again", func() bool {
-		status, _ := f.api("GET", "/corrections/"+id, "", &c)
-		return status == 200 && c.State == "active"
+		f.stopControl()
+		f.restore(copied)
+		f.startControl()
+		for range 4 { // more revisions than were lost
+			f.newKey()
+			if got := f.call("gw-1", f.key, "sim-large"); got != 503 {
+				t.Fatal("lifted by an ordinary command:", got)
+			}
+		}
+		f.settled()
+		if got := f.call("gw-1", f.key, "sim-large"); got != 503 {
+			t.Fatal("lifted by the restored state:", got)
+		}
+		var c struct {
+			State string `json:"state"`
+		}
+		testx.WaitFor(t, "the ledger has the stop again", func() bool {
+			status, _ := f.api("GET", "/corrections/"+id, "", &c)
+			return status == 200 && c.State == "active"
+		})
+		if next := f.correct(strings.Replace(stopLarge, "sim-large", "sim-small", 1)); cmp.Compare(len(next), len("c-100000")) < 0 {
+			t.Error("an id may be used twice:", next)
+		}
+		f.do("POST", "/corrections/"+id+"/lift", `{"reason":"looked at"}`, nil)
+		f.settled()
+		if got := f.call("gw-1", f.key, "sim-large"); got != 200 {
+			t.Error("after the lift:", got)
+		}
 	})
-	if next := f.correct(strings.Replace(stopLarge, "sim-large", "sim-small", 1)); cmp.Compare(len(next), len("c-100000")) < 0 {
-		t.Error("an id may be used twice:", next)
-	}
-	f.do("POST", "/corrections/"+id+"/lift", `{"reason":"looked at"}`, nil)
-	f.settled()
-	if got := f.call("gw-1", f.key, "sim-large"); got != 200 {
-		t.Error("after the lift:", got)
-	}
 }
 
 // TestGatewaysHoldDifferentThings restores a backup when two gateways each have something that
@@ -311,59 +311,63 @@ func TestStopSurvivesAPlainCopy(t *testing.T) {
 // expired.
 func TestGatewaysHoldDifferentThings(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1", "gw-2")
-	copied := f.backup()
-	id := f.correct(stopLarge)
-	f.settled()
-	f.stopGateway("gw-2") // so it only knows of the stop
-	small := strings.Replace(stopLarge, "sim-large", "sim-small", 1)
-	f.correct(small)
-	f.settled()
-	f.stopControl()
-	testx.WaitFor(t, "the lease is over", func() bool { return f.call("gw-1", f.key, "sim-strict") == 503 })
-	if a, b := f.call("gw-1", f.key, "sim-large"), f.call("gw-1", f.key, "sim-small"); a != 503 || b != 503 {
-		t.Error("without a lease:", a, b)
-	}
-	f.restore(copied)
-	f.startControl()
-	f.newKey()
-	f.startGateway("gw-2")
-	f.settled()
-	testx.WaitFor(t, "both stops are in force on both gateways", func() bool {
-		for _, gw := range []string{"gw-1", "gw-2"} {
-			if f.call(gw, f.key, "sim-large") != 503 || f.call(gw, f.key, "sim-small") != 503 || f.call(gw, f.key, "sim-strict") != 200 {
-				return false
-			}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1", "gw-2")
+		copied := f.backup()
+		id := f.correct(stopLarge)
+		f.settled()
+		f.stopGateway("gw-2") // so it only knows of the stop
+		small := strings.Replace(stopLarge, "sim-large", "sim-small", 1)
+		f.correct(small)
+		f.settled()
+		f.stopControl()
+		testx.WaitFor(t, "the lease is over", func() bool { return f.call("gw-1", f.key, "sim-strict") == 503 })
+		if a, b := f.call("gw-1", f.key, "sim-large"), f.call("gw-1", f.key, "sim-small"); a != 503 || b != 503 {
+			t.Error("without a lease:", a, b)
 		}
-		return true
+		f.restore(copied)
+		f.startControl()
+		f.newKey()
+		f.startGateway("gw-2")
+		f.settled()
+		testx.WaitFor(t, "both stops are in force on both gateways", func() bool {
+			for _, gw := range []string{"gw-1", "gw-2"} {
+				if f.call(gw, f.key, "sim-large") != 503 || f.call(gw, f.key, "sim-small") != 503 || f.call(gw, f.key, "sim-strict") != 200 {
+					return false
+				}
+			}
+			return true
+		})
+		f.do("POST", "/corrections/"+id+"/lift", `{"reason":"looked at"}`, nil)
+		f.settled()
+		if got := f.call("gw-2", f.key, "sim-large"); got != 200 {
+			t.Error("it cannot be lifted:", got)
+		}
 	})
-	f.do("POST", "/corrections/"+id+"/lift", `{"reason":"looked at"}`, nil)
-	f.settled()
-	if got := f.call("gw-2", f.key, "sim-large"); got != 200 {
-		t.Error("it cannot be lifted:", got)
-	}
 }
 
 // TestAMissedLiftApplies checks that a gateway that missed a lift applies it when it
 // reconnects.
 func TestAMissedLiftApplies(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
-	id := f.correct(stopLarge)
-	f.settled()
-	f.stopGateway("gw-1")
-	f.do("POST", "/corrections/"+id+"/lift", `{"reason":"over"}`, nil)
-	f.startGateway("gw-1")
-	f.settled()
-	if got := f.call("gw-1", f.key, "sim-large"); got != 200 {
-		t.Error("the lift was missed for good:", got)
-	}
-	var l struct {
-		Recovered []any `json:"recovered"`
-	}
-	if f.do("GET", "/recovered", "", &l); len(l.Recovered) > 0 {
-		t.Error("recovered without a restore:", l.Recovered)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		f := newFleet(t, "gw-1")
+		id := f.correct(stopLarge)
+		f.settled()
+		f.stopGateway("gw-1")
+		f.do("POST", "/corrections/"+id+"/lift", `{"reason":"over"}`, nil)
+		f.startGateway("gw-1")
+		f.settled()
+		if got := f.call("gw-1", f.key, "sim-large"); got != 200 {
+			t.Error("the lift was missed for good:", got)
+		}
+		var l struct {
+			Recovered []any `json:"recovered"`
+		}
+		if f.do("GET", "/recovered", "", &l); len(l.Recovered) > 0 {
+			t.Error("recovered without a restore:", l.Recovered)
+		}
+	})
 }
 
 // TestAnOlderListReplacesNothing reconnects a gateway that has an older version of a list. It
@@ -373,65 +377,67 @@ func TestAnOlderListReplacesNothing(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"block", "allow_only"} {
 		t.Run(mode, func(t *testing.T) {
-			f := newFleet(t, "gw-1", "gw-2")
-			keys := map[string]string{}
-			for _, user := range []string{"z1", "z2", "z3", "z4"} {
-				var k struct {
-					Secret string `json:"secret"`
+			bubble.Run(t, func(t *testing.T) {
+				f := newFleet(t, "gw-1", "gw-2")
+				keys := map[string]string{}
+				for _, user := range []string{"z1", "z2", "z3", "z4"} {
+					var k struct {
+						Secret string `json:"secret"`
+					}
+					f.do("POST", "/keys", `{"org":"acme","user":"`+user+`"}`, &k)
+					keys[user] = k.Secret
 				}
-				f.do("POST", "/keys", `{"org":"acme","user":"`+user+`"}`, &k)
-				keys[user] = k.Secret
-			}
-			first, verb := "z1\n", "add"
-			if mode == "allow_only" {
-				first, verb = "z2\nz3\nz4\nz5\n", "remove"
-			}
-			change := func(user string) {
-				f.do("POST", "/lists/ban/"+verb, `{"entries":["`+user+`"],"reason":"r"}`, nil)
+				first, verb := "z1\n", "add"
+				if mode == "allow_only" {
+					first, verb = "z2\nz3\nz4\nz5\n", "remove"
+				}
+				change := func(user string) {
+					f.do("POST", "/lists/ban/"+verb, `{"entries":["`+user+`"],"reason":"r"}`, nil)
+					f.settled()
+				}
+				f.do("PUT", "/lists/ban?dimension=users&reason=r", first, nil)
+				id := f.correct(`{"kind":"access","params":{"mode":"` + mode + `"},"scope":{"lists":["ban"]},"reason":"r"}`)
 				f.settled()
-			}
-			f.do("PUT", "/lists/ban?dimension=users&reason=r", first, nil)
-			id := f.correct(`{"kind":"access","params":{"mode":"` + mode + `"},"scope":{"lists":["ban"]},"reason":"r"}`)
-			f.settled()
-			copied := f.backup()
-			change("z2")
-			f.stopGateway("gw-2")
-			change("z3")
-			refused := func(users ...string) func() bool {
-				return func() bool {
-					for gw := range f.gateways {
-						for _, user := range users {
-							if f.call(gw, keys[user], "sim-small") != 403 {
-								return false
+				copied := f.backup()
+				change("z2")
+				f.stopGateway("gw-2")
+				change("z3")
+				refused := func(users ...string) func() bool {
+					return func() bool {
+						for gw := range f.gateways {
+							for _, user := range users {
+								if f.call(gw, keys[user], "sim-small") != 403 {
+									return false
+								}
 							}
 						}
+						return true
 					}
-					return true
 				}
-			}
-			testx.WaitFor(t, "all three are refused before the loss", refused("z1", "z2", "z3"))
-			f.stopControl()
-			f.restore(copied)
-			f.startControl()
-			f.newKey()
-			f.settled()
-			if !refused("z1", "z2", "z3")() {
-				t.Error("somebody is let in after the restore")
-			}
-			f.startGateway("gw-2")
-			testx.WaitFor(t, "gw-2 refuses all three, too", refused("z1", "z2", "z3"))
-			f.settled()
-			f.stopGateway("gw-1") // the reverse: the list changes while the gateway is away
-			testx.WaitFor(t, "the list can be changed", func() bool {
-				status, _ := f.api("POST", "/lists/ban/"+verb, `{"entries":["z4"],"reason":"r"}`, nil)
-				return status == 200
+				testx.WaitFor(t, "all three are refused before the loss", refused("z1", "z2", "z3"))
+				f.stopControl()
+				f.restore(copied)
+				f.startControl()
+				f.newKey()
+				f.settled()
+				if !refused("z1", "z2", "z3")() {
+					t.Error("somebody is let in after the restore")
+				}
+				f.startGateway("gw-2")
+				testx.WaitFor(t, "gw-2 refuses all three, too", refused("z1", "z2", "z3"))
+				f.settled()
+				f.stopGateway("gw-1") // the reverse: the list changes while the gateway is away
+				testx.WaitFor(t, "the list can be changed", func() bool {
+					status, _ := f.api("POST", "/lists/ban/"+verb, `{"entries":["z4"],"reason":"r"}`, nil)
+					return status == 200
+				})
+				f.startGateway("gw-1")
+				f.settled()
+				testx.WaitFor(t, "all four are refused", refused("z1", "z2", "z3", "z4"))
+				if slices.Contains(f.waiting(), id) {
+					t.Errorf("%s was in the backup, and counts as recovered", id)
+				}
 			})
-			f.startGateway("gw-1")
-			f.settled()
-			testx.WaitFor(t, "all four are refused", refused("z1", "z2", "z3", "z4"))
-			if slices.Contains(f.waiting(), id) {
-				t.Errorf("%s was in the backup, and counts as recovered", id)
-			}
 		})
 	}
 }

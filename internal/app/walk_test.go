@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/testx/bubble"
 )
 
 // walk is what one operator does about an incident, by the printed next steps.
@@ -201,71 +202,73 @@ func shellWords(s string) (out []string) {
 // printed next steps alone, with at most 15 commands of which none is refused, unless someone else was first.
 func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Parallel()
-	f := newWalkFleet(t)
-	report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
-	t.Run("one step after the other", func(t *testing.T) {
-		w := walker(t, f, "ada")
-		w.do(report...)
-		w.follow("")
-	})
-	t.Run("act first, document later", func(t *testing.T) {
-		w, observed := walker(t, f, "alma"), time.Now().UTC().Format(time.RFC3339)
-		w.do("stop", "sim-large", "--reason", "odd answers")
-		w.do("lift", "c-2", "--reason", "the prompt is fixed")
-		w.do(append(report, "--observed", observed)...)
-		w.follow("")
-		var v api.Incident
-		w.fleet.do("GET", "/incidents/"+w.id, "", &v)
-		if len(v.Corrections) != 1 || !slices.ContainsFunc(v.Times, func(x incident.TimeHeld) bool { return x.Name == "contained_at" && x.Last().Value.Before(v.OpenedAt) }) {
-			t.Errorf("%+v", v)
-		}
-	})
-	t.Run("restored", func(t *testing.T) {
-		w := walker(t, f, "bob")
-		w.do(report...)
-		w.follow("andon restore")
-		w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
-		w.follow("")
-	})
-	t.Run("an exercise", func(t *testing.T) {
-		w := walker(t, f, "cleo")
-		w.do(append(report, "--exercise")...)
-		w.follow("")
-	})
-	t.Run("two people at once", func(t *testing.T) {
-		a, b := walker(t, f, "dora"), walker(t, f, "emil")
-		a.races, b.races = true, true
-		a.do(report...)
-		b.next = a.next
-		for a.next != "" || b.next != "" {
-			var both sync.WaitGroup
-			for _, w := range []*walk{a, b} {
-				if w.next != "" {
-					both.Go(w.step)
-				}
+	bubble.Run(t, func(t *testing.T) {
+		f := newWalkFleet(t)
+		report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
+		bubble.Case(t, "one step after the other", func(t *testing.T) {
+			w := walker(t, f, "ada")
+			w.do(report...)
+			w.follow("")
+		})
+		bubble.Case(t, "act first, document later", func(t *testing.T) {
+			w, observed := walker(t, f, "alma"), time.Now().UTC().Format(time.RFC3339)
+			w.do("stop", "sim-large", "--reason", "odd answers")
+			w.do("lift", "c-2", "--reason", "the prompt is fixed")
+			w.do(append(report, "--observed", observed)...)
+			w.follow("")
+			var v api.Incident
+			w.fleet.do("GET", "/incidents/"+w.id, "", &v)
+			if len(v.Corrections) != 1 || !slices.ContainsFunc(v.Times, func(x incident.TimeHeld) bool { return x.Name == "contained_at" && x.Last().Value.Before(v.OpenedAt) }) {
+				t.Errorf("%+v", v)
 			}
-			both.Wait()
-			if t.Failed() {
-				return
-			}
-		}
-		a.follow("")
-	})
-	t.Run("two people, one of them late", func(t *testing.T) {
-		for ahead := range 11 {
-			a, b := walker(t, f, fmt.Sprint("a-", ahead)), walker(t, f, fmt.Sprint("b-", ahead))
+		})
+		bubble.Case(t, "restored", func(t *testing.T) {
+			w := walker(t, f, "bob")
+			w.do(report...)
+			w.follow("andon restore")
+			w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
+			w.follow("")
+		})
+		bubble.Case(t, "an exercise", func(t *testing.T) {
+			w := walker(t, f, "cleo")
+			w.do(append(report, "--exercise")...)
+			w.follow("")
+		})
+		bubble.Case(t, "two people at once", func(t *testing.T) {
+			a, b := walker(t, f, "dora"), walker(t, f, "emil")
 			a.races, b.races = true, true
 			a.do(report...)
-			a.follow("andon incidents status") // the correction is applied
 			b.next = a.next
-			for range ahead {
-				if a.next != "" {
-					a.step()
+			for a.next != "" || b.next != "" {
+				var both sync.WaitGroup
+				for _, w := range []*walk{a, b} {
+					if w.next != "" {
+						both.Go(w.step)
+					}
+				}
+				both.Wait()
+				if t.Failed() {
+					return
 				}
 			}
-			b.follow("")
 			a.follow("")
-		}
+		})
+		bubble.Case(t, "two people, one of them late", func(t *testing.T) {
+			for ahead := range 11 {
+				a, b := walker(t, f, fmt.Sprint("a-", ahead)), walker(t, f, fmt.Sprint("b-", ahead))
+				a.races, b.races = true, true
+				a.do(report...)
+				a.follow("andon incidents status") // the correction is applied
+				b.next = a.next
+				for range ahead {
+					if a.next != "" {
+						a.step()
+					}
+				}
+				b.follow("")
+				a.follow("")
+			}
+		})
 	})
 }
 
@@ -273,34 +276,36 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 // commander and an approval. A responder runs each step that names nobody else.
 func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
 	t.Parallel()
-	f := newWalkFleet(t)
-	responder := enrolled(t, f, "oncall-1", "responder")
-	team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1": enrolled(t, f, "board-1", "approver")}
-	dir := filepath.Join(t.TempDir(), "plan")
-	for _, args := range [][]string{{"plan", "init", dir}, {"plan", "apply", dir, "--reason", "first plan"}} {
-		if code, out := f.andon(args...); code != 0 {
-			t.Fatalf("%d %s", code, out)
+	bubble.Run(t, func(t *testing.T) {
+		f := newWalkFleet(t)
+		responder := enrolled(t, f, "oncall-1", "responder")
+		team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1": enrolled(t, f, "board-1", "approver")}
+		dir := filepath.Join(t.TempDir(), "plan")
+		for _, args := range [][]string{{"plan", "init", dir}, {"plan", "apply", dir, "--reason", "first plan"}} {
+			if code, out := f.andon(args...); code != 0 {
+				t.Fatalf("%d %s", code, out)
+			}
 		}
-	}
-	report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
-	t.Run("one step after the other", func(t *testing.T) {
-		w := &walk{fleet: f, t: t, token: responder, team: team}
-		w.do(report...)
-		w.follow("")
-	})
-	t.Run("restored", func(t *testing.T) {
-		w := &walk{fleet: f, t: t, token: responder, team: team}
-		w.do(report...)
-		w.follow("andon restore")
-		w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
-		w.follow("")
-	})
-	t.Run("an exercise", func(t *testing.T) {
-		w := &walk{fleet: f, t: t, token: responder, team: team}
-		w.do(append(report, "--exercise")...)
-		if out := w.do("incident", "open", "drill", "--case", "t-3", "--exercise"); !strings.Contains(out, "[exercise] drill") {
-			t.Error("it looks like a real incident")
-		}
-		w.follow("")
+		report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
+		bubble.Case(t, "one step after the other", func(t *testing.T) {
+			w := &walk{fleet: f, t: t, token: responder, team: team}
+			w.do(report...)
+			w.follow("")
+		})
+		bubble.Case(t, "restored", func(t *testing.T) {
+			w := &walk{fleet: f, t: t, token: responder, team: team}
+			w.do(report...)
+			w.follow("andon restore")
+			w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
+			w.follow("")
+		})
+		bubble.Case(t, "an exercise", func(t *testing.T) {
+			w := &walk{fleet: f, t: t, token: responder, team: team}
+			w.do(append(report, "--exercise")...)
+			if out := w.do("incident", "open", "drill", "--case", "t-3", "--exercise"); !strings.Contains(out, "[exercise] drill") {
+				t.Error("it looks like a real incident")
+			}
+			w.follow("")
+		})
 	})
 }

@@ -89,7 +89,7 @@ func TestSuggestedCommand_MeansExactlyItsValue(t *testing.T) {
 // newCaseViewer returns a function that runs andon cases show. All its runs share one command tree, which takes
 // longer to build than the command takes to run.
 func newCaseViewer(t *testing.T, f *fake) func(id string) result {
-	c := &term.Command{Env: term.Env{Now: noonNow, Lookup: lookUpToken}}
+	c := &term.Command{Env: term.Env{Network: bubble.Network(t), Now: noonNow, Lookup: lookUpToken}}
 	andon := root(c)
 	return func(id string) result {
 		var out, errs strings.Builder

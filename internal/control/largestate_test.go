@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -50,9 +51,14 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		old, err := nats.Connect("", nats.InProcessServer(ns))
 		must(t, err)
 		t.Cleanup(old.Close)
+		syncAsOld := func(timeout time.Duration) (*nats.Msg, error) {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			return old.RequestWithContext(ctx, order.SubjectSync, nil)
+		}
 
 		w.create(stopLarge)
-		if m, err := old.Request(order.SubjectSync, nil, 30*time.Second); err != nil || len(m.Data) == 0 {
+		if m, err := syncAsOld(30 * time.Second); err != nil || len(m.Data) == 0 {
 			t.Fatalf("a state that fits: %v", err)
 		}
 		users := make([]string, 10_000)
@@ -86,7 +92,7 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		case <-time.After(30 * time.Second):
 			t.Error("nobody hears that there is something new")
 		}
-		if _, err := old.Request(order.SubjectSync, nil, 100*time.Millisecond); err == nil {
+		if _, err := syncAsOld(100 * time.Millisecond); err == nil {
 			t.Error("half a state was answered")
 		}
 		testx.WaitFor(t, "it is an alarm", func() bool {

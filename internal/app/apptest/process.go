@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/app"
 	"andon/internal/app/config"
+	_ "andon/internal/lib/bus/bustest" // Gateways reconnect in bubbles.
 	"andon/internal/lib/testx/bubble"
 )
 

@@ -22,7 +22,8 @@
 //     marked as durable. If that waits for a sync.Mutex whose holder sleeps, use a syncx.LongMutex.
 //   - Work takes no time, so a bubble cannot test overload or speed.
 //   - A channel or a timer must not be shared with another bubble, for example through a global pool. The
-//     decoders of zstd bodies are in such a pool, so test those bodies on the real clock.
+//     decoders of zstd bodies are in such a pool, so test those bodies on the real clock. So are the NATS
+//     client's timers, so import package bustest if the bus reconnects.
 //   - The time of a file is real, unless package durable has written it.
 package bubble
 
