@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -70,6 +71,7 @@ func (r *real) start() {
 	r.log = l
 	config := core.Config{Network: bubble.Network(r.t), Listen: "127.0.0.1:0", Now: r.now, Log: l, Store: store.Dir(r.dir), Signer: r.signer, LedgerKey: r.vkey, Models: []api.Model{{Name: "sim-large", Upstream: "sim"}, {Name: "sim-small"}}}
 	config.Hashing = people.Params{Memory: 64, Passes: 1, Lanes: 1} // The standard parameters take 64 MiB for each password.
+	config.Logger = slog.New(slog.NewTextHandler(r.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	config.Passkeys = passkey.Verifier{}
 	config.RequirePasskey = r.requiresPasskey
 	if r.full {

@@ -68,9 +68,6 @@ func TestRetentionErasesOnlyDecidedAppeals(t *testing.T) {
 func TestWaitingAppealsAreBounded(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("in make test-long")
-		}
 		w := newWorld(t, nil)
 		var last string
 		for i := range 2000 {

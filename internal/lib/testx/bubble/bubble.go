@@ -60,12 +60,14 @@ var environments sync.Map
 // Run runs a test in a new bubble. It panics if one of the test's goroutines outlives the test's cleanup.
 func Run(t *testing.T, test func(*testing.T)) {
 	t.Helper()
+	isSkipped := false
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(start))
 		network := memnet.New()
 		lifetime, endRequests := context.WithCancel(context.Background())
 		environments.Store(t.Name(), &environment{network: network, client: newClient(lifetime, network.Host(TestHost))})
 		t.Cleanup(func() {
+			isSkipped = t.Skipped()
 			endRequests()
 			Hosts(t).CloseConnections()
 			time.Sleep(windDown)
@@ -73,6 +75,9 @@ func Run(t *testing.T, test func(*testing.T)) {
 		})
 		test(t)
 	})
+	if isSkipped { // Package synctest would report the test as passed.
+		t.SkipNow()
+	}
 }
 
 // Case runs one row of a table whose rows share what the bubble has started, and names the row if it is the first to

@@ -53,3 +53,10 @@ func TestRun_EndsAResponseThatTheTestLeavesOpen(t *testing.T) {
 		}
 	})
 }
+
+func TestRun_ReportsASkip(t *testing.T) {
+	t.Run("skipped", func(t *testing.T) {
+		Run(t, func(t *testing.T) { t.Skip("it tests that a skip in a bubble is reported") })
+		t.Error("the test went on after its bubble was skipped")
+	})
+}
