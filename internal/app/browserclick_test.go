@@ -65,6 +65,8 @@ func (b *browser) watchNextClick(find string) {
 			if (window.aim === "hit") return;
 			event.preventDefault();
 			event.stopPropagation();
+			// The missed tap has already selected a chart's nearest bar, so the next one would count as a second tap.
+			if (event.target.closest(".chart-slots")) document.body.dispatchEvent(new PointerEvent("pointerdown", {bubbles: true}));
 		};
 		addEventListener("click", window.checkAim, {once: true, capture: true});
 		return [true];
