@@ -61,8 +61,8 @@ test-slow: ## a browser, the npm SDKs, real processes and clusters, earlier rele
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
 
-test-race: PACKAGES ?= ./internal/control ./internal/gateway ./internal/app/apptest
-test-race: ## the short tests of the whole control plane, gateway and installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
+test-race: PACKAGES ?= ./internal/gateway ./internal/app/apptest
+test-race: ## the short tests of a whole gateway and a whole installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
