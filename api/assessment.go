@@ -37,6 +37,9 @@ const (
 	DoubtSourceBlind        DoubtCode = "source_blind"        // A usage source of a stopped model cannot be read, or misses the gateways' own tokens.
 	DoubtDerivativeServed   DoubtCode = "derivative_served"   // Gateways still serve a derivative of a stopped model.
 	DoubtPartnerUnconfirmed DoubtCode = "partner_unconfirmed" // A partner that hosts a stopped model has not confirmed that it has stopped it.
+	DoubtFallbackFailing    DoubtCode = "fallback_failing"    // The fallback does not serve at least half of the latest requests that a failover has moved.
+	DoubtMasked             DoubtCode = "masked"              // Another pin or failover takes all of its requests.
+	DoubtUnexplainedUsage   DoubtCode = "unexplained_usage"   // A usage source has counted tokens of a stopped model that may or may not be a bypass.
 	DoubtProbeFailed        DoubtCode = "probe_failed"        // A probe has shown that the correction does not hold.
 	DoubtSourceBypassed     DoubtCode = "source_bypassed"     // A usage source has counted output of a stopped model that no gateway reported.
 )
@@ -61,6 +64,9 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtSourceBlind:        "a usage source that should reveal requests outside the gateways is unreadable or misses tokens",
 	DoubtDerivativeServed:   "a model that is derived from the stopped one is still served",
 	DoubtPartnerUnconfirmed: "a partner that hosts the model has not confirmed that it has stopped serving it",
+	DoubtFallbackFailing:    "the fallback fails the requests that are moved to it",
+	DoubtMasked:             "another correction takes all of its requests",
+	DoubtUnexplainedUsage:   "a usage source has counted tokens of the stopped model that no gateway explains",
 	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
 	DoubtSourceBypassed:     "the model's server or provider has generated output for requests that avoided the gateways",
 }
@@ -76,7 +82,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, fallback_failing, masked, unexplained_usage, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }
