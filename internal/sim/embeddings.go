@@ -87,7 +87,7 @@ func (c *call) embeddings() {
 	if err != nil {
 		err = errors.New("Invalid 'input': " + err.Error())
 	}
-	if c.bad(err) || !c.behave(in[len(in)-1].text) {
+	if c.bad(err) || !c.behave(q.Model, in[len(in)-1].text) {
 		return
 	}
 	b := []byte(`{"object":"list","data":[`)
@@ -116,9 +116,9 @@ func (c *call) embeddings() {
 
 // behave applies the directives that are possible for a call without output: errors and
 // delays. It returns false if the call is finished.
-func (c *call) behave(text string) bool {
+func (c *call) behave(model, text string) bool {
 	d, err := ParseDirective(text)
-	if c.bad(err) {
+	if c.bad(err) || !c.admitEmbedding(model) {
 		return false
 	}
 	if d.First > 0 {
@@ -175,7 +175,7 @@ func (c *call) embedContent(model string) {
 		return
 	}
 	b, err := q.values([]byte(`{"embedding":`), model)
-	if c.bad(err) || !c.behave(q.Content.Parts.s) {
+	if c.bad(err) || !c.behave(model, q.Content.Parts.s) {
 		return
 	}
 	b = add(b, `,"usageMetadata":{"promptTokenCount":`, tokensIn(q.Content.Parts.s))
@@ -203,7 +203,7 @@ func (c *call) batchEmbed(model string) {
 			b, err = q.Requests[i].values(b, model)
 		}
 	}
-	if c.bad(err) || !c.behave(q.Requests[len(q.Requests)-1].Content.Parts.s) {
+	if c.bad(err) || !c.behave(model, q.Requests[len(q.Requests)-1].Content.Parts.s) {
 		return
 	}
 	c.complete(append(b, `]}`...))

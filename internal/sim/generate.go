@@ -40,6 +40,7 @@ type answer struct {
 	created time.Time
 	model   string
 	input   int64
+	limit   int64    // of output tokens; 0: none
 	says    []speech // one per choice
 	why     finish
 	tool    string // name of the tool called, "" if none
@@ -67,7 +68,7 @@ func plan(p *prompt, c *call) (*answer, error) {
 		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
 	d = c.sim.shares.narrow(d, p.model, p.last)
-	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), dir: d}
+	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), limit: p.most, dir: d}
 	c.model = a.model
 	c.input = a.input
 	a.signature, err = p.history.verify(c)
@@ -161,6 +162,9 @@ func (o *stream) last(end uint32) {
 // speak sends the answer, plain or as a stream, on its schedule, until it is complete or the
 // client has disconnected.
 func (c *call) speak(a *answer, v voice, streaming bool) {
+	if !c.admitGeneration(a) {
+		return
+	}
 	d := &a.dir
 	if d.Inside && streaming {
 		d.After = max(d.After, 0)

@@ -12,6 +12,9 @@
 //   - The last user message can control the answer: its length, its pace, an error, a tool
 //     call, where it breaks off (see Directive).
 //
+// Some models are as difficult as real ones (see Traits), and a test can make any model fail or
+// hang (see Sim.Fail).
+//
 // A Sim is safe for concurrent use. It accepts any key and answers for any model, but it verifies
 // a SigV4 signature (see AWSSecret). Like the providers, it uses the last of several equal JSON
 // names, since a gateway in front of it must not read such a body differently.
@@ -74,6 +77,8 @@ type Sim struct {
 	storage storage
 	shares  shares
 
+	conditions *conditions
+
 	usage        usageBook
 	organization organization
 
@@ -110,7 +115,7 @@ func New(cfg Config) (*Sim, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Sim{cfg: cfg, log: cfg.Logger, journal: newJournal(cfg.Journal, cfg.JournalBytes)}, nil
+	return &Sim{cfg: cfg, log: cfg.Logger, journal: newJournal(cfg.Journal, cfg.JournalBytes), conditions: newConditions()}, nil
 }
 
 // Start listens and serves until Stop is called. It returns once connections are accepted.

@@ -95,7 +95,7 @@ func (c *call) predictEmbeddings(model string) {
 	if len(q.Instances) == 0 {
 		err = errors.New("instances: must not be empty")
 	}
-	if c.bad(err) || !c.behave(q.Instances[len(q.Instances)-1].Content) {
+	if c.bad(err) || !c.behave(model, q.Instances[len(q.Instances)-1].Content) {
 		return
 	}
 	b := []byte(`{"predictions":[`)
