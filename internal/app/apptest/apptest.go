@@ -1,9 +1,9 @@
 // Package apptest runs a whole installation in memory and in virtual time. Only tests import it, and they call Start
 // inside bubble.Run.
 //
-//	caller ─▶ balancer ─▶ gateway-1, gateway-2, … ─▶ provider
+//	caller ─▶ balancer ─▶ gateway-1, gateway-2, … ─▶ providers
 //	                          │ joins, and follows the bus
-//	operator ─────────────▶ control ─▶ webhook receiver
+//	operator ─────────────▶ control ─▶ webhook, chat and pager
 //
 // Each part is a host of the bubble's network, so bubble.Hosts can cut or delay any link. The control plane and the
 // gateways are those of andon serve, with every interval and timeout at its default. As in the Helm chart, gateways
@@ -28,7 +28,6 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/app"
-	"andon/internal/app/config"
 	"andon/internal/cli"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/testx/bubble"
@@ -65,17 +64,24 @@ gateway:
 type Options struct {
 	Gateways int
 
+	// Providers are the hosts of further simulated providers. Config reaches the host east at http://east.
+	Providers []string
+
 	// Config is the andon.yaml of the control plane and of all gateways, instead of DefaultConfig. Start sets the
 	// folders, names, addresses and TLS modes itself.
 	Config string
 }
 
 // Installation is a running installation, which stops when its test ends. Its methods fail that test if Andon cannot
-// be set up or reached. Only SendRequest may be called from other goroutines.
+// be set up or reached. Only SendRequest and RunCommand may be called from other goroutines.
 type Installation struct {
-	Operator *client.Client // It calls the API as the first administrator.
-	Provider *sim.Sim
-	Alerts   *sink.Sink // It gets the control plane's alerts as webhooks.
+	Operator  *client.Client      // It calls the API as the first administrator.
+	Provider  *sim.Sim            // It runs on ProviderHost.
+	Providers map[string]*sim.Sim // It has every provider by its host.
+
+	Alerts *sink.Sink // It gets the control plane's alerts as webhooks.
+	Chat   *sink.Sink // It gets what Slack gets by default.
+	Pager  *sink.Sink // It gets what PagerDuty gets by default. A page has the type pagerduty.trigger.
 
 	t          *testing.T
 	configFile string
@@ -90,7 +96,11 @@ func Start(t *testing.T, options Options) *Installation {
 	t.Helper()
 	in := &Installation{t: t, configFile: filepath.Join(t.TempDir(), "andon.yaml")}
 	in.failOnError(os.WriteFile(in.configFile, []byte(cmp.Or(options.Config, DefaultConfig)), 0o600))
-	in.startProvider()
+	in.Provider = in.startProvider(ProviderHost)
+	in.Providers = map[string]*sim.Sim{ProviderHost: in.Provider}
+	for _, host := range options.Providers {
+		in.Providers[host] = in.startProvider(host)
+	}
 	in.startControl()
 	in.startBalancer()
 	for range cmp.Or(options.Gateways, 1) {
@@ -99,12 +109,13 @@ func Start(t *testing.T, options Options) *Installation {
 	return in
 }
 
-func (in *Installation) startProvider() {
-	provider, err := sim.New(sim.Config{Network: bubble.Hosts(in.t).Host(ProviderHost), Listen: ":80"})
+// startProvider runs a simulated provider on a host until the test ends.
+func (in *Installation) startProvider(host string) *sim.Sim {
+	provider, err := sim.New(sim.Config{Network: bubble.Hosts(in.t).Host(host), Listen: ":80"})
 	in.failOnError(err)
 	in.failOnError(provider.Start(in.t.Context()))
 	in.t.Cleanup(func() { in.failOnError(provider.Stop(context.Background())) })
-	in.Provider = provider
+	return provider
 }
 
 func (in *Installation) startControl() {
@@ -117,7 +128,7 @@ func (in *Installation) startControl() {
 		"control.tls.mode":     "auto",
 		"control.bus_tls.mode": "auto",
 	})
-	cfg.Control.Alerts = append(cfg.Control.Alerts, in.startAlertReceiver())
+	cfg.Control.Alerts = append(cfg.Control.Alerts, in.startReceivers()...)
 	in.failOnError(cfg.CheckControl())
 	in.control = in.startProcess(ControlHost, cfg, app.Control)
 
@@ -126,17 +137,6 @@ func (in *Installation) startControl() {
 	trusted := &credential.Trusted{CA: authorities}
 	in.Operator, err = client.NewWithDialer(ControlURL, in.control.OperatorToken, trusted, bubble.Network(in.t).DialContext)
 	in.failOnError(err)
-}
-
-// startAlertReceiver listens on the control plane's own host, because alerts use plain HTTP only on loopback.
-func (in *Installation) startAlertReceiver() config.Alert {
-	const address = "127.0.0.1:9000"
-	secret := sink.NewSecret()
-	receiver, err := sink.New(secret, time.Now)
-	in.failOnError(err)
-	in.serveHTTP(ControlHost, address, receiver)
-	in.Alerts = receiver
-	return config.Alert{Name: "receiver", URL: "http://" + address, Secret: secret}
 }
 
 func (in *Installation) locateCA() string { return in.control.cfg.Layout().CA() + ".crt" }

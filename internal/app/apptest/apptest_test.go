@@ -14,6 +14,7 @@ import (
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
+	"andon/internal/sim"
 	"andon/internal/sim/sink"
 )
 
@@ -187,5 +188,34 @@ func TestBalancer_SkipsAGatewayThatItCannotReach(t *testing.T) {
 		bubble.Hosts(t).Cut("gateway-2", apptest.BalancerHost)
 		time.Sleep(15 * time.Second)
 		a.expectStatuses("sim-large", map[string]int{"gateway-1": 200, "gateway-3": 200})
+	})
+}
+
+func TestInstallation_OneProvidersOutageReachesEveryReceiver(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := apptest.Start(t, apptest.Options{Providers: []string{"east", "west"}, Config: `
+gateway:
+  upstreams:
+    - {name: east, wire: openai, base_url: "http://east/v1"}
+    - {name: west, wire: openai, base_url: "http://west/v1"}
+  models:
+    - {name: big, upstream: east}
+    - {name: small, upstream: west}
+`})
+		a := &acme{Installation: in, t: t, key: in.CreateKey("acme")}
+		a.expectStatuses("big", map[string]int{"gateway-1": 200})
+		in.Providers["east"].Fail(sim.AllModels, sim.Overloaded)
+		for range 90 {
+			a.expectStatuses("big", map[string]int{"gateway-1": 503})
+			time.Sleep(time.Second)
+		}
+		a.expectStatuses("small", map[string]int{"gateway-1": 200})
+		namesModel := func(alert sink.Request) bool { return bytes.Contains(alert.Payload, []byte("big")) }
+		for name, receiver := range map[string]*sink.Sink{"webhook": in.Alerts, "chat": in.Chat, "pager": in.Pager} {
+			if !slices.ContainsFunc(receiver.Taken(), namesModel) {
+				t.Errorf("the %s got no alert about the failing model", name)
+			}
+		}
 	})
 }
