@@ -60,11 +60,14 @@ type exchange struct {
 	hook      *hookStage      // check, if it is from a hook
 	unknown   *unknownRequest // nil: the configuration covers it, or the gateway does not observe
 
-	// The request, as it was read.
+	// The request, as it was read. After its first event, a stream has no body, and only the Facts of env.
 	wr   wire.Wire
 	rt   wire.Route
 	env  wire.Envelope
 	body []byte
+
+	modelHash uint64       // of env.Model, which points into the body
+	released  releasedBody // see releaseBody
 
 	dialog atomic.Pointer[detect.Dialog] // its conversation, for a guard model; see findDialog
 
@@ -135,6 +138,7 @@ func (x *exchange) connectStages() {
 // free makes the exchange available to a later request. Everything is reset to zero, except memory that
 // is worth reusing. A stage that has such memory returns it from its method emptied.
 func (x *exchange) free() {
+	x.reclaimBody()
 	if cap(x.body) > keepBytes {
 		x.env = wire.Envelope{} // its strings refer to the body
 	}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"weak"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -54,8 +53,6 @@ type call struct {
 	choices         []*catalog.Model // what the provider may choose from; empty if the gateway removes that option
 
 	userAgent string // of the client, which decides how a stream is ended
-
-	releasedBody weak.Pointer[parsedBody] // see releaseBody; only the call's goroutine uses it
 
 	state  atomic.Int32
 	why    atomic.Pointer[reason]

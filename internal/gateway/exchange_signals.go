@@ -28,7 +28,7 @@ type signalStage struct {
 	sample  *monitor.Sample // nil: no monitor scores its answer
 	refused string          // the category of the provider's refusal; "": there was none
 	trials  []shadowFilter
-	session observe.Session // noted early, since a long stream frees its request
+	session observe.Session // noted early, since a stream releases its request
 	prompt  *trait.Prompt   // likewise
 
 	firstFailed string // the first model that failed the call, or that a failover skipped

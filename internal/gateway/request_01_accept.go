@@ -96,10 +96,6 @@ func (x *exchange) end() {
 	if s := x.signals.sample; s != nil {
 		s.End()
 	}
-	if released := c.releasedBody.Value(); released != nil {
-		x.body = released.body
-		x.env = released.env
-	}
 	x.free()
 }
 

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/clean"
 	"andon/internal/gateway/encoded"
@@ -30,6 +32,7 @@ func (x *exchange) receive(c *call, unserved *wire.Problem) (*catalog.Model, *wi
 	if p := x.understand(); p != nil {
 		return nil, p
 	}
+	x.modelHash = xxhash.Sum64String(x.env.Model)
 	if x.env.Runs {
 		x.rt.Op = wire.OpRun
 		c.route = x.rt

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -216,8 +217,8 @@ func (x *exchange) releaseKeys(c *call, by *correction.Correction, begun bool) (
 	for _, id := range x.sessions.claims {
 		names = append(names, x.sessions.claimHash(c, by.ID, id))
 	}
-	if first := x.env.First; begun && len(first) > 0 {
-		names = append(names, x.sessions.claimHash(c, by.ID+"\x00first", string(first)))
+	if first := x.hashFirstMessage(c); begun && first != 0 {
+		names = append(names, x.sessions.claimHash(c, by.ID+"\x00first", strconv.FormatUint(first, 16)))
 	}
 	return names
 }
@@ -236,6 +237,14 @@ func (ps *promptStage) isReleased(c *call, rl *ruleset.Ruleset, rule *correction
 	return alone.InputBut(ctx, x.wr, x.rt, body, x.g.sessions.seed, func(sum uint64) bool {
 		return slices.ContainsFunc(known, func(texts map[uint64]struct{}) bool { _, ok := texts[sum]; return ok })
 	}) == nil
+}
+
+// hashFirstMessage returns a hash of the conversation's first message, or 0 if it has none.
+func (x *exchange) hashFirstMessage(c *call) uint64 {
+	if len(x.env.First) == 0 {
+		return x.answer.firstMessage
+	}
+	return x.sessions.claimHash(c, "", string(x.env.First))
 }
 
 // rememberRelease stores that a person has let these texts pass a filter.

@@ -92,6 +92,9 @@ func (x *exchange) findSessionID(c *call) string {
 	if id := cmp.Or(x.sessions.recorded, x.sessions.own); id != "" {
 		return id
 	}
+	if x.answer.review != nil {
+		return x.answer.review.session // A stream that has begun no longer has its first message.
+	}
 	return x.g.deriveSessionID(&c.req, x.hashOpening())
 }
 

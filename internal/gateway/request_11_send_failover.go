@@ -188,7 +188,7 @@ func (x *exchange) findCaller() failover.Source {
 }
 
 // findSource returns the request's source. It reads the body again, so it is only for failures and failovers. A stream
-// that has begun may have freed its body, so its shape is unknown.
+// that has begun has released its body, so its shape is unknown.
 func (x *exchange) findSource() failover.Source {
 	if x.failover.hasSource() {
 		return x.failover.source

@@ -23,6 +23,7 @@ type cannedReply struct {
 	status     int
 	kind, body string
 	wait       chan struct{} // If it is set, the response stays open until it is closed.
+	rest       string        // It is sent after the wait.
 }
 
 const (
@@ -61,6 +62,7 @@ func startScriptedModel(t *testing.T, p *plane, change func(*Config)) *scriptedM
 			http.NewResponseController(w).Flush()
 			select {
 			case <-reply.wait:
+				io.WriteString(w, reply.rest)
 			case <-r.Context().Done():
 			}
 		}

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
-	"andon/internal/wire/jsonedit"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -83,21 +84,13 @@ func (x *exchange) judgeNoCredit(status int, data []byte) fault.Kind {
 	switch {
 	case isCallersKey && fault.JudgeStatus(status) != fault.Invalid:
 		return fault.Limited // It is reported like a rate limit of that key.
-	case isCallersKey, x.hasKeyInBody(), fault.QuotesRequest(status, data, x.listRequestParts):
+	case isCallersKey, x.env.HasProviderKey, fault.QuotesRequest(status, data, x.listRequestParts):
 		return fault.Invalid
 	}
 	return fault.NoCredit
 }
 
-// hasKeyInBody reports whether the request gives a router the caller's own provider key, as LiteLLM and Vercel allow.
-func (x *exchange) hasKeyInBody() bool {
-	if x.env.Form || x.env.Unreadable || jsonedit.ReadKind(x.body) != '{' {
-		return false
-	}
-	return jsonedit.ReadText(x.body, "api_key") != "" || len(jsonedit.ReadMember(x.body, "providerOptions", "gateway", "byok")) > 0
-}
-
-// listRequestParts returns what a provider's error can quote. It returns nil if a stream has freed the body.
+// listRequestParts returns what a provider's error can quote. It returns nil once a stream has sent an event.
 func (x *exchange) listRequestParts() [][]byte {
 	if x.body == nil {
 		return nil
@@ -117,7 +110,7 @@ func (x *exchange) judgeMissing(kind fault.Kind, data []byte) fault.Kind {
 	if x.namesMissingObject(data) {
 		return fault.Invalid
 	}
-	others := slices.DeleteFunc(slices.Clone(x.env.Others), func(name string) bool { return name == x.env.Model })
+	others := slices.DeleteFunc(slices.Clone(x.env.Others), func(name string) bool { return xxhash.Sum64String(name) == x.modelHash })
 	switch {
 	case len(others) == 0:
 		return kind

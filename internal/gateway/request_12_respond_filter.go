@@ -36,6 +36,8 @@ type answerStage struct {
 	commands filter.Commands        // what built-in rules have found in the answer's tool calls
 	allowed  filter.Allowed         // the matches that a person has let pass
 	relay    relay                  // of a streamed answer
+
+	firstMessage uint64 // the hash under which said is remembered, when the stream no longer has its request
 }
 
 func (a *answerStage) emptied() answerStage { return answerStage{later: a.later} }
@@ -61,12 +63,13 @@ func (a *answerStage) guard(c *call, rl *ruleset.Ruleset, v *correction.Verdict)
 	}
 	a.updateReview(c, rl, v)
 	if p.Main.HasGuardModel() || p.Hold.HasGuardModel() {
-		x.findDialog() // The stream may release the request's body.
+		x.findDialog() // A stream releases the request's body.
 	}
 	first := a.under == nil
 	a.under, a.verdict = rl, v
 	if first && p.Hold != nil && looksBack(v, x.rt) {
 		a.said = filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
+		a.firstMessage = x.hashFirstMessage(c)
 	}
 	holding := p.Hold.Except(filter.Allowed{Calls: a.allowed.Calls})
 	for _, one := range [...]struct {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"weak"
 
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/filter"
@@ -357,7 +356,9 @@ func (r *relay) pass(events []byte) bool {
 		if x.keepAlive.text != "" {
 			c.silent, x.keepAlive.text = x, wires.KeepAlive(x.wr, x.rt, events)
 		}
-		x.keepOnly(c, r.resp) // until now the call could be repeated
+		x.releaseBody(c) // until now the call could be repeated
+		x.head = nil
+		r.resp.Header = nil
 		c.calls.Store(x.answer.called)
 		x.timing.First = c.measureAge()
 	}
@@ -372,42 +373,6 @@ func (r *relay) pass(events []byte) bool {
 		c.sink, _ = x.w.(ender)
 	}
 	return true
-}
-
-// keepOnly frees what a running stream no longer needs: its request may have been large, and
-// it may run for an hour.
-func (x *exchange) keepOnly(c *call, resp *http.Response) {
-	x.recordRunningRequest()
-	if cap(x.body) > bufferSize {
-		x.signals.notePrompt(c)
-		x.releaseBody(c)
-	}
-	x.rewrite.body, x.head, resp.Header = nil, nil, nil
-}
-
-// parsedBody is the memory of a request's body and of what was read from it.
-type parsedBody struct {
-	body []byte
-	env  wire.Envelope
-}
-
-// releaseBody lets the garbage collector free the request's body. If the stream ends first, a later request reuses
-// the memory. It must not be reused earlier, because strings of this request may still point into it.
-func (x *exchange) releaseBody(c *call) {
-	c.releasedBody = weak.Make(&parsedBody{body: x.body, env: x.env})
-	x.body = nil
-	// env refers to the body. Only what the end of the request reads is kept.
-	x.env = wire.Envelope{
-		Stream:      x.env.Stream,
-		Choices:     x.env.Choices,
-		Prompts:     x.env.Prompts,
-		MaxTokens:   x.env.MaxTokens,
-		StrictTools: x.env.StrictTools,
-		Prior:       x.env.Prior,
-		Continues:   x.env.Continues,
-		Stored:      x.env.Stored,
-		Session:     x.env.Session, // These IDs are copies.
-	}
 }
 
 // searchable returns the form of an event in which its JSON can be searched without parsing. That is the event itself,

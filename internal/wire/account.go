@@ -82,6 +82,7 @@ func (rt Route) deep() bool { return rt.Op == OpRun || rt.Op == OpFineTune || rt
 // member reads one member of the outermost object.
 func (r *account) member(name []byte) {
 	s, e, media := r.s, r.e, r.rt.ModelIn == ModelInBody || r.rt.Deployed
+	e.NoteProviderKey(s, name)
 	if media && e.ReadRouterMember(s, name) {
 		return
 	}
@@ -180,7 +181,7 @@ func ReadSVG(s *scan.Scanner, e *Envelope) {
 		switch string(name) {
 		case "model":
 			if v, _, _ := s.Text(); v != "" {
-				e.Others = append(e.Others, v)
+				e.AddOtherModel(v)
 			}
 		case "reasoning":
 			s.Members(func(name []byte) {
@@ -256,7 +257,7 @@ func (r *account) inside(name []byte) {
 		if string(name) != "model" {
 			s.Skip()
 		} else if v, _, ok := s.Text(); ok && v != "" {
-			r.e.Others = append(r.e.Others, v)
+			r.e.AddOtherModel(v)
 		}
 	case '{':
 		s.Object()

@@ -50,6 +50,7 @@ var formatNames = scan.NewNames(false, "type")
 // ReadExtension reads a top-level field of a generation request that the route's reader does not know. Like
 // Scanner.Other, it refuses a name that differs from one of the reader's only by case.
 func (e *Envelope) ReadExtension(s *scan.Scanner, name []byte, known *scan.Names) {
+	e.NoteProviderKey(s, name)
 	if s.Distinct(name, known) {
 		e.readExtension(s, name, 1)
 	}

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -30,13 +31,24 @@ func (e *Envelope) ReadRouterMember(s *scan.Scanner, name []byte) bool {
 		e.ReadModelNames(s)
 	default:
 		e.NoteSelector(name)
+		e.NoteProviderKey(s, name)
 		return e.readModelList(s, name)
 	}
 	return true
 }
 
+// NoteProviderKey records whether a top-level member has a provider key for LiteLLM. It leaves the value unread.
+func (f *Facts) NoteProviderKey(s *scan.Scanner, name []byte) {
+	if string(name) == "api_key" && s.Kind() == '"' && !bytes.HasPrefix(s.Rest(), []byte(`""`)) {
+		f.HasProviderKey = true
+	}
+}
+
 func (e *Envelope) readRouterSettings(s *scan.Scanner) {
 	s.Members(func(name []byte) {
+		if string(name) == "byok" { // This is Vercel's name for the caller's own provider keys.
+			e.HasProviderKey = true
+		}
 		if !e.readModelList(s, name) {
 			s.Skip()
 		}
@@ -92,7 +104,7 @@ func (e *Envelope) readFallback(s *scan.Scanner) {
 func (e *Envelope) ReadModelNames(s *scan.Scanner) {
 	addName := func() {
 		if name := s.Word(); name != "" {
-			e.Others = append(e.Others, name)
+			e.AddOtherModel(name)
 		}
 	}
 	readOne := func() {
@@ -119,6 +131,6 @@ func (f *form) readFallbackField(name, contentType string, at Region) *Problem {
 	if p := f.checkText(name, contentType, text); p != nil {
 		return p
 	}
-	f.e.Others = append(f.e.Others, string(text))
+	f.e.AddOtherModel(string(text))
 	return nil
 }

@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"unsafe"
-
 	"andon/correction"
 )
 
@@ -40,7 +38,6 @@ type edits struct {
 	needed  bool                // the conversation so far requires at least one tool
 	idle    bool                // no tool will be called, so the last one can be removed as well
 	linked  bool                // some tools depend on others, or are named elsewhere
-	text    []byte              // memory for the strings in Session
 	changes []splicing          // buffer for Rewrite
 
 	followers
@@ -49,7 +46,7 @@ type edits struct {
 
 func (d *edits) reset() {
 	d.Into, d.TempAt, d.TempKey = Into{}, Region{}, ""
-	d.ChoicesAt, d.parts, d.budgets, d.text, d.changes = d.ChoicesAt[:0], d.parts[:0], d.budgets[:0], d.text[:0], d.changes[:0]
+	d.ChoicesAt, d.parts, d.budgets, d.changes = d.ChoicesAt[:0], d.parts[:0], d.budgets[:0], d.changes[:0]
 	d.Parallel, d.Store = Fix{}, Fix{}
 	d.fixed, d.kept, d.needed, d.idle, d.linked = 0, false, false, false, false
 	d.followers.reset()
@@ -303,11 +300,3 @@ func (e *Envelope) Idle() { e.idle = true }
 // Keep records that no tool can be removed: the list cannot be changed, or another one
 // replaces it.
 func (e *Envelope) Keep() { e.kept = true }
-
-// GoesOn records what the call continues: kind is "response", "conversation" or "container".
-func (e *Envelope) GoesOn(kind, id string) {
-	from := len(e.text)
-	e.text = append(append(append(e.text, kind...), ':'), id...)
-	b := e.text[from:]
-	e.Session = append(e.Session, unsafe.String(unsafe.SliceData(b), len(b)))
-}

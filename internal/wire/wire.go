@@ -170,26 +170,17 @@ type Wire interface {
 }
 
 // Envelope has the parts of a request body that decisions need. Offsets are into the body that
-// was read, and strings alias that body: clone what you keep longer.
+// was read, and strings alias that body: clone what you keep longer. Only the Facts outlive the body.
 type Envelope struct {
-	Model     string // decoded; from the body or, for Gemini, from the path
-	Stream    bool
-	HasTools  bool
-	Tools     []string // names and types of tools offered, decoded; reused between reads
-	Users     []string // end users that the body names, unchanged: safety_identifier, user, metadata.user_id and others; in that order
-	MaxTokens int64    // the largest output limit given; 0 means none
-	Boundless bool     // a limit of 0 or less is given, which some servers treat as none; MaxTokens is 0 then
-	Choices   int64    // number of requested answers, each with its own output limit; 1 unless the body says otherwise
-	Prompts   int64    // number of prompts in a list, each of which gets Choices answers; 0 if there is no list
-	Others    []string // further models that the provider may use for this body (fallbacks, the model of a tool)
-	Agent     string   // name of a stored agent that answers; the body has only part of its configuration, and its models are unknown
-	Runs      bool     // the body names no model, or an agent: treat the route as an OpRun
-	Continues bool     // has an id of the provider that continues something (previous_response_id, conversation)
-	Stored    bool     // uses objects stored at the provider (a prompt, cached content), which may include tools
-	Prior     bool     // has earlier turns of a model (an assistant or model message)
-	First     []byte   // raw bytes of the first message, content or input item, to recognise a session
-	Opening   []byte   // raw bytes of the first message that is no system message; nil if the API has none of those
-	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
+	Facts
+
+	Model   string   // decoded; from the body or, for Gemini, from the path
+	Tools   []string // names and types of tools offered, decoded; reused between reads
+	Users   []string // end users that the body names, unchanged: safety_identifier, user, metadata.user_id and others; in that order
+	Agent   string   // name of a stored agent that answers; the body has only part of its configuration, and its models are unknown
+	First   []byte   // raw bytes of the first message, content or input item, to recognise a session
+	Opening []byte   // raw bytes of the first message that is no system message; nil if the API has none of those
+	System  []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
 	Outline []turns.Message // every message; empty if there is no list of them, or it has more than maxOutline
 
@@ -199,12 +190,7 @@ type Envelope struct {
 	UsedTools bool       // a message of Bedrock's Converse API has a tool call or its result
 	lastTurn  TurnBlocks // see EndTurn
 
-	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
-	StrictTools bool // a function of Chat Completions requires arguments that match its schema
-	Unreadable  bool // the body has a format that Andon does not know, so it may use anything
-
 	// For bodies that are not generation bodies.
-	Form      bool   // the body is a form: ModelAt has no quotes
 	Purpose   string // what a file is for: "batch", "fine-tune", "assistants", …
 	InputFile string // id of the stored file that a batch or a fine-tuning job works on
 	Endpoint  string // path for the requests of a batch
@@ -217,20 +203,14 @@ type Envelope struct {
 	MaxNull   Region   // a limit that is null, if the body has no other; Rewrite replaces it by the number
 	InsertKey string   // JSON text before an output limit that is added, e.g. `"max_tokens":`; "" if the body has one or cannot have one
 
-	// What the body uses, and what Rewrite can remove of it (offers.go).
-	Features      correction.Features // of the registry
-	Optional      correction.Features // of those, the features that can be removed without changing the meaning of the request
+	// What Rewrite can remove from the body (offers.go).
+	Optional      correction.Features // of Features, those that can be removed without changing the meaning of the request
 	SingleTools   bool                // each tool can be removed by itself as long as another one stays
 	OptionalTools []string            // of Tools, the names and types that can be removed likewise
-	Messages      int64               // number of turns: messages, contents or input items; a prompt that is a single text counts as one
-	Temperature   float64             // -1: not given
-	Reasoning     int64               // the largest budget of reasoning tokens; MaxInt64 if the model chooses it; 0: no number was given
-	Effort        bool                // reasoning is requested by a word and not a number, so there is no budget to lower
-	Background    bool                // the provider continues after the caller has disconnected
-	Session       []string            // the provider's ids of what this continues: "response:ID", "conversation:ID", "container:ID"
-	Claimed       []string            // the caller's own ids of the session that this belongs to
-	Thread        string              // the caller's id of the thread within that session
-	ParentThread  string              // and of the thread that started it
+
+	Claimed      []string // the caller's own ids of the session that this belongs to
+	Thread       string   // the caller's id of the thread within that session
+	ParentThread string   // and of the thread that started it
 
 	edits
 }
@@ -238,22 +218,20 @@ type Envelope struct {
 // Reset clears e and keeps its memory. It is called for each request, and sets the members one
 // by one because that is the fastest way.
 func (e *Envelope) Reset() {
-	e.Agent, e.Runs, e.Thread, e.ParentThread = "", false, "", ""
+	e.Facts = Facts{Choices: 1, Temperature: -1, Others: e.Others[:0], Session: e.Session[:0], text: e.text[:0]}
+	e.Agent, e.Thread, e.ParentThread = "", "", ""
 	e.Model, e.Purpose, e.InputFile, e.Endpoint, e.InsertKey = "", "", "", "", ""
-	e.Stream, e.HasTools, e.Boundless, e.Continues, e.Stored, e.Prior, e.Form, e.Misnamed = false, false, false, false, false, false, false, false
-	e.Effort, e.Background, e.SingleTools, e.OwnTemplate, e.Unreadable = false, false, false, false, false
-	e.Features, e.Optional = 0, 0
-	e.MaxTokens, e.Messages, e.Reasoning, e.Prompts = 0, 0, 0, 0
-	e.Choices, e.Temperature = 1, -1
+	e.Misnamed = false
+	e.SingleTools = false
+	e.Optional = 0
 	e.First = nil
 	e.Opening = nil
 	e.UsedTools = false
 	e.lastTurn = TurnBlocks{}
 	e.Outline = e.Outline[:0]
-	e.StrictTools = false
 	e.ModelAt, e.MaxNull, e.FileAt = Region{}, Region{}, Region{}
-	e.Tools, e.Users, e.Others, e.System = e.Tools[:0], e.Users[:0], e.Others[:0], e.System[:0]
-	e.OptionalTools, e.Session, e.Claimed = e.OptionalTools[:0], e.Session[:0], e.Claimed[:0]
+	e.Tools, e.Users, e.System = e.Tools[:0], e.Users[:0], e.System[:0]
+	e.OptionalTools, e.Claimed = e.OptionalTools[:0], e.Claimed[:0]
 	e.ModelToo, e.MaxAt = e.ModelToo[:0], e.MaxAt[:0]
 	e.edits.reset()
 }

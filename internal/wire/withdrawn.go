@@ -7,7 +7,7 @@ import (
 )
 
 // RefersToStored reports whether a request needs something that its provider stores, such as a response or a file.
-// It reads the body again.
+// It reads the body again to find files, so it finds none if body is nil.
 func (e *Envelope) RefersToStored(body []byte) bool {
 	return e.Continues || e.Stored || len(e.Session) > 0 || !e.Form && hasString(body, func(name, value string) bool {
 		switch name {

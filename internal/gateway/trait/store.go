@@ -71,7 +71,7 @@ type Call struct {
 	Category  string        // Category is the provider's reason for a refusal, or "".
 	StoppedBy []string      // StoppedBy lists the corrections that refused or ended the request.
 	NotServed bool
-	Prompt    *Prompt // Prompt comes from Ahead. It is nil if Add gets the body.
+	Prompt    *Prompt // Prompt comes from Ahead, and is valid for one Call. It is nil if Add gets the body.
 }
 
 // isFlagged reports whether a filter or the provider has objected to the request.
@@ -146,6 +146,9 @@ func New(cfg Config) *Store {
 // bodyBuffers holds buffers for copies of bodies, by the logarithm of their size.
 var bodyBuffers [32]sync.Pool
 
+// sparePrompts holds the results of Ahead whose requests have been stored, so that a stream allocates none.
+var sparePrompts = sync.Pool{New: func() any { return new(Prompt) }}
+
 // Add stores a request, and copies its body. Add never blocks.
 func (s *Store) Add(c Call, body Body) {
 	if s == nil {
@@ -169,7 +172,8 @@ func (s *Store) Ahead(body Body, flagged bool) *Prompt {
 	if s == nil || s.cfg.KeepPrompts == 0 {
 		return nil
 	}
-	p := &Prompt{body: s.copyBody(body, flagged)}
+	p := sparePrompts.Get().(*Prompt)
+	*p = Prompt{body: s.copyBody(body, flagged), marks: p.marks[:0], called: p.called[:0]}
 	s.queue.Add(&queuedCall{Call: Call{Prompt: p}}) // If the queue is full, the body is read when the request ends.
 	return p
 }
@@ -242,7 +246,8 @@ func (s *Store) drainQueue() {
 		if !ok {
 			return
 		}
-		if call.Prompt != nil {
+		wasReadAhead := call.Prompt != nil
+		if wasReadAhead {
 			s.fingerprintBody(call.Prompt)
 		} else if call.body != nil {
 			call.Prompt = &s.scratch.prompt
@@ -251,6 +256,9 @@ func (s *Store) drainQueue() {
 		}
 		if call.Request != nil {
 			s.detectCampaign(&call, s.storeTraits(&call))
+			if wasReadAhead {
+				sparePrompts.Put(call.Prompt)
+			}
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (r *reader) tool(n int) (t wire.Tool) {
 			}
 		case "model":
 			if v, _, ok := s.Text(); ok {
-				e.Others = append(e.Others, v)
+				e.AddOtherModel(v)
 			}
 		case "max_tokens":
 			if v, at, ok := s.Count(); ok {

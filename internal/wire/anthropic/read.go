@@ -234,7 +234,7 @@ func (r *reader) fallbacks() {
 	s, e := r.s, r.e
 	if s.Kind() == '"' {
 		v, _, _ := s.Text()
-		e.Others = append(e.Others, v)
+		e.AddOtherModel(v)
 		return
 	}
 	if !s.Array() {
@@ -258,7 +258,7 @@ func (r *reader) fallbacks() {
 				r.output()
 			case "model":
 				if v, _, ok := s.Text(); ok {
-					e.Others = append(e.Others, v)
+					e.AddOtherModel(v)
 				}
 			case "max_tokens":
 				if v, at, ok := s.Count(); ok {

@@ -317,7 +317,7 @@ func (r *reader) inside(name []byte) {
 			if v = strings.TrimPrefix(v, "models/"); r.rt.Op == wire.OpBatch && v != r.rt.Model {
 				s.Fail("model_mismatch", at.Start, "the model in the body must match the model in the URL")
 			} else if r.rt.Op != wire.OpBatch {
-				r.e.Others = append(r.e.Others, v)
+				r.e.AddOtherModel(v)
 			} else {
 				r.e.ModelToo = append(r.e.ModelToo, at)
 			}

@@ -144,7 +144,7 @@ func (r *reader) routing() {
 			if n := string(name); n != "modelName" && n != "model_name" {
 				s.Other(name, manualNames)
 			} else if v, _, _ := s.Text(); v != "" {
-				r.e.Others = append(r.e.Others, strings.TrimPrefix(v, "models/"))
+				r.e.AddOtherModel(strings.TrimPrefix(v, "models/"))
 			}
 		})
 	})

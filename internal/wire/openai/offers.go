@@ -92,7 +92,7 @@ func (r *reader) tool(n, depth int) (t wire.Tool) {
 			t.Name = r.named()
 		case "model":
 			if v, _, ok := s.Text(); ok {
-				e.Others = append(e.Others, v)
+				e.AddOtherModel(v)
 			}
 		case "tools":
 			if depth == maxNested {

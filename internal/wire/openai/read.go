@@ -191,7 +191,7 @@ func (r *reader) common(name []byte) bool {
 		if r.s.Array() {
 			for r.s.Element() {
 				if v, _, ok := r.s.Text(); ok {
-					r.e.Others = append(r.e.Others, v)
+					r.e.AddOtherModel(v)
 				}
 			}
 		}

@@ -263,7 +263,7 @@ func (r *clientEvent) model(in string) {
 		}
 		r.e.Model, r.e.ModelAt = v, at
 	default:
-		r.e.Others = append(r.e.Others, v)
+		r.e.AddOtherModel(v)
 	}
 }
 

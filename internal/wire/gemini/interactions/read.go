@@ -157,6 +157,7 @@ func (r *reader) body() {
 				}
 			}
 		default:
+			r.e.NoteProviderKey(s, name)
 			s.Other(name, bodyNames)
 		}
 	}
@@ -187,7 +188,7 @@ func (r *reader) models(name []byte) {
 		if string(name) != "model" {
 			s.Skip()
 		} else if v, _, _ := s.Text(); v != "" {
-			r.e.Others = append(r.e.Others, strings.TrimPrefix(v, "models/"))
+			r.e.AddOtherModel(strings.TrimPrefix(v, "models/"))
 		}
 	case '{':
 		s.Object()
