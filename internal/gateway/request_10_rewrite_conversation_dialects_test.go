@@ -50,7 +50,7 @@ func requireShortIDs(turn toolTurn) (int, string) {
 // startDialect stops sim-large, whose fallback is at a provider with some rules. It counts that provider's requests.
 func startDialect(t *testing.T, rules ...dialectRule) (*Gateway, *atomic.Int64) {
 	requests := new(atomic.Int64)
-	server := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	g := startFallbackProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		var request struct {
 			Messages [3]struct {
@@ -70,7 +70,13 @@ func startDialect(t *testing.T, rules ...dialectRule) (*Gateway, *atomic.Int64) 
 			}
 		}
 		io.WriteString(w, goodReply.body)
-	}))
+	})
+	return g, requests
+}
+
+// startFallbackProvider stops sim-large, whose fallback is at the given provider.
+func startFallbackProvider(t *testing.T, provider http.HandlerFunc) *Gateway {
+	server := bubble.NewServer(t, provider)
 	t.Cleanup(server.Close)
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {
@@ -78,7 +84,7 @@ func startDialect(t *testing.T, rules ...dialectRule) (*Gateway, *atomic.Int64) 
 		c.Models[1].Upstream = "other"
 	})
 	p.apply(1, stopToFallback)
-	return g, requests
+	return g
 }
 
 const withReasoning = `"reasoning_content":"I should look.",`
@@ -134,6 +140,34 @@ func TestConversation_AWrongGuessKeepsTheRealError(t *testing.T) {
 		g, _ := startDialect(t, requireReasoning("Missing `reasoning_content` field"), rejectReasoning(400, "The prompt is too long."))
 		if a := send(t, g, chatPath, chatWithToolCall(withReasoning)); a.status != 400 || !strings.Contains(a.body, "too long") {
 			t.Errorf("the caller got %d %s", a.status, a.body)
+		}
+	})
+}
+
+func TestConversation_RepairsToolCallIDsInMessages(t *testing.T) {
+	t.Parallel()
+	const id = "functions.look_up:0"
+	const request = `{"model":"sim-large","max_tokens":9,"messages":[{"role":"user","content":"a"},` +
+		`{"role":"assistant","content":[{"type":"tool_use","id":"` + id + `","name":"look_up","input":{}}]},` +
+		`{"role":"user","content":[{"type":"tool_result","tool_use_id":"` + id + `","content":"b"}]}]}`
+	bubble.Run(t, func(t *testing.T) {
+		var requests atomic.Int64
+		g := startFallbackProvider(t, func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			body, _ := io.ReadAll(r.Body)
+			if strings.Contains(string(body), id) {
+				const message = "messages.1.content.0.tool_use.id: String should match pattern '^[a-zA-Z0-9_-]+$'"
+				http.Error(w, `{"type":"error","error":{"message":"`+message+`"}}`, http.StatusBadRequest)
+				return
+			}
+			io.WriteString(w, `{"type":"message","content":[{"type":"text","text":"c"}],"stop_reason":"end_turn"}`)
+		})
+		for _, want := range []int64{2, 1} {
+			a := send(t, g, "/v1/messages", request)
+			attempts := requests.Swap(0)
+			if a.status != http.StatusOK || attempts != want {
+				t.Errorf("after %d attempts instead of %d, the caller got %d %s", attempts, want, a.status, a.body)
+			}
 		}
 	})
 }

@@ -4,20 +4,18 @@ import (
 	"bytes"
 	"regexp"
 
-	"github.com/cespare/xxhash/v2"
-
 	"andon/internal/wire/jsonedit"
 )
 
 // Providers that copy OpenAI's chat API disagree about earlier turns. DeepSeek and Moonshot require reasoning_content,
-// and Groq, Mistral and Cerebras reject it. Mistral accepts only tool call IDs of nine letters and digits, and OpenAI
-// only those of up to 40 characters. Andon keeps no list of providers, and learns a provider's rules from its errors.
+// and Groq, Mistral and Cerebras reject it. In other APIs too, they disagree about the IDs of tool calls (callids.go).
+// Andon keeps no list of providers, and learns a provider's rules from its errors.
 
-// dialect is what a provider's errors have said about the form of chat messages. Unlike the removal of signed state,
+// dialect is what a provider's errors have said about the form of earlier turns. Unlike the removal of signed state,
 // it applies to all turns, including later ones.
 type dialect struct {
 	reasoning reasoningRule
-	shortIDs  bool // The provider has rejected the form of a tool call's ID.
+	ids       idRule
 }
 
 // reasoningRule is what a provider wants of reasoning_content.
@@ -36,11 +34,10 @@ const blankReasoning = `" "`
 var (
 	reasoningSubject = regexp.MustCompile(`reasoning ?content`)
 	reasoningMissing = regexp.MustCompile(`missing reasoning ?content|reasoning ?content (\w+ ){0,5}(is missing|is required|must be passed)`)
-	toolCallIDForm   = regexp.MustCompile(`tool calls?(\[\d+\])?[ .]id\b.{0,200}(length of|too long|match pattern)`)
 )
 
 func readDialect(text string) dialect {
-	d := dialect{shortIDs: toolCallIDForm.MatchString(text)}
+	d := dialect{ids: readIDRule(text)}
 	switch {
 	case reasoningMissing.MatchString(text):
 		d.reasoning = reasoningRequired
@@ -53,7 +50,7 @@ func readDialect(text string) dialect {
 // addEarlier adds what an earlier error has shown. A provider that still names reasoning_content after its removal
 // requires it, whatever its wording.
 func (d dialect) addEarlier(earlier dialect) dialect {
-	d.shortIDs = d.shortIDs || earlier.shortIDs
+	d.ids = max(d.ids, earlier.ids)
 	switch {
 	case d.reasoning == reasoningUnknown:
 		d.reasoning = earlier.reasoning
@@ -67,7 +64,10 @@ func (d dialect) addEarlier(earlier dialect) dialect {
 // the request does not have.
 func (d dialect) fitRequest(q Request) dialect {
 	if findFormat(q.Route) != chatFormat {
-		return dialect{}
+		return dialect{ids: d.ids}
+	}
+	if d.ids != anyIDs {
+		d.ids = shortIDs // Chat providers have too many different rules to keep any longer ID.
 	}
 	if d.reasoning == reasoningRejected && !bytes.Contains(q.Body, []byte(`"reasoning_content"`)) {
 		d.reasoning = reasoningRequired
@@ -98,26 +98,4 @@ func (r *remover) removeResponseMembers(message []byte) []byte {
 		}
 	}
 	return r.removeMember(message, "annotations")
-}
-
-var shortID = regexp.MustCompile(`^[A-Za-z0-9]{9}$`)
-
-// shortenID replaces a tool call's ID with one that every provider accepts, if the provider has asked for that. The
-// new ID depends only on the old one, so a call and its result still match, and prompt caches keep working.
-func (d dialect) shortenID(object []byte, name string) []byte {
-	if !d.shortIDs {
-		return object
-	}
-	id := jsonedit.ReadText(object, name)
-	if id == "" || shortID.MatchString(id) {
-		return object
-	}
-	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-	hash := xxhash.Sum64String(id)
-	var short [9]byte
-	for i := range short {
-		short[i] = alphabet[hash%uint64(len(alphabet))]
-		hash /= uint64(len(alphabet))
-	}
-	return setMember(object, name, `"`+string(short[:])+`"`)
 }

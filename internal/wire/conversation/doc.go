@@ -5,7 +5,7 @@
 //
 //   - Signed reasoning can be left out: Anthropic's thinking blocks, OpenAI's reasoning items and the IDs of other
 //     items, and Gemini's thought signatures. [Request.PlanRepair] and [Request.Apply] remove it. They also adapt
-//     chat messages to a provider that has its own rules for reasoning_content or for the IDs of tool calls.
+//     earlier turns to a provider that has its own rules for reasoning_content or for the IDs of tool calls.
 //   - Stored history stands for earlier turns: the ID of a response or an interaction, a reference to an item, or a
 //     compaction. Removing it would make the model forget the conversation, so the request has to go to the provider
 //     that made it. [Request.HasStoredHistory] finds it.

@@ -109,7 +109,19 @@ func identify(block []byte, names ...string) []byte {
 	return identity
 }
 
+// editMessagesBlock repairs a block of Anthropic's Messages API.
 func (r *remover) editMessagesBlock(block []byte) []byte {
+	switch jsonedit.ReadText(block, "type") {
+	case "tool_use":
+		return r.replaceID(block, "id")
+	case "tool_result":
+		return r.replaceID(block, "tool_use_id")
+	}
+	return r.editSignedBlock(block)
+}
+
+// editSignedBlock removes or replaces Anthropic's signed blocks, which routers also put into chat messages.
+func (r *remover) editSignedBlock(block []byte) []byte {
 	switch jsonedit.ReadText(block, "type") {
 	case "thinking", "redacted_thinking":
 		if r.markForRemoval(identify(block, "signature", "data")) {
@@ -128,7 +140,7 @@ func (r *remover) editConverseBlock(block []byte) []byte {
 	if r.markForRemoval(jsonedit.ReadMember(block, "reasoningContent")) {
 		return nil
 	}
-	return block
+	return r.replaceConverseID(block)
 }
 
 // editResponsesItem removes reasoning, and the IDs of other items. By such an ID, the provider looks for the item
@@ -147,22 +159,23 @@ func (r *remover) editResponsesItem(item []byte) []byte {
 			return item
 		}
 	}
+	item = r.replaceResponsesID(item)
 	return r.removeMember(item, "id")
 }
 
 // editChatMessage removes the state that routers and Google add to OpenAI's chat format, and applies the dialect.
 func (r *remover) editChatMessage(message []byte) []byte {
 	if jsonedit.ReadText(message, "role") != "assistant" {
-		return r.shortenID(message, "tool_call_id")
+		return r.replaceID(message, "tool_call_id")
 	}
 	for _, name := range []string{"reasoning", "reasoning_details", "thinking_blocks", "reasoning_items", "provider_specific_fields", "extra_content"} {
 		message = r.removeMember(message, name)
 	}
 	message = r.editReasoningContent(message)
 	message = r.removeResponseMembers(message)
-	message = editList(message, "content", r.editMessagesBlock)
+	message = editList(message, "content", r.editSignedBlock)
 	return editList(message, "tool_calls", func(call []byte) []byte {
-		call = r.shortenID(call, "id")
+		call = r.replaceID(call, "id")
 		call = r.removeMember(call, "provider_specific_fields")
 		if !r.fromGemini {
 			return r.removeMember(call, "extra_content")

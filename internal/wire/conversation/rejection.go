@@ -60,7 +60,7 @@ func ReadRejection(status int, body []byte) Rejection {
 	text := punctuation.Replace(strings.ToLower(string(body[:min(len(body), maxError)])))
 	about := subject{fromGemini: thoughtSubject.MatchString(text), compaction: strings.Contains(text, "compaction"), dialect: readDialect(text)}
 	return Rejection{
-		Signed:  status != http.StatusForbidden && (signedSubject.MatchString(text) || about.shortIDs), // A 403 is about the request's own signature.
+		Signed:  status != http.StatusForbidden && (signedSubject.MatchString(text) || about.ids != anyIDs), // A 403 is about the request's own signature.
 		Missing: previousSubject.MatchString(text) || missingObject.MatchString(text) && !strings.Contains(text, "model"),
 		subject: about,
 	}

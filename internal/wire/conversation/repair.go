@@ -11,7 +11,7 @@ import (
 )
 
 // A Repair removes the signed state that a request had when its provider rejected it. In later turns, it removes only
-// that same state. Newer reasoning was signed without it, so it is valid and stays. A repair also puts chat messages
+// that same state. Newer reasoning was signed without it, so it is valid and stays. A repair also puts earlier turns
 // into the dialect of their provider.
 type Repair struct {
 	count  int    // how many pieces of state to remove, from the start of the conversation
@@ -65,11 +65,12 @@ func (q Request) dropRequiredThinking(body []byte) []byte {
 type remover struct {
 	limit, count int
 	pieces       *xxhash.Digest
+	callIDs      map[string]bool // of the calls so far in a request to the Responses API
 	subject
 }
 
 func newRemover(limit int, about subject) *remover {
-	return &remover{limit: limit, pieces: xxhash.New(), subject: about}
+	return &remover{limit: limit, pieces: xxhash.New(), callIDs: map[string]bool{}, subject: about}
 }
 
 // markForRemoval counts a piece of state as removed, and reports false if it has to stay. identity is a part of the
