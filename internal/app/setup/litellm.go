@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
@@ -21,14 +21,16 @@ type conversion struct {
 	*source
 	file      string
 	out       *File
-	variables []string               // that the new file needs
-	newKeys   map[[2]value]string    // the variable that was chosen for an address and a key
-	reserved  map[string]bool        // names of models and variables that the configuration uses
-	byName    map[string]int         // the index in out.Models for each name and alias
-	bySource  map[string]string      // the first model for each settings.SourceID
-	upstreams map[string]bool        // the names in out.Upstreams
-	origins   map[string]*deployment // the entry from which each of out.Models comes
-	aliases   []*yamlfile.Node       // with the alias as Key and the model as value
+	variables []string                 // that the new file needs
+	newKeys   map[[2]value]string      // the variable that was chosen for an address and a key
+	reserved  map[string]bool          // names of models and variables that the configuration uses
+	byName    map[string]int           // the index in out.Models for each name and alias
+	bySource  map[string]string        // the first model for each settings.SourceID
+	upstreams map[string]bool          // the names in out.Upstreams
+	origins   map[string]*deployment   // the entry from which each of out.Models comes
+	aliases   []*yamlfile.Node         // with the alias as Key and the model as value
+	groups    map[string][]*deployment // by model_name, in the order in which LiteLLM prefers them
+	rules     []fallbackRule
 	notes     []*note
 	notesByID map[string]*note
 }
@@ -51,11 +53,13 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 	}
 	c := &conversion{source: s, file: filepath.Clean(file), out: &File{}, newKeys: map[[2]value]string{},
 		reserved: map[string]bool{}, byName: map[string]int{}, bySource: map[string]string{},
-		upstreams: map[string]bool{}, origins: map[string]*deployment{}, notesByID: map[string]*note{}}
+		upstreams: map[string]bool{}, origins: map[string]*deployment{}, notesByID: map[string]*note{},
+		groups: map[string][]*deployment{}}
 	c.aliases = slices.Concat(c.readSection("router_settings", "model_group_alias"), c.readSection("litellm_settings", "model_alias_map"))
 	for _, alias := range c.aliases {
 		c.reserved[alias.Key] = true
 	}
+	c.readFallbackRules()
 	for _, d := range c.readDeployments() {
 		c.addModel(d)
 		c.noteUnread(d.entry)
@@ -89,7 +93,7 @@ func (c *conversion) readDeployments() (deployments []*deployment) {
 	}
 	entries := c.readSection("model_list")
 	slices.SortStableFunc(entries, func(a, b *yamlfile.Node) int { return cmp.Compare(rank(a), rank(b)) })
-	firstRank, converted := map[string]float64{}, map[string]bool{}
+	firstRank := map[string]float64{}
 	for _, entry := range entries {
 		d, err := c.readDeployment(entry)
 		firstRank[d.name] = cmp.Or(firstRank[d.name], rank(entry))
@@ -98,7 +102,7 @@ func (c *conversion) readDeployments() (deployments []*deployment) {
 		case err != nil:
 		case alias != nil:
 			err = fmt.Errorf("%s sends its requests to another model", alias.Path)
-		case !converted[d.name] && rank(entry) > firstRank[d.name]:
+		case c.groups[d.name] == nil && rank(entry) > firstRank[d.name]:
 			err = fmt.Errorf("it is only a backup for another deployment of %s, which is also left out", d.name)
 		}
 		c.reserved[d.name] = true
@@ -109,36 +113,52 @@ func (c *conversion) readDeployments() (deployments []*deployment) {
 		if !d.needsNewKey {
 			c.reserved[d.key.variable] = true
 		}
-		deployments, converted[d.name] = append(deployments, d), true
+		deployments = append(deployments, d)
+		c.groups[d.name] = append(c.groups[d.name], d)
 	}
 	return deployments
 }
 
-// addModel adds a deployment. A further deployment of a name gets a name of its own, with the first as its base, so
-// that corrections apply to both. A further name for the same model becomes an alias or gets a base.
+// addModel adds a deployment. A further deployment of a name gets a name of its own. A further name for the same
+// model becomes an alias, unless it has its own key, timeout, price or fallbacks.
 func (c *conversion) addModel(d *deployment) {
 	m := settings.Model{Name: d.name, Upstream: c.addUpstream(d), Price: c.readPrice(d)}
 	if d.isDefaulted {
 		c.noteDefaultAddress(d)
 	}
-	sourceID := settings.SourceID(d.address.textOrVariable(), d.model)
-	if first := c.findModel(d.name); first != nil {
+	c.noteAPIs(d)
+	sourceID := d.identifySource()
+	if first := c.findOrigin(d.name); first != nil {
 		m.Name = uniqueName(d.name, "-", func(name string) bool { return c.reserved[name] })
-		m.Base, c.reserved[m.Name] = cmp.Or(first.Base, first.Name), true
-		c.note(differs, d.entry, fmt.Sprintf("Andon does not balance load, so %s uses its first deployment. This deployment was imported as %s", d.name, m.Name))
+		c.reserved[m.Name] = true
+		d.parent = first
 	} else if same := c.findModel(c.bySource[sourceID]); same != nil {
-		if same.Upstream == m.Upstream && same.Base == "" && (m.Price.Equal(same.Price) || m.Price.IsZero()) {
-			same.Aliases, c.byName[m.Name] = append(same.Aliases, m.Name), c.byName[same.Name]
+		if same.Upstream == m.Upstream && c.failsOverAlike(same.Name, m.Name) && (m.Price.Equal(same.Price) || m.Price.IsZero()) {
+			same.Aliases = append(same.Aliases, m.Name)
+			c.byName[m.Name] = c.byName[same.Name]
 			return
 		}
-		m.Base = cmp.Or(same.Base, same.Name) // It keeps its own key, timeout and price.
+		d.parent = c.origins[same.Name]
 	}
+	d.importedAs = m.Name
 	if d.model != m.Name {
 		m.UpstreamModel = d.model
 	}
 	c.bySource[sourceID] = cmp.Or(c.bySource[sourceID], m.Name)
 	c.byName[m.Name], c.origins[m.Name] = len(c.out.Models), d
 	c.out.Models = append(c.out.Models, m)
+}
+
+// noteAPIs says which of the APIs that LiteLLM offers for every model a deployment no longer has.
+func (c *conversion) noteAPIs(d *deployment) {
+	switch d.wire() {
+	case effect.AllAPIs:
+		c.note(differs, d.entry, "Anthropic serves this model through /v1/messages and /v1/chat/completions only. "+
+			"In Chat Completions, it ignores some fields that LiteLLM translates, such as response_format")
+	case "openai":
+		c.note(differs, nil, "Andon does not translate between APIs, so upstreams with wire: openai do not serve /v1/messages, "+
+			"which Claude Code uses, or Gemini's own API. If a server has these routes itself, set wire: all")
+	}
 }
 
 // addUpstream returns the name of the upstream for a deployment. Deployments share one only if all its settings agree.
@@ -230,6 +250,15 @@ func (c *conversion) findModel(name string) *settings.Model {
 	return nil
 }
 
+// findOrigin returns the deployment behind the converted model that has this name or alias, or nil.
+func (c *conversion) findOrigin(name string) *deployment {
+	m := c.findModel(name)
+	if m == nil {
+		return nil
+	}
+	return c.origins[m.Name]
+}
+
 func (c *conversion) aliasTarget(alias *yamlfile.Node) string {
 	return c.resolve(cmp.Or(alias.Get("model"), alias)).textOrVariable()
 }
@@ -244,75 +273,5 @@ func (c *conversion) addAliases() {
 		case c.findModel(alias.Key) == nil:
 			m.Aliases, c.byName[alias.Key] = append(m.Aliases, alias.Key), c.byName[m.Name]
 		}
-	}
-}
-
-// addFallbacks gives each model the first of its fallbacks that is safe to use while the model is stopped.
-func (c *conversion) addFallbacks() {
-	var lists []*yamlfile.Node
-	for _, rule := range slices.Concat(c.readSection("router_settings", "fallbacks"), c.readSection("litellm_settings", "fallbacks")) {
-		c.note(differs, nil, "LiteLLM's fallbacks take over when a provider fails. Andon uses a fallback only while a model is "+
-			"stopped or after the answer_within timeout, and passes provider errors on to the caller")
-		if rule.Fields == nil || slices.ContainsFunc(rule.Fields, func(list *yamlfile.Node) bool { return list.Scalar != "" }) {
-			c.note(differs, rule, "This fallback rule is left out, because it does not have the form MODEL: [FALLBACK]")
-		}
-		lists = append(lists, rule.Fields...)
-	}
-	targetName := func(item *yamlfile.Node) string { return cmp.Or(c.resolve(item).textOrVariable(), item.Path) }
-	for _, list := range lists { // Standbys come first, because they inherit the fallback of their base.
-		for _, item := range list.Items {
-			c.linkStandby(c.findModel(list.Key), c.findModel(targetName(item)))
-		}
-	}
-	for _, list := range lists {
-		for _, item := range list.Items {
-			if why := c.setFallback(c.findModel(list.Key), c.findModel(targetName(item))); why != "" {
-				c.note(differs, list, targetName(item)+" is left out as a fallback, because "+why)
-			}
-		}
-	}
-}
-
-// setFallback sets a fallback, or says why it does not.
-func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
-	gateway := settings.Gateway{Upstreams: c.out.Upstreams}
-	switch {
-	case m == nil || fallback == nil:
-		return "one of the two models is not in the new file"
-	case c.isSameModel(m, fallback):
-		return "it is the same model as " + m.Name + " and would keep serving requests during a stop"
-	case m.Fallback != "":
-		return "Andon supports only one fallback per model"
-	case gateway.Speaks(m) != gateway.Speaks(fallback):
-		return "the two models use different APIs"
-	}
-	for _, user := range c.out.Models {
-		if (user.Name == m.Name || user.Base == m.Name) && c.origins[user.Name].mayExpose(c.origins[fallback.Name]) {
-			return fmt.Sprintf("a stop of %s could send its prompts from a private server to a public API. "+
-				"If you want that, add fallback: %s to the model %s", user.Name, fallback.Name, m.Name)
-		}
-	}
-	for next := fallback; next != nil; next = c.findModel(next.Fallback) {
-		if next == m {
-			return "the fallbacks would form a loop"
-		}
-	}
-	m.Fallback = fallback.Name
-	return ""
-}
-
-func (c *conversion) isSameModel(a, b *settings.Model) bool {
-	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
-	return providersName(a) == providersName(b) || (&settings.Gateway{Upstreams: c.out.Upstreams}).SameModel(a, b)
-}
-
-// linkStandby makes corrections of a model apply to a fallback that is the same model, unless that is linked already.
-func (c *conversion) linkStandby(m, standby *settings.Model) {
-	if m == nil || standby == nil || !c.isSameModel(m, standby) {
-		return
-	}
-	isBase := slices.ContainsFunc(c.out.Models, func(other settings.Model) bool { return other.Base == standby.Name })
-	if standby != m && standby.Base == "" && !isBase {
-		standby.Base = cmp.Or(m.Base, m.Name)
 	}
 }

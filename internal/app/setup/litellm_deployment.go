@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,6 +27,9 @@ type deployment struct {
 	needsNewKey   bool // the key must come from a variable that the configuration does not name
 	isDefaulted   bool // the address is the provider's usual one, because the configuration gives none
 	timeout       time.Duration
+	baseModel     string      // the model behind an Azure deployment, if the entry names it
+	importedAs    string      // the name of its entry in the new file
+	parent        *deployment // whose corrections have to apply to it too, or nil
 }
 
 var (
@@ -68,7 +72,19 @@ func (c *conversion) readDeployment(entry *yamlfile.Node) (*deployment, error) {
 	}
 	c.chooseKey(d)
 	c.readTimeout(d)
+	if d.provider.isAzure() {
+		baseModel := c.resolve(cmp.Or(entry.Get("model_info", "base_model"), d.params.Get("base_model")))
+		_, d.baseModel = path.Split(baseModel.text)
+	}
 	return d, nil
+}
+
+// isEmbedding reports whether the entry's mode or one of its names shows an embedding model.
+func (d *deployment) isEmbedding() bool {
+	if mode := d.entry.Get("model_info", "mode"); !isEmpty(mode) {
+		return mode.Scalar == "embedding"
+	}
+	return strings.Contains(d.identifyModel(), "embed") || strings.Contains(d.name, "embedding")
 }
 
 // setProvider finds the provider, and removes LiteLLM's prefixes from the model.
@@ -77,6 +93,10 @@ func (d *deployment) setProvider(prefix string) error {
 		prefix = cmp.Or(prefix, before)
 	}
 	prefix = cmp.Or(prefix, guessPrefix(d.model))
+	if cloud := cloudNames[prefix]; cloud != "" {
+		return fmt.Errorf("Andon serves %s through that cloud's own APIs, and does not translate requests as LiteLLM does. "+
+			"Add the model as docs/integrations/clouds.md describes", cloud)
+	}
 	d.provider = findProvider(prefix)
 	if d.provider == nil {
 		return fmt.Errorf("the provider %s is not supported. If it has an OpenAI-compatible API, write openai/MODEL with an api_base", prefix)
@@ -195,11 +215,12 @@ func (d *deployment) normalizeAddress() error {
 	return nil
 }
 
+// wire returns the setting wire for the deployment's upstream.
 func (d *deployment) wire() string {
 	if d.provider.wire != "" && !d.provider.owns(d.address) {
 		return d.provider.wire
 	}
-	return "openai"
+	return cmp.Or(d.provider.publicWire, "openai")
 }
 
 // chooseKey decides from which variable the key comes. A provider's usual variable is used only at its own address.

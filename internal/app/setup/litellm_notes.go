@@ -63,6 +63,8 @@ var settingKinds = []struct {
 		"This access rule no longer applies: any API key can use any model. See andon allow-only --help and andon block --help"},
 	{regexp.MustCompile(`model_info\.|api_version|database_conn|health_check|logs|logging|verbose|debug|telemetry|langfuse|redis`),
 		harmless, "Andon does not use this"},
+	{regexp.MustCompile(`(context_window|content_policy)_fallbacks`), differs,
+		"Andon does not fail over when a provider rejects a request for its length or its content"},
 	{regexp.MustCompile(`retr(y|ies)|cooldown|allowed_fails|routing_strategy|fallbacks|params\.weight`), differs,
 		"Andon does not retry or balance load, and fails over only for models with on_failing: fallback"},
 	{regexp.MustCompile(`cache`), differs, "Andon does not cache responses"},

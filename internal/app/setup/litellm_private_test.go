@@ -55,12 +55,13 @@ func TestFromLiteLLM_KeepsPrivatePromptsFromPublicFallbacks(t *testing.T) {
   - {model_name: hosted, litellm_params: {model: groq/hr}}
 `
 	for _, c := range []struct{ rules, model, fallback, note string }{
-		{"{priv: [pub]}", "priv", "", "pub is left out...a stop of priv...add fallback: pub to the model priv"},
+		{"{priv: [pub]}", "priv", "", "pub is left out...a stop of priv...add fallback: pub and on_failing: fallback to the model priv"},
 		{"{priv: [far, unset, near]}", "priv", "near", "far is left out"},
 		{"{pub: [priv]}", "pub", "priv", ""},
 		{"{hosted: [pub]}", "hosted", "pub", ""},
-		{"{mixed: [pub]}", "mixed", "", "a stop of mixed-2"},
-		{"{hosted: [pub, priv]}", "hosted", "", "a stop of priv"},
+		{"{mixed: [pub]}", "mixed-2", "", "a stop of mixed-2"},
+		{"{hosted: [pub, priv]}", "priv", "", ""},
+		{"{hosted: [priv, pub]}", "priv", "", "a stop of priv"},
 	} {
 		f := mustImport(t, models+"router_settings: {fallbacks: ["+c.rules+"]}", nil)
 		for _, m := range f.Models {

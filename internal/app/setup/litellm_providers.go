@@ -18,6 +18,7 @@ type liteLLMProvider struct {
 	keyVars     []string       // besides PREFIX_API_KEY
 	addressVars []string       // besides PREFIX_API_BASE
 	wire        string         // what LiteLLM speaks to another address than the public one, if not OpenAI's API
+	publicWire  string         // the wire of baseURL, if that has more than OpenAI's API
 	models      *regexp.Regexp // the names of its public models, if they belong to a few families
 	server      string         // the kind of self-hosted server, if the prefix tells it
 	isDefault   bool           // it gets the models without a prefix, and the api_base of litellm_settings
@@ -29,7 +30,8 @@ var liteLLMProviders = []liteLLMProvider{
 		models: regexp.MustCompile(`^(gpt-([0-9]|image|audio|realtime|rosalind)|chatgpt-|chat-latest|o[0-9]+(-|$)|ft:|` +
 			`text-(embedding-(3|ada)|moderation)|omni-|dall-e|whisper-1|tts-1|sora-|codex-|computer-use|(davinci|babbage)-002)`)},
 	{prefix: "anthropic", baseURL: "https://api.anthropic.com/v1", addressVars: []string{"ANTHROPIC_BASE_URL"},
-		keyVars: []string{"ANTHROPIC_AUTH_TOKEN"}, wire: "anthropic", models: regexp.MustCompile(`^claude-`), isGuessed: true},
+		keyVars: []string{"ANTHROPIC_AUTH_TOKEN"}, wire: "anthropic", publicWire: "all",
+		models: regexp.MustCompile(`^claude-`), isGuessed: true},
 	{prefix: "gemini", baseURL: "https://generativelanguage.googleapis.com/v1beta/openai",
 		keyVars: []string{"GOOGLE_API_KEY"}, otherHosts: []string{"aiplatform.googleapis.com"}, wire: "gemini"},
 	{prefix: "azure", keyVars: []string{"AZURE_OPENAI_API_KEY"}, otherHosts: azureHosts},
@@ -88,6 +90,10 @@ var providersWithoutAddress = strings.Fields(`llamafile litellm_proxy openai_lik
 // providerSynonyms are further prefixes of the providers above.
 var providerSynonyms = map[string]string{"ollama_chat": "ollama", "azure_text": "azure",
 	"text-completion-openai": "openai", "custom_openai": "openai", "aiohttp_openai": "openai"}
+
+// cloudNames has the prefixes of the clouds that Andon serves, but whose entries the import cannot convert.
+var cloudNames = map[string]string{"bedrock": "Amazon Bedrock", "bedrock_converse": "Amazon Bedrock",
+	"bedrock_mantle": "Amazon Bedrock", "vertex_ai": "Vertex AI", "vertex_ai_beta": "Vertex AI"}
 
 // findProvider returns the provider that a prefix stands for, or nil.
 func findProvider(prefix string) *liteLLMProvider {

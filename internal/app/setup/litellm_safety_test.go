@@ -201,7 +201,7 @@ general_settings: {allowed_ips: [192.0.2.1], max_budget: 5, database_url: "postg
 		{"presidio", "custom_logging.checker", "tpm", "access_groups", "guardrails", "allowed_ips", "max_budget", "database_url"},
 		{"a goes to api.openai.com with the key in OPENAI_API_KEY", "b goes to api.openai.com"},
 		{"c is left out"},
-		{"fallbacks take over when a provider fails", "WAIT is not set", "extra_headers"},
+		{"requests move when a provider fails", "WAIT is not set", "extra_headers"},
 		{"json_logs", "langfuse"},
 	}
 	if len(f.Notes) != 1+len(want) || !strings.HasPrefix(f.Notes[1], topicHeadings[lostProtection]) {

@@ -66,8 +66,8 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 	}
 	g := &c.Gateway
 	for name, want := range map[string]settings.Model{
-		"gpt-4o":     {Upstream: "acme-eu", UpstreamModel: "gpt-4o-eu", Fallback: "claude", Aliases: []string{"gpt-4"}, Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "2.5", OutputPerM: "10"}}},
-		"gpt-4o-2":   {Upstream: "acme-ca", UpstreamModel: "gpt-4o-ca", Base: "gpt-4o"},
+		"gpt-4o":     {Upstream: "acme-eu", UpstreamModel: "gpt-4o-eu", Fallback: "gpt-4o-2", Aliases: []string{"gpt-4"}, Price: settings.Price{TokenRates: settings.TokenRates{InputPerM: "2.5", OutputPerM: "10"}}},
+		"gpt-4o-2":   {Upstream: "acme-ca", UpstreamModel: "gpt-4o-ca", Base: "gpt-4o", Fallback: "claude"},
 		"claude":     {Upstream: "anthropic", UpstreamModel: "claude-sonnet-4-5"},
 		"gpt-5-mini": {Upstream: "openai"},
 		"llama":      {Upstream: "ollama", UpstreamModel: "llama3.1"},
@@ -89,7 +89,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 		"line 8: model_list[0].litellm_params.rpm: This limit no longer applies",
 		"line 10: model_list[1]: Andon does not balance load, so gpt-4o uses its first deployment. This deployment was imported as gpt-4o-2",
 		"line 10: model_list[1]: ...not copied...AZURE_API_KEY",
-		"titan is left out: the provider bedrock is not supported",
+		"titan is left out: Andon serves Amazon Bedrock",
 		"wildcards are not supported",
 		"litellm_settings.drop_params: Andon forwards parameters unchanged",
 		"gpt-4o is left out as a fallback, because the fallbacks would form a loop",
@@ -137,19 +137,15 @@ func TestFromLiteLLM_LinksTheNamesOfOneModel(t *testing.T) {
   - {model_name: standby, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8002/v1"}}
   - {model_name: small, litellm_params: {model: hosted_vllm/small-8b, api_base: "http://127.0.0.1:8002/v1"}}
 router_settings:
-  fallbacks: [{big: [standby, helpdesk, small]}, {standby: [helpdesk]}]
+  fallbacks: [{big: [standby, helpdesk, small]}, {helpdesk: [standby, helpdesk, small]}]
 `, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := settings.Gateway{Models: f.Models}
-	if big := g.Model("big"); !slices.Equal(big.Aliases, []string{"helpdesk"}) || big.Fallback != "small" {
+	if big := f.Models[0]; !slices.Equal(big.Aliases, []string{"helpdesk"}) {
 		t.Errorf("big is %+v", big)
 	}
-	if g.Model("billed").Base != "big" || g.Model("standby").Base != "big" || g.Model("standby").Fallback != "" {
-		t.Errorf("the models are %+v", f.Models)
-	}
-	if notes := strings.Join(f.Notes, "\n"); !strings.Contains(notes, "standby is left out") {
-		t.Errorf("the notes do not name the standby: %s", notes)
+	if got := describeLinks(f.Models); got != "big>standby billed=big standby=big>small small" {
+		t.Errorf("the models are %q", got)
 	}
 }
