@@ -106,6 +106,8 @@ type KeyList struct {
 
 type ModelList struct {
 	Models []Model `json:"models"`
+
+	Recent *RecentRequests `json:"recent,omitzero"` // what the callers of all models got
 }
 
 // TermsWord says what an org's terms say about a correction that reaches it.

@@ -68,6 +68,9 @@ type Correction struct {
 
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds, or held when the correction ended; missing unless the scope has exactly one list
 	Context  correction.Context  `json:"context,omitzero"`   // what its title says beyond its own fields
+
+	Outcomes    *Outcomes `json:"outcomes,omitzero"`      // of an active failover: the requests that it has moved in the last five minutes, without refusals that the original model would also have got
+	OutcomesSay string    `json:"outcomes_say,omitempty"` // the same in words, such as "28 of 28 requests succeeded on chat-small"
 }
 
 // Title states the effect of the correction: "3 users of initech blocked".

@@ -39,6 +39,8 @@ type Model struct {
 	Outage   *Outage   `json:"outage,omitempty"`   // missing: no outage has begun, or it has ended
 
 	Simulated bool `json:"-"` // the built-in simulator serves it; only the control plane knows this
+
+	Routes []ModelRoute `json:"routes,omitempty"` // those that its callers use, the most recently used first; missing: not known
 }
 
 // Point is a gateway with its current state.

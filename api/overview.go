@@ -39,6 +39,8 @@ type Overview struct {
 	MoreOthers    int `json:"more_others,omitempty"`    // number of the other ones that it has left out
 
 	Cluster Cluster `json:"cluster,omitzero"` // the control planes, if the store is PostgreSQL
+
+	Recent *RecentRequests `json:"recent,omitzero"` // what callers got; missing: it could not be read
 }
 
 // WaitingItem is something that an operator has to do.

@@ -43,3 +43,21 @@ func DescribeCause(cause string) string {
 	}
 	return "the provider is failing"
 }
+
+// FeatureResults is in Beat.Features of a gateway that reports what each caller got, and which requests still wait.
+const FeatureResults = "results"
+
+// MaxWaiting limits Beat.Waiting.
+const MaxWaiting = 1000
+
+// Waiting is a number of running requests that have had no content from their provider for a long time.
+type Waiting struct {
+	Model     string `json:"model"`
+	Org       string `json:"org,omitempty"`
+	Key       string `json:"key,omitempty"`
+	Streamed  bool   `json:"streamed,omitzero"`
+	MovedFrom string `json:"moved_from,omitempty"` // the model that they asked for, if Model is its fallback
+	MovedBy   string `json:"moved_by,omitempty"`   // as in the signal traffic.calls
+	Seconds   int64  `json:"seconds"`              // for which they have waited at least
+	Count     int64  `json:"count"`
+}

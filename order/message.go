@@ -83,6 +83,8 @@ type Beat struct {
 	Failovers     []Failover    `json:"failovers,omitempty"`      // at most MaxFailovers
 
 	Output *OutputTotals `json:"output,omitempty"` // older gateways do not send it
+
+	Waiting []Waiting `json:"waiting,omitempty"` // at most MaxWaiting; see FeatureResults
 }
 
 // Knows says what a gateway can know about its callers.
@@ -163,6 +165,8 @@ type ModelNames struct {
 
 	FailsOverIfFailing   bool `json:"fails_over_if_failing,omitzero"`   // it has on_failing: fallback; older gateways do not say
 	FailsOverIfWithdrawn bool `json:"fails_over_if_withdrawn,omitzero"` // it has on_withdrawn: fallback; older gateways do not say
+
+	Upstream string `json:"upstream,omitempty"` // the name of its upstream; older gateways do not send it
 }
 
 // The phases of an Ack.

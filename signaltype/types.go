@@ -75,6 +75,8 @@ const (
 	FaultWithdrawn = "withdrawn" // the provider says that it does not have the configured model
 	FaultRequest   = "request"   // the caller's choice of a path, a version or a provider key can explain the error
 	FaultNoCredit  = "no_credit" // the gateway's account at the provider has an empty balance, or has reached its spending cap
+	FaultDisabled  = "disabled"  // the provider has disabled that account
+	FaultRejected  = "rejected"  // the provider rejects nearly all requests with the same error, so the gateway has failed over
 )
 
 // The values of the field "rule_kind" of SessionDangerous.
@@ -103,13 +105,18 @@ var known = []Type{
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a request or ended its response for safety reasons", Fields: []string{"category"}},
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause", "fault", "entry", "fallback_for"},
-		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest, FaultNoCredit}}},
+		Values: map[string][]string{"fault": {FaultWithdrawn, FaultRequest, FaultNoCredit, FaultDisabled, FaultRejected}}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
 		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},
-	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome", Fields: []string{"outcome", "entry"},
+	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome",
+		Fields: []string{"outcome", "entry", "result", "route", "wire", "task", "own_format", "streamed", "token_limit", "moved_from", "moved_to", "moved_by",
+			"status", "error_code", "error_option", "error_digest", "wait_seconds", "span_ms"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
-		Values:  map[string][]string{"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"}}},
+		Values: map[string][]string{
+			"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"},
+			"result":  {"served", "failed", "rejected", "waiting", "abandoned", "refused"},
+		}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},
 	{Name: TrafficBypassed, From: Gateway, Sender: "the control plane", Says: "a model server or provider counted output tokens that no gateway reported", Fields: []string{"usage_source", "rule", "provider_key", "tokens"},
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},

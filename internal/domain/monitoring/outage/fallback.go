@@ -33,6 +33,24 @@ func (h *History) OmitOneCallersFailovers(from, until time.Time, findWorking fun
 
 // hasServedOthers reports whether the model has served anyone but the given caller in a period.
 func (h *History) hasServedOthers(caller distinct, from, until time.Time) bool {
-	caller.merge(sum(h.between(from.Add(-reportPeriod), until)).servedCallers)
+	caller.merge(sum(h.between(from.Add(-ReportPeriod), until)).servedCallers)
 	return caller.several
+}
+
+// TypeFallbackJudged is the ledger entry for a change in whether an automatic failover helps.
+const TypeFallbackJudged = "outage.fallback_judged"
+
+// FallbackJudged is the body of TypeFallbackJudged.
+type FallbackJudged struct {
+	Model   string `json:"model"`
+	Case    string `json:"case,omitempty"`    // of the model's outage
+	Failure string `json:"failure,omitempty"` // how the fallback fails, as a clause; empty if it serves again
+}
+
+// Describe returns the text of the entry.
+func (b FallbackJudged) Describe() string {
+	if b.Failure == "" {
+		return "the fallback of " + b.Model + " serves its requests again"
+	}
+	return "the automatic failover of " + b.Model + " is not helping: " + b.Failure
 }

@@ -17,14 +17,17 @@ import (
 // Window is how long a History remembers requests.
 const Window = 10 * time.Minute
 
-const (
-	reportPeriod = 11 * time.Second // the period of traffic.calls, and one slot
+// ReportPeriod is how much earlier than a success its report can be dated: the period of traffic.calls, and one slot.
+const ReportPeriod = 11 * time.Second
 
+// MinSuccesses is how many successes in a row show a recovery.
+const MinSuccesses = 10
+
+const (
 	minRequests    = 20 // at least half of which must fail
 	minWithdrawals = 3  // in a row
 	minOwnFailures = 10 // before another caller's success shows that they are one caller's own
 
-	minSuccesses   = 10              // in a row, for a recovery
 	quietRecovery  = 5 * time.Minute // without failures, after which one success is enough
 	recoveryWindow = time.Minute     // in which a busy model may still fail one request in ten
 )
@@ -92,6 +95,10 @@ type Failure struct {
 	Withdrawn bool
 
 	FallbackFor string // the failing model from which the requests have moved to this one, if any
+
+	// NoticedAfter is how long after At it became a failure. A request that was left waiting is dated by when it was
+	// sent, so that it is compared with the requests that were sent beside it.
+	NoticedAfter time.Duration
 }
 
 func (h *History) findSlot(at time.Time) *slot {
@@ -118,9 +125,10 @@ func (h *History) AddFailure(f Failure) {
 	}
 	s.errors.add(f.Error)
 	s.failedCallers.add(f.Caller)
-	if !f.At.Before(h.lastFailure) {
-		h.lastFailure = f.At
-		h.servedSince = 0
+	noticed := f.At.Add(f.NoticedAfter)
+	if !noticed.Before(h.lastFailure) {
+		h.lastFailure = noticed
+		h.servedSince = sum(h.between(noticed.Add(time.Second), h.lastRequest)).served // A failure can be reported late.
 	}
 }
 
@@ -143,6 +151,37 @@ func (h *History) Forget(now time.Time) {
 
 // LastRequest returns when the model last served or failed a request. It is zero if that is unknown.
 func (h *History) LastRequest() time.Time { return h.lastRequest }
+
+// LastFailure returns when the model last failed a request. It is zero if that is unknown.
+func (h *History) LastFailure() time.Time { return h.lastFailure }
+
+// Clone returns a copy to which failures without a FallbackFor can be added.
+func (h *History) Clone() *History {
+	clone := *h
+	clone.slots = slices.Clone(h.slots)
+	return &clone
+}
+
+// CountLatest counts a model's latest requests in a period: those of the two report periods before its last one. It
+// leaves out one caller's failures while another caller is served.
+func (h *History) CountLatest(from, until time.Time) (served, failed int64) {
+	slots := h.between(timex.Later(from, h.lastRequest.Add(-2*ReportPeriod)), until)
+	total := sum(slots)
+	first := slices.IndexFunc(slots, func(s slot) bool { return s.failed > 0 })
+	if first < 0 || h.servedSince >= MinSuccesses {
+		return total.served, 0
+	}
+	sinceFailure := sum(slots[first:])
+	everyone := total.failedCallers
+	everyone.merge(sinceFailure.servedCallers)
+	switch {
+	case !total.failedCallers.several && everyone.several:
+		return total.served, 0
+	case until.Sub(slots[first].start) > ReportPeriod: // Any successes that followed the failure are known by now.
+		return sinceFailure.served, total.failed
+	}
+	return total.served, total.failed
+}
 
 // between returns the slots that overlap a period.
 func (h *History) between(from, until time.Time) []slot {
@@ -168,6 +207,8 @@ type Figures struct {
 	Failed   int64     `json:"failed"`
 	Requests int64     `json:"requests"`
 	Retried  bool      `json:"retried,omitzero"` // only in entries of earlier releases
+
+	Detail string `json:"detail,omitempty"` // the code and the option of an error that nearly all requests got
 }
 
 // Measure returns the figures from the first failure in a period. Failed is 0 if there was none.
@@ -205,7 +246,7 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 	var total tally
 	var lateWithdrawals int64 // after the last success, and so long ago that a later success would be known
 	for _, s := range slices.Backward(h.between(from, until)) {
-		if total.served == 0 && until.Sub(s.start) > reportPeriod {
+		if total.served == 0 && until.Sub(s.start) > ReportPeriod {
 			lateWithdrawals += s.withdrawn
 		}
 		isAfterLastSuccess := total.served == 0
@@ -213,12 +254,12 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 		if s.failed == 0 {
 			continue
 		}
-		earlier := sum(h.between(s.start.Add(-reportPeriod), s.start.Add(-time.Second)))
+		earlier := sum(h.between(s.start.Add(-ReportPeriod), s.start.Add(-time.Second)))
 		if total.mayBeOneCallersFault(earlier.servedCallers, until.Sub(s.start)) {
 			continue
 		}
 		served := total.served + earlier.served
-		failsHalf := total.failed >= served && total.failed+served >= minRequests
+		failsHalf := total.failed >= served && total.failed+max(0, served-h.servedSince) >= minRequests // A success never opens a case.
 		isWithdrawn := isAfterLastSuccess && lateWithdrawals >= minWithdrawals
 		if failsHalf || isWithdrawn || hasFailedOver && isAfterLastSuccess {
 			start = s.start
@@ -237,7 +278,7 @@ func (t *tally) mayBeOneCallersFault(servedEarlier distinct, period time.Duratio
 	everyone := t.failedCallers
 	everyone.merge(t.servedCallers)
 	everyone.merge(servedEarlier)
-	return everyone.several || period <= reportPeriod
+	return everyone.several || period <= ReportPeriod
 }
 
 // hasFailedForOneCallerOnly reports whether all failures of a period are one caller's, and the model has served another
@@ -255,7 +296,7 @@ func (h *History) hasFailedForOneCallerOnly(from, until time.Time) bool {
 }
 
 func (h *History) hasServedSinceLastFailure(now time.Time) bool {
-	return h.servedSince >= minSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery
+	return h.servedSince >= MinSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery
 }
 
 // HasRecovered reports whether the model serves requests again, after an outage that began at start.

@@ -25,6 +25,8 @@ type Began struct {
 	Signal   string  `json:"signal,omitempty"` // the deduplication key of the case's signal
 	Group    string  `json:"group,omitempty"`  // the group of that signal
 	Resumes  bool    `json:"resumes,omitzero"` // the model's previous outage had the same case
+
+	IsWidespread bool `json:"widespread,omitzero"` // most of the installation's requests are failing
 }
 
 // Ended is the body of TypeEnded.
@@ -40,6 +42,8 @@ type Record struct {
 	Began
 	EndedAt   time.Time // zero while it lasts
 	Recovered bool
+
+	FallbackFails bool // see FallbackJudged
 }
 
 // IsOpen reports whether there is an outage that has not ended. The zero Record is none.
@@ -75,12 +79,20 @@ func RecoveredHeadline(model string) string { return model + " has recovered" }
 // ErrorNoCredit is the error of an account that cannot spend, whatever status its provider uses for that.
 const ErrorNoCredit = "no_credit"
 
+// ErrorDisabled is the error of an account that its provider has disabled.
+const ErrorDisabled = "disabled"
+
+// ErrorHang is the error of a request that was left waiting.
+const ErrorHang = "hang"
+
 // errorPhrases has what a provider did to some requests, for the errors that are not a status.
 var errorPhrases = map[string]string{
 	"unreachable": "was unreachable for",
 	"timeout":     "timed out on",
 	"key_refused": "refused the gateway's credentials for",
 	"broke_off":   "closed the connection on",
+	ErrorHang:     "sent no response to",
+	ErrorDisabled: "reported a disabled account for",
 	ErrorNoCredit: "reported an empty balance or a spending cap for",
 }
 
@@ -94,7 +106,7 @@ func (f Figures) Describe(provider string) string {
 func (f Figures) DescribeErrors(provider string) string {
 	did := "failed"
 	if _, err := strconv.Atoi(f.Error); err == nil {
-		did = "returned status " + f.Error + " to"
+		did = "returned status " + f.Error + f.quoteDetail() + " to"
 	} else if phrase := errorPhrases[f.Error]; phrase != "" {
 		did = phrase
 	}
@@ -102,9 +114,16 @@ func (f Figures) DescribeErrors(provider string) string {
 	return fmt.Sprintf("provider %s %s %s of %s", provider, did, words.Number(f.Failed), requests)
 }
 
+func (f Figures) quoteDetail() string {
+	if f.Detail == "" {
+		return ""
+	}
+	return " (" + f.Detail + ")"
+}
+
 // AffectsWholeProvider reports whether the error does not depend on the model.
 func (f Figures) AffectsWholeProvider() bool {
-	return f.Error == "unreachable" || f.Error == "key_refused" || f.Error == ErrorNoCredit
+	return f.Error == "unreachable" || f.Error == "key_refused" || f.Error == ErrorNoCredit || f.Error == ErrorDisabled
 }
 
 // FormatTime returns the time of day for a sentence.
@@ -124,6 +143,8 @@ func (f Figures) ListMissingSettings(reports []order.ModelNames) (missing []stri
 		if slices.ContainsFunc(reports, func(m order.ModelNames) bool { return !m.FailsOverIfWithdrawn }) {
 			missing = append(missing, "on_withdrawn")
 		}
+	case f.Error == ErrorHang:
+		missing = append(missing, "answer_within")
 	case f.Error == "timeout": // answer_within needs only a fallback.
 	case slices.ContainsFunc(reports, func(m order.ModelNames) bool { return !m.FailsOverIfFailing }):
 		missing = append(missing, "on_failing")
@@ -132,7 +153,7 @@ func (f Figures) ListMissingSettings(reports []order.ModelNames) (missing []stri
 }
 
 // errorsWithoutFailover are rate limits and mistakes in the configuration. Only older gateways report "402".
-var errorsWithoutFailover = []string{"402", "429", "key_refused", "redirect", "web_page"}
+var errorsWithoutFailover = []string{"402", "429", "redirect", "web_page"}
 
 // requestFailures has the codes of recorded requests that failed at the provider, in words.
 var requestFailures = map[string]string{

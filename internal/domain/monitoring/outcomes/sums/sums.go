@@ -1,0 +1,124 @@
+// Package sums adds up what callers got, across all gateways. Outages, recommendations, verdicts, test requests and the
+// status read these sums, and keep no counts of their own.
+//
+// A deployment is one entry of the configuration at its upstream, and is named by that entry. For each one, the sums
+// have the last ten minutes of results, and a profile of what it has served before. Only profiles need to be saved,
+// because the rest can be read again from the signal log.
+//
+// The package does no I/O and reads no clock. Its memory is bounded, whatever names callers invent.
+package sums
+
+import (
+	"cmp"
+	"maps"
+	"sync"
+	"time"
+
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes"
+)
+
+// Caller is who has sent a request.
+type Caller struct{ Org, Key string }
+
+// String returns the name by which an outage.History tells callers apart.
+func (c Caller) String() string { return c.Org + " " + c.Key }
+
+// findOrg returns the caller's organization. An API key without one counts as an organization of its own.
+func (c Caller) findOrg() string { return cmp.Or(c.Org, c.Key) }
+
+// Row is a number of requests with the same facts.
+type Row struct {
+	outcomes.Facts
+	outcomes.Timing
+
+	At     time.Time // when the first one ended; the present for requests that still wait
+	Count  int64
+	Entry  string
+	Caller Caller
+	Spend  float64 // in US dollars
+
+	IsLegacy bool // An older gateway has reported it, so it has no facts but the result.
+}
+
+// Sums is safe for concurrent use. The zero value is empty.
+type Sums struct {
+	mu          sync.Mutex
+	now         time.Time
+	complete    time.Time // All gateways have reported everything up to this time.
+	total       recentCounts
+	deployments map[string]*deployment
+	moves       map[Mover]*movedRequests
+	unlisted    map[string]*Unlisted
+	waiting     []Row
+}
+
+// AddToTotal counts requests for a name that is no deployment.
+func (s *Sums) AddToTotal(r Row) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.total.add(&r)
+	if r.Result == outcomes.Refused && r.Error.Code == outcomes.CodeUnlisted {
+		s.addUnlistedLocked(&r)
+	}
+}
+
+// Add counts requests of a deployment that have ended. During an outage, their waits do not count as usual ones.
+func (s *Sums) Add(r Row, hasOutage bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.total.add(&r)
+	if r.Route.API == "" && !r.IsLegacy {
+		return
+	}
+	s.addMovedLocked(&r)
+	d := s.openLocked(r.Entry)
+	d.counts.add(&r)
+	switch r.Result {
+	case outcomes.Served:
+		d.history.AddServed(r.At, r.Caller.String(), r.Count)
+	case outcomes.Waiting:
+		d.profile.addHangTo(&d.history, &r)
+	}
+	if r.IsLegacy {
+		return
+	}
+	s.addResponseLocked(d, &r)
+	d.profile.add(&r, hasOutage)
+	if r.Move.From != "" && r.Result == outcomes.Served {
+		s.openLocked(r.Move.From).profile.noteUse(&r)
+	}
+}
+
+// AddFailure counts attempts that a deployment has failed, whether or not a fallback has then served their callers.
+func (s *Sums) AddFailure(entry string, f outage.Failure) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.openLocked(entry).history.AddFailure(f)
+}
+
+// Advance sets the present, and replaces the requests that still wait for content. All gateways must have reported
+// everything up to complete.
+func (s *Sums) Advance(now, complete time.Time, waiting []Row) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.now = now
+	s.complete = complete
+	s.waiting = waiting
+	s.total.forget(now)
+	for entry, d := range s.deployments {
+		d.advance(now, complete)
+		if d.isEmpty(now) {
+			delete(s.deployments, entry)
+		}
+	}
+	s.forgetMovesLocked()
+	maps.DeleteFunc(s.unlisted, func(_ string, u *Unlisted) bool { return now.Sub(u.LastAt) > unlistedFor })
+}
+
+// CountRecent returns the results of all requests in the last Recent.
+func (s *Sums) CountRecent() Counts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.total.sum()
+}
