@@ -58,7 +58,7 @@ type exchange struct {
 	check     checkStage      // nil: it is a request for a provider
 	guardrail *guardrailStage // check, if it is from LiteLLM
 	hook      *hookStage      // check, if it is from a hook
-	unknown   *unknownRequest // nil: the configuration covers it, or the gateway does not observe
+	unknown   *unknownRequest // nil: the configuration covers it, or it is not recorded
 
 	// The request, as it was read. After its first event, a stream has no body, and only the Facts of env.
 	wr   wire.Wire

@@ -63,6 +63,9 @@ type call struct {
 
 	usageWait atomic.Int64 // nanoseconds for which the stream is read on if its client leaves now; see chooseUsageWait
 
+	waitingSince atomic.Int64 // its age when it began to wait for content; 0: it does not wait
+	move         *move        // nil: it has not turned to a fallback
+
 	began time.Time
 	asked *catalog.Model // the model that the caller asked for; nil: not decided
 

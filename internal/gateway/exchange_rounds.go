@@ -138,6 +138,7 @@ func (r *rounds) register() {
 	c.conn.Store(nil)
 	c.left = nil
 	c.calls.Store(nil)
+	c.waitingSince.Store(0)
 	x.g.live.add(c)
 	if x.g.drained.Load() {
 		c.mark(cut, &shuttingDown)
@@ -252,6 +253,9 @@ func (r *rounds) startOver() bool {
 	if f := r.x.failover; f != nil {
 		f.moved, f.original = false, nil
 	}
+	if r.x.failover == nil || !r.x.failover.off { // A fallback that has failed still counts.
+		r.c.move = nil
+	}
 	r.slot.Free()
 	r.slot = nil
 	if r.c.state.Load() == running {
@@ -265,6 +269,9 @@ func (r *rounds) startOver() bool {
 func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
 	next := x.catalog.ByName[name]
+	if next != nil {
+		r.noteMove(next, why)
+	}
 	if name == "" || !r.route.Leave(x.catalog.Evaluated, name, why.refused) {
 		return false
 	}

@@ -176,10 +176,14 @@ func (ss *signalStage) tryEvent(event []byte) {
 // outcomeNames has the outcomes as traffic.calls names them.
 var outcomeNames = [...]string{record.Served: "served", record.Fallback: "fallback", record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "broken", record.Failed: "failed"}
 
-// observeEnd reports a call that has ended, if it was decided.
+// observeEnd reports a call that has ended, if it was decided or asked for an unlisted model.
 func (ss *signalStage) observeEnd(c *call) {
 	x := ss.x
-	if x.g.observed == nil || c.asked == nil {
+	if x.g.observed == nil {
+		return
+	}
+	if c.asked == nil {
+		x.reportUnlistedModel(c)
 		return
 	}
 	if cause := x.outcome.failure; cause != "" && c.model != nil && !x.failover.hasSentOriginalError() {
@@ -188,9 +192,12 @@ func (ss *signalStage) observeEnd(c *call) {
 	x.restoration.end(c)
 	output := x.tally.outputTokens()
 	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[x.outcome.class], Request: x.id,
-		ToolCalls: x.tally.toolCalls(), Session: ss.session}
+		ToolCalls: x.tally.toolCalls(), Session: ss.session, Facts: x.describeResult(c), Wait: cmp.Or(c.measureWait(), x.provider.waited)}
 	if x.outcome.isRefusal() {
 		ended.Model = c.asked.CountsAs // not the last fallback that was tried
+		if ended.Facts.Move.From != ended.Model {
+			ended.Entry = ended.Facts.Move.From
+		}
 	} else {
 		ended.Entry = c.findEntry()
 	}

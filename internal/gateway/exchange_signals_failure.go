@@ -42,6 +42,10 @@ func (x *exchange) classifyFailure(c *call) string {
 	switch {
 	case x.unknown != nil, !x.runsModel(), !x.showsHealth():
 		return signaltype.FaultRequest
+	case x.outcome.isCommonError:
+		return signaltype.FaultRejected
+	case kind == fault.NoCredit && x.outcome.detail.IsDisabled:
+		return signaltype.FaultDisabled
 	case kind == fault.NoCredit:
 		return signaltype.FaultNoCredit
 	case !isMissing && kind != fault.Limited:

@@ -51,6 +51,7 @@ import (
 	"andon/internal/gateway/warning"
 	"andon/internal/lib/guard"
 	"andon/internal/wire/conversation"
+	"andon/order"
 )
 
 // Gateway serves callers and enforces the active corrections. Create it with New.
@@ -152,6 +153,8 @@ type Gateway struct {
 	stopped     <-chan struct{} // closed by stop
 	running     sync.WaitGroup
 	finish      sync.Once
+
+	waiting atomic.Pointer[[]order.Waiting] // the last result of listWaiting
 }
 
 // New checks the configuration and reads the stored state from disk. The gateway does not listen

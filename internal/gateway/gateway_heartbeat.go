@@ -45,6 +45,9 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	k.Describe(b)
 	b.Output = g.reportOutput()
+	if waiting := g.waiting.Load(); waiting != nil {
+		b.Waiting = *waiting
+	}
 	if rl := g.current.Load(); rl != nil {
 		b.Hits, b.Shadows = g.hits.Report(rl.Policy)
 		b.PinMismatches = g.pinCheck.List(k, rl.Policy)

@@ -86,7 +86,7 @@ func (g *Gateway) openServices() error {
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
-		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts,
+		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
 		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools)
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,

@@ -23,16 +23,20 @@ type ending struct {
 	why  *reason
 }
 
-// watchDeadlines runs until ctx ends.
+// watchDeadlines looks for calls that have run or waited too long, until ctx ends.
 func (g *Gateway) watchDeadlines(ctx context.Context) {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
+	waits := time.NewTicker(waitStep)
+	defer waits.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 			g.deadlines.watch(g)
+		case <-waits.C:
+			g.waiting.Store(new(g.listWaiting()))
 		}
 	}
 }

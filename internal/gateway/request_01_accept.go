@@ -199,6 +199,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 			x.refuse(c, why)
 			return nil
 		}
+		x.noteUnlistedModel(p)
 		return p
 	}
 	c.asked = m

@@ -42,13 +42,18 @@ func (x *exchange) answerFailure(c *call, p *wire.Problem) bool {
 	if x.usesFailover(c) && x.failOverProblem(c, p) || !c.state.CompareAndSwap(running, done) {
 		return false
 	}
+	x.failWithProblem(p)
+	return true
+}
+
+// failWithProblem ends a request with p, which says how the provider has failed.
+func (x *exchange) failWithProblem(p *wire.Problem) {
 	if p.Code == codeKeyRefused {
 		x.outcome.end(resultKeyRefused)
 	} else {
 		x.outcome.end(resultProviderFailed)
 	}
 	x.fail(p)
-	return true
 }
 
 // retryableFailure describes a failure of the provider after which the caller should send the request again.
@@ -68,6 +73,9 @@ type providerStage struct {
 	response  head.Response    // memory for the response
 	timer     *time.Timer      // ends the call unless content arrives within answer_within; nil: it has
 	output    outputAttempt
+
+	waited     time.Duration // for content, once that has arrived
+	tokenLimit string        // the caller's name for the output limit of a chat, if the provider got that name
 }
 
 func (p *providerStage) emptied() providerStage {
@@ -146,8 +154,10 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 	if saved := x.carried.findRejection(c.model); saved != nil {
 		return x.plain(c, savedBody{bytes.NewReader(saved.body)}, saved.head)
 	}
+	body = x.renameLimit(c, body)
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
+	x.beginContentWait(c)
 	if !x.g.cfg.Observes() {
 		x.provider.startResponseTimer(c)
 	}

@@ -12,6 +12,7 @@ import (
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/identity"
 	"andon/internal/wire"
+	"andon/internal/wire/fault"
 	"andon/internal/wire/scan"
 	"andon/order"
 )
@@ -96,7 +97,7 @@ func (x *exchange) countFailure(c *call, cause string) bool {
 		return false
 	}
 	// A form of request that has never worked proves no withdrawal.
-	if t != nil && x.showsHealth() && (cause != order.CauseWithdrawn || t.MayHaveAccepted(x.hashForm())) {
+	if t != nil && x.showsHealth() && !x.outcome.isCommonError && (cause != order.CauseWithdrawn || t.MayHaveAccepted(x.hashForm())) {
 		t.CountFailure(now, x.findSource(), cause, trial)
 	}
 	return true
@@ -120,17 +121,27 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 			x.settle()
 		}
 	}
-	if x.g.observed != nil {
+	isRejected := x.outcome.fault == fault.Invalid && !x.outcome.isCommonError
+	if x.g.observed != nil && !isRejected {
 		x.signals.reportFailure(c, how)
+	}
+	if f.moved && c.move != nil {
+		c.move.failure = x.describeError(c, x.provider.output.status)
+		if x.outcome.detail == nil { // The provider has sent no error, for example because it was unreachable.
+			c.move.failure.Code = how
+		}
+		c.move.isRejected = isRejected
 	}
 	if !f.moved {
 		m := c.model
 		headers, kind, failure := x.outcome.headers, x.outcome.fault, x.outcome.failure
+		detail := x.outcome.detail
 		f.original = func() {
 			c.model = m
 			m.Describe(&c.req)
 			x.outcome.beginAttempt(headers)
 			x.outcome.fault = kind
+			x.outcome.detail = detail
 			x.outcome.failure = failure
 			x.outcome.counted = true
 			send()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
@@ -21,6 +22,10 @@ func (x *exchange) findCause(c *call) string {
 	switch x.outcome.fault {
 	case fault.Outage, fault.NoCredit:
 		return order.CauseFailing
+	case fault.Limited: // Another deployment has a quota of its own, and callers get the same model there.
+		if x.usesOperatorsAccount(c) && x.fallsBackToSameModel(c) {
+			return order.CauseFailing
+		}
 	case fault.Withdrawn:
 		return order.CauseWithdrawn
 	case fault.NotFound: // Nothing that the caller chose can explain it if the same form of request has worked.
@@ -29,6 +34,12 @@ func (x *exchange) findCause(c *call) string {
 		}
 	}
 	return ""
+}
+
+// fallsBackToSameModel reports whether the fallback of the call's model is another deployment of that model.
+func (x *exchange) fallsBackToSameModel(c *call) bool {
+	fallback := x.catalog.Evaluated[c.model.Fallback]
+	return fallback != nil && fallback.Base == c.model.Facts().Base
 }
 
 // findCountingTracker returns the tracker in which the current attempt counts, or nil.
@@ -66,6 +77,7 @@ func (x *exchange) countResponse(c *call) {
 		source = x.failover.source
 	}
 	o.counted = true
+	t.NoteServed(x.rt.API, source)
 	t.CountSuccess(time.Now(), source, x.failover.isTrial(t))
 }
 
@@ -81,12 +93,11 @@ func (x *exchange) endedBeforeContent() bool {
 // failOverProblem is failOver for a failure that the gateway describes itself.
 func (x *exchange) failOverProblem(c *call, p *wire.Problem) bool {
 	cause := ""
-	if p.Retry && p.Code != answerUnreadable.code {
+	if p.Retry && p.Code != answerUnreadable.code || p.Code == codeKeyRefused && !x.env.HasProviderKey {
 		cause = order.CauseFailing
 	}
 	return x.failOver(c, cause, strings.TrimPrefix(p.Code, "upstream_"), func() {
-		x.outcome.end(resultProviderFailed)
-		x.fail(p)
+		x.failWithProblem(p)
 	})
 }
 
@@ -137,14 +148,28 @@ func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
 	if kind == fault.NotFound && wire.IsUnreadable(a.body) {
 		cause = "" // Another server than the provider's API has answered.
 	}
-	if t := x.findCountingTracker(c); t != nil && cause == "" && (kind == fault.Invalid || kind == fault.NotFound) {
-		t.CountRejection()
+	if cause == "" && x.countRejection(c, a.resp.StatusCode) {
+		x.outcome.isCommonError = true
+		cause = order.CauseFailing
 	}
 	x.outcome.counted = true
-	if !kind.IsFailure() && a.resp.StatusCode != http.StatusUnauthorized {
+	// SDKs retry the first model's error, but not a fallback's rejection of an option.
+	keepsFirstError := kind == fault.Invalid && x.failoverCode() == explain.CodeFailing
+	if cause == "" && !kind.IsFailure() && !keepsFirstError && a.resp.StatusCode != http.StatusUnauthorized {
 		return false
 	}
 	return x.failOverResponse(c, cause, a.resp, out, withheld)
+}
+
+// countRejection notes a rejection of one of the model's own requests. It reports whether the request should fail over,
+// because the provider rejects nearly all others in the same way.
+func (x *exchange) countRejection(c *call, status int) bool {
+	t := x.findCountingTracker(c)
+	rejection := x.describeError(c, status)
+	if t == nil || c.move != nil || rejection.Digest == "" {
+		return false
+	}
+	return t.CountRejection(x.rt.API, x.findCaller(), rejection) && c.model.FailsOverFor(order.CauseFailing)
 }
 
 // failOverSuccess handles a response with the status of a success, which may still have an error.

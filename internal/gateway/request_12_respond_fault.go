@@ -72,6 +72,7 @@ func (x *exchange) noteFault(kind fault.Kind, status int, data []byte) {
 		return // A realtime session continues.
 	}
 	o.fault = kind
+	o.detail = new(fault.ReadDetail(data))
 	if isInsideSuccess && kind.IsFailure() {
 		o.failure = failureErrorEvent
 	}

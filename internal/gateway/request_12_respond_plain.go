@@ -135,6 +135,9 @@ func (a *plainAnswer) read() (err error) {
 		if x.provider.timer != nil && (err != nil || !a.isPadding(x.buf[n:n+k])) {
 			x.provider.stopResponseTimer()
 		}
+		if a.c.isWaiting() && !a.isPadding(x.buf[n:n+k]) {
+			x.endContentWait(a.c)
+		}
 		n += k
 	}
 	if x.provider.timer != nil { // Padding has filled the buffer.
@@ -167,6 +170,9 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 		return nil, true
 	}
 	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && x.canRepeat(c) {
+		return nil, true
+	}
+	if x.learnLimitName(c, a.body) && x.canRepeat(c) {
 		return nil, true
 	}
 	if x.tally.unused {

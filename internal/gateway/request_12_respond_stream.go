@@ -234,6 +234,7 @@ func (r *relay) observe(event, text, runData []byte) bool {
 	if x.recording.copiesResponse() {
 		r.copyEvent(event)
 	}
+	r.noteContent(event)
 	r.checkPinnedEvent(event)
 	r.noteProviderID(event)
 	x.rememberEvent(text)

@@ -68,10 +68,12 @@ type outcome struct {
 	kind    string         // of the correction that refused the request; "" if none did
 	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
 	fault   fault.Kind     // what has gone wrong according to the provider's response; see noteFault
+	detail  *fault.Detail  // of that fault; nil: there is none
 	headers outcomeHeaders
 
-	hasAnswered bool // the model can fail over, and has accepted the current attempt
-	counted     bool // its failover has counted that attempt
+	hasAnswered   bool // the model can fail over, and has accepted the current attempt
+	counted       bool // its failover has counted that attempt
+	isCommonError bool // the provider has rejected that attempt as it does nearly all others
 
 	responseID, responseModel    string // as the provider names them; see readsResponseModel
 	versionDrawn, versionSampled bool   // see samplesVersion
@@ -118,6 +120,8 @@ func (o *outcome) beginAttempt(h outcomeHeaders) {
 	o.corrections, o.headers = nil, h
 	o.failure, o.fault = "", fault.None
 	o.hasAnswered, o.counted = false, false
+	o.detail = nil
+	o.isCommonError = false
 	o.responseID, o.responseModel, o.versionDrawn = "", "", false
 }
 

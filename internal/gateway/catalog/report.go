@@ -99,6 +99,7 @@ func (k *Catalog) ListNames() []order.ModelNames {
 func (m *Model) describeEntry() order.ModelNames {
 	entry := order.ModelNames{
 		Name:       m.Name,
+		Upstream:   m.Upstream,
 		Base:       m.Base,
 		Fallback:   m.Fallback,
 		Wire:       m.Wire,

@@ -94,7 +94,7 @@ func (o *Opening) passEvent(w wire.Wire, rt wire.Route, framer *wire.Framer, eve
 		o.Error = response.Data
 		return false
 	}
-	return len(response.Data) == 0 || fault.IsPing(event, data) || fault.IsOpening(response.Data)
+	return !fault.HasContent(event, response.Data)
 }
 
 // ReadRestOfError reads the end of a stream that has failed, which the caller gets if the fallback cannot serve it.

@@ -114,5 +114,7 @@ func (f *formSet) add(form uint64) {
 
 // mayContain is also true while the set is empty, because a new process cannot know what has worked before.
 func (f *formSet) mayContain(form uint64) bool {
-	return !f.any.Load() || f.findSlot(form).Load() == form
+	return !f.any.Load() || f.contains(form)
 }
+
+func (f *formSet) contains(form uint64) bool { return f.findSlot(form).Load() == form }

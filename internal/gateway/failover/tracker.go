@@ -66,10 +66,11 @@ type Tracker struct {
 	answered    atomic.Int64          // Unix time of the last success, to within a minute
 	withdrawals atomic.Int64          // in a row
 	streak      atomic.Int64          // failures in a row
-	rejections  atomic.Int64          // requests in a row that the provider has rejected for an unknown reason
 	served      [2]atomic.Uint64      // the organization and the caller of the last success
 	recent      recentFailures
 	forms       formSet
+	servedOrgs  formSet                                     // each together with the route
+	responses   atomic.Pointer[map[string]*latestResponses] // by route; a stored map is never changed
 
 	// Each slot has a second in its upper 24 bits, and that second's requests and failures in 20 bits each.
 	// During a failover, only requests from outside its scope count.
@@ -107,9 +108,6 @@ func (t *Tracker) HasAnswered(now time.Time) bool {
 // NoteAnswer notes that the model exists, and accepts requests of this form.
 func (t *Tracker) NoteAnswer(now time.Time, form uint64) {
 	t.forms.add(form)
-	if t.rejections.Load() != 0 {
-		t.rejections.Store(0)
-	}
 	if since := now.Unix() - t.answered.Load(); since >= 60 || since < 0 {
 		t.answered.Store(now.Unix())
 		t.set.markChanged()
@@ -118,13 +116,6 @@ func (t *Tracker) NoteAnswer(now time.Time, form uint64) {
 
 // MayHaveAccepted reports false if the model has answered this process, but never a request of this form.
 func (t *Tracker) MayHaveAccepted(form uint64) bool { return t.forms.mayContain(form) }
-
-// CountRejection notes an error that is neither a failure nor a known withdrawal.
-func (t *Tracker) CountRejection() { t.rejections.Add(1) }
-
-// RejectsEverything reports whether so many requests in a row were rejected that the model may have been withdrawn
-// with an error that Andon does not recognize.
-func (t *Tracker) RejectsEverything() bool { return t.rejections.Load() >= minRequests }
 
 // TakeTrial reports whether a request that the failover covers is the one that tries the model.
 func (t *Tracker) TakeTrial(now time.Time, source Source) bool {

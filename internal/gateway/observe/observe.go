@@ -28,6 +28,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/queue"
 	"andon/order"
 	"andon/signaltype"
@@ -53,6 +54,9 @@ type Call struct {
 	ToolCalls       int64
 	Spend           float64 // Spend is in US dollars.
 	Session         Session // Session is zero if the request offers no tools.
+
+	Facts outcomes.Facts
+	Wait  time.Duration // Wait is how long the request had no content from its provider.
 
 	IsCheck bool // IsCheck means that it is no traffic, but a check that has allowed tool calls.
 	AtHook  bool // AtHook means that an agent's hook has sent that check.

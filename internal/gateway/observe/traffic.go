@@ -3,6 +3,7 @@ package observe
 import (
 	"time"
 
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -30,6 +31,7 @@ type trafficTotals struct {
 type trafficKey struct {
 	model, entry, org, key, user, outcome string
 	isAfterFailure                        bool
+	facts                                 outcomes.Facts
 }
 
 // noteFailure gives a model's later requests rows of their own. A row is dated by its first request, so the figures
@@ -44,20 +46,42 @@ func (t *trafficTotals) noteFailure(model string) {
 }
 
 type trafficRow struct {
-	first                       time.Time
+	first, last                 time.Time
 	requests, tokens, toolCalls int64
 	spend                       float64
+	wait                        time.Duration // of all its requests together
 }
 
-// addRequest counts a request. It returns false if there was no room to count it under its full identity.
-func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
+func (r *trafficRow) add(call *Call, at time.Time) {
+	r.last = at
+	r.requests++
+	r.tokens = signaltype.Sum(r.tokens, max(call.Tokens, 0))
+	r.toolCalls = signaltype.Sum(r.toolCalls, max(call.ToolCalls, 0))
+	r.spend += call.Spend
+	r.wait += call.Wait
+}
+
+func newTrafficKey(call *Call) trafficKey {
+	return trafficKey{model: call.Model, entry: call.Entry, org: call.Org, key: call.Key, user: call.User, outcome: call.Outcome, facts: call.Facts}
+}
+
+// beginPeriod starts a period, unless one is running.
+func (t *trafficTotals) beginPeriod(now time.Time) {
 	if t.since.IsZero() {
 		t.since = now
 		t.rows = map[trafficKey]*trafficRow{}
 	}
-	fullKey := trafficKey{call.Model, call.Entry, call.Org, call.Key, call.User, call.Outcome, t.hasFailed[call.Model]}
-	key := fullKey
-	row := t.rows[fullKey]
+}
+
+// addRequest counts a request. It returns false if there was no room to count it under its full identity.
+func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
+	t.beginPeriod(now)
+	if call.Facts.Error.Digest != "" {
+		t.noteFailure(call.Model)
+	}
+	key := newTrafficKey(call)
+	key.isAfterFailure = t.hasFailed[call.Model]
+	row := t.rows[key]
 	if row == nil {
 		if len(t.rows) >= maxUserRows {
 			key.user = ""
@@ -65,6 +89,7 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 		if len(t.rows) >= maxKeyRows && t.rows[key] == nil {
 			key.org = ""
 			key.key = ""
+			key.facts.Error = outcomes.Error{Status: key.facts.Error.Status} // Callers can cause any number of different errors.
 		}
 		row = t.rows[key]
 		if row == nil {
@@ -72,11 +97,8 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 			t.rows[key] = row
 		}
 	}
-	row.requests++
-	row.tokens = signaltype.Sum(row.tokens, max(call.Tokens, 0))
-	row.toolCalls = signaltype.Sum(row.toolCalls, max(call.ToolCalls, 0))
-	row.spend += call.Spend
-	return key == fullKey
+	row.add(call, now)
+	return key.user == call.User && key.org == call.Org && key.key == call.Key
 }
 
 func (t *trafficTotals) isDue(now time.Time) bool {
@@ -86,36 +108,48 @@ func (t *trafficTotals) isDue(now time.Time) bool {
 // takeSignals ends the period, and returns its signals. Their users are still names, not pseudonyms.
 func (t *trafficTotals) takeSignals() (out []observation) {
 	for key, row := range t.rows {
-		amounts := map[string]int64{}
-		for name, x := range map[string]float64{
-			signaltype.Requests:  float64(row.requests),
-			signaltype.Tokens:    float64(row.tokens),
-			signaltype.ToolCalls: float64(row.toolCalls),
-			signaltype.Spend:     row.spend,
-		} {
-			if x > 0 {
-				amounts[name] = signaltype.Millionths(x)
-			}
-		}
-		data := map[string]string{"outcome": key.outcome}
-		if key.entry != "" {
-			data["entry"] = key.entry
-		}
-		out = append(out, observation{
-			at: row.first,
-			GatewaySignal: order.GatewaySignal{
-				Type:    signaltype.TrafficCalls,
-				Source:  sourceTraffic,
-				Count:   row.requests,
-				Model:   key.model,
-				Org:     key.org,
-				Key:     key.key,
-				User:    key.user,
-				Amounts: amounts,
-				Data:    data,
-			},
-		})
+		out = append(out, describeRow(&key, row))
 	}
 	*t = trafficTotals{}
 	return out
+}
+
+// describeAlone returns the signal traffic.calls for one request that is in no totals.
+func describeAlone(call *Call, at time.Time) observation {
+	row := trafficRow{first: at}
+	row.add(call, at)
+	return describeRow(new(newTrafficKey(call)), &row)
+}
+
+func describeRow(key *trafficKey, row *trafficRow) observation {
+	amounts := map[string]int64{}
+	for name, x := range map[string]float64{
+		signaltype.Requests:  float64(row.requests),
+		signaltype.Tokens:    float64(row.tokens),
+		signaltype.ToolCalls: float64(row.toolCalls),
+		signaltype.Spend:     row.spend,
+	} {
+		if x > 0 {
+			amounts[name] = signaltype.Millionths(x)
+		}
+	}
+	data := outcomes.Encode(&key.facts, outcomes.Timing{Wait: row.wait / time.Duration(row.requests), Span: row.last.Sub(row.first)})
+	data["outcome"] = key.outcome
+	if key.entry != "" {
+		data["entry"] = key.entry
+	}
+	return observation{
+		at: row.first,
+		GatewaySignal: order.GatewaySignal{
+			Type:    signaltype.TrafficCalls,
+			Source:  sourceTraffic,
+			Count:   row.requests,
+			Model:   key.model,
+			Org:     key.org,
+			Key:     key.key,
+			User:    key.user,
+			Amounts: amounts,
+			Data:    data,
+		},
+	}
 }

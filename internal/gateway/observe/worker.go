@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/lineage"
 	"andon/order"
 	"andon/signaltype"
@@ -31,6 +32,7 @@ type worker struct {
 	pseudonym func(string) string
 
 	traffic   trafficTotals
+	moved     movedCalls
 	baselines baselines
 	sessions  sessions
 	pacer     pacer
@@ -146,8 +148,8 @@ func (w *worker) drainQueues() time.Time {
 		if !ok {
 			break
 		}
-		if !call.IsCheck && !w.traffic.addRequest(&call, now) {
-			w.addGap(gap{gapKind{signaltype.TrafficCalls, order.GapOverload}, now, now, 0, 1})
+		if !call.IsCheck {
+			w.countTraffic(&call, now)
 		}
 		if s, ok := w.sessions.countRequest(&call); ok {
 			s.User = w.pseudonym(call.User)
@@ -166,14 +168,41 @@ func (w *worker) drainQueues() time.Time {
 
 // endTrafficPeriod ends a period of traffic.calls, and adds its signals to the next batch.
 func (w *worker) endTrafficPeriod(now time.Time) {
-	for _, s := range w.traffic.takeSignals() {
-		s.User = w.pseudonym(s.User)
-		w.addSignal(s)
-		for _, unusual := range w.baselines.countTraffic(&s.GatewaySignal, now) {
-			w.addSignal(observation{GatewaySignal: unusual, at: now})
-		}
+	for _, s := range slices.Concat(w.traffic.takeSignals(), w.moved.takeSignals()) {
+		w.addTrafficSignal(s, now)
 	}
 	w.baselines.saveHourly(now)
+}
+
+// countTraffic counts a request in exactly one signal traffic.calls. A request that was left waiting is reported at
+// once, because heartbeats have reported it until now.
+func (w *worker) countTraffic(call *Call, now time.Time) {
+	switch {
+	case call.Facts.Result == outcomes.Waiting, isFailedOver(call) && w.moved.takeFirst(call.Facts.Move):
+		w.addTrafficSignal(describeAlone(call, now), now)
+	case isFailedOver(call):
+		w.traffic.beginPeriod(now)
+		older, exists := w.moved.keep(timedCall{Call: *call, at: now})
+		if exists {
+			w.addToTotals(&older.Call, older.at)
+		}
+	default:
+		w.addToTotals(call, now)
+	}
+}
+
+func (w *worker) addToTotals(call *Call, at time.Time) {
+	if !w.traffic.addRequest(call, at) {
+		w.addGap(gap{gapKind{signaltype.TrafficCalls, order.GapOverload}, at, at, 0, 1})
+	}
+}
+
+func (w *worker) addTrafficSignal(s observation, now time.Time) {
+	s.User = w.pseudonym(s.User)
+	w.addSignal(s)
+	for _, unusual := range w.baselines.countTraffic(&s.GatewaySignal, now) {
+		w.addSignal(observation{GatewaySignal: unusual, at: now})
+	}
 }
 
 // addSignal adds a signal to the next batch, with as much detail as the outbox has room for.

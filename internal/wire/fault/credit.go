@@ -32,8 +32,12 @@ var noCreditCodes = []string{
 // liteLLMPrefix matches what LiteLLM puts before a provider's message.
 const liteLLMPrefix = `litellm\.\w+: (?:[\w.]+: )*\w+ - (?:b')?(?:\{[\w\s":,{]*"message": ?")?`
 
+// disabledSentence is Anthropic's error for a closed account, which cannot spend either.
+const disabledSentence = `this organization has been disabled`
+
 // noCreditSentence matches the start of a message in lower case. Its first group is the provider's sentence.
 var noCreditSentence = regexp.MustCompile(`^(?:` + liteLLMPrefix + `)?(` + strings.Join([]string{
+	disabledSentence,
 	`your credit balance is too low to access`,                                          // Anthropic
 	`you have reached your (?:specified )?(?:workspace )?api usage limits`,              // Anthropic
 	`you're out of extra usage`,                                                         // Anthropic

@@ -26,7 +26,7 @@ const (
 	Blocked        // A content policy has refused the request or the response.
 	Invalid        // The request has a mistake, or asks for something that the model does not support.
 	Limited        // The account at the provider has reached a rate limit or a quota, or its key was refused.
-	NoCredit       // The account at the provider has an empty balance, or has reached its spending cap.
+	NoCredit       // The account at the provider has an empty balance, has reached its spending cap, or is disabled.
 	Outage         // The provider could not produce a response.
 	NotFound       // Either the model is gone, or the request has a wrong path or API version.
 	Withdrawn      // The provider says that it does not have the model.
@@ -52,6 +52,8 @@ func Judge(rt wire.Route, r Response) Kind {
 		return NoCredit
 	case r.Status < http.StatusBadRequest:
 		return judgeInsideSuccess(r)
+	case r.Status == http.StatusTooManyRequests && readReport(r).lacksCapacity():
+		return Outage
 	case r.Status == http.StatusFailedDependency && (rt.Frames || r.Exception != ""):
 		// This is Bedrock's ModelErrorException. OpenAI uses the status when the caller's own MCP server fails.
 		if readReport(r).isLimit() {
@@ -98,6 +100,8 @@ func judgeInsideSuccess(r Response) Kind {
 	}
 	report := readReport(r)
 	switch {
+	case report.isLimit() && report.lacksCapacity():
+		return Outage
 	case report.isLimit():
 		return Limited
 	case report.isUnsupported():

@@ -88,3 +88,8 @@ func isLabel(name string) bool {
 	}
 	return strings.HasSuffix(name, "_id") || strings.HasSuffix(name, "Id")
 }
+
+// HasContent reports whether an event is more than a ping or an announcement. data is the event's data, if it has any.
+func HasContent(event, data []byte) bool {
+	return len(data) > 0 && !IsPing(event, data) && !IsOpening(data)
+}

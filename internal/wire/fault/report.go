@@ -20,6 +20,9 @@ const (
 type report struct {
 	codes []string // its codes and types, in lower case and without punctuation
 	text  string   // its messages in lower case, one on each line
+
+	name      string // see noteName
+	parameter string // the JSON that says where in the request the mistake is
 }
 
 var punctuation = strings.NewReplacer("_", "", "-", "", " ", "")
@@ -62,8 +65,13 @@ func (r *report) readMember(s *scan.Scanner, name string, depth int) {
 		if s.Kind() == 0 {
 			r.addCode(string(s.Bytes(s.Skip())))
 		} else {
-			r.addCode(s.Word())
+			code := s.Word()
+			r.addCode(code)
+			r.noteName(name, code)
 		}
+	case "param", "loc":
+		value := s.Bytes(s.Skip())
+		r.parameter = string(value[:min(len(value), maxText)])
 	case "error", "errors", "last_error", "message", "Message", "msg", "detail", "choices":
 		r.readValue(s, depth)
 	case "response", "interaction":

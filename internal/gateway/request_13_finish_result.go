@@ -1,0 +1,177 @@
+package gateway
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/observe"
+	"andon/internal/gateway/record"
+	"andon/internal/wire"
+	"andon/internal/wire/fault"
+	"andon/internal/wire/wires"
+	"andon/signaltype"
+)
+
+// This file decides what the caller of a request got. The control plane adds these results up, and judges outages and
+// failovers by them.
+
+// move says that a request has left its model for a fallback, or that a failover has kept it from its model.
+type move struct {
+	outcomes.Move // Scans of running calls read it, so it changes only between rounds.
+
+	lacksPrice bool           // The fallback has no price.
+	failure    outcomes.Error // how the fallback has failed, if the caller got the first model's error instead
+	isRejected bool           // That failure was a rejection.
+}
+
+// noteMove notes why the call turns to a fallback, whether or not that can take it.
+func (r *rounds) noteMove(fallback *catalog.Model, why *reason) {
+	c := r.c
+	var by []string
+	for _, rule := range why.refused {
+		if rule.IsFailover() && r.model.FallbackFor(rule) == fallback.Name {
+			by = append(by, rule.Correction.ID)
+		}
+	}
+	switch {
+	case why.upstream():
+		by = append(by, outcomes.ByGateway)
+	case by == nil:
+		by = append(by, outcomes.ByCorrection)
+	}
+	if c.move == nil {
+		c.move = new(move)
+	}
+	c.move.From = r.asked.Name
+	c.move.To = fallback.Name
+	c.move.By = strings.Join(merged(strings.Fields(c.move.By), by), " ")
+	c.move.lacksPrice = fallback.EffectivePrice == nil
+}
+
+// describeResult returns the facts of a request that has ended.
+func (x *exchange) describeResult(c *call) outcomes.Facts {
+	facts := outcomes.Facts{
+		Result:     x.decideResult(c),
+		Route:      x.describeRoute(c),
+		Streamed:   c.isStreamed(),
+		TokenLimit: x.provider.tokenLimit,
+	}
+	switch facts.Result {
+	case outcomes.Failed, outcomes.Rejected, outcomes.Refused:
+		facts.Error = x.describeError(c, x.outcome.status)
+	}
+	if !x.countsAsMoved(c, facts.Result) {
+		return facts
+	}
+	facts.Move = c.move.Move
+	if facts.Result == outcomes.Failed && c.move.failure != (outcomes.Error{}) {
+		facts.Error = c.move.failure
+		if c.move.isRejected {
+			facts.Result = outcomes.Rejected
+		}
+	}
+	return facts
+}
+
+// decideResult returns what the caller got. The outcome must have been classified.
+func (x *exchange) decideResult(c *call) outcomes.Result {
+	o := &x.outcome
+	isMissing := o.fault == fault.NotFound || o.fault == fault.Withdrawn
+	switch {
+	case o.isRefusal(), o.result == resultRejected, o.result == resultCut:
+		return outcomes.Refused
+	case o.isRejectedByProvider(), isMissing && x.classifyFailure(c) == signaltype.FaultRequest:
+		return outcomes.Rejected
+	case o.failure != "", o.result == resultCrashed:
+		return outcomes.Failed
+	case o.result != resultClientGone, o.hasResponded() && !c.isWaiting():
+		return outcomes.Served
+	case c.measureWait().Round(time.Second) >= outcomes.MinWait: // A caller's timeout starts a moment before the gateway's clock.
+		return outcomes.Waiting
+	}
+	return outcomes.Abandoned
+}
+
+// describeRoute returns the request's route, or zero if the request shows nothing about a model's health.
+func (x *exchange) describeRoute(c *call) outcomes.Route {
+	if x.unknown != nil || !x.runsModel() || !x.showsHealth() {
+		return outcomes.Route{}
+	}
+	route := outcomes.Route{API: x.rt.API, Wire: c.api(), OwnFormat: wires.HasOwnFormat(x.wr, x.rt)}
+	switch {
+	case x.rt.Op == wire.OpGenerate:
+		route.Task = outcomes.Generate
+	case x.rt.Op == wire.OpEmbed:
+		route.Task = outcomes.Embed
+	case substitutes(x.rt):
+		route.Task = outcomes.Media
+	}
+	return route
+}
+
+// describeError returns why the current attempt was not served.
+func (x *exchange) describeError(c *call, status int) outcomes.Error {
+	o := &x.outcome
+	if o.code != "" || o.detail == nil {
+		return outcomes.Error{Status: status, Code: o.code}
+	}
+	e := outcomes.Error{Status: status, Code: o.detail.Code, Option: o.detail.Option}
+	isRejection := o.fault == fault.Invalid || o.fault == fault.NotFound
+	if isRejection && x.usesOperatorsAccount(c) && x.isChosenByOperator(c) {
+		e.Digest = o.detail.Digest
+	}
+	return e
+}
+
+// usesOperatorsAccount reports whether the caller has sent no provider key of its own, in a header or in the body.
+func (x *exchange) usesOperatorsAccount(c *call) bool { return x.ownKey(c) && !x.env.HasProviderKey }
+
+// countsAsMoved reports whether a result says anything about the failover that has moved the request.
+func (x *exchange) countsAsMoved(c *call, result outcomes.Result) bool {
+	switch {
+	case c.move == nil:
+		return false
+	case result == outcomes.Served:
+		return c.model.Name != c.move.From
+	case result == outcomes.Refused:
+		return len(x.outcome.corrections) > 0 && !x.isRefusedAtAskedModel(c)
+	}
+	return true
+}
+
+// isRefusedAtAskedModel reports whether a correction that has refused a moved request would also have done so without
+// any failover.
+func (x *exchange) isRefusedAtAskedModel(c *call) bool {
+	request := c.req
+	c.asked.Describe(&request)
+	request.Excepted = []string{correction.EveryFailover}
+	now, _ := x.g.clock.Span()
+	var v correction.Verdict
+	x.g.current.Load().Policy.Decide(&request, now, &v)
+	hasLostPrice := c.move.lacksPrice && c.asked.EffectivePrice != nil
+	hasRefused := func(r *correction.Rule) bool {
+		return slices.Contains(x.outcome.corrections, r.Correction.ID) && !(hasLostPrice && r.Correction.IsSpendLimit())
+	}
+	return slices.ContainsFunc(slices.Concat(v.Refused, v.Limits, v.Filters, v.Sessions, v.Guards, v.Strips), hasRefused)
+}
+
+// noteUnlistedModel marks a request that p refuses because the configuration lacks its model, so that it is recorded
+// and counted.
+func (x *exchange) noteUnlistedModel(p *wire.Problem) {
+	if x.unknown == nil && x.probe == nil && p.Code == "model_not_found" && x.env.Model != "" && x.findModel(x.env.Model) == nil {
+		x.noteUnknown(record.UnknownModel, x.env.Model)
+	}
+}
+
+// reportUnlistedModel counts a request that noteUnlistedModel has marked.
+func (x *exchange) reportUnlistedModel(c *call) {
+	if x.unknown == nil || x.unknown.code != record.UnknownModel {
+		return
+	}
+	facts := outcomes.Facts{Result: outcomes.Refused, Error: outcomes.Error{Status: x.outcome.status, Code: outcomes.CodeUnlisted}}
+	x.g.observed.Ended(&observe.Call{Model: x.unknown.name, Org: c.req.Org, Key: c.req.Key, Outcome: outcomeNames[record.Refused], Facts: facts})
+}
