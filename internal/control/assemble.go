@@ -100,6 +100,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
 	c.detection = detection.New(k, c.fleet, c.sessions, c.signals, c.triggers, c.casework.Inbox)
+	c.fleet.TakeSnapshot = preview.Snapshot
 	c.detection.CheckModel = c.probes.CheckModel
 	c.sources = sources.New(k, c.fleet, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)

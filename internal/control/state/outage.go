@@ -36,6 +36,18 @@ var outageEvents = []declared{
 			}
 			return []Alert{alert}
 		}},
+	&Event[outage.FallbackJudged]{Type: outage.TypeFallbackJudged, Text: outage.FallbackJudged.Describe,
+		Fold: func(s *State, _ ledger.Entry, b outage.FallbackJudged, _ *order.Order) (func(), error) {
+			record := s.Outages[b.Model]
+			record.FallbackFails = b.Failure != ""
+			return func() { s.Outages = copyWith(s.Outages, b.Model, record) }, nil
+		},
+		Alert: func(_ *State, _ ledger.Entry, b outage.FallbackJudged) []Alert {
+			if b.Failure == "" {
+				return nil
+			}
+			return []Alert{{Event: alertevent.Case, Key: b.Case, Text: makeSentence(b.Describe())}}
+		}},
 	&Event[outage.Ended]{Type: outage.TypeEnded, Text: outage.Ended.Describe,
 		Fold: func(s *State, e ledger.Entry, b outage.Ended, _ *order.Order) (func(), error) {
 			record := s.Outages[b.Model]

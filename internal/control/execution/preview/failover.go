@@ -94,7 +94,7 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 		return api.BadField("fallback", "The gateways cannot send the requests for "+failing.Name+" to "+cor.Fallback+
 			", because the APIs differ or their endpoints cannot reroute."+advice)
 	}
-	return nil
+	return core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckFallback(s, cor) })
 }
 
 // warnOfMissingChecks says why Andon will not test the provider of a failover. The caller must not hold mu.

@@ -178,7 +178,7 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	switch a.Event {
 	case alertevent.Case:
 		q.caseID = a.Key
-		q.isUpdate = x.Type == outage.TypeChecked
+		q.isUpdate = x.Type == outage.TypeChecked || x.Type == outage.TypeFallbackJudged
 	case alertevent.Page:
 		q.caseID = a.About
 		q.canEnd = a.About != "" // A morning summary has no end.

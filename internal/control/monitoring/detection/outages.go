@@ -1,15 +1,12 @@
 package detection
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -18,9 +15,10 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
-	"andon/order"
-	"andon/signaltype"
 )
 
 const (
@@ -28,60 +26,29 @@ const (
 	idleAfter      = time.Hour
 )
 
-// outageJob needs no file. The ledger has the outages, and a new process reads the last minutes of signals again.
+// outageJob keeps the sums of what callers got up to date, and records the outages that they show. The ledger has the
+// outages, and a new process reads the last minutes of signals again.
 type outageJob struct {
 	*Service
-	position uint64
-	models   map[string]*watchedModel // nil until position is set
+	position     uint64
+	lastFailures map[string]signallog.Record // the last signal upstream.failing by model; nil until position is set
+	stoppedAt    map[string]time.Time        // when each model with an outage was last seen stopped
+
+	savedAt       time.Time // of the profiles
+	savedPosition uint64
 }
 
-type watchedModel struct {
-	outage.History
-	lastFailure signallog.Record
-	isUntested  bool // it has not failed since it was last stopped
-}
-
-// requestData is the data of the signals upstream.failing and traffic.calls.
-type requestData struct {
-	Cause   string `json:"cause"`
-	Fault   string `json:"fault"`
-	Entry   string `json:"entry"`
-	Outcome string `json:"outcome"`
-
-	FallbackFor string `json:"fallback_for"`
-}
-
-// classify reports whether a failure says anything about the provider, and whether it says that the model is gone.
-func (d *requestData) classify() (counts, isWithdrawn bool) {
-	switch {
-	case d.Fault != "":
-		return d.Fault != signaltype.FaultRequest, d.Fault == signaltype.FaultWithdrawn
-	case d.Cause == "404", d.Cause == "unreadable":
-		return false, false // An older gateway does not say whether the model or the caller's path was not found.
-	}
-	return true, d.Cause == "410" || d.Cause == "400" || d.Cause == "422"
-}
-
-// nameError returns the value of outage.Failure.Error.
-func (d *requestData) nameError() string {
-	if d.Fault == signaltype.FaultNoCredit {
-		return outage.ErrorNoCredit
-	}
-	return d.Cause
+func (j *outageJob) readOutages() map[string]outage.Record {
+	return core.Read(j.Core, func(s *state.State) map[string]outage.Record { return s.Outages })
 }
 
 // checkOutages counts new requests, and records the outages that have begun or ended.
 func (j *outageJob) checkOutages(ctx context.Context) error {
 	now := j.Cfg.Now()
-	if j.models == nil {
-		old, err := j.signals.List(ctx, signallog.Filter{Until: now.Add(-outage.Window)}, 1)
-		if err != nil {
+	if j.lastFailures == nil {
+		if err := j.startCounting(ctx, now); err != nil {
 			return err
 		}
-		if len(old) > 0 {
-			j.position = old[0].N
-		}
-		j.models = map[string]*watchedModel{}
 	}
 	complete := timex.Later(j.signals.Complete(), now.Add(-maxReportDelay))
 	err := j.readSignals(ctx, &j.position, j.countRequests)
@@ -89,107 +56,73 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		return err
 	}
 	now = j.Cfg.Now()
-	records := core.Read(j.Core, func(s *state.State) map[string]outage.Record { return s.Outages })
-	for name := range records {
-		j.watch(name)
-	}
-	figures := map[string]outage.Figures{}
-	untested := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(j.models)) {
-		m, record := j.models[name], records[name]
-		m.Forget(now)
-		if !record.IsOpen() {
-			err = errors.Join(err, j.checkWorkingModel(ctx, name, record, complete))
-			continue
+	waiting := core.Read(j.Core, func(*state.State) []sums.Row { return j.fleet.ListWaiting() })
+	j.fleet.Results.Advance(now, complete, waiting)
+	records := j.readOutages()
+	models := slices.AppendSeq(j.fleet.Results.ListDeployments(), maps.Keys(records))
+	for _, name := range slicesx.SortUnique(models) {
+		record := records[name]
+		if record.IsOpen() {
+			j.noteStop(name, now)
+			err = errors.Join(err, j.judgeFallback(ctx, record), j.endIfOver(ctx, record, now))
+		} else {
+			delete(j.stoppedAt, name)
+			err = errors.Join(err, j.beginIfFailing(ctx, name, record, complete))
 		}
-		figures[name] = m.Measure(record.Figures.From, complete)
-		if core.Read(j.Core, func(s *state.State) bool { return j.fleet.FindStop(s, nil, name) != nil }) {
-			m.isUntested = true
-		}
-		untested[name] = m.isUntested
-		err = errors.Join(err, j.endIfOver(ctx, record, now), j.closeRecoveredCase(ctx, name))
+		err = errors.Join(err, j.closeRecoveredCase(ctx, name))
 	}
-	j.fleet.OutageFigures.Store(&figures)
-	j.fleet.Untested.Store(&untested)
+	j.fleet.StoppedAt.Store(new(maps.Clone(j.stoppedAt)))
+	return errors.Join(err, j.saveProfiles(now))
+}
+
+func (j *outageJob) noteStop(model string, now time.Time) {
+	if core.Read(j.Core, func(s *state.State) bool { return j.fleet.FindStop(s, nil, model) != nil }) {
+		j.stoppedAt[model] = now
+	}
+}
+
+// judgeFallback records that the automatic failover of a model with an outage has stopped helping, or helps again.
+func (j *outageJob) judgeFallback(ctx context.Context, record outage.Record) error {
+	moved := j.fleet.Results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
+	judged := outage.FallbackJudged{Model: record.Model, Case: record.Case}
+	servesAgain := moved.Latest.Served >= outcomes.LatestMoved*9/10 // A fallback that fails about half must not alert repeatedly.
+	switch {
+	case moved.IsFailing && !record.FallbackFails:
+		judged.Failure = moved.DescribeFailure()
+	case !servesAgain || !record.FallbackFails:
+		return nil
+	}
+	_, err := j.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: outage.TypeFallbackJudged, Body: judged}}, nil
+	})
 	return err
 }
 
-func (j *outageJob) watch(model string) *watchedModel {
-	if j.models[model] == nil {
-		j.models[model] = new(watchedModel)
-	}
-	return j.models[model]
-}
-
-func (j *outageJob) countRequests(records []signallog.Record) error {
-	configured := j.fleet.Models()
-	for i := range records {
-		r := &records[i]
-		if r.Type != signaltype.UpstreamFailing && r.Type != signaltype.TrafficCalls || r.Gateway() == "" {
-			continue
-		}
-		if slices.Contains(r.Subject.Orgs, order.EvalOrg) { // Andon's own requests are not those of callers.
-			continue
-		}
-		var data requestData
-		_ = json.Unmarshal(r.Data, &data) // The signal log has written it.
-		name := cmp.Or(data.Entry, strings.Join(r.Subject.Models, ""))
-		if _, isConfigured := configured[name]; isConfigured { // Callers can invent other names without limit.
-			j.watch(name).add(r, &data)
-		}
-	}
-	return nil
-}
-
-func (m *watchedModel) add(r *signallog.Record, data *requestData) {
-	caller := strings.Join(slices.Concat(r.Subject.Orgs, r.Subject.Keys), " ")
-	switch {
-	case r.Type == signaltype.UpstreamFailing:
-		if counts, isWithdrawn := data.classify(); counts {
-			m.AddFailure(outage.Failure{At: r.ObservedAt, Count: r.Count, Caller: caller, Error: data.nameError(), Withdrawn: isWithdrawn,
-				FallbackFor: data.FallbackFor})
-			m.lastFailure = *r
-			m.isUntested = false
-		}
-	case data.Outcome == "served", data.Outcome == "fallback":
-		m.AddServed(r.ObservedAt, caller, r.Count)
-	}
-}
-
-// findWorkingModel returns the history of a model, or nil if it has none or has an outage.
-func (j *outageJob) findWorkingModel(name string) *outage.History {
-	m := j.models[name]
-	if m == nil || core.Read(j.Core, func(s *state.State) bool { return s.Outages[name].IsOpen() }) {
-		return nil
-	}
-	return &m.History
-}
-
-// checkWorkingModel looks at a model that has no outage. previous is its last one, if any.
-func (j *outageJob) checkWorkingModel(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
-	if err := j.beginIfFailing(ctx, name, previous, complete); err != nil {
-		return err
-	}
-	return j.closeRecoveredCase(ctx, name)
-}
-
-// beginIfFailing records an outage together with its case, so that a crash leaves neither without the other.
+// beginIfFailing records an outage together with its case, so that a crash leaves neither without the other. previous
+// is the model's last outage, if any.
 func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
-	m := j.models[name]
-	if m.lastFailure.N == 0 {
-		return nil
-	}
-	hasFailedOver := core.Read(j.Core, func(s *state.State) bool { return s.Failovers.Open[name].Model != "" })
-	from := timex.Later(complete.Add(-outage.Window), previous.EndedAt)
-	history := m.OmitOneCallersFailovers(from, complete, j.findWorkingModel)
-	start, isFailing := history.FindStart(from, complete, hasFailedOver)
+	figures, isFailing := j.fleet.Results.FindOutage(sums.OutageQuery{
+		Entry:         name,
+		From:          timex.Later(complete.Add(-outage.Window), previous.EndedAt),
+		Until:         complete,
+		HasFailedOver: core.Read(j.Core, func(s *state.State) bool { return s.Failovers.Open[name].Model != "" }),
+		Known:         j.readOutages(),
+	})
 	if !isFailing {
 		return nil
 	}
-	began := outage.Began{Model: name, Provider: strings.TrimPrefix(m.lastFailure.Source, "provider:"), Figures: m.Measure(start, complete)}
+	start := figures.From
+	began := outage.Began{Model: name, Provider: j.fleet.Models()[name].Upstream, Figures: figures, IsWidespread: j.fleet.Results.FailsMostRequests(start)}
+	signalID := defaultcase.NameOutageSignal(name, start)
+	hasTrigger := false // A hang and a common error send no signal that a trigger could count.
+	if last := j.lastFailures[name]; !last.ObservedAt.Before(start) {
+		began.Provider = strings.TrimPrefix(last.Source, "provider:")
+		signalID = last.ID()
+		hasTrigger = j.triggers.NewMatcher()(&last)
+	}
 	var signals []casework.Incoming
-	if !j.Cfg.NoDefaultCases && !j.triggers.NewMatcher()(&m.lastFailure) {
-		began.Signal = m.lastFailure.ID()
+	if !j.Cfg.NoDefaultCases && !hasTrigger {
+		began.Signal = signalID
 		began.Group = defaultcase.NameOutageGroup(name, start)
 		if j.isRelapse(previous, start) {
 			began.Group = previous.Group
@@ -214,10 +147,10 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 
 // endIfOver ends an outage if the model serves again or is no longer used. Neither shows while requests avoid it.
 func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now time.Time) error {
-	m := j.models[record.Model]
-	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case, Recovered: m.HasRecovered(record.Figures.From, now)}
-	ended.Recovered = ended.Recovered || j.isLiftedAfterChecks(record)
-	isIdle := now.Sub(timex.Later(m.LastRequest(), j.started)) >= idleAfter
+	activity := j.fleet.Results.ReadActivity(record.Model, record.Figures.From)
+	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case}
+	ended.Recovered = activity.HasRecovered || j.isLiftedAfterChecks(record, activity.LastFailure)
+	isIdle := now.Sub(timex.Later(activity.LastRequest, j.started)) >= idleAfter
 	if !ended.Recovered && !isIdle {
 		return nil
 	}
@@ -242,8 +175,8 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 
 // isLiftedAfterChecks reports whether a failover has ended after its checks succeeded, and no caller's request has
 // failed since they did.
-func (j *outageJob) isLiftedAfterChecks(record outage.Record) bool {
-	lastFailure := timex.Later(record.Figures.From, j.models[record.Model].lastFailure.ObservedAt)
+func (j *outageJob) isLiftedAfterChecks(record outage.Record, lastFailure time.Time) bool {
+	lastFailure = timex.Later(record.Figures.From, lastFailure)
 	return core.Read(j.Core, func(s *state.State) bool {
 		found := s.Recoveries[record.Model]
 		return found.IsBack && found.At.After(lastFailure) && j.fleet.FindStop(s, nil, record.Model) == nil

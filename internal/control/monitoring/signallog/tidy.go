@@ -4,12 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"iter"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/signaltype"
@@ -172,6 +175,7 @@ func foldCalls(records iter.Seq[Record]) []Record {
 			continue
 		}
 		r.Subject.Users, r.Subject.Sessions, r.Request = nil, nil, ""
+		r.Data = removeTiming(r.Data)
 		k := key{r.ObservedAt.Unix() / 60, strings.Join(slices.Concat([]string{r.Via, r.Source, string(r.Data)}, r.Subject.Models, []string{""}, r.Subject.Orgs, []string{""}, r.Subject.Keys), "\x00")}
 		i, ok := at[k]
 		if !ok {
@@ -185,4 +189,18 @@ func foldCalls(records iter.Seq[Record]) []Record {
 		}
 	}
 	return out
+}
+
+// removeTiming returns the data of a signal traffic.calls without what differs for each report.
+func removeTiming(data jsontext.Value) jsontext.Value {
+	var fields map[string]string
+	if json.Unmarshal(data, &fields) != nil {
+		return data
+	}
+	outcomes.RemoveTiming(fields)
+	shorter, err := json.Marshal(fields, json.Deterministic(true))
+	if err != nil {
+		return data
+	}
+	return shorter
 }

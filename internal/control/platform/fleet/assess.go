@@ -121,6 +121,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	addVersionDoubts(s, &found, r, c.EarliestNow())
 	c.addReachDoubts(s, &found, r)
 	c.addReviewDoubts(s, &found, r, enforcing)
+	c.addFallbackDoubt(s, &found, r)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()
 	result.Limits = c.describeUnaskedHooks(&r.Correction)

@@ -19,6 +19,7 @@ func concealView(v *api.Correction) {
 	v.Criteria = nil
 	v.RevocableKeys = nil
 	v.OtherTraffic = ""
+	v.OutcomesSay = ""
 	v.PausedSessions = nil
 	v.History = state.ConcealHistory(v.History)
 	v.Assessment = concealAssessment(v.Assessment)

@@ -82,9 +82,11 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 	c.View(func(s *state.State) {
 		live := c.Live()
 		failovers := c.Failovers(s)
+		list.Recent = c.viewRecentRequests()
 		for _, name := range slices.Sorted(maps.Keys(models)) {
 			m := models[name]
 			m.Failover = failovers[name]
+			m.Routes = c.viewRoutes(name)
 			if record := s.Outages[name]; record.IsOpen() {
 				m.Outage = c.viewOutage(s, cl.Op, record)
 			}

@@ -2,22 +2,22 @@ package fleet
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 	"andon/recovery/stage"
 )
-
-// maxFallbacks is how many other models an outage offers.
-const maxFallbacks = 3
 
 // FindStop returns an enforced stop of a model for all its callers, or nil. A restoration may already let some of them
 // through. It skips stops that op may not see, unless op is nil, and returns a failover only if there is no other stop.
@@ -31,13 +31,8 @@ func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *st
 		if r.Kind != correction.Stop || r.Level() < 2 || !r.Status(now).Enforced() {
 			continue
 		}
-		whole := r.Correction
-		whole.Returned = nil
-		if r.IsFailover() { // It exempts the dependent systems that have fallbacks of their own.
-			whole.Except = nil
-		}
 		isOfModel := r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)
-		if !whole.CoversWholeModels() || !isOfModel || s.HiddenFrom(op, r.ID) {
+		if !coversEveryCaller(r) || !isOfModel || s.HiddenFrom(op, r.ID) {
 			continue
 		}
 		if !r.IsFailover() {
@@ -60,10 +55,7 @@ func (c *Service) ViewOutageOfCase(s *state.State, op *state.Operator, caseID st
 
 // viewOutage says what has become of an outage, and what to do next. The caller holds mu.
 func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.Record) *api.Outage {
-	figures := record.Figures
-	if all := c.OutageFigures.Load(); all != nil && record.IsOpen() {
-		figures = cmp.Or((*all)[record.Model], figures)
-	}
+	figures := c.measureOutage(record)
 	v := &api.Outage{
 		Model:    record.Model,
 		Provider: record.Provider,
@@ -97,6 +89,14 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	return v
 }
 
+// measureOutage returns the current figures of an outage, or else those with which it began.
+func (c *Service) measureOutage(record outage.Record) outage.Figures {
+	if !record.IsOpen() {
+		return record.Figures
+	}
+	return cmp.Or(c.Results.Measure(record.Model, record.Figures.From), record.Figures)
+}
+
 func describeEnd(v *api.Outage, record outage.Record) {
 	v.State = api.OutageIdle
 	v.Says = v.Model + " has had no requests for an hour, so it is unknown whether provider " + v.Provider + " has recovered"
@@ -106,9 +106,10 @@ func describeEnd(v *api.Outage, record outage.Record) {
 	}
 }
 
+// isUntested reports whether a model with an outage has not failed since it was last stopped.
 func (c *Service) isUntested(model string) bool {
-	untested := c.Untested.Load()
-	return untested != nil && (*untested)[model]
+	stoppedAt := c.StoppedAt.Load()
+	return stoppedAt != nil && (*stoppedAt)[model].After(c.Results.ReadActivity(model, time.Time{}).LastFailure)
 }
 
 // describeWait describes a model whose stop has ended. Gateways report failures at once, but successes seconds later.
@@ -121,51 +122,74 @@ func describeWait(v *api.Outage) {
 func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Outage, figures outage.Figures) {
 	v.State = api.OutageFailing
 	v.Says = outage.Headline(v.Model, v.Cause) + ": " + figures.Describe(v.Provider)
-	model := c.ModelNamesLocked().Models[v.Model]
-	v.Fallbacks = c.listFallbacks(s, op, model, c.isProviderDown(s, v.Model, figures))
-	fallbackWorks := len(v.Fallbacks) > 0 && v.Fallbacks[0] == model.Fallback
-	failsOver := c.Failovers(s)[v.Model] != nil
 	if figures.Error == outage.ErrorNoCredit {
 		v.Hints = append(v.Hints, api.Step{Says: "add credit or raise the spending cap of your account at provider " + v.Provider})
 	}
 	if v.Cause == order.CauseWithdrawn {
 		v.Hints = append(v.Hints, c.suggestUnpinning(s, op, v.Model)...)
 	}
-	listFailed := words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed)
-	switch {
-	case c.allGatewaysObserve():
-		v.Fallbacks = nil
+	listFailed := words.ListRequests.With("--model", v.Model)
+	if figures.Error != outage.ErrorHang && figures.Detail == "" { // Records have other outcomes for hangs and rejections.
+		listFailed = words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed)
+	}
+	if c.allGatewaysObserve() {
 		v.Step = &api.Step{Says: "all gateways are in observe mode, so Andon cannot fail over", Action: listFailed}
-	case fallbackWorks && failsOver:
-		v.State = api.OutageFailedOver
-		v.Says += ", so gateways fail over to " + model.Fallback
-		v.Step = &api.Step{
-			Says:   "check that " + model.Fallback + " serves the requests. They return to " + v.Model + " once it works again",
-			Action: words.ListRequests.With("--model", v.Model),
-		}
 		return
-	case len(v.Fallbacks) == 0 && c.isProviderDown(s, v.Model, figures):
+	}
+	candidates := c.rankFallbacks(s, v.Model)
+	v.Fallbacks = slicesx.Map(candidates, func(k candidate) string { return k.name })
+	switch {
+	case c.describeAutomaticFailover(s, v):
+	case len(candidates) > 0:
+		recommendFallback(v, candidates, c.ModelNamesLocked().Models[v.Model].Fallback)
+	case c.listRoutesOf(v.Model)[0].Task == outcomes.Embed:
+		v.Step = &api.Step{Says: "embeddings can move only to another deployment of the same model, so there is nothing to fail over to", Action: listFailed}
+	case c.isProviderDown(s, v.Model, figures):
 		v.Step = &api.Step{
 			Says:   "this error usually affects all models of a provider, and no other provider has a working model with the same API",
 			Action: listFailed,
 		}
-	case len(v.Fallbacks) == 0:
-		v.Step = &api.Step{Says: "no other working model has the same API, so there is nothing to fail over to", Action: listFailed}
-	case fallbackWorks:
-		v.Fallbacks = v.Fallbacks[:1]
-		v.Step = &api.Step{Says: "fail over to " + model.Fallback, Action: suggestFailover(v, model.Fallback)}
 	default:
-		v.Step = &api.Step{Says: "fail over to " + v.Fallbacks[0], Action: suggestFailover(v, v.Fallbacks[0])}
-		if model.Fallback != "" {
-			v.Step.Says += ", because the usual fallback " + model.Fallback + " is affected too"
-		}
-		for _, other := range v.Fallbacks[1:] {
-			says := "you can also use " + other
-			if model.Upstream != "" && c.ModelNamesLocked().Models[other].Upstream == model.Upstream {
-				says += ", which has the same provider and may be failing too"
-			}
-			v.Hints = append(v.Hints, api.Step{Says: says, Action: suggestFailover(v, other)})
-		}
+		v.Step = &api.Step{Says: "no other working model can serve these requests, so there is nothing to fail over to", Action: listFailed}
+	}
+}
+
+// describeAutomaticFailover says what the gateways' own failover does for the callers, and reports whether it helps.
+func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (helps bool) {
+	moved := c.Results.JudgeMoved(sums.Automatically(v.Model), v.Since)
+	if moved.IsFailing {
+		v.Says += ". The automatic failover is not helping: " + moved.DescribeFailure()
+		return false
+	}
+	fallback := cmp.Or(moved.Fallback, c.ModelNamesLocked().Models[v.Model].Fallback)
+	isReported := c.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // Older gateways say only this.
+	if !isReported && !c.Results.IsRescued(v.Model, v.Since) {
+		return false
+	}
+	v.State = api.OutageFailedOver
+	v.Says += ", so gateways fail over to " + fallback
+	says := "check that " + fallback + " serves the requests"
+	if moved.Recent.Total() > 0 {
+		says = describeSuccesses(&moved)
+	}
+	v.Step = &api.Step{Says: says + ". They return to " + v.Model + " once it works again", Action: words.ListRequests.With("--model", v.Model)}
+	return true
+}
+
+// recommendFallback makes the best candidate the step of an outage. It offers the others too, unless the best is the
+// configured fallback.
+func recommendFallback(v *api.Outage, candidates []candidate, configured string) {
+	best := candidates[0]
+	v.Step = &api.Step{Says: "fail over to " + best.describe(), Action: suggestFailover(v, best.name)}
+	if best.name == configured {
+		v.Fallbacks = v.Fallbacks[:1]
+		return
+	}
+	if configured != "" {
+		v.Step.Says = "the usual fallback " + configured + " cannot serve all of these requests now, so " + v.Step.Says
+	}
+	for _, other := range candidates[1:] {
+		v.Hints = append(v.Hints, api.Step{Says: "you can also use " + other.describe(), Action: suggestFailover(v, other.name)})
 	}
 }
 
@@ -262,48 +286,6 @@ func suggestFailover(v *api.Outage, fallback string) *words.Action {
 	return words.Failover.With(args...)
 }
 
-// SuggestFallbacks returns the models to which a model can fail over, the best first. The caller holds mu.
-func (c *Service) SuggestFallbacks(s *state.State, model string) []string {
-	return c.listFallbacks(s, nil, c.ModelNamesLocked().Models[model], false)
-}
-
-// listFallbacks returns working models that can serve the callers of a model: its own fallback first, and then those of
-// other providers. If the whole provider is down, it leaves out that provider's models.
-func (c *Service) listFallbacks(s *state.State, op *state.Operator, failing api.Model, isProviderDown bool) []string {
-	models := c.ModelNamesLocked().Models
-	rank := func(name string) int {
-		switch {
-		case name == failing.Fallback:
-			return 0
-		case models[name].Upstream != failing.Upstream:
-			return 1
-		}
-		return 2
-	}
-	names := slices.Sorted(maps.Keys(models))
-	position := map[string]int{} // A configuration usually lists its main models first.
-	for i, m := range c.Cfg.Models {
-		position[m.Name] = i
-	}
-	slices.SortStableFunc(names, func(a, b string) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(position[a], position[b]))
-	})
-	var working []string
-	for _, name := range names {
-		m := models[name]
-		if m.Simulated && !failing.Simulated && name != failing.Fallback { // Real callers must not get generated text.
-			continue
-		}
-		hasSameAPI := name == failing.Fallback || m.Wire == failing.Wire || m.Wire == "all"
-		isStoppedToo := name == failing.Name || m.Base == failing.Name || m.SameAs == failing.Name || slices.Contains(failing.StoppedWith, name)
-		isFailingToo := s.Outages[name].IsOpen() || isProviderDown && m.Upstream == failing.Upstream
-		if len(working) < maxFallbacks && hasSameAPI && !isStoppedToo && !isFailingToo && c.FindStop(s, op, name) == nil {
-			working = append(working, name)
-		}
-	}
-	return working
-}
-
 // describeStop says what to do about a stopped model. An outage that has ended keeps its state.
 func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record, figures outage.Figures) {
 	v.Stop = stop.ID
@@ -323,10 +305,24 @@ func (c *Service) describeStop(s *state.State, v *api.Outage, stop *state.Record
 	v.State = cmp.Or(v.State, api.OutageStopped)
 	if stop.IsFailover() {
 		c.describeChecks(s, v, stop)
+		c.describeFailedFailover(s, v, stop)
 		return
 	}
 	v.Says = cmp.Or(v.Says, c.describeDiversion(s, v.Model, stop)+", so Andon cannot see whether provider "+v.Provider+" has recovered")
 	v.Step = suggestStages(stop)
+}
+
+// describeFailedFailover replaces the description of a failover whose fallback fails, because callers get errors.
+func (c *Service) describeFailedFailover(s *state.State, v *api.Outage, failover *state.Record) {
+	moved := c.judgeFailover(failover)
+	if !moved.IsFailing || !v.EndedAt.IsZero() {
+		return
+	}
+	v.State = api.OutageFailing
+	v.Says = "the failover of " + v.Model + " (" + failover.ID + ") is not helping: " + moved.DescribeFailure()
+	v.Fallbacks = c.SuggestFallbacks(s, v.Model)
+	v.Step = new(c.suggestAfterFailedFailover(s, failover))
+	v.Hints = nil
 }
 
 func suggestStages(stop *state.Record) *api.Step {

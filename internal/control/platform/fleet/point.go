@@ -115,6 +115,8 @@ type Point struct {
 	Lease   time.Time // when its lease has certainly run out
 	shown   string    // state last sent to watchers
 	shownAt uint64
+
+	waiting []order.Waiting // from its last heartbeat
 }
 
 // Boot returns the id of the gateway's process; "" before its first heartbeat.
@@ -226,7 +228,9 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
 	lease.ModeRecorded = p.noteModeChanges(s, &b)
-	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
+	p.noteWaiting(&b)
+	p.noteFailovers(&b)
+	if b.Knows != nil && b.Knows.Failover {
 		lease.Retries = s.Failovers.Retries
 	}
 	lease.Unwatched = p.reported(c.Unwatched.Load())

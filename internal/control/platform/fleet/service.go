@@ -7,13 +7,16 @@ package fleet
 import (
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -41,10 +44,12 @@ type Service struct {
 	syncs      stateCache
 	lapses     lapseTable // of session filters
 
-	// OutageFigures has the recent failures of the models with an open outage. Package detection sets it.
-	OutageFigures atomic.Pointer[map[string]outage.Figures]
-	// Untested has those of them that have not failed since they were last stopped. Package detection sets it.
-	Untested atomic.Pointer[map[string]bool]
+	// Results has the sums of what callers got. Package detection adds to them.
+	Results sums.Sums
+	// StoppedAt has when each model with an outage was last seen stopped. Package detection sets it.
+	StoppedAt atomic.Pointer[map[string]time.Time]
+	// TakeSnapshot returns what gateways enforce, for a forecast. It comes from package preview.
+	TakeSnapshot func(effect.Catalog, *state.State, time.Time) *effect.Snapshot
 	// RecoveryProgress has the state of the recovery checks, by the ID of the failover. Package detection sets it.
 	RecoveryProgress atomic.Pointer[map[string]outage.Progress]
 

@@ -287,6 +287,7 @@ func (c *Service) ViewWith(s *state.State, op *state.Operator, r *state.Record, 
 	}
 	v.Verified = c.Probes.Verified(s, r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
 	v.Assessment = c.assessWith(s, r, v.Verified)
+	c.addOutcomes(&v, r)
 	if s.HiddenFrom(op, r.ID) {
 		concealView(&v)
 	}

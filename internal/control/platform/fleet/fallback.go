@@ -1,0 +1,330 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// This file says which models can take over the requests of another, and which of them is best. Whether a request can
+// move is decided by the evaluator, as at a gateway. All callers hold mu.
+
+const (
+	maxFallbacks = 3 // that an outage offers
+	costlyFactor = 3 // from which a recommendation names the difference in price
+)
+
+// fallbackRank orders the candidates for a failover, the best first.
+type fallbackRank int
+
+const (
+	rankConfigured fallbackRank = iota
+	rankSameModel
+	rankSameRoutes
+	rankSomeRoutes
+	rankUnused
+)
+
+// candidate is a model that can take over the requests of another.
+type candidate struct {
+	name       string
+	rank       fallbackRank
+	isNeighbor bool     // It has the same upstream.
+	isRisky    bool     // It is a neighbor that has served nothing since the outage began.
+	remarks    []string // what the operator should know, as clauses that follow "which"
+}
+
+func (k *candidate) describe() string {
+	if len(k.remarks) == 0 {
+		return k.name
+	}
+	return k.name + ", which " + words.And(k.remarks)
+}
+
+// SuggestFallbacks returns the models to which a model can fail over, the best first.
+func (c *Service) SuggestFallbacks(s *state.State, model string) []string {
+	return slicesx.Map(c.rankFallbacks(s, model), func(k candidate) string { return k.name })
+}
+
+// rankFallbacks returns the best of the working models that can serve the callers of a model.
+func (c *Service) rankFallbacks(s *state.State, model string) (best []candidate) {
+	names := c.ModelNamesLocked()
+	search := c.beginSearch(s, model)
+	var all []candidate
+	for _, name := range slices.Sorted(maps.Keys(names.Models)) {
+		if k, isCandidate := search.judge(names.Models[name]); isCandidate {
+			all = append(all, k)
+		}
+	}
+	position := map[string]int{} // A configuration usually lists its main models first.
+	for i, m := range c.Cfg.Models {
+		position[m.Name] = i
+	}
+	slices.SortStableFunc(all, func(a, b candidate) int {
+		return cmp.Or(preferFalse(a.isRisky, b.isRisky), cmp.Compare(a.rank, b.rank), preferFalse(a.isNeighbor, b.isNeighbor),
+			cmp.Compare(position[a.name], position[b.name]))
+	})
+	for _, k := range all { // A forecast is slow, so only the best candidates get one.
+		if len(best) < maxFallbacks && !c.isRestricted(s, model, k.name) {
+			best = append(best, k)
+		}
+	}
+	return best
+}
+
+func preferFalse(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// fallbackSearch is what candidates are compared with.
+type fallbackSearch struct {
+	*Service
+	state          *state.State
+	failing        api.Model
+	routes         []sums.RouteUse // that its callers use
+	since          time.Time       // when its outage began; zero if it has none
+	isUpstreamDown bool
+}
+
+func (c *Service) beginSearch(s *state.State, model string) *fallbackSearch {
+	models := c.ModelNamesLocked().Models
+	search := &fallbackSearch{Service: c, state: s, failing: models[model], routes: c.listRoutesOf(model)}
+	if record := s.Outages[model]; record.IsOpen() {
+		search.since = record.Figures.From
+		search.isUpstreamDown = c.isProviderDown(s, model, c.measureOutage(record))
+	}
+	for name, m := range models {
+		if name != model && search.isNeighbor(m) && c.isFailing(s, name) {
+			search.isUpstreamDown = true
+		}
+	}
+	return search
+}
+
+func (f *fallbackSearch) isNeighbor(m api.Model) bool {
+	return m.Upstream != "" && m.Upstream == f.failing.Upstream
+}
+
+// isFailing reports whether a model has an outage, or has failed its latest requests.
+func (c *Service) isFailing(s *state.State, model string) bool {
+	return s.Outages[model].IsOpen() || c.Results.JudgeHealth(model, s.Outages[model].EndedAt) == sums.Failing
+}
+
+// judge reports whether a model is a candidate, as far as the configuration and the results of requests tell.
+func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
+	k = candidate{name: m.Name, isNeighbor: f.isNeighbor(m)}
+	isConfigured := m.Name == f.failing.Fallback
+	isUnproven := k.isNeighbor && f.Results.JudgeHealth(m.Name, f.since) != sums.Serving
+	switch {
+	case m.Simulated && !f.failing.Simulated && !isConfigured: // Real callers must not get generated text.
+		return k, false
+	case f.isFailing(f.state, m.Name), f.Results.HasFailedAsFallback(f.failing.Name, m.Name), isUnproven && f.isUpstreamDown:
+		return k, false
+	}
+	rank, missing := f.compareRoutes(m.Name)
+	stillWorks := func(u sums.RouteUse) bool { return u.ServedAt.After(f.since.Add(time.Second)) && !u.IsFailing() }
+	if len(missing) == len(f.routes) || !f.since.IsZero() && slices.ContainsFunc(missing, stillWorks) {
+		return k, false
+	}
+	k.rank = rank
+	k.isRisky = isUnproven && !isConfigured && !f.since.IsZero()
+	k.remarks = f.listRemarks(m, k.isRisky, missing)
+	return k, true
+}
+
+// compareRoutes ranks a model, and returns those of the callers' routes that it is not expected to serve.
+func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing []sums.RouteUse) {
+	catalog := f.ModelNamesLocked().Catalog
+	served := f.Results.ListServedRoutes(name)
+	switch {
+	case name == f.failing.Fallback:
+		rank = rankConfigured
+	case catalog[name].Base == catalog.Model(f.failing.Name).Base:
+		rank = rankSameModel
+	case len(served) == 0:
+		rank = rankUnused
+	default:
+		rank = rankSameRoutes
+	}
+	for _, use := range f.routes {
+		isSameRoute := func(other sums.RouteUse) bool { return other.API == use.API || use.API == "" }
+		switch {
+		case !f.canMove(f.failing.Name, name, use.Route),
+			rank == rankSameRoutes && !slices.ContainsFunc(served, isSameRoute),
+			rank == rankUnused && (use.Task == outcomes.Media || guessTask(name) != use.Task):
+			missing = append(missing, use)
+		}
+	}
+	if len(missing) > 0 {
+		rank = max(rank, rankSomeRoutes)
+	}
+	return rank, missing
+}
+
+func (f *fallbackSearch) listRemarks(m api.Model, isRisky bool, missing []sums.RouteUse) (remarks []string) {
+	if f.Results.JudgeHealth(m.Name, time.Time{}) == sums.Idle {
+		remarks = append(remarks, "has had no recent traffic")
+	}
+	if isRisky {
+		remarks = append(remarks, "has the same provider")
+	}
+	if len(missing) > 0 {
+		routes := slicesx.Map(missing, func(u sums.RouteUse) string { return u.API })
+		remarks = append(remarks, "may not serve the requests to "+words.And(routes))
+	}
+	if factor := comparePrices(m.Price, f.failing.Price); factor >= costlyFactor {
+		remarks = append(remarks, fmt.Sprintf("costs about %.0f times as much", factor))
+	}
+	return remarks
+}
+
+// comparePrices returns how many times as much the same input and output cost at one price as at another, or 0 if that
+// is not known.
+func comparePrices(price, usual *order.Price) float64 {
+	if price == nil || usual == nil || usual.InputPerM+usual.OutputPerM == 0 {
+		return 0
+	}
+	return (price.InputPerM + price.OutputPerM) / (usual.InputPerM + usual.OutputPerM)
+}
+
+var (
+	embeddingName = regexp.MustCompile(`(?i)embed|rerank|minilm|\b(?:bge|e5|gte|voyage)\b`)
+	mediaName     = regexp.MustCompile(`(?i)whisper|transcribe|dall-e|image|moderation|realtime|\b(?:tts|sora|veo)\b`)
+)
+
+// guessTask returns what a model does, judging by its name. It is only for recommendations about a model without any
+// traffic. If it is wrong, the failover gets the doubt fallback_failing.
+func guessTask(model string) outcomes.Task {
+	switch {
+	case embeddingName.MatchString(model):
+		return outcomes.Embed
+	case mediaName.MatchString(model):
+		return outcomes.Media
+	}
+	return outcomes.Generate
+}
+
+// listRoutesOf returns the routes that a model's callers use. If they are unknown, it returns one without an API.
+func (c *Service) listRoutesOf(model string) []sums.RouteUse {
+	if routes := c.Results.ListUsedRoutes(model); len(routes) > 0 {
+		return routes
+	}
+	return []sums.RouteUse{{Route: outcomes.Route{Task: guessTask(model)}}}
+}
+
+// canMove reports whether a gateway would send a request on a route to a fallback, and whether that is the right kind
+// of model. A model that has served nothing but embeddings generates no text.
+func (c *Service) canMove(model, fallback string, route outcomes.Route) bool {
+	catalog := c.ModelNamesLocked().Catalog
+	way := effect.NewRoute(catalog.Model(model), findConstraints(route))
+	if !way.FailOver(catalog, fallback) {
+		return false
+	}
+	served := c.Results.ListServedRoutes(fallback)
+	doesMoreThanEmbed := func(u sums.RouteUse) bool { return u.Task != outcomes.Embed }
+	return route.Task == outcomes.Embed || len(served) == 0 || slices.ContainsFunc(served, doesMoreThanEmbed)
+}
+
+// findConstraints returns what limits the fallbacks of the requests on a route.
+func findConstraints(route outcomes.Route) effect.Constraints {
+	return effect.Constraints{
+		API:        route.Wire,
+		KeepFormat: route.OwnFormat,
+		NotChat:    route.API != "" && wires.NeedsMoreThanChat(&wire.Route{API: route.API}),
+		KeepModel:  route.Task == outcomes.Embed,
+	}
+}
+
+// CheckFallback returns an error if a failover could move none of the requests of one of its models. The error names
+// better fallbacks.
+func (c *Service) CheckFallback(s *state.State, failover *correction.Correction) error {
+	for _, model := range failover.Scope.Models {
+		if why := c.explainUselessFallback(s, model, failover); why != "" {
+			detail := "No request for " + model + " would be served by " + failover.Fallback + ", because " + why
+			return api.BadField("fallback", detail, c.SuggestFallbacks(s, model)...)
+		}
+	}
+	return nil
+}
+
+// explainUselessFallback returns the rest of CheckFallback's message, or "" if some requests can move.
+func (c *Service) explainUselessFallback(s *state.State, model string, failover *correction.Correction) string {
+	if c.ModelNamesLocked().Catalog[model] == nil {
+		return ""
+	}
+	routes := c.Results.ListUsedRoutes(model)
+	canMove := func(u sums.RouteUse) bool { return c.canMove(model, failover.Fallback, u.Route) }
+	switch {
+	case len(routes) == 0 || slices.ContainsFunc(routes, canMove):
+	case routes[0].Task == outcomes.Embed:
+		return "callers must not get the embeddings of another model. Choose another deployment of the same model, which has same_as in the configuration."
+	default:
+		return "that model does not serve the route " + routes[0].API + ", which the callers use. Choose another model."
+	}
+	if c.forecastFailover(s, model, failover).Refused == effect.All {
+		return "other corrections refuse these requests there. Choose another model."
+	}
+	if slices.ContainsFunc(c.listUnpricedLimits(s, model, failover.Fallback), (*state.Record).CoversWholeModels) {
+		return "a spend limit applies to them, and that model has no price. Give it a price, or choose another model."
+	}
+	return ""
+}
+
+// forecastFailover returns what would become of a model's requests under a failover, which replaces its earlier ones.
+func (c *Service) forecastFailover(s *state.State, model string, failover *correction.Correction) effect.Impact {
+	catalog := c.ModelNamesLocked().Catalog
+	snapshot := c.TakeSnapshot(catalog, s, c.EarliestNow())
+	snapshot.Active = slices.DeleteFunc(snapshot.Active, func(a effect.Active) bool {
+		isOfModel := slices.Contains(a.Scope.Models, model) && a.Params.Pin == ""
+		return isOfModel || len(a.Scope.Models)+len(a.Scope.Versions) == 0 // The model itself would get these refusals too.
+	})
+	return snapshot.ForecastRefused(failover).Impact(catalog.Model(model))
+}
+
+// isRestricted reports whether corrections make a model a bad fallback: it is stopped, even if only for some callers,
+// or Andon would refuse the requests there.
+func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
+	entry := c.ModelNamesLocked().Models[fallback]
+	names := order.ModelNames{Name: fallback, Base: entry.Base, SameAs: entry.SameAs, Current: c.ModelNamesLocked().Catalog[fallback].Version}
+	if c.isStoppedForCheck(s, &names, ModelCheck{Model: fallback, IsRecovery: true}) || len(c.listUnpricedLimits(s, model, fallback)) > 0 {
+		return true
+	}
+	failover := correction.Correction{Kind: correction.Stop, Params: correction.FailoverParams(), Fallback: fallback}
+	failover.Scope.Models = []string{model}
+	return c.forecastFailover(s, model, &failover).Usual != fallback
+}
+
+// listUnpricedLimits returns the spend limits that would refuse a model's requests at a fallback for lack of a price.
+func (c *Service) listUnpricedLimits(s *state.State, model, fallback string) []*state.Record {
+	reported := c.ModelNamesLocked().reported
+	lacksPrice := func(m *order.ModelNames) bool { return m.Price == nil }
+	if !slices.ContainsFunc(reported[fallback], lacksPrice) {
+		return nil
+	}
+	return slicesx.Filter(c.Unended(s), func(r *state.Record) bool {
+		isLimited := func(m *order.ModelNames) bool { return effect.IncludesModel(&r.Correction, m) }
+		return r.IsSpendLimit() && r.Status(c.EarliestNow()).Enforced() &&
+			(slices.ContainsFunc(reported[model], isLimited) || slices.ContainsFunc(reported[fallback], isLimited))
+	})
+}

@@ -1,0 +1,145 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// This file shows what callers got, from the sums in Service.Results.
+
+// ListWaiting returns the requests that have had no content for a long time, at all live gateways. The caller holds mu.
+func (c *Service) ListWaiting() (rows []sums.Row) {
+	for _, p := range c.Live() {
+		for _, w := range p.waiting {
+			row := sums.Row{At: p.Seen, Count: w.Count, Entry: w.Model, Caller: sums.Caller{Org: w.Org, Key: w.Key}}
+			row.Result = outcomes.Waiting
+			row.Streamed = w.Streamed
+			row.Wait = time.Duration(w.Seconds) * time.Second
+			row.Move = outcomes.Move{From: w.MovedFrom, To: w.Model, By: w.MovedBy}
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// noteWaiting stores the valid waiting requests of a heartbeat.
+func (p *Point) noteWaiting(b *order.Beat) {
+	p.waiting = slicesx.Filter(b.Waiting[:min(len(b.Waiting), order.MaxWaiting)], func(w order.Waiting) bool {
+		return w.Count > 0 && slices.Contains(b.Models, w.Model)
+	})
+}
+
+func viewCounts(counts sums.Counts) api.Outcomes {
+	return api.Outcomes{Served: counts.Served, Failed: counts.Failed, Refused: counts.Refused}
+}
+
+// viewRecentRequests returns what all callers got. The caller holds mu.
+func (c *Service) viewRecentRequests() *api.RecentRequests {
+	counts := c.Results.CountRecent()
+	v := &api.RecentRequests{Outcomes: viewCounts(counts), Spend: counts.Spend}
+	for _, u := range c.Results.ListUnlisted() {
+		_, hasBeenAdded, _ := c.ModelNamesLocked().Find(u.Name)
+		if !hasBeenAdded {
+			v.Unlisted = append(v.Unlisted, api.UnlistedModel{Name: u.Name, Requests: u.Requests, Orgs: u.Orgs, LastAt: u.LastAt})
+		}
+	}
+	return v
+}
+
+// viewRoutes returns the routes that a model's callers use.
+func (c *Service) viewRoutes(model string) (routes []api.ModelRoute) {
+	for _, use := range c.Results.ListUsedRoutes(model) {
+		routes = append(routes, api.ModelRoute{API: use.API, TokenLimit: use.TokenLimit})
+	}
+	return routes
+}
+
+// judgeFailover returns what the requests of a failover got. After a backup was restored, an earlier failover may have
+// had the same ID, so older results do not count.
+func (c *Service) judgeFailover(r *state.Record) sums.Moved {
+	return c.Results.JudgeMoved(sums.ByFailover(r.ID), r.AppliedAt.Add(-time.Second))
+}
+
+// addOutcomes adds the results of an enforced failover to its view. The caller holds mu.
+func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
+	if !r.IsFailover() || !r.Status(c.EarliestNow()).Enforced() {
+		return
+	}
+	moved := c.judgeFailover(r)
+	v.Outcomes = new(viewCounts(moved.Recent))
+	older := c.liveNames(func(p *Point) bool { return !p.Observes && !slices.Contains(p.Features, order.FeatureResults) })
+	isUsed := v.Hits != nil && v.Hits.Calls > 0
+	switch {
+	case moved.IsFailing:
+		v.OutcomesSay = fmt.Sprintf("The failover is not helping: %d of the latest %d requests succeeded on %s",
+			moved.Latest.Served, moved.Latest.Total(), moved.Fallback)
+	case moved.Recent.Total() > 0:
+		v.OutcomesSay = describeSuccesses(&moved)
+	case older != "":
+		v.OutcomesSay = "No results are known"
+	case isUsed || !moved.LastAt.IsZero():
+		v.OutcomesSay = "None of its requests has finished in the last five minutes"
+	default:
+		v.OutcomesSay = "No request has used it yet"
+	}
+	if older != "" {
+		v.OutcomesSay += " (the older version of Andon on " + older + " reports none)"
+	}
+}
+
+// describeSuccesses returns a clause such as "28 of 28 requests succeeded on chat-small".
+func describeSuccesses(moved *sums.Moved) string {
+	return words.Number(moved.Recent.Served) + " of " + words.Plural(moved.Recent.Total(), "request") + " succeeded on " + moved.Fallback
+}
+
+// addFallbackDoubt adds a doubt if the fallback of a failover does not serve its requests. The caller holds mu.
+func (c *Service) addFallbackDoubt(s *state.State, found *Findings, r *state.Record) {
+	if !r.IsFailover() || !r.Status(c.EarliestNow()).Enforced() {
+		return
+	}
+	moved := c.judgeFailover(r)
+	if !moved.IsFailing {
+		return
+	}
+	step := c.suggestAfterFailedFailover(s, r)
+	text := "The failover is not helping: " + moved.DescribeFailure() + ". " + endSentence(words.Capital(step.Says))
+	found.Add(api.DoubtFallbackFailing, text, step.Action)
+}
+
+// suggestAfterFailedFailover says what to do about a failover whose fallback fails. The caller holds mu.
+func (c *Service) suggestAfterFailedFailover(s *state.State, r *state.Record) api.Step {
+	if len(r.Scope.Models) != 1 || !coversEveryCaller(r) { // A suggested command would move other callers too.
+		return api.Step{Says: "repeat the failover with another fallback, or lift it", Action: words.ShowCorrection.On(r.ID)}
+	}
+	model := r.Scope.Models[0]
+	if !c.MayStillFail(s, model, r) && c.readProgress(r).Successes > 0 {
+		says := "end the failover, because " + model + " serves test requests"
+		return api.Step{Says: says, Action: words.Lift.On(r.ID, "--reason", "the fallback is failing")}
+	}
+	for _, other := range c.rankFallbacks(s, model) {
+		if other.name != r.Fallback {
+			return api.Step{Says: "fail over to " + other.describe(), Action: words.Failover.With(words.Bare("model", model), "--to", other.name)}
+		}
+	}
+	return api.Step{Says: "no other working model can serve these requests", Action: words.ListRequests.With("--model", model)}
+}
+
+// coversEveryCaller reports whether a stop is for all callers of its models. A restoration may already let some of them
+// through, and a failover may exempt the dependent systems that have fallbacks of their own.
+func coversEveryCaller(r *state.Record) bool {
+	whole := r.Correction
+	whole.Returned = nil
+	if r.IsFailover() {
+		whole.Except = nil
+	}
+	return whole.CoversWholeModels()
+}
