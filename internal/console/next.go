@@ -129,6 +129,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepCorrect, "Choose a correction", addCorrectionPath(i))
 	case words.ListKeys:
 		return newViewStep("Check", "the API keys", "/settings/keys")
+	case words.ShowTraffic:
+		return newViewStep("Check", "the usage sources", linkToAction(a))
 	case words.Contain:
 		return newLinkStep(stepCorrect, "Contain with "+a.ID, playbook+"?do=stop-gap&"+forIncident)
 	case words.RunPlaybook:

@@ -337,8 +337,9 @@ func (p correctionPage) probes() {
 	if found == nil {
 		return
 	}
+	p.printSources(found.Points)
 	assessment := findAssessment(p.v)
-	if assessment != nil && assessment.Verdict == api.VerdictVerified && found.State == verdict.Effective && found.Warning == "" {
+	if assessment.IsVerified() && found.State == verdict.Effective && found.Warning == "" {
 		return // The verdict has said it.
 	}
 	name := "probe"
@@ -349,11 +350,23 @@ func (p correctionPage) probes() {
 		p.textRow("probes", verifiedWords(found, p.now))
 	}
 	for _, g := range found.Points {
+		if g.Via == api.ViaSource {
+			continue
+		}
 		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.ProbeResult(g.State)+": "+g.Describe(), ": ")}
 		if g.Via == "itself" {
 			parts = append(parts, "(the gateway probed itself)")
 		}
 		p.row(name, strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
+	}
+}
+
+// printSources prints what each usage source has confirmed. The verdict does not say that, because it does not wait for them.
+func (p correctionPage) printSources(points []api.VerifiedPoint) {
+	for _, point := range points {
+		if point.Via == api.ViaSource {
+			p.row("Usage source", words.Join(": ", strings.TrimPrefix(point.Name, "source:")+" "+term.ProbeResult(point.State), point.Describe()))
+		}
 	}
 }
 

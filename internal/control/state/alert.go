@@ -41,13 +41,14 @@ type alertState struct {
 	Held     map[string]time.Time             // recent alerts about held requests, by group
 	Taken    []entry.ShiftTakenBody           // shifts that others have taken over, in the order of the ledger
 
-	ReviewDoubts map[ReviewDoubtKey]entry.ReviewDoubtBody // the doubts about session filters that are not settled
+	ReviewDoubts     map[ReviewDoubtKey]entry.ReviewDoubtBody // the doubts about session filters that are not settled
+	FailingFallbacks map[string]bool                          // the failovers with an open alert about their fallback
 
 	Added map[string]entry.AlertDestinationBody // the destinations that administrators have added, by name
 }
 
 var alertEvents = []declared{
-	holdAlerted, holdEnded, sessionPaused, filterDoubted, filterSettled,
+	holdAlerted, holdEnded, sessionPaused, filterDoubted, filterSettled, fallbackFailing, fallbackSettled,
 	&Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
 			return []Alert{{Event: alertevent.Gateway, Text: makeSentence(entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text()), Key: b.About}}

@@ -8,6 +8,7 @@ import (
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/bypass/finding"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -35,6 +36,31 @@ var bypassEvents = []declared{
 		Alert: func(_ *State, _ ledger.Entry, b finding.Blindness) []Alert {
 			return []Alert{{Event: alertevent.Alarm, Key: "source-tokens:" + b.Source, Text: makeSentence(b.DescribeEnd()), Over: true}}
 		}},
+	&Event[finding.Unexplained]{Type: finding.TypeUnexplained, Fold: into(bypassBook, (*finding.Book).FoldUnexplained),
+		Text: finding.Unexplained.DescribeStart, About: aboutUnexplained, Alert: alertUnexplained},
+	&Event[finding.Unexplained]{Type: finding.TypeSettled, Fold: into(bypassBook, (*finding.Book).FoldSettled),
+		Text: finding.Unexplained.DescribeEnd, About: aboutUnexplained, Alert: alertUnexplained},
+}
+
+// aboutUnexplained files unexplained usage under its stop.
+func aboutUnexplained(u finding.Unexplained) Subject {
+	return Subject{Corrections: []string{u.Correction}}
+}
+
+// alertUnexplained returns the start or the end of the alert about unexplained usage.
+func alertUnexplained(_ *State, e ledger.Entry, u finding.Unexplained) []Alert {
+	if u.Continues || u.IsSilent {
+		return nil
+	}
+	alert := Alert{Event: alertevent.Probe, Correction: u.Correction, Key: u.Subject(), IsMinor: u.Origin.IsMinor()}
+	if e.Type == finding.TypeSettled {
+		alert.Text = makeSentence(u.DescribeEnd())
+		alert.Over = true
+	} else {
+		alert.Text = makeSentence(u.DescribeStart())
+		alert.Action = words.ShowTraffic.With("--sources")
+	}
+	return []Alert{alert}
 }
 
 // foldBypass also adds the bypass to the history of each stop's verdict.

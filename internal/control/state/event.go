@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -63,6 +64,9 @@ type Alert struct {
 
 	Failover entry.FailoverBody // with alertevent.Failover
 
+	Action *words.Action // what to do; it can name customers, so not every destination gets its arguments
+
+	IsMinor    bool // it pages nobody, whatever its event
 	Marked     bool // it is about an incident with a marking
 	OnlyGrowth bool // a known problem has grown, which a chat need not be told again
 

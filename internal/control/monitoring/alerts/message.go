@@ -42,7 +42,7 @@ type alertData struct {
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
 	Severity incident.Severity `json:"severity,omitempty"`
-	Action   *words.Action     `json:"action,omitempty"` // what a case recommends; without details, only its verb
+	Action   *words.Action     `json:"action,omitempty"` // what a case or a doubt recommends; without details, only its verb
 
 	Actuator string `json:"actuator,omitempty"` // of alert.actuator
 
@@ -139,6 +139,7 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 			continue
 		}
 		q := c.composeAlert(ctx, x, &a)
+		e.addAction(&q, a.Action)
 		switch key := q.what.Data.Key; {
 		case a.Over:
 			q.id = messageID(sha256.Sum256(append(leaf[:], key...)))
@@ -171,6 +172,9 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 		Model:      a.Failover.Model,
 		Fallback:   a.Failover.Fallback,
 		Cause:      a.Failover.Cause,
+	}
+	if a.IsMinor {
+		data.Severity = incident.Sev4
 	}
 	if a.Over {
 		data.Says = "Resolved: " + a.Text
@@ -205,6 +209,19 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	}
 	q.what = Message{Type: nameType(a.Event, a.Over), Timestamp: x.At.UTC(), Data: data}
 	return q
+}
+
+// addAction adds what an entry recommends to its alert. Without details, a destination gets only the verb. action may
+// be nil.
+func (r *receiver) addAction(q *queued, action *words.Action) {
+	switch {
+	case action == nil:
+	case r.Details && !q.isMarked:
+		q.what.Data.Action = action
+		q.remark = "Next step: " + action.Command()
+	default:
+		q.what.Data.Action = action.Verb.With()
+	}
 }
 
 // describeCase adds a case's headline, severity and action to an alert about it. It runs before each attempt, so

@@ -63,6 +63,6 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: slices.Concat(c.endpointRoutes(), c.slackLinkRoutes(), c.rosterRoutes(), c.shiftRoutes()),
 		Clock:  c.alertClock,
-		Jobs:   []core.Job{{Name: "alerts", Run: c.deliverAll}},
+		Jobs:   []core.Job{{Name: "alerts", Run: c.deliverAll}, {Name: "alerts about failing fallbacks", Run: c.watchFallbacks}},
 	}
 }

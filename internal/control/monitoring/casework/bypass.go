@@ -2,6 +2,8 @@ package casework
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -81,6 +83,24 @@ func listBypassed(s *state.State, r *state.Record, now time.Time) (failing []inc
 			Repairs: r.ID,
 		}
 		failing = append(failing, incident.Failing{Since: b.At, Step: step})
+	}
+	return failing
+}
+
+// listUnexplained returns what an incident has to do about unexplained usage of its stopped models, before it counts as
+// contained. No later correction settles that, so each finding counts as new.
+func listUnexplained(s *state.State, corrections []incident.Held, now time.Time) (failing []incident.Failing) {
+	for _, subject := range slices.Sorted(maps.Keys(s.Bypasses.Unexplained)) {
+		usage := s.Bypasses.Unexplained[subject]
+		if !slices.ContainsFunc(corrections, func(h incident.Held) bool { return h.Stands && h.ID == usage.Correction }) {
+			continue
+		}
+		step := words.Step{
+			Says:    usage.DescribeStart() + ". Find out who caused them before you mark the incident as contained",
+			Action:  words.ShowTraffic.With("--sources"),
+			Repairs: usage.Correction,
+		}
+		failing = append(failing, incident.Failing{Since: now, Step: step})
 	}
 	return failing
 }

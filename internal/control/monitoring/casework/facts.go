@@ -81,6 +81,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			f.PlanThreat, f.Playbook = proposeByThreat(s, in)
 		}
 	}
+	if !in.Status.Contained() && len(f.Waiting) == 0 && f.WaitingRun.ID == "" {
+		f.Failing = append(f.Failing, listUnexplained(s, f.Corrections, now)...)
+	}
 	if in.Status == incident.StatusContained {
 		addEvalFacts(&f, s, of, now)
 	}

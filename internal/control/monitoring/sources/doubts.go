@@ -25,6 +25,9 @@ func (c *Service) AddDoubts(st *state.State, found *fleet.Findings, r *state.Rec
 		if text := c.describeBlindness(st, s, stopped); text != "" {
 			found.Add(api.DoubtSourceBlind, text, words.ShowTraffic.With("--sources"))
 		}
+		for _, usage := range c.listUnexplained(st, s, r.ID) {
+			found.Add(api.DoubtUnexplainedUsage, describeUnexplained(usage), words.ShowTraffic.With("--sources"))
+		}
 	}
 }
 

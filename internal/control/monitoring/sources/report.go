@@ -26,7 +26,7 @@ func (c *Service) judge(ctx context.Context) {
 		now := c.Cfg.Now()
 		var found []finding.Bypass
 		s.use(func(m *bypass.Monitor) { found = m.Judge(now) })
-		err := errors.Join(c.reportHealth(ctx, s, now), c.reportCoverage(ctx, s), c.reportBlindness(ctx, s))
+		err := errors.Join(c.reportHealth(ctx, s, now), c.reportCoverage(ctx, s), c.reportBlindness(ctx, s), c.reportUnexplained(ctx, s))
 		due := core.Read(c.Core, func(st *state.State) []finding.Bypass { return selectDue(st, found, now) })
 		for _, b := range due[:min(len(due), maxPerRound)] {
 			err = errors.Join(err, c.reportBypass(ctx, b))
@@ -138,7 +138,8 @@ func (c *Service) draftRemovals(st *state.State, _ time.Time) (drafts []core.Dra
 			drafts = append(drafts, core.Draft{Kind: finding.TypeCounting, Body: finding.Blindness{Source: name, Removed: true}})
 		}
 	}
-	return drafts
+	isRemoved := func(usage finding.Unexplained) bool { return !c.isConfigured(usage.Source) }
+	return append(drafts, draftSettled(st, isRemoved)...)
 }
 
 func (c *Service) isConfigured(name string) bool {

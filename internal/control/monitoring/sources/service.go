@@ -6,7 +6,7 @@
 //     and of a time in which a source misses tokens. A restart or a failover therefore repeats no signal and no alert,
 //     and a bypassed stop stays failed.
 //   - Counts and confirmations are kept in memory, so a new leader has to confirm each stop again. Only which
-//     models a source has counted or missed is in the ledger.
+//     models a source has counted or missed is in the ledger, and the usage that puts a stop in doubt.
 package sources
 
 import (

@@ -2,6 +2,8 @@ package sources
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -54,12 +56,19 @@ func (c *Service) describeSources(since time.Time) []api.UsageSource {
 	return sources
 }
 
-// addRecorded adds what the ledger knows about a source: its failure, and its most relevant bypass. A bypass whose case
-// is closed is only mentioned, so that the state shows whether the counts match now.
+// addRecorded adds what the ledger knows about a source: its failure, unexplained usage, and its most relevant bypass.
+// A bypass whose case is closed is only mentioned, so that the state shows whether the counts match now.
 func (s *source) addRecorded(st *state.State, v *api.UsageSource, since time.Time) {
 	if failure, isFailing := st.Bypasses.Failing[v.Name]; isFailing {
 		v.FailingSince = failure.Since
 		v.Error = cmp.Or(v.Error, failure.Error)
+	}
+	for _, subject := range slices.Sorted(maps.Keys(st.Bypasses.Unexplained)) {
+		usage := st.Bypasses.Unexplained[subject]
+		if usage.Source == v.Name && v.State == api.SourceMatching {
+			v.State = api.SourceUnknown
+			v.Why = "during the stop " + usage.Correction + ", " + usage.Detail
+		}
 	}
 	open, closed := findNewestBypasses(st, v.Name, since)
 	switch {
@@ -132,6 +141,10 @@ func (c *Service) ListConfirmations(st *state.State, r *state.Record) (rows []ap
 		s.use(func(m *bypass.Monitor) { confirmation, isRelevant = m.Confirm(stop) })
 		if !isRelevant {
 			continue
+		}
+		unexplained := c.listUnexplained(st, s, r.ID)
+		if len(unexplained) > 0 && !confirmation.Until.IsZero() { // An earlier control plane has found it.
+			confirmation = bypass.Confirmation{Why: unexplained[0].Detail}
 		}
 		row := describeConfirmation(s.Name, confirmation)
 		if earlier, ok := findBypass(st, r.ID, s.Name); ok {

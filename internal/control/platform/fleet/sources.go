@@ -24,7 +24,7 @@ type UsageSources interface {
 	FindSources() map[string][]string
 	// ListConfirmations returns a row for each source that counts a model of a stop, unless it is bypassed there.
 	ListConfirmations(s *state.State, r *state.Record) []api.VerifiedPoint
-	// AddDoubts adds a doubt for each source that should watch a stop, but cannot be read or misses tokens.
+	// AddDoubts adds a doubt for each source of a stop that cannot be read, misses tokens or has unexplained ones.
 	AddDoubts(s *state.State, found *Findings, r *state.Record)
 }
 

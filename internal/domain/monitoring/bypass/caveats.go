@@ -19,9 +19,9 @@ const maxCaveats = 3
 // caveat is a time during a stop that a source has neither confirmed nor shown to be a bypass.
 type caveat struct {
 	span
-	reason        string             // With usage, it continues "the source counted 5 output tokens". Otherwise it is a clause.
-	used          usagesource.Counts // what the source has counted in that time
-	isUnexplained bool               // No request of the gateways accounts for the usage.
+	reason string             // With usage, it continues "the source counted 5 output tokens". Otherwise it is a clause.
+	used   usagesource.Counts // what the source has counted in that time
+	origin finding.Origin     // set only if no request of the gateways accounts for the usage
 }
 
 func (c caveat) describe() string {
@@ -58,14 +58,14 @@ func (all caveats) update(latest caveats) {
 // describe returns the most important caveats as clauses, or "" if there are none.
 func (all caveats) describe() string { return describeCaveats(slices.Collect(maps.Values(all))) }
 
-// describeUnexplained is describe for only the usage that may be a bypass.
-func (all caveats) describeUnexplained() string {
-	return describeCaveats(slicesx.Filter(slices.Collect(maps.Values(all)), func(c caveat) bool { return c.isUnexplained }))
+// listUnexplained returns the caveats about usage that may be a bypass.
+func (all caveats) listUnexplained() []caveat {
+	return slicesx.Filter(slices.Collect(maps.Values(all)), func(c caveat) bool { return c.origin != "" })
 }
 
 func describeCaveats(list []caveat) string {
 	rank := func(c caveat) int {
-		if c.isUnexplained {
+		if c.origin != "" {
 			return 0
 		}
 		return 1

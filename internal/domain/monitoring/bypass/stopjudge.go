@@ -88,12 +88,13 @@ func (j *stopJudge) judge(stopped span, now time.Time) {
 func (j *stopJudge) judgeFreshCounters(after time.Time) {
 	for _, p := range j.fresh {
 		used := j.sumOwn(&p, j.group)
-		if used.IsZero() || !p.to.After(after) {
+		isSettled := !p.readAt.After(j.settled) // Until then, a gateway may still report the request.
+		if used.IsZero() || !p.to.After(after) || !isSettled {
 			continue
 		}
 		_, isBusy := j.gateways.sum(j.listSharing(j.group), j.widen(&p))
 		if !isBusy {
-			j.caveats.add(caveat{span: p.span, reason: " in a counter that was new or had been reset", used: used, isUnexplained: true})
+			j.caveats.add(caveat{span: p.span, reason: " in a counter that was new or had been reset", used: used, origin: finding.OriginUnknown})
 		}
 	}
 }
@@ -120,7 +121,7 @@ func (j *stopJudge) judgePeriod(p *period) {
 		j.followsIdle = false
 		j.isIdle = false
 		if !own.IsZero() {
-			j.caveats.add(caveat{span: p.span, reason: ", but " + gap, used: own.Counts, isUnexplained: true})
+			j.caveats.add(caveat{span: p.span, reason: ", but " + gap, used: own.Counts, origin: j.findGapOrigin(around)})
 		}
 	case isBusy:
 		j.why = "requests through the gateways were still running"
@@ -136,9 +137,17 @@ func (j *stopJudge) judgePeriod(p *period) {
 		j.judgeIdle(p, own)
 	default:
 		reason := " of " + j.group.label() + ", which may belong to " + words.Few(adapters, 3) + ". If that is an adapter, set its base"
-		j.caveats.add(caveat{span: p.span, reason: reason, used: own.Counts, isUnexplained: true})
+		j.caveats.add(caveat{span: p.span, reason: reason, used: own.Counts, origin: finding.OriginUnknown})
 		j.addBusy(p, own)
 	}
+}
+
+// findGapOrigin returns the origin of usage at a time for which the gateways' totals are incomplete.
+func (j *stopJudge) findGapOrigin(when span) finding.Origin {
+	if when.from.Before(j.gateways.started) {
+		return finding.OriginBeforeStart
+	}
+	return finding.OriginUnknown
 }
 
 // listBusy returns those of some models at which requests of the gateways may have run in a span.
@@ -173,7 +182,7 @@ func (j *stopJudge) countPeriod(p *period) (own count, isClean bool) {
 			j.addBypass(c, p.span)
 		default:
 			isClean = false
-			j.caveats.add(caveat{span: p.span, reason: " for the ignored key " + c.key, used: c.Counts, isUnexplained: true})
+			j.caveats.add(caveat{span: p.span, reason: " for the ignored key " + c.key, used: c.Counts, origin: finding.OriginIgnoredKey})
 		}
 	}
 	switch {

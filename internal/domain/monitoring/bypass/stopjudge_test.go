@@ -197,3 +197,22 @@ func TestStop_CounterThatLags(t *testing.T) {
 	w.expectConfirmed()
 	w.expectRules()
 }
+
+func TestStop_NewCounterWaitsForTheGatewaysReports(t *testing.T) {
+	w := newConfirmedWorld(t, usagesource.Metrics)
+	w.growth.Fresh = map[string]usagesource.Counts{"gpt-x": {Output: 300}}
+	w.growth.Incomplete = true
+	for len(w.fresh) == 0 {
+		w.run(time.Second, nil)
+	}
+	w.Judge(w.now)
+	text, _ := w.FindUnexplained("c-1", finding.OriginUnknown)
+	if text != "" {
+		t.Errorf("before the gateways could report the request, Andon says %q", text)
+	}
+	w.settle()
+	text, _ = w.FindUnexplained("c-1", finding.OriginUnknown)
+	if !strings.Contains(text, "300 output tokens") {
+		t.Errorf("after the gateways have reported no request, Andon says %q", text)
+	}
+}

@@ -32,8 +32,8 @@ type watch struct {
 	why       string          // why the latest period has not confirmed the stop
 
 	// While one of these is set, the source confirms nothing.
-	blindness   string // why the source cannot count one of the models
-	unexplained string // usage within the Lookback that may or may not be a bypass
+	blindness   string   // why the source cannot count one of the models
+	unexplained []caveat // usage within the Lookback that may or may not be a bypass
 
 	caveats caveats
 }
@@ -105,7 +105,7 @@ func (m *Monitor) judgeStops(now time.Time) (found []finding.Bypass) {
 func (m *Monitor) judgeStop(w *watch, now time.Time) (found []finding.Bypass) {
 	w.why = ""
 	w.blindness = ""
-	w.unexplained = ""
+	w.unexplained = nil
 	for _, g := range m.mapping.listGroups(w.Models) {
 		stopped, running := m.findStopped(g)
 		if len(running) > 0 {
@@ -125,7 +125,7 @@ func (m *Monitor) judgeStop(w *watch, now time.Time) (found []finding.Bypass) {
 		}
 		w.confirmed[g.label()] = j.confirmed
 		w.why = cmp.Or(w.why, j.why)
-		w.unexplained = cmp.Or(w.unexplained, j.caveats.describeUnexplained())
+		w.unexplained = append(w.unexplained, j.caveats.listUnexplained()...)
 		w.caveats.update(j.caveats)
 		if j.hasBypass() {
 			j.bypass.Models = g.models
@@ -177,8 +177,8 @@ func (m *Monitor) Confirm(stop Stop) (c Confirmation, ok bool) {
 		w = new(watch)
 	}
 	c.Why = words.Join("; ", cmp.Or(m.findTrouble(), w.blindness, w.why), w.caveats.describe())
-	if w.unexplained != "" {
-		return Confirmation{Why: words.Join("; ", m.findTrouble(), w.unexplained)}, true
+	if len(w.unexplained) > 0 {
+		return Confirmation{Why: words.Join("; ", m.findTrouble(), describeCaveats(w.unexplained))}, true
 	}
 	for _, g := range m.mapping.listGroups(stop.Models) {
 		run := w.confirmed[g.label()]
@@ -193,6 +193,20 @@ func (m *Monitor) Confirm(stop Stop) (c Confirmation, ok bool) {
 		return Confirmation{Why: cmp.Or(c.Why, "the source has not reported on the time after the stop yet")}, true
 	}
 	return c, true
+}
+
+// FindUnexplained describes the usage of one origin that no gateway has explained during an active stop, and returns when
+// it last occurred. The text is empty if the Lookback has none. It does not change while the stop is bypassed.
+func (m *Monitor) FindUnexplained(stopID string, origin finding.Origin) (text string, lastAt time.Time) {
+	w := m.watches[stopID]
+	if w == nil || !w.isActive {
+		return "", time.Time{}
+	}
+	found := slicesx.Filter(w.unexplained, func(c caveat) bool { return c.origin == origin })
+	for _, c := range found {
+		lastAt = timex.Later(lastAt, c.to)
+	}
+	return describeCaveats(found), lastAt.UTC().Round(0)
 }
 
 // findTrouble returns why the present cannot be compared, or "" if it can.

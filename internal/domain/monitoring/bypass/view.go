@@ -69,8 +69,8 @@ func (m *Monitor) findDoubt() string {
 		return describeMissed(missed)
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.watches)) {
-		if w := m.watches[id]; w.isActive && !w.IsBypassed && w.unexplained != "" {
-			return "during the stop " + id + ", " + w.unexplained
+		if w := m.watches[id]; w.isActive && !w.IsBypassed && len(w.unexplained) > 0 {
+			return "during the stop " + id + ", " + describeCaveats(w.unexplained)
 		}
 	}
 	settled := m.listSettled(timex.Later(m.gateways.started, m.settled.Add(-Lookback-m.settings.Interval)))

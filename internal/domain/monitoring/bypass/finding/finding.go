@@ -166,7 +166,10 @@ type Book struct {
 	Latest   map[string]Record   // by subject; see forgetOld
 	ByCase   map[string]Bypass   // the latest bypass of each case; those of closed cases are deleted at the next bypass
 
-	ofStops paged.Map[string, []Record] // by correction: the latest bypass at each source
+	Unexplained map[string]Unexplained // by subject, until it is settled
+
+	reported paged.Map[string, []string] // by correction: the subjects of its unexplained usage, settled or not
+	ofStops  paged.Map[string, []Record] // by correction: the latest bypass at each source
 }
 
 // FoldBypass checks an entry of TypeFound, and returns the function that applies it.
