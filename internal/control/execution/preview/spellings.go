@@ -3,6 +3,7 @@ package preview
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -20,25 +21,58 @@ import (
 // spellingsAtOnce is how many names one question to the gateways has.
 const spellingsAtOnce = 16
 
-// listOtherSpellings returns the names that Gemini CLI and Copilot CLI have for the single MCP tools that a correction
-// disables.
-func listOtherSpellings(cor *correction.Correction) (names []string) {
-	for _, name := range cor.Tools() {
-		parts, ok := agenttool.ParseServerPrefix(name)
-		if !ok || parts.Tool == "" {
-			continue
+// maxServerWords is the most words that a server's name is assumed to have, where a spelling does not show its end.
+const maxServerWords = 3
+
+// listMCPTools returns the server and the tool of each name that can be that of an MCP tool. A name in Gemini CLI's or
+// Copilot CLI's spelling can have several readings.
+func listMCPTools(names []string) (tools []agenttool.ServerPrefix) {
+	for _, name := range names {
+		parsed, isParsed := agenttool.ParseServerPrefix(name)
+		rest, isOfGemini := strings.CutPrefix(name, "mcp_")
+		switch {
+		case isParsed:
+			tools = append(tools, parsed)
+		case isOfGemini:
+			tools = append(tools, splitAfterServer(rest, "_")...)
+		default:
+			tools = append(tools, splitAfterServer(name, "-")...)
 		}
-		for _, agent := range []hook.Name{hook.GeminiCLI, hook.CopilotCLI} {
-			names = slicesx.AppendUnique(names, agenttool.NameMCPTool(string(agent), parts.Server, parts.Tool))
+	}
+	return slicesx.Filter(tools, func(t agenttool.ServerPrefix) bool { return t.Server != "" && t.Tool != "" })
+}
+
+// splitAfterServer returns the ways to read a name as a server, a separator and a tool.
+func splitAfterServer(name, separator string) (tools []agenttool.ServerPrefix) {
+	parts := strings.SplitN(name, separator, maxServerWords+1)
+	for i := 1; i < len(parts); i++ {
+		tools = append(tools, agenttool.ServerPrefix{Server: strings.Join(parts[:i], separator), Tool: strings.Join(parts[i:], separator)})
+	}
+	return tools
+}
+
+// listSpellings returns the names to ask the gateways about: those that each agent has for the tools, and a stem. The
+// names from plugins and connectors cannot be predicted, but gateways report them as similar to that stem.
+func listSpellings(tools []agenttool.ServerPrefix) (names []string) {
+	for _, t := range tools {
+		for _, agent := range []hook.Name{hook.ClaudeCode, hook.GeminiCLI, hook.CopilotCLI} {
+			names = slicesx.AppendUnique(names, agenttool.NameMCPTool(string(agent), t.Server, t.Tool))
 		}
+		names = slicesx.AppendUnique(names, t.Server+"__"+t.Tool)
 	}
 	return names
 }
 
+// isSpellingOf reports whether a name is that of one of the tools.
+func isSpellingOf(tools []agenttool.ServerPrefix, name string) bool {
+	return slices.ContainsFunc(tools, func(t agenttool.ServerPrefix) bool { return t.Matches(name) && strings.HasSuffix(name, t.Tool) })
+}
+
 // FindOtherSpellings returns the other names under which recorded requests have used the MCP tools that a correction
-// disables, and which still run. The caller must not hold the core's lock.
+// disables. The caller must not hold the core's lock.
 func (c *Service) FindOtherSpellings(ctx context.Context, cor *correction.Correction) (used []string) {
-	names := listOtherSpellings(cor)
+	tools := listMCPTools(cor.Tools())
+	names := listSpellings(tools)
 	if len(names) == 0 {
 		return nil
 	}
@@ -49,12 +83,13 @@ func (c *Service) FindOtherSpellings(ctx context.Context, cor *correction.Correc
 			break // The next round of probes asks again.
 		}
 		for _, tool := range v.Tools {
+			used = append(used, tool.Similar...)
 			if tool.Requests > 0 {
 				used = append(used, tool.Name)
 			}
 		}
 	}
-	return used
+	return slicesx.Filter(slicesx.SortUnique(used), func(name string) bool { return isSpellingOf(tools, name) })
 }
 
 // AddSpellingDoubt adds a doubt while one of the names that FindOtherSpellings has found still runs. The caller holds
@@ -64,7 +99,7 @@ func (c *Service) AddSpellingDoubt(s *state.State, found *fleet.Findings, cor *c
 	if len(names) == 0 {
 		return
 	}
-	text := "Agents have used " + nameUses(names) + ", which Andon does not refuse. Gemini CLI and Copilot CLI have their own names " +
+	text := "Agents have used " + nameUses(names) + ", which Andon does not refuse. Agents, plugins and connectors have their own names " +
 		"for an MCP tool, and this correction matches only the name that you gave. Disable the other names too."
 	found.Add(api.DoubtUnlistedTool, text, suggestDisabling(*cor, names))
 }

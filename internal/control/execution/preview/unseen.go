@@ -126,15 +126,17 @@ func (c *Service) findUnseenModels(ctx context.Context, cor *correction.Correcti
 	if !core.Read(c.Core, func(*state.State) bool { return c.fleet.NamesUnlistedModels(cor) }) {
 		return "", true
 	}
-	scope := correction.Scope{Models: cor.Scope.Models}
-	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Reason: "look for the models"}
-	v, err := c.Preview(ctx, &block)
-	if err == nil && hasCallers(&v) {
+	hasRequests, isFinal := c.HasRequests(ctx, correction.Scope{Models: cor.Scope.Models})
+	if hasRequests {
 		return "", true
 	}
-	unseen = "No gateway lists the model " + nameUses(cor.Scope.Models) + ", and Andon found no check at a hook that names it. " +
+	return describeUnseenModels(cor.Scope.Models), isFinal
+}
+
+// describeUnseenModels returns the text of the doubt about models that nothing has named.
+func describeUnseenModels(models []string) string {
+	return "No gateway lists the model " + nameUses(models) + ", and Andon found no check at a hook that names it. " +
 		"Compare the name with the models of recent requests."
-	return unseen, err == nil && hasAllAnswers(&v)
 }
 
 // WarnOfUnseenModels warns if only hooks could enforce a correction, and no check has named its models. The caller must

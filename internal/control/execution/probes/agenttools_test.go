@@ -132,3 +132,28 @@ func TestAssessment_AnotherSpellingOfAnMCPToolIsADoubtUntilItIsDisabled(t *testi
 		in.expectDoubts(id)
 	})
 }
+
+func TestAssessment_EverySpellingOfAnMCPToolFindsTheOthers(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		spellings := []string{"mcp__github__push", "mcp_github_push", "github-push"}
+		others := []string{"mcp__plugin_dev_github__push", "mcp__claude_ai_GitHub__push", "mcp__github__push_files", "mcp__gitlab__push"}
+		offerTools(t, in.gateways("gw-1")[0], key, "u-1", slices.Concat(spellings, others)...)
+		in.awaitRecorded(1)
+		for _, disabled := range spellings {
+			id := in.apply("capability", `{"disable":["tool:`+disabled+`"]}`, `{"all":true}`)
+			in.awaitDoubt(id, api.DoubtUnlistedTool, "their own names")
+			advice := in.assess(id).Doubts[0].Action.Command()
+			for _, name := range slices.Concat(spellings, others[:2]) {
+				if strings.Contains(advice, name) == (name == disabled) {
+					t.Errorf("with %s disabled, the advice is wrong about %s: %s", disabled, name, advice)
+				}
+			}
+			if strings.Contains(advice, "push_files") || strings.Contains(advice, "gitlab") {
+				t.Errorf("the advice names another tool: %s", advice)
+			}
+			in.lift(id)
+		}
+	})
+}

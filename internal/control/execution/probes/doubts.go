@@ -42,6 +42,7 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 	if len(enforcing) > 0 {
 		c.addScopeDoubt(s, found, r)
 		c.addToolDoubts(found, r)
+		c.addSuspectDoubts(found, r)
 		if k := c.known[r.ID]; k != nil {
 			c.preview.AddSpellingDoubt(s, found, &r.Correction, k.tools.spellings)
 		}

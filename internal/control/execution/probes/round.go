@@ -141,6 +141,7 @@ func (c *Service) round(ctx context.Context, j *job) {
 	var all guard.Group
 	all.Go(func() { c.checkTraffic(ctx, j) })
 	all.Go(func() { c.checkToolNames(ctx, &j.correction) })
+	all.Go(func() { c.checkSuspects(ctx, &j.correction) })
 	all.Go(func() { c.checkSpellings(ctx, &j.correction) })
 	places := make(chan struct{}, gatewaysAtOnce)
 	for i := range j.gateways {

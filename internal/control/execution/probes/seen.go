@@ -151,8 +151,10 @@ func (c *Service) saveSeen() error {
 		defer c.mu.Unlock()
 		unended := map[string]bool{}
 		for _, r := range c.Unended(s) {
-			if c.seen[r.ID] {
-				unended[r.ID] = true
+			for _, item := range []string{r.ID, nameAllValues(r.ID)} {
+				if c.seen[item] {
+					unended[item] = true
+				}
 			}
 		}
 		c.seen = unended

@@ -32,6 +32,7 @@ type standing struct {
 	unseen        string          // why recorded requests suggest that a name in the correction is wrong
 	isUnseenFinal bool            // every gateway has answered the question about that
 	tools         toolNames
+	suspects      suspectValues
 
 	// For the background rounds.
 	running   bool

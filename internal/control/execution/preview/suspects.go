@@ -1,0 +1,104 @@
+package preview
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+)
+
+// If a condition has several values, a request that matches proves only one of them. This file finds the values that
+// look like a mistake.
+
+// maxSuspects limits the suspects of one correction, because each takes a question to the gateways.
+const maxSuspects = 8
+
+// Suspect is a value in a scope that seems mistyped, unless a request has had it.
+type Suspect struct {
+	Scope correction.Scope // has only that value
+	Text  string           // of the doubt
+}
+
+// NamesSeveralValues reports whether a correction can have suspects.
+func NamesSeveralValues(cor *correction.Correction) bool {
+	return max(len(cor.Scope.Orgs), len(cor.Scope.Keys), len(cor.Scope.Models)) > 1
+}
+
+// ListSuspects returns the organizations, API keys and models that a correction names beside others, and that the
+// control plane does not know. The caller holds the core's lock.
+func (c *Service) ListSuspects(s *state.State, cor *correction.Correction) []Suspect {
+	suspects := slices.Concat(listSuspectOrgs(s, cor.Scope.Orgs), listSuspectKeys(s, cor.Scope.Keys), c.listSuspectModels(cor.Scope.Models))
+	return suspects[:min(len(suspects), maxSuspects)]
+}
+
+// listSuspectOrgs returns the organizations without an API key whose name resembles that of a customer outside the
+// scope. Without such a customer there is no sign of a mistake, because a block can name organizations in advance.
+func listSuspectOrgs(s *state.State, orgs []string) (suspects []Suspect) {
+	if len(orgs) < 2 {
+		return nil
+	}
+	customers := map[string]bool{}
+	for _, key := range s.Keys {
+		customers[key.Org] = true
+	}
+	unknown := slices.DeleteFunc(slices.Clone(orgs), func(org string) bool { return customers[org] || s.HasHookOrg(org) })
+	if len(unknown) == 0 {
+		return nil
+	}
+	for _, org := range orgs {
+		delete(customers, org)
+	}
+	outside := slices.Sorted(maps.Keys(customers))
+	for _, org := range unknown[:min(len(unknown), maxSuspects)] {
+		meant := correction.Nearest(org, outside)
+		if meant == "" {
+			continue
+		}
+		text := fmt.Sprintf("No API key and no recent request belongs to organization %q. Did you mean %q?", api.Short(org), api.Short(meant))
+		suspects = append(suspects, Suspect{correction.Scope{Orgs: []string{org}}, text})
+	}
+	return suspects
+}
+
+// listSuspectKeys returns the IDs that belong to no API key, if another ID does. Otherwise a proxy may supply them all.
+func listSuspectKeys(s *state.State, ids []string) (suspects []Suspect) {
+	for _, id := range ids {
+		if s.Keys[id] == nil {
+			text := fmt.Sprintf("There is no API key %q, and no recent request has had that ID. Compare it with the list of API keys.", api.Short(id))
+			suspects = append(suspects, Suspect{correction.Scope{Keys: []string{id}}, text})
+		}
+	}
+	if len(suspects) == len(ids) {
+		return nil
+	}
+	return suspects
+}
+
+// listSuspectModels returns the models that only a check at a hook could name. The caller holds the core's lock.
+func (c *Service) listSuspectModels(models []string) (suspects []Suspect) {
+	if len(models) < 2 {
+		return nil
+	}
+	for _, model := range models {
+		scope := correction.Scope{Models: []string{model}}
+		if c.fleet.NamesUnlistedModels(&correction.Correction{Scope: scope}) {
+			suspects = append(suspects, Suspect{scope, describeUnseenModels(scope.Models)})
+		}
+	}
+	return suspects
+}
+
+// HasRequests reports whether a gateway has recorded a request in a scope. isFinal is false if asking again can change
+// the result, because a gateway has not answered. The caller must not hold the core's lock.
+func (c *Service) HasRequests(ctx context.Context, scope correction.Scope) (hasRequests, isFinal bool) {
+	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Reason: "look for requests"}
+	v, err := c.Preview(ctx, &block)
+	if err != nil {
+		return false, false
+	}
+	return hasCallers(&v), hasCallers(&v) || hasAllAnswers(&v)
+}

@@ -1,0 +1,60 @@
+package probes_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/gateway"
+	"andon/internal/lib/testx/bubble"
+)
+
+// awaitDoubt waits until a correction has a doubt with a code and a text.
+func (in *installation) awaitDoubt(id string, code api.DoubtCode, text string) {
+	in.t.Helper()
+	in.await("a doubt with the text "+text, func() bool {
+		return slices.ContainsFunc(in.assess(id).Doubts, func(d api.Doubt) bool { return d.Code == code && strings.Contains(d.Text, text) })
+	})
+}
+
+func TestAssessment_MistypedCallerBesideACorrectOne(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		g := in.gateways("gw-1")[0]
+		block := func(scope string) string { return in.apply("access", `{"mode":"block"}`, scope) }
+		inAdvance := block(`{"orgs":["initech","initech2","not-a-customer"]}`)
+		mistyped := block(`{"orgs":["acme","glboex"]}`)
+		chat(t, g, key, "u-1")
+		in.awaitRecorded(1)
+		in.awaitDoubt(mistyped, api.DoubtNeverMatched, `"glboex". Did you mean "globex"?`)
+
+		issued := ask[api.Key](in, "POST", "/keys", api.NewKey{Org: "glboex"})
+		in.awaitVerdict(mistyped, api.VerdictVerified)
+		in.awaitDoubt(block(`{"keys":["`+issued.ID+`","k-404"]}`), api.DoubtNeverMatched, `no API key "k-404"`)
+		in.expectDoubts(inAdvance)
+	})
+}
+
+func TestAssessment_MistypedModelBesideACorrectOne(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in, key := installServing(t)
+		in.configure = func(c *gateway.Config) {
+			c.Hooks.Agents = true
+			c.Upstreams = nil
+			c.Models = nil
+		}
+		g := in.gateways("gw-1")[0]
+		prompt := func(model string) {
+			post(t, g, key, "/andon/hooks/codex", `{"hook_event_name":"UserPromptSubmit","session_id":"s-1","prompt":"hello","model":"`+model+`"}`)
+		}
+		prompt("agent-large")
+		in.awaitRecorded(1)
+		id := in.apply("stop", `{"level":"L3"}`, `{"models":["agent-large","agent-smlal"]}`)
+		in.awaitDoubt(id, api.DoubtNeverMatched, `the model "agent-smlal"`)
+		prompt("agent-smlal")
+		in.awaitVerdict(id, api.VerdictVerified)
+	})
+}
