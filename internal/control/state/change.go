@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/change"
@@ -40,13 +41,21 @@ func foldChangeRecord(s *State, e ledger.Entry, b change.Record, _ *order.Order)
 	return func() {
 		apply()
 		for _, r := range s.Unended {
-			coversModel := len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, b.Model)
-			began := timex.Later(r.Created(), r.StartsAt)
-			if r.Params.Level == "L0" && coversModel && !b.At.Before(began) {
+			if !r.FindFreezeStart(b.Model, b.At).IsZero() {
 				s.Correction(r.ID).noteVersion(b.Model, b.Version)
 			}
 		}
 	}, nil
+}
+
+// FindFreezeStart returns when a correction began to freeze a model, or the zero time if it had not done so by a time.
+func (r *Record) FindFreezeStart(model string, by time.Time) time.Time {
+	coversModel := len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model)
+	began := timex.Later(r.Created(), r.StartsAt)
+	if r.Params.Level != "L0" || !coversModel || by.Before(began) {
+		return time.Time{}
+	}
+	return began
 }
 
 // noteVersion updates the drift of a model. A return to the frozen version ends it.

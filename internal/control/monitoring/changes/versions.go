@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/store"
+	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -62,14 +63,16 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 func (c *Service) recordServed(ctx context.Context, v *versions) error {
 	var reports []order.ServedVersion
 	now := c.Cfg.Now()
-	c.View(func(*state.State) {
+	var frozenSince map[string]time.Time
+	c.View(func(s *state.State) {
 		for _, p := range c.fleet.Points {
 			if now.Before(p.Lease) {
 				reports = append(reports, p.Served...)
 			}
 		}
+		frozenSince = findFreezes(s, reports, now)
 	})
-	records, changed := v.Served.Add(reports, now)
+	records, changed := v.Served.Add(reports, frozenSince, now)
 	if v.unrecorded, v.unsaved = append(v.unrecorded, records...), v.unsaved || changed; len(v.unrecorded) == 0 {
 		return nil
 	}
@@ -80,6 +83,20 @@ func (c *Service) recordServed(ctx context.Context, v *versions) error {
 		v.unrecorded = nil
 	}
 	return err
+}
+
+// findFreezes returns when the newest freeze of each reported model began.
+func findFreezes(s *state.State, reports []order.ServedVersion, now time.Time) map[string]time.Time {
+	frozenSince := map[string]time.Time{}
+	for _, r := range s.Unended {
+		if r.Params.Level != "L0" {
+			continue
+		}
+		for _, report := range reports {
+			frozenSince[report.Model] = timex.Later(frozenSince[report.Model], r.FindFreezeStart(report.Model, now))
+		}
+	}
+	return frozenSince
 }
 
 func (c *Service) signalVersions(v *versions) error {

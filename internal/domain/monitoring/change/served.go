@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -38,18 +39,26 @@ type Served map[string][]SeenVersion
 type SeenVersion struct {
 	Version string    `json:"version"`
 	Hour    time.Time `json:"hour"`
+
+	at time.Time // exactly when; zero after a restart
+}
+
+// wasLastSeenBefore reports whether the version is known not to have been reported since a time.
+func (v SeenVersion) wasLastSeenBefore(t time.Time) bool {
+	return cmp.Or(v.at, v.Hour.Add(time.Hour)).Before(t)
 }
 
 // Add notes gateways' reports. It returns a record for each version that was not seen in 30 days, except for the first
-// of a source, and whether s has changed enough to be saved.
-func (s Served) Add(reports []order.ServedVersion, now time.Time) (records []Record, changed bool) {
+// of a source, and whether s has changed enough to be saved. frozenSince has the start of each frozen model's
+// newest freeze. The first return to a version from before that time gets a record too.
+func (s Served) Add(reports []order.ServedVersion, frozenSince map[string]time.Time, now time.Time) (records []Record, changed bool) {
 	isExpired := func(v SeenVersion) bool { return now.Sub(v.Hour) > rememberVersions+time.Hour }
 	if len(s) >= maxSources {
 		maps.DeleteFunc(s, func(_ string, list []SeenVersion) bool { return len(list) == 0 || isExpired(list[len(list)-1]) })
 	}
 	for _, r := range reports {
 		source := cleanName(r.Requested) + " at upstream " + cleanName(r.Upstream)
-		seen, list := SeenVersion{cleanName(r.Version), now.UTC().Truncate(time.Hour)}, s[source]
+		seen, list := SeenVersion{cleanName(r.Version), now.UTC().Truncate(time.Hour), now}, s[source]
 		if seen.Version == "" || list == nil && len(s) >= maxSources {
 			continue
 		}
@@ -58,14 +67,19 @@ func (s Served) Add(reports []order.ServedVersion, now time.Time) (records []Rec
 			last = list[len(list)-1].Version
 		}
 		list = slices.DeleteFunc(list, isExpired)
+		isNews := false
 		switch i := slices.IndexFunc(list, func(v SeenVersion) bool { return v.Version == seen.Version }); {
 		case i >= 0:
+			isNews = list[i].wasLastSeenBefore(frozenSince[r.Model])
 			changed = changed || !list[i].Hour.Equal(seen.Hour)
 			list = append(slices.Delete(list, i, i+1), seen)
 		case len(list) < maxVersions:
-			if list, changed = append(list, seen), true; last != seen.Version {
-				records = append(records, describeVersion(r.Model, "provider", last, seen.Version, "(named in responses of upstream "+cleanName(r.Upstream)+")", now))
-			}
+			list = append(list, seen)
+			changed = true
+			isNews = true
+		}
+		if isNews && last != seen.Version {
+			records = append(records, describeVersion(r.Model, "provider", last, seen.Version, "(named in responses of upstream "+cleanName(r.Upstream)+")", now))
 		}
 		s[source] = list
 	}
