@@ -70,6 +70,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		c.View(func(s *state.State) {
 			m.PastGaps = c.fleet.PastGaps(s, s.Correction(id), m.Periods)
 			m.AddFailures(c.fleet.AssessHistory(s, s.Correction(id)))
+			m.AddPastDoubts(s.Assessments.Of(id))
 		})
 		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {

@@ -61,7 +61,8 @@ type Measure struct {
 
 	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
 
-	PastGaps []effect.PastGap `json:"past_gaps,omitempty"` // what gateways could not enforce earlier; Effect has the present gaps
+	PastGaps   []effect.PastGap `json:"past_gaps,omitempty"`   // what gateways could not enforce earlier; Effect has the present gaps
+	PastDoubts []PastDoubt      `json:"past_doubts,omitempty"` // earlier evidence that it did not fully work; Doubts has the present ones
 }
 
 // Change is one step in the history of a correction. It leaves out the operator and the reason, because a

@@ -29,6 +29,7 @@ func (s *Statement) shortfalls() []string {
 			out, listed = append(out, m.unproven()...), append(listed, m.Effect.Gaps()...)
 		}
 		out = append(out, m.listPastGaps(&s.Order)...)
+		out = append(out, m.listPastDoubts(&s.Order)...)
 		out = append(out, m.differences(&s.Order)...)
 	}
 	for _, gap := range s.Feasibility.Gaps {
@@ -149,13 +150,18 @@ func (m *Measure) listPastGaps(o *Recorded) (out []string) {
 		if _, matters := gap.Intersect(effect.Period{From: o.Deadline, Until: o.Until}); !matters {
 			continue
 		}
-		when := "at " + stamp(gap.From)
-		if !gap.Until.IsZero() {
-			when = "from " + stamp(gap.From) + " to " + stamp(gap.Until)
-		}
+		when := describePeriod(gap.Period)
 		out = append(out, "correction "+m.ID+" was not fully enforced "+when+", when the following applied: "+strings.TrimSuffix(gap.Text, "."))
 	}
 	return out
+}
+
+// describePeriod says when something applied. It gives only the start if no end is recorded.
+func describePeriod(p effect.Period) string {
+	if p.Until.IsZero() {
+		return "at " + stamp(p.From)
+	}
+	return "from " + stamp(p.From) + " to " + stamp(p.Until)
 }
 
 // differences lists where a correction is not, or was not, what the order describes. The reader has to
