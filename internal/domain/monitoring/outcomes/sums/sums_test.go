@@ -1,0 +1,116 @@
+package sums
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+	"unicode"
+
+	"andon/internal/domain/monitoring/outcomes"
+)
+
+var start = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
+
+func at(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
+
+func makeRow(second int, org string, result outcomes.Result, count int64) Row {
+	row := Row{At: at(second), Count: count, Entry: "big", Caller: Caller{Org: org}}
+	row.Result = result
+	row.Route = outcomes.Route{API: "openai.chat", Task: outcomes.Generate}
+	return row
+}
+
+// hasHang reports whether 20 requests of two organizations that have waited so long are an outage.
+func hasHang(s *Sums, second int, wait time.Duration) bool {
+	waiting := []Row{makeRow(second, "acme", outcomes.Waiting, 10), makeRow(second, "globex", outcomes.Waiting, 10)}
+	for i := range waiting {
+		waiting[i].Wait = wait
+	}
+	s.Advance(at(second), at(second), waiting)
+	_, isFailing := s.FindOutage(OutageQuery{Entry: "big", From: start, Until: at(second)})
+	return isFailing
+}
+
+func TestHang_DependsOnTheUsualWait(t *testing.T) {
+	t.Parallel()
+	var s Sums
+	if hasHang(&s, 400, 5*time.Minute) {
+		t.Error("a deployment that has never worked has a hang")
+	}
+	served := makeRow(0, "acme", outcomes.Served, 1)
+	served.Wait = time.Minute
+	s.Add(served, false)
+	served.Wait = 5 * time.Minute // A frozen server serves its backlog when it returns.
+	s.Add(served, true)
+	if hasHang(&s, 400, 179*time.Second) || !hasHang(&s, 400, 180*time.Second) {
+		t.Error("a hang does not begin at three times the usual wait")
+	}
+	s.Advance(at(401), at(401), nil)
+	if figures := s.Measure("big", start); figures.Failed != 0 {
+		t.Errorf("requests that no longer wait still count: %+v", figures)
+	}
+}
+
+func TestProfiles_SurviveARestart(t *testing.T) {
+	t.Parallel()
+	var before, after Sums
+	before.Add(makeRow(0, "acme", outcomes.Served, 1), false)
+	data, err := before.MarshalProfiles()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if after.UnmarshalProfiles(data[:len(data)/2]) == nil || len(after.ListDeployments()) > 0 {
+		t.Fatal("a damaged file was accepted")
+	}
+	if err := after.UnmarshalProfiles(data); err != nil {
+		t.Fatal(err)
+	}
+	if !hasHang(&after, 7200, time.Minute) || len(after.ListUsedRoutes("big")) != 1 {
+		t.Error("the new process does not know what the deployment has served")
+	}
+}
+
+func TestJudgeMoved_ExcusesOnlyOneCallerWhileOthersAreServed(t *testing.T) {
+	t.Parallel()
+	// Each letter is a request of that caller, and a capital one has failed.
+	for requests, want := range map[string]bool{
+		"AAAAAAAAAA":                true,
+		"bAAAAAAAAAAAAAAAAAAAAAAAA": false,
+		"bAAAAAAAAAAAAB":            true,
+		"ABcABcABcABc":              true,
+		"AAAbAAAbAAAbAAAb":          false,
+		"ABCDEFGHIJk":               true,
+		"ABABABABABabababababa":     false,
+	} {
+		var s Sums
+		for i, letter := range requests {
+			row := makeRow(i, strings.ToLower(string(letter)), outcomes.Served, 1)
+			if unicode.IsUpper(letter) {
+				row.Result = outcomes.Rejected
+			}
+			row.Move = outcomes.Move{From: "first", To: "big", By: "c-1"}
+			s.Add(row, false)
+		}
+		s.Advance(at(3600), at(3600), nil) // An hour without requests proves nothing.
+		if got := s.JudgeMoved(ByFailover("c-1"), start).IsFailing; got != want {
+			t.Errorf("%s: failing is %t, want %t", requests, got, want)
+		}
+	}
+}
+
+func TestUnlisted_InventedNamesDoNotDisplaceARealOne(t *testing.T) {
+	t.Parallel()
+	var s Sums
+	row := makeRow(0, "acme", outcomes.Refused, 100)
+	row.Error.Code = outcomes.CodeUnlisted
+	s.AddToTotal(row)
+	row.Count = 1
+	for i := range 3 * maxUnlistedNames {
+		row.Entry = strconv.Itoa(i)
+		s.AddToTotal(row)
+	}
+	if all := s.ListUnlisted(); len(all) != maxUnlistedNames || all[0].Name != "big" {
+		t.Errorf("there are %d names, and the first is %s", len(all), all[0].Name)
+	}
+}

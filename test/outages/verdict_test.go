@@ -1,0 +1,112 @@
+package outages
+
+import (
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/ops"
+	"andon/internal/sim"
+)
+
+const (
+	temperature = `,"temperature":0.2`
+
+	withThinker = `name: big, upstream: east, fallback: thinker
+		name: thinker, upstream: west, upstream_model: sim-no-temperature
+		name: third, upstream: other`
+)
+
+func TestVerdict_FallbackRejectsAnOption(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.expect(200, 3, chat("thinker"))
+		w.east.Fail("big", sim.Overloaded)
+		w.run("failover big")
+		w.expect(400, 9, chat("big", temperature))
+		w.expectOutcomes("c-1", api.Outcomes{Failed: 9}, false)
+		w.expect(400, 1, chat("big", temperature))
+		doubt := w.expectOutcomes("c-1", api.Outcomes{Failed: 10}, true)
+		if !hasGot(w.Pager, "option temperature") || !hasGot(w.Chat, "status 400") {
+			t.Errorf("the pager or the chat was not told: %s", doubt.Text)
+		}
+		w.expect(400, 20, chat("big", temperature))
+		w.expectNoCase() // The fallback still serves its own callers.
+		w.follow(doubt.Action)
+		w.expect(200, 12, chat("big", temperature))
+		w.expectOutcomes("c-2", api.Outcomes{Served: 12}, false)
+	})
+}
+
+func TestVerdict_FollowsTheLatestRequests(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.run("failover big")
+		w.expect(200, 60, chat("big"))
+		w.west.Fail(sim.AllModels, sim.Overloaded)
+		w.expect(503, 9, chat("big"))
+		w.expectOutcomes("c-1", api.Outcomes{Served: 60, Failed: 9}, false)
+		w.expect(503, 1, chat("big"))
+		w.expectOutcomes("c-1", api.Outcomes{Served: 60, Failed: 10}, true)
+		w.west.Recover(sim.AllModels)
+		w.expect(200, 11, chat("big"))
+		w.expectOutcomes("c-1", api.Outcomes{Served: 71, Failed: 10}, false)
+	})
+}
+
+func TestVerdict_IgnoresWhatIsNotTheFallbacksFault(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.run("failover big")
+		w.expect(200, 3, chat("big"))
+		mistake := chat("big", temperature)
+		mistake.onlyKey = w.keys[0]
+		w.expect(400, 25, mistake)
+
+		w.west.Hang(sim.AllModels)
+		canceled := chat("big")
+		canceled.patience = time.Second
+		w.expect(0, 25, canceled)
+		w.west.Recover(sim.AllModels)
+
+		w.run("limit big --requests 1/1h --per org --reason abuse")
+		if got := w.begin(27, chat("big"))(); got[429] != 24 {
+			t.Fatalf("the limit did not follow the requests: %v", got)
+		}
+		awaitReports()
+		w.expectOutcomes("c-1", api.Outcomes{Served: 6, Failed: 25}, false)
+	})
+}
+
+func TestVerdict_FallbackIsStoppedLater(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.run("failover big")
+		w.run("stop thinker --fallback none --reason harmful --yes")
+		w.expect(503, 12, chat("big"))
+		w.expectOutcomes("c-1", api.Outcomes{Refused: 12}, true)
+		w.run("lift c-1 --reason done")
+	})
+}
+
+func TestFailover_UsesTheFallbacksNameForTheTokenLimit(t *testing.T) {
+	for fallback, limit := range map[string]string{sim.NewLimitModel: `,"max_tokens":50`, sim.OldLimitModel: `,"max_completion_tokens":50`} {
+		t.Run(fallback, func(t *testing.T) {
+			play(t, "name: big, upstream: east\nname: picky, upstream: west, upstream_model: "+fallback, func(t *testing.T, w *world) {
+				w.run("failover big --to picky")
+				w.expect(200, 6, chat("big", limit))
+				if got := w.begin(2, chat("picky", limit))(); got[200] > 0 {
+					t.Errorf("a request that no failover has moved was changed: %v", got)
+				}
+			})
+		})
+	}
+}
+
+func TestStop_HoldsWhileItsFallbackHasAnOutage(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.expect(200, 6, chat("big", temperature))
+		w.run("stop big --reason harmful --yes")
+		w.expect(400, 24, chat("big", temperature))
+		w.expectFallbacks("thinker", "third")
+		if verdict := fetch(w, ops.Call(ops.GetCorrection, "c-1")).Assessment.Verdict; verdict != api.VerdictVerified {
+			t.Errorf("the stop is %s", verdict)
+		}
+	})
+}
