@@ -111,7 +111,8 @@ type exchange struct {
 	lastEvent []byte      // of the stream; see rememberEvent
 	sieve     sieve.Sieve // finds the few events of a stream that are worth parsing
 	keepAlive keepAlive
-	timed     time.Time // when the write deadline was last set
+	early     *earlyStream // w, if keep-alives may precede the provider's head
+	timed     time.Time    // when the write deadline was last set
 }
 
 var exchanges = sync.Pool{New: func() any { return newExchange() }}

@@ -64,6 +64,7 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstr
 	if p := x.serve(x.call); p != nil {
 		x.fail(p)
 	}
+	x.early.abortAfterError()
 }
 
 // beginExchange starts a call at an endpoint with these capabilities. The caller must defer its method end.
@@ -81,6 +82,7 @@ func (g *Gateway) beginExchange(w http.ResponseWriter, r *http.Request, can upst
 // end finishes the call, also after a panic.
 func (x *exchange) end() {
 	g, c := x.g, x.call
+	x.early.stopKeepAlives()
 	if p := recover(); p != nil {
 		// The exchange is not reused: after a panic its state is unknown.
 		abort := x.gaveUp(c, p)

@@ -173,7 +173,7 @@ func (x *exchange) awaitResumption(c *call, rl *ruleset.Ruleset) *reason {
 			cancel()
 			ctx, cancel = x.hook.limitWait(c)
 		}
-		stopKeepAlives := x.beginEarlyKeepAlives(c)
+		stopKeepAlives := x.beginPauseKeepAlives(c)
 		outcome, detail := x.waitForPause(ctx, c, p)
 		stopKeepAlives()
 		cancel()

@@ -58,7 +58,7 @@ func TestPausedSession_RequestsWaitBeforeTheProvider(t *testing.T) {
 			g.pauses.Open(pause.Match{Pause: order.Pause{Correction: filter, Org: "acme", Session: session}, HoldFor: holdFor})
 		}
 		for _, w := range spoken[:3] {
-			for prompt, want := range map[string]string{`sim: text="resumed"`: "resumed", `sim: status=400`: "Send the request again"} {
+			for prompt, want := range map[string]string{`sim: text="resumed"`: "resumed", `sim: status=400`: "invalid_request_error"} {
 				isAllowing.Store(false)
 				pauseSession("run-1", time.Hour)
 				waiting := openInSession(t, g, "run-1", w.path, said(w.stream, prompt)) // It returns with the first keep-alive.

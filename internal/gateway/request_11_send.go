@@ -160,6 +160,7 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 	x.beginContentWait(c)
 	if !x.g.cfg.Observes() {
 		x.provider.startResponseTimer(c)
+		x.beginProviderKeepAlives(c)
 	}
 	defer x.provider.stopResponseTimer()
 	if w, ok := x.w.(interface{ OnDepart(func()) }); ok {

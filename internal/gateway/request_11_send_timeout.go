@@ -9,7 +9,7 @@ import (
 )
 
 // This file implements an upstream's answer_within. Only content, an error or the end of the response stops its timer.
-// Until then the caller gets nothing, so that the fallback can still serve the request.
+// Until then the caller gets nothing of the response, so that the fallback can still serve the request.
 
 // startResponseTimer starts the timeout within which the provider has to send content. After it,
 // the call is ended, and the model's fallback serves it if there is one. Calls that start background

@@ -59,6 +59,7 @@ var contentJSON = []string{"application/json"}
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
 func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
+	x.early.stopKeepAlives()
 	x.beginResponse(resp.StatusCode)
 	h := x.w.Header()
 	named := resp.Header["Connection"]

@@ -152,7 +152,7 @@ func (x *exchange) beginHoldKeepAlives(c *call) (end func()) {
 		x.keepAlive.text = wires.HoldKeepAlive(x.wr, x.rt, c.stands)
 	}
 	c.out.Unlock()
-	x.beginWait(c)
+	x.allowKeepAlives(c)
 	return func() {
 		x.endWait(c)
 		c.out.Lock()

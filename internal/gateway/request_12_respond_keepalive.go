@@ -20,7 +20,7 @@ import (
 // until the head is sent, call.silent is set only while the call's own goroutine waits.
 //
 // After the head, the status cannot change and no fallback can answer. A stream ends with its error event as usual,
-// and any other response with failAfterHead.
+// and any other response with failAfterHead. For keep-alives before the provider's head, see earlyStream.
 
 // keepAlive is what an exchange needs to send keep-alives.
 type keepAlive struct {
@@ -93,8 +93,16 @@ func (x *exchange) chooseKeepAlive(c *call, resp *http.Response, stream bool) {
 }
 
 // beginWait allows keep-alives while the call's goroutine waits. It must not change the exchange before endWait.
-// While answer_within runs, the provider has not begun to answer, and the fallback may still be needed.
+// Early keep-alives take their place, because a fallback can still answer after those.
 func (x *exchange) beginWait(c *call) {
+	if !x.hasEarlyKeepAlives() {
+		x.allowKeepAlives(c)
+	}
+}
+
+// allowKeepAlives lets a keep-alive send the provider's head, until endWait. While answer_within runs, the provider has
+// not begun to answer, and the fallback may still be needed.
+func (x *exchange) allowKeepAlives(c *call) {
 	if x.keepAlive.text != "" && x.provider.timer == nil {
 		c.out.Lock()
 		c.silent = x

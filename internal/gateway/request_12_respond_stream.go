@@ -371,7 +371,7 @@ func (r *relay) pass(events []byte) bool {
 	r.flusher.Flush()
 	r.sent, c.silentChecks = true, 0
 	if first && (x.rt.SSE || x.rt.Lines) && c.can.EndStreams { // A sweep's shared template would not fit a frame's checksum.
-		c.sink, _ = x.w.(ender)
+		c.sink, _ = x.findClient().(ender)
 	}
 	return true
 }
