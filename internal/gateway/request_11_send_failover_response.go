@@ -253,7 +253,7 @@ func (r *relay) readOpening() *failover.Opening {
 	}
 	x.provider.stopResponseTimer()
 	within := failover.MaxHold
-	if interval := x.g.cfg.KeepAlive; interval > 0 {
+	if interval := x.g.cfg.KeepAlive; interval > 0 && !x.hasEarlyKeepAlives() {
 		within = min(within, interval)
 	}
 	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within)

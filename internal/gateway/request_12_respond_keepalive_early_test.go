@@ -79,6 +79,7 @@ func TestEarlyKeepAlives(t *testing.T) {
 		"a timeout with fallback": {roleChunk, good, timesOutToFallback, 3, fallbackStream, "fallback", map[string]int64{"": 1}},
 		"an error":                {"", overloaded, keepDefaults, 3, "Overloaded.", "failed", map[string]int64{"": 1}},
 		"an error with fallback":  {"", overloaded, failsOver, 4, fallbackStream, "fallback", map[string]int64{"": 1}},
+		"an event with fallback":  {roleChunk, cannedReply{body: outageChunk}, failsOver, 4, fallbackStream, "fallback", map[string]int64{"": 1}},
 		"an empty error":          {"", cannedReply{status: 500}, keepDefaults, 3, "status 500", "failed", map[string]int64{"": 1}},
 		"no stream":               {"", goodReply, keepDefaults, 3, "upstream_not_streamed", "failed", map[string]int64{"": 1}},
 		"no content type":         {"", cannedReply{status: 200, body: wholeStream}, keepDefaults, 3, wholeStream, "served", nil},
