@@ -50,7 +50,7 @@ func TestEveryDimensionIsKnown(t *testing.T) {
 	for _, d := range dimensions {
 		known = append(known, d.name)
 	}
-	known = append(known, "all", "lists", "when", "unknown", "or")
+	known = append(known, "all", "lists", "when", "unknown", "only_named", "or")
 	names := jsonNames(reflect.TypeFor[Scope]())
 	slices.Sort(known)
 	slices.Sort(names)

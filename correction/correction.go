@@ -79,7 +79,7 @@
 // model reaches its fine-tunes, and a stop of a fine-tune reaches only that one. The models of
 // an except match in the same way, but if the scope names the derivative itself, an except for
 // its model does not spare it. A version in a scope also reaches the fine-tunes made from it;
-// in an except it spares only itself.
+// in an except it spares only itself. A failover with Scope.OnlyNamed reaches only the entries that it names.
 //
 // # Values that callers can add
 //
@@ -293,6 +293,10 @@ type Scope struct {
 	// unknown (no country, no such attribute): "exclude" (default) or "include". Not allowed in
 	// an except or with allow_only, which never spare unknown values.
 	Unknown string `json:"unknown,omitempty"`
+
+	// OnlyNamed limits Models to the entries with these names, without their other deployments and their
+	// fine-tunes. The control plane sets it for a failover, and no other correction can have it.
+	OnlyNamed bool `json:"only_named,omitzero"`
 
 	// Or, only in an except, lists further scopes: a request that matches any of them is
 	// spared, too. They cannot have an Or of their own.

@@ -249,6 +249,9 @@ func (d *detail) reaches(c *Correction, q *query) bool {
 			return false
 		}
 	}
+	if d.onlyNamed && !c.Scope.namesEntryOf(q.r) {
+		return false
+	}
 	if d.linked != nil && !d.linked.reaches(q) || d.sessions != nil && !d.sessions.reach(q.r) {
 		return false
 	}

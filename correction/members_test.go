@@ -29,6 +29,11 @@ var laterMembers = map[string]func(*Correction){
 		f := &Filter{Direction: "output", Detector: "reviewer", Action: "hold", In: []string{InSession}, Lag: 1}
 		c.Kind, c.Params = Capability, Params{Filter: f}
 	},
+	"only_named": func(c *Correction) {
+		c.Kind = Stop
+		c.Params = FailoverParams()
+		c.Scope = Scope{Models: []string{"big"}, OnlyNamed: true}
+	},
 	"ready": withReady,
 	"cause": func(c *Correction) { c.Kind, c.Params = Stop, FailoverParams() },
 	"like":  withLike, "fingerprint": withLike,

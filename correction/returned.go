@@ -242,6 +242,7 @@ func (cl *Clause) checkScope() *FieldError {
 		{"sessions", "by session, because callers choose their own session IDs.", s.Sessions != nil},
 		{"tools", "by tool, because callers choose which tools to offer.", s.Tools != nil},
 		{"unknown", "by unknown values, because unidentified callers get access back last.", s.Unknown != ""},
+		{"only_named", "with \"only_named\", which is only for the scope of a failover.", s.OnlyNamed},
 		{"or", "with \"or\". Add a stage for each scope instead.", s.Or != nil},
 		{"users", "by pseudonym. Use the user's name instead.", slices.ContainsFunc(s.Users, IsPseudonym)},
 	} {

@@ -33,6 +33,8 @@ type detail struct {
 	share    uint64    // see shareLimit
 	due      int64     // actDrain: when running requests end, too; actAcknowledge: the deadline; Unix ns
 	effect   *effect   // nil if act says everything
+
+	onlyNamed bool // see Scope.OnlyNamed
 }
 
 // act is what a rule does to the requests that it reaches.
@@ -69,7 +71,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 		return nil
 	}
 
-	d := detail{share: shareLimit(c.Share), sessions: newSessions(c)}
+	d := detail{share: shareLimit(c.Share), sessions: newSessions(c), onlyNamed: c.CoversOnlyNamedEntries()}
 	r.act = d.setAct(c)
 	var room [2]cond
 	reach, err := d.setReach(c, settled, ls, lists, room[:0])
@@ -109,7 +111,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 	if d.returned, err = newClauses(c, lists); err != nil {
 		return err
 	}
-	if len(reach) > 0 || d.needed(r.act) {
+	if len(reach) > 0 || d.onlyNamed || d.needed(r.act) {
 		own := d
 		own.reach = append(own.first[:0], reach...)
 		r.detail = &own

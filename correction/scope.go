@@ -94,6 +94,7 @@ func (s *Scope) Only(dims Dimension) Scope {
 // Without returns a shallow copy of the scope that has no values in the dimensions.
 func (s *Scope) Without(dims Dimension) Scope {
 	rest := *s
+	rest.OnlyNamed = s.OnlyNamed && dims&DimModels == 0
 	for i, values := range rest.allLists() {
 		if dimensionTable[i].id&dims != 0 {
 			*values = nil

@@ -14,7 +14,8 @@ import (
 // A gateway refuses an order with a JSON member that it does not know, and an earlier release
 // may interpret a known member differently. So a correction lists the features that it needs
 // (Correction.Needs). A gateway that lacks one of them gets a stand-in: another correction with
-// the same id that refuses everything that the original refuses, and maybe more. The only exception is withoutReady.
+// the same id that refuses everything that the original refuses, and maybe more. The exceptions are withoutReady and
+// withoutDeploymentFailover.
 //
 // meaning is one such feature. To give corrections a new meaning, add an entry to meanings, or to
 // the row of a new field, and a case to the test that runs a gateway of an earlier release.
@@ -36,6 +37,8 @@ var meanings = append(fieldMeanings(), []meaning{
 	{NeedsReturnedExcept, func(*Correction) bool { return false }, withoutReturnedExcept},
 	{NeedsExactPseudonyms, (*Correction).usesExactPseudonyms, withoutExactPseudonyms},
 	{NeedsSealedUsers, func(*Correction) bool { return false }, func(*Correction) string { return "" }},
+	{NeedsDeploymentFailover, func(*Correction) bool { return false }, withoutDeploymentFailover},
+	{NeedsNamedEntries, func(c *Correction) bool { return c.Scope.OnlyNamed }, withoutOnlyNamed},
 	{NeedsFailover, (*Correction).IsFailover, withoutCause},
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},

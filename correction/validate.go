@@ -19,6 +19,9 @@ func (c *Correction) Validate(now time.Time) error {
 	if err := c.checkSpared(); err != nil {
 		return err
 	}
+	if err := c.checkOnlyNamed(); err != nil {
+		return err
+	}
 	if err := c.checkText(); err != nil {
 		return err
 	}

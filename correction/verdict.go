@@ -139,6 +139,15 @@ func (v *Verdict) Join(o *Verdict) {
 	v.clamp(&e)
 }
 
+// JoinPins adds the pins of o to v, for a call that moves to another deployment of the same model. The latest pin of
+// both decides, and pins that conflict refuse the call.
+func (v *Verdict) JoinPins(o *Verdict) {
+	if len(o.Pins) > 0 {
+		v.Pins = append(v.Pins, o.Pins...)
+		v.settle()
+	}
+}
+
 func (v *Verdict) reset() {
 	v.Refused, v.Limits, v.Clamps, v.Shadow = v.Refused[:0], v.Limits[:0], v.Clamps[:0], v.Shadow[:0]
 	v.Strips, v.Guards, v.Filters, v.Pins = v.Strips[:0], v.Guards[:0], v.Filters[:0], v.Pins[:0]
