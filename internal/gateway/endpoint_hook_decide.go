@@ -42,7 +42,8 @@ func (s *hookStage) decide(c *call, rl *ruleset.Ruleset) *reason {
 	return nil
 }
 
-func isStop(r *correction.Rule) bool { return r.Correction.Kind == correction.Stop }
+// isStop reports whether a rule is a stop that applies to checks, which a failover does not.
+func isStop(r *correction.Rule) bool { return r.Correction.Kind == correction.Stop && !r.IsFailover() }
 
 func refusesEveryStep(r *correction.Rule) bool {
 	return isStop(r) || r.Correction.Kind == correction.Access

@@ -275,6 +275,9 @@ func (r *rounds) fallBack(name string, why *reason) bool {
 	if name == "" || !r.route.Leave(x.catalog.Evaluated, name, why.refused) {
 		return false
 	}
+	if r.route.Model.Version != next.Version { // The request keeps its version at another deployment.
+		next = next.AtPinned(r.route.Model.Version)
+	}
 	r.slot.Free()
 	r.slot = nil
 	if !next.Slots.Take() {

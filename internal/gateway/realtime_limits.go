@@ -89,7 +89,7 @@ func (s *socket) reserve(rl *ruleset.Ruleset, v *correction.Verdict, most int64,
 			} else if !x.limits.tariff.IsKnown() {
 				freeAll(t.grants, now)
 				s.unstep()
-				return refuseUnpriced(rl, r, c.req.Model, x.limits.tariff), 0
+				return refuseUnpriced(rl, r, &c.req, x.limits.tariff), 0
 			}
 			if len(unpriced) > 0 {
 				freeAll(t.grants, now)

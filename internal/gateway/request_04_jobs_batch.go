@@ -285,7 +285,7 @@ func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v 
 		case correction.MetricSpend:
 			tariff := j.x.g.findTariff(q.Model, q.Derivative, q.Version)
 			if !tariff.IsKnown() && !f.Unknown {
-				return refuseUnpriced(rl, r, q.Model, tariff)
+				return refuseUnpriced(rl, r, q, tariff)
 			}
 			a.N = tariff.CountBatch(f.Input, f.Output, f.Context)
 		case "distinct_users", "distinct_apps":

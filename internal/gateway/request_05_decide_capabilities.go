@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/ruleset"
+	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
 
@@ -27,8 +28,14 @@ func (c *call) channel() effect.Channel {
 	}
 }
 
-// canReroute reports whether a fallback may serve the call.
-func (c *call) canReroute() bool { return c.can.Reroute && substitutes(c.route) }
+// canReroute reports whether the fallback of the call's model may serve it. For embeddings, that has to be another
+// deployment with the same version.
+func (c *call) canReroute() bool {
+	if c.route.Op == wire.OpEmbed {
+		return c.can.Reroute && c.model.FallsBackToSameVersion()
+	}
+	return c.can.Reroute && substitutes(c.route)
+}
 
 // canSend reports whether the request may be sent to a provider now, for the first time or again.
 func (c *call) canSend() bool { return !c.sent || c.can.Resend }

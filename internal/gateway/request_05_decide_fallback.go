@@ -21,8 +21,8 @@ func (c *call) newRoute() effect.Route {
 	limits := c.channel().Constraints()
 	limits.API = c.api()
 	limits.Servers = c.route.Servers
-	limits.KeepModel = !c.canReroute()
-	limits.KeepVersion = limits.KeepVersion || c.route.Op == wire.OpEmbed
+	limits.SameModel = c.route.Op == wire.OpEmbed
+	limits.KeepModel = !c.can.Reroute || !substitutes(c.route) && !limits.SameModel
 	limits.KeepUpstream = limits.KeepUpstream || len(c.others) > 0
 	return effect.NewRoute(c.asked.Facts(), limits)
 }

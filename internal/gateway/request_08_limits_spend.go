@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"strings"
@@ -124,10 +125,10 @@ func (l *limitStage) checkSpend(rl *ruleset.Ruleset, r *correction.Rule) *reason
 	}
 	x, params := l.x, &r.Correction.Params
 	if !x.tariff(x.call.model).IsKnown() {
-		return refuseUnpriced(rl, r, x.call.req.Model, x.tariff(x.call.model))
+		return refuseUnpriced(rl, r, &x.call.req, x.tariff(x.call.model))
 	}
 	if unpriced := x.findUnpricedOptions(x.call.model); len(unpriced) > 0 {
-		return refuseUnpricedOptions(rl, r, x.call.req.Model, unpriced)
+		return refuseUnpricedOptions(rl, r, x.call.model.Name, unpriced)
 	}
 	if l.askSpend().Least <= params.Maximum() {
 		return nil
@@ -156,8 +157,9 @@ func (l *limitStage) suggestCheaperRequest() string {
 const missingPriceAdvice = "Use another model, or ask the gateway's operator to give this one a price in gateway.models, " +
 	"or to set gateway.prices_file to a price table that lists it."
 
-func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, model string, tariff spend.Tariff) *reason {
-	subject := "the model " + strconv.Quote(model)
+// refuseUnpriced returns the refusal of a request without a price. It names the deployment or fine-tune that lacks one.
+func refuseUnpriced(rl *ruleset.Ruleset, r *correction.Rule, q *correction.Request, tariff spend.Tariff) *reason {
+	subject := "the model " + strconv.Quote(cmp.Or(q.Derivative, q.Model))
 	if tariff.Price != nil {
 		subject = "this kind of request to " + subject
 	}

@@ -94,7 +94,7 @@ func hasModelExpression(s *correction.Scope) bool {
 // request is restricted, the stop covers that model only if isWide is set.
 func stopModelsOf(c *correction.Correction, isWide bool) correction.Correction {
 	stop := correction.Correction{ID: c.ID, Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Reason: c.Reason}
-	stop.Scope = correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions}
+	stop.Scope = correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, OnlyNamed: c.Scope.OnlyNamed}
 	stop.Scope.All = len(c.Scope.Models)+len(c.Scope.Versions) == 0
 	hasExpression := hasModelExpression(&c.Scope)
 	stop.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {

@@ -148,7 +148,7 @@ func (c Catalog) ListUnroutedChannels(cor *correction.Correction) (names []strin
 			continue
 		}
 		for _, channel := range m.Channels {
-			if channel.NoReroute && channel.mayHaveCallersOf(cor) && !slices.Contains(names, channel.Name) {
+			if channel.NoReroute && !(channel.Hook && cor.IsFailover()) && channel.mayHaveCallersOf(cor) && !slices.Contains(names, channel.Name) {
 				names = append(names, channel.Name)
 			}
 		}

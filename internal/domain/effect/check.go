@@ -42,7 +42,8 @@ func (c Channel) FindCheckEffect(cor *correction.Correction) CheckEffect {
 func findFullCheckEffect(cor *correction.Correction) CheckEffect {
 	switch cor.Action() {
 	case correction.ActionStop:
-		return CheckEffect{Refuses: cor.Level() != 0} // L0 refuses only new fine-tunes, which no check creates.
+		// L0 refuses only new fine-tunes, which no check creates. A failover only moves requests, and forbids nothing.
+		return CheckEffect{Refuses: cor.Level() != 0 && !cor.IsFailover()}
 	case correction.ActionBlock, correction.ActionAllowOnly:
 		return CheckEffect{Refuses: true}
 	case correction.ActionProhibit:

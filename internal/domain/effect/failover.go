@@ -10,7 +10,8 @@ import (
 // A fallback that an operator chose for a correction replaces the model, and only the model's filters follow the
 // request there. A failover is any other fallback: the provider fails, has withdrawn the model or is too slow, the
 // gateway has no lease, or an operator has run andon failover. Nobody has decided that it should loosen anything, so
-// the request keeps every restriction of the model that it leaves, except for a pin.
+// the request keeps every restriction of the model that it leaves, except for a pin. A pin follows only to
+// another deployment of the same model.
 
 // IsFailover reports whether a request that leaves a model does so in a failover. refused has the rules that refuse it
 // there, if any. One failover among them is enough, so that a further stop never drops a restriction.
@@ -26,11 +27,20 @@ func (r *Route) Leave(models Catalog, fallback string, refused []*correction.Rul
 	return r.FallBack(models, fallback)
 }
 
-// FailOver is FallBack for a failover.
+// FailOver is FallBack for a failover. At another deployment, a pinned request and one with SameModel keep their version.
 func (r *Route) FailOver(models Catalog, name string) bool {
 	left := r.Model
-	if !r.FallBack(models, name) {
+	keepsVersion := r.SameModel || r.pins > 0
+	wanted := &left
+	if r.SameModel {
+		wanted = r.findOrigin()
+	}
+	same, hasVersion := models.FindSameVersion(wanted, name)
+	if r.SameModel && !hasVersion || !r.moveTo(models, name) {
 		return false
+	}
+	if keepsVersion && hasVersion {
+		r.Model = same
 	}
 	r.Kept = append(slices.Clip(r.Kept), left)
 	return true
@@ -58,12 +68,17 @@ func (k Kept) join(policy *correction.Policy, q correction.Request, now correcti
 	} else {
 		q.Excepted = slices.Concat(q.Excepted, everyFailover)
 	}
+	arrivedAt := q.Model
+	isAtFineTune := q.Features&correction.FineTuneServe != 0
 	var left correction.Verdict
 	for i := range k {
 		k[i].Describe(&q)
 		policy.Decide(&q, now, &left)
 		left.Returned = nil
 		v.Join(&left)
+		if k[i].Base == arrivedAt && k[i].servesBase() && !isAtFineTune {
+			v.JoinPins(&left)
+		}
 		for _, r := range left.Refused {
 			if StaysWithModel(r.Correction) && !slices.Contains(v.Refused, r) {
 				v.Refused = append(v.Refused, r)

@@ -231,6 +231,9 @@ func modelRule(c *correction.Correction, models correction.Scope, except *correc
 		}
 	case c.Kind == correction.Stop:
 		rule.Params.Level = c.Params.Level
+		if OffersFallback(c) {
+			rule.Params.Cause = c.Params.Cause
+		}
 	case c.Kind == correction.Use:
 		rule.Params.UseCase = plainRequest.UseCases[0]
 	default:

@@ -29,6 +29,9 @@ type Gateway struct {
 	// LacksRules is set for releases that match dangerous tool calls only by patterns.
 	LacksRules bool
 
+	// IgnoresDeployments is set for releases that cannot fail over between deployments of one model.
+	IgnoresDeployments bool
+
 	// DropsRestrictions is set for releases in which a failover drops the restrictions of the requested model.
 	DropsRestrictions bool
 	FailsOver         bool // Whether one of its models has on_failing or on_withdrawn.
@@ -110,7 +113,7 @@ func (g *Gateway) Limited() bool {
 
 // MayHaveGaps reports whether FindGap can find a gap, because of the gateway's setup or its version.
 func (g *Gateway) MayHaveGaps() bool {
-	return g.Limited() || g.IgnoresSessions || g.LacksRules || g.refusesInstead() || g.dropsInFailovers()
+	return g.Limited() || g.IgnoresSessions || g.IgnoresDeployments || g.LacksRules || g.refusesInstead() || g.dropsInFailovers()
 }
 
 // WorkingEndpoints returns the gateway's endpoints with the capabilities that count.
@@ -134,6 +137,9 @@ func (g *Gateway) hasLost(c order.Capability) bool {
 // FindGap returns how the gateway departs from a correction. A gateway that serves no model in the scope has
 // no gap, unless it observes or answers hooks, because it then lets requests pass for models that it does not know.
 func (g *Gateway) FindGap(c *correction.Correction) Gap {
+	if gap := g.findDeploymentGap(c); gap.Missing != nil {
+		return gap
+	}
 	if !g.Observes && slices.Contains(g.Escaped, c.ID) {
 		return g.newGap(CauseRenamedModel, ListNeeds(c), "no longer applies the correction to one of its models, because a restart changed the model's name or same_as setting")
 	}
@@ -230,6 +236,9 @@ func (g *Gateway) ServesModel(c *correction.Correction) bool {
 // IncludesModel reports whether a correction's scope may include a gateway's model.
 func IncludesModel(c *correction.Correction, m *order.ModelNames) bool {
 	models := c.Scope.Models
+	if c.CoversOnlyNamedEntries() {
+		return slices.Contains(models, m.Name)
+	}
 	if m.Former != nil && slices.Contains(models, m.Former.Model) {
 		return true
 	}

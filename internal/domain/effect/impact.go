@@ -114,6 +114,7 @@ func (s *routeSearch) follow(from Route, isFirst bool, before assumed, pins []*c
 	}
 	t := Trial{Request: plainRequest, Channel: s.channel}
 	t.decide(&s.world, &from.Model)
+	from.Kept.Join(s.world.Policy, &t.Request, s.world.Now, &t.Verdict)
 	type turn struct {
 		kind              StepKind
 		fallback, version string

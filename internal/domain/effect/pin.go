@@ -38,6 +38,9 @@ func (s *Snapshot) ObstacleTo(pin *correction.Correction, org string) (o PinObst
 			route = slices.Insert(route, 0, current)
 		}
 		for _, m := range route {
+			if f.followsToDeployment(m, pin) {
+				continue
+			}
 			if f.noteRefusers(m, &o) {
 				o.ServedBy = append(o.ServedBy, f.Impact(m).ServedBy...)
 				refusedModels++
@@ -68,4 +71,19 @@ func (f *Forecast) noteRefusers(m Model, o *PinObstacle) (refusesAll bool) {
 		}
 	}
 	return refusesAll
+}
+
+// followsToDeployment reports whether all requests to a model move to other deployments that serve a pin's version.
+func (f *Forecast) followsToDeployment(m Model, pin *correction.Correction) bool {
+	t := Trial{Request: plainRequest}
+	t.decide(&f.world, &m)
+	if t.Verdict.Allowed() || !IsFailover(t.Verdict.Refused) {
+		return false
+	}
+	impact := f.Impact(m)
+	return impact.Refused == None && !slices.ContainsFunc(impact.ServedBy, func(name string) bool {
+		next := f.world.Models.Model(name)
+		_, hasVersion := f.world.Models.Pinned(&next, pin.Params.Pin)
+		return name != m.Name && !next.IsDeploymentOf(&m) || !hasVersion && !pin.Params.Observed
+	})
 }

@@ -172,7 +172,7 @@ func (p *Population) Overlaps(c *correction.Correction) bool {
 	if p.scope.Unknown == "include" && scope.Unknown == "include" { // Both match the requests that lack a value.
 		dims = correction.DimModels
 	}
-	if p.isOutside(scope, dims) {
+	if p.isOutside(scope, dims) || p.models.missesNamedEntries(scope, p.scope) || p.models.missesNamedEntries(p.scope, scope) {
 		return false
 	}
 	return !admitsAllOf(p.of, c) && !admitsAllOf(c, p.of) && !exceptsAll(p.of.Except, scope) && !exceptsAll(c.Except, p.scope)
@@ -255,6 +255,7 @@ func (p *Population) IsWithin(c *correction.Correction) bool {
 	onOtherList := func(name string) bool { return !slices.Contains(scope.Lists, name) }
 	switch {
 	case hasShare(c),
+		c.CoversOnlyNamedEntries() && !p.hasOnlyEntries(scope.Models),
 		scope.When != "" && scope.When != p.scope.When,
 		p.scope.Unknown == "include" && scope.Unknown != "include" && !scope.HasOnly(correction.DimModels),
 		len(scope.Lists) > 0 && (len(p.scope.Lists) == 0 || slices.ContainsFunc(p.scope.Lists, onOtherList)),

@@ -28,7 +28,8 @@ type World struct {
 type Constraints struct {
 	API          string // The API that the caller uses; empty for any API of the model.
 	KeepModel    bool   // No fallback can serve it, for example because it creates a fine-tune.
-	KeepVersion  bool   // No other version can serve it. Embeddings of two versions cannot be compared.
+	SameModel    bool   // Only another deployment with the same version can serve it, and only in a failover. It is set for embeddings.
+	KeepVersion  bool   // No other version can serve it.
 	KeepUpstream bool   // It names further models, which only the same provider knows.
 	KeepFormat   bool   // Its body is in the format of the model's maker, which Andon does not translate.
 	NotChat      bool   // It is for another API than Chat Completions.
@@ -113,7 +114,8 @@ func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 		return Step{Kind: Refuse, Pin: pin, Refused: pins[:1], Fallback: r.Model.FallbackFor(pin)}
 	case !otherVersion && pinned.Same(&r.Model):
 		return Step{Kind: Serve, Pin: pin}
-	case otherVersion && r.KeepVersion, r.KeepUpstream && pinned.Upstream != r.Model.Upstream:
+	case otherVersion && r.KeepVersion, r.SameModel && pinned.Version != r.findOrigin().Version && otherVersion,
+		r.KeepUpstream && pinned.Upstream != r.Model.Upstream:
 		return Step{Kind: Refuse, Pin: pin, Refused: pins[:1]}
 	case r.pins == maxPins:
 		return Step{Kind: Refuse, Pin: pin, Refused: pins}
@@ -126,6 +128,11 @@ func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 // FallBack moves a route to the named model, and reports whether that model can take the request. No
 // model is tried twice, not even under another name.
 func (r *Route) FallBack(models Catalog, name string) bool {
+	return !r.SameModel && r.moveTo(models, name)
+}
+
+// moveTo is FallBack without the constraint SameModel.
+func (r *Route) moveTo(models Catalog, name string) bool {
 	next := models[name]
 	if next == nil || r.KeepModel || r.KeepUpstream && next.Upstream != r.Model.Upstream {
 		return false

@@ -94,9 +94,9 @@ func (c Catalog) OtherNames(cor *correction.Correction) (others []OtherName) {
 }
 
 // WidenStop returns a stop whose scope also has the other names of its models. It returns cor itself if that is
-// not a stop, or if nothing is missing. Widening a stop twice changes nothing more.
+// not a stop, if it covers only its named entries, or if nothing is missing. Widening a stop twice changes nothing more.
 func (c Catalog) WidenStop(cor *correction.Correction) *correction.Correction {
-	if cor.Kind != correction.Stop || !cor.Scope.Has(modelDims) {
+	if cor.Kind != correction.Stop || cor.CoversOnlyNamedEntries() || !cor.Scope.Has(modelDims) {
 		return cor
 	}
 	stop := cor

@@ -93,8 +93,13 @@ func (s SellerNames) findSold(name string) (correction.ModelName, bool) {
 }
 
 // NameModels is Correction.NameModels, except that a name in the scope always covers the sellers of the model that it
-// names, and that a stop also covers the model's unlinked entries and its other spellings.
+// names, and that a stop also covers the model's unlinked entries and its other spellings. A failover of named
+// entries gains no other entry.
 func (s SellerNames) NameModels(cor *correction.Correction, find func(string) []correction.ModelName, aliases func(string) []string) {
+	if cor.CoversOnlyNamedEntries() {
+		cor.NameModels(find, aliases)
+		return
+	}
 	wide := correction.Correction{Scope: cor.Scope}
 	wide.NameModels(func(name string) []correction.ModelName {
 		means := slices.Concat(s.findSellers(cor, name, find(name)), s.FindSpellings(cor, name))

@@ -114,14 +114,20 @@ func (b *Builder) Build(source *Source, before *Catalog) (*Catalog, error) {
 		configured.SameAs = source.Settings.SameAs(&source.Settings.Models[i]) // Simulate copies it from here.
 		m := k.addModel(*configured)
 		b.inherit(m, before.ByName[m.Name])
-		b.trackFailovers(m)
 	}
 	if k.Settings.UnknownModels != "refuse" {
 		k.unknown = k.ByName[k.Settings.UnknownModels]
 	}
 	k.relateSellers()
+	for _, m := range k.Models {
+		k.inheritVersions(m)
+		b.trackFailovers(m)
+	}
 	k.indexModels()
 	k.evaluateModels()
+	for _, m := range k.Models {
+		m.lookUpPrice() // Deployments can inherit a price now.
+	}
 	k.addVersions()
 	k.indexSellers()
 	k.addOllamaNames()

@@ -47,6 +47,8 @@ type Model struct {
 	ownPrice     *order.Price           // as configured, without the prices file
 	sources      []order.ModelSource    // what it asks of which server, for each version
 	failover     *modelFailover         // nil: it does not fail over
+
+	inheritedCurrent string // the current version of the entry in same_as, if Versions has inherited it
 }
 
 // versionLabel matches versions that cannot be the name of a model at a provider: dates and numbers.
@@ -216,7 +218,7 @@ func (m *Model) AtRequired(version string, isObserved bool) *Model {
 		return configured
 	}
 	// The entry of the current version may use the alias that has moved on. Other sellers have IDs of their own.
-	if configured != nil && (version != m.Root.Version || m.isResold()) {
+	if configured != nil && version != m.inheritedCurrent && (version != m.Root.Version || m.isResold()) {
 		return configured
 	}
 	if m.Catalog.knows(version) && m.Catalog.Resolve(version).CountsAs != m.CountsAs {

@@ -10,9 +10,13 @@ import (
 
 // lookUpPrice combines a model's own price with the entry that the prices file has for its upstream and its name
 // there. Without a complete own price, a version, a fine-tune or an unknown model that the file lacks has no price.
+// A deployment then inherits that of its model.
 func (m *Model) lookUpPrice() {
 	if !pricetable.ReplacesEntry(m.ownPrice) {
 		m.EffectivePrice = pricetable.Combine(m.ownPrice, m.Catalog.Prices.Find(m.Upstream, m.UpstreamModel))
+	}
+	if m.EffectivePrice == nil && m.isResold() {
+		m.EffectivePrice = pricetable.Combine(m.ownPrice, m.findInheritedPrice())
 	}
 }
 

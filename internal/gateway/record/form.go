@@ -62,3 +62,10 @@ func countFallbackNeeds(model *order.Reach, channel effect.Channel, form Form, n
 		model.NotChat += n
 	}
 }
+
+// movesEmbeddings reports whether the fallback of the previewed correction can serve a request for embeddings.
+func (p *plan) movesEmbeddings(q *correction.Request) bool {
+	refusing := []*correction.Rule{{Correction: &p.c}}
+	route := effect.NewRoute(p.models.Requested(q), effect.Constraints{SameModel: true})
+	return route.Leave(p.models, route.Model.FallbackFor(refusing...), refusing)
+}

@@ -405,7 +405,11 @@ func (w *worker) report(out *order.Preview) {
 	models, orgs, keys := map[string]*order.Reach{}, map[string]*order.Reach{}, map[string]*order.Reach{}
 	for p, t := range w.byProfile {
 		model := reach(models, p.req.Model, t)
-		countFallbackNeeds(model, w.p.channelOf(p), p.form, t.touched)
+		channel := w.p.channelOf(p)
+		if p.req.Features&correction.Embeddings != 0 && !w.p.movesEmbeddings(&p.req) {
+			channel.NoReroute = true
+		}
+		countFallbackNeeds(model, channel, p.form, t.touched)
 		reach(orgs, p.req.Org, t)
 		k := reach(keys, p.req.Key, t)
 		k.Org = smaller(k.Org, p.req.Org)

@@ -282,7 +282,8 @@ type Model struct {
 	Base string `yaml:"base"`
 	// The model that this entry serves, if you buy it from several sellers. Corrections of that model also apply
 	// to this entry, and its name needs no entry of its own. On Bedrock and Vertex AI, the default is the
-	// name within the model ID.
+	// name within the model ID. This entry inherits a missing price from the entry that it names, and also
+	// missing `versions` if both ask their providers for the same name.
 	SameAs string `yaml:"same_as"`
 	// Additional versions that callers can request, or that you can roll back to with `andon pin`.
 	Versions []Version `yaml:"versions"`

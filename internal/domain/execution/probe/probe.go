@@ -42,6 +42,9 @@ type Gateway struct {
 	LacksCopilot    bool // LacksCopilot means that the gateway's agent hooks have no route for Copilot CLI.
 	LacksAgentTools bool // LacksAgentTools means that the gateway does not have order.FeatureAgentTools.
 	LacksRules      bool // LacksRules means that the gateway has patterns instead of built-in rules.
+
+	// IgnoresDeployments is set for releases that cannot fail over between deployments of one model.
+	IgnoresDeployments bool
 }
 
 // World holds what probes depend on besides the correction and the gateway.
@@ -92,6 +95,9 @@ func (k *Check) Fresh() []call.Call {
 
 // For plans the probes of an active correction at a gateway.
 func For(c *correction.Correction, g *Gateway, w *World) Plan {
+	if g.IgnoresDeployments && slices.Contains(c.Needs, correction.NeedsDeploymentFailover) {
+		return Plan{Why: "the gateway is too old to fail over between deployments", Elsewhere: true} // Its gap raises the doubt.
+	}
 	c = w.Models.WidenStop(c)
 	if g.NoStages {
 		c = c.Keeping(func(*correction.Clause) bool { return false })

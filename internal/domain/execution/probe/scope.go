@@ -33,7 +33,7 @@ func newMatchers(c *correction.Correction, lists correction.Lists) (m matchers, 
 	whole.Returned = nil
 	m.scope = compile(whole)
 	m.models = compile(correction.Correction{
-		Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown},
+		Scope: correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown, OnlyNamed: c.Scope.OnlyNamed},
 	})
 	m.share = compile(correction.Correction{Share: c.Share})
 	for _, stage := range c.Returned {

@@ -52,7 +52,7 @@ type Derivative struct {
 // ListDerivatives returns what the plan derives from the models and derivatives that a stop names. The plan does not
 // say which version a derivative comes from, so a stop of a version has none. p may be nil.
 func ListDerivatives(stop *correction.Correction, p *plan.Plan) (found []Derivative) {
-	if p == nil || len(stop.Scope.Versions) > 0 {
+	if p == nil || len(stop.Scope.Versions) > 0 || stop.CoversOnlyNamedEntries() {
 		return nil
 	}
 	for i := range p.Models {
