@@ -131,6 +131,9 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 		if made != nil {
 			cor = preview.WithDependants(s, made, now)
 		}
+		if warnings := warnOfEarlierFailovers(models, s, &cor, now); warnings != nil {
+			return warnings
+		}
 		cor.ExpiresAt = time.Time{}
 		scope := foldedText(cor.Scope)
 		for _, r := range s.Unended {

@@ -50,6 +50,9 @@ func (c *Service) listRestrictedModels(cl *core.Call) (api.RestrictedModels, err
 				if named := scopes[i]; len(named) > 0 && !slicesx.Overlap(named, names) {
 					continue
 				}
+				if r.CoversOnlyNamedEntries() && !slices.Contains(r.Scope.Models, name) {
+					continue
+				}
 				m.Total++
 				if m.Total <= limit {
 					m.Corrections = append(m.Corrections, c.fleet.ViewWith(s, cl.Op, r, effect))

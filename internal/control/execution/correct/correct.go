@@ -148,6 +148,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	}
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
+		next.Incident = cmp.Or(next.Incident, c.findIncidentOfEarlierFailover(s, op, &next))
 		err = CheckIncident(s, op, &next)
 	}
 	if err == nil {
@@ -209,6 +210,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		replaces = []string{how.insteadOf}
 	}
 	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ratification: ru, Overridden: overridden}
+	if err := c.replaceFailovers(s, op, &asked, &made); err != nil {
+		return "", nil, err
+	}
 	for i := range first {
 		made.Held = append(made.Held, callers.CorrectionID(s, how.Before+1+i))
 	}

@@ -16,7 +16,7 @@ func AreAlreadyStopped(models effect.Catalog, s *state.State, stop *correction.C
 	if stop.Kind != correction.Stop || len(stop.Scope.Models) == 0 {
 		return false
 	}
-	requests := models.Requests(correction.Scope{Models: stop.Scope.Models, Versions: stop.Scope.Versions, Orgs: orgs})
+	requests := models.Requests(correction.Scope{Models: stop.Scope.Models, Versions: stop.Scope.Versions, OnlyNamed: stop.Scope.OnlyNamed, Orgs: orgs})
 	return slices.ContainsFunc(s.Unended, func(r *state.Record) bool {
 		switch {
 		case r.Level() < max(2, stop.Level()), r.ID == stop.ID, !r.AppliedAt.Before(cmp.Or(stop.AppliedAt, now)):

@@ -86,7 +86,7 @@ func appliesToEveryone(cor *correction.Correction) bool {
 
 // forEveryone returns a stop as if it applied to all callers of its models or versions.
 func forEveryone(stop *correction.Correction) *correction.Correction {
-	scope := correction.Scope{Models: stop.Scope.Models, Versions: stop.Scope.Versions}
+	scope := correction.Scope{Models: stop.Scope.Models, Versions: stop.Scope.Versions, OnlyNamed: stop.Scope.OnlyNamed}
 	return &correction.Correction{ID: stop.ID, Kind: stop.Kind, Params: stop.Params, Scope: scope, Fallback: stop.Fallback}
 }
 

@@ -18,7 +18,7 @@ import (
 // failoverWarnings says how the current failovers change what a correction does.
 func failoverWarnings(models effect.Catalog, failovers map[string]*api.Failover, cor *correction.Correction) (out []api.Warning) {
 	names := func(model string) bool {
-		return slices.Contains(cor.Scope.Models, model) || slices.Contains(cor.Scope.Models, models.Model(model).Base)
+		return slices.Contains(cor.Scope.Models, model) || !cor.CoversOnlyNamedEntries() && slices.Contains(cor.Scope.Models, models.Model(model).Base)
 	}
 	for _, model := range slices.Sorted(maps.Keys(failovers)) {
 		fallback, consequence := failovers[model].Fallback, ""
@@ -27,7 +27,7 @@ func failoverWarnings(models effect.Catalog, failovers map[string]*api.Failover,
 			consequence = "this correction also applies to them. Callers that it refuses get the provider's error"
 		case slices.Contains(models.FallbacksOf(cor), model):
 			consequence = "callers get " + fallback + " instead of this correction's fallback"
-		case names(model) && !names(fallback) && cor.Params.Pin != "":
+		case names(model) && !names(fallback) && cor.Params.Pin != "" && !new(models.Model(fallback)).IsDeploymentOf(new(models.Model(model))):
 			consequence = "this pin affects them only if the pinned version has not failed too"
 		default:
 			continue

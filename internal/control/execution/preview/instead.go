@@ -31,7 +31,7 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 	var everyone *effect.Forecast
 	var callers *effect.Forecast
 	c.View(func(s *state.State) {
-		snapshot := omitUnrelated(Snapshot(models, s, c.EarliestNow()), cor)
+		snapshot := omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor)
 		everyone = snapshot.Forecast(models.Requests(correction.Scope{}), cor)
 		callers = snapshot.ForecastRefused(cor)
 	})

@@ -52,6 +52,9 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if err := c.completeFailover(&cor); err != nil {
 		return cor, err
 	}
+	if err := core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckDeploymentFailover(s, &cor) }); err != nil {
+		return cor, err
+	}
 	if err := cmp.Or(c.CheckLists(&cor), c.checkKeys(&cor)); err != nil {
 		return cor, err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // otherNameWarnings names the entries that serve the same model as one in a correction's scope, and that the
-// correction does not affect. A stop has such entries only if an expression selects its models.
+// correction does not affect. A stop has such entries only if it is a failover, or if an expression selects its models.
 func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
 	for _, o := range models.OtherNames(models.WidenStop(cor)) {
 		if o.InScope || cor.Params.Pin != "" && o.Of.Version == cor.Params.Pin || len(out) == maxInstead {
@@ -36,7 +36,7 @@ func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out [
 // sellers. The caller must not hold mu.
 func (c *Service) otherSellerWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
 	others := models.OtherSellers(cor)
-	if len(others) == 0 {
+	if len(others) == 0 || cor.IsFailover() {
 		return nil
 	}
 	var forecast *effect.Forecast

@@ -36,7 +36,7 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
 	models := c.fleet.Catalog()
 	return core.Read(c.Core, func(s *state.State) *effect.Forecast {
-		return omitUnrelated(Snapshot(models, s, c.EarliestNow()), cor).ForecastRefused(cor)
+		return omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor).ForecastRefused(cor)
 	})
 }
 

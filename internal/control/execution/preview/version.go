@@ -95,7 +95,7 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 	return out
 }
 
-// ReplacedWarnings describes what a new pin or spend limit has replaced. The caller must not hold mu.
+// ReplacedWarnings describes what a new pin, failover or spend limit has replaced. The caller must not hold mu.
 func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 	return core.Read(c.Core, func(s *state.State) (out []api.Warning) {
 		pin := s.Correction(id)
@@ -105,6 +105,9 @@ func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= pin.History[0].Entry }) {
 			if r.IsSpendLimit() && r.ReplacedBy() == id {
 				out = append(out, api.Warning{Code: "replaced", Field: "instead_of", Detail: "This limit replaces " + r.ID + " and keeps the amount already spent. The earlier limit does not return when you lift this one."})
+			}
+			if r.IsFailover() && r.With == "" && r.ReplacedBy() == id {
+				out = append(out, warnOfReplacedFailover(r))
 			}
 			if r.Params.Pin != "" && r.ReplacedBy() == id {
 				out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("This pin replaces correction %s, which pinned version %s. The earlier pin does not return when you lift this one.", r.ID, r.Params.Pin)})

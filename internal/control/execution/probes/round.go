@@ -75,6 +75,7 @@ func targetOf(p *fleet.Point) target {
 	t.Gateway = probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}
 	t.ReadsScripts = p.ReadsScripts()
 	t.LacksCopilot = p.LacksCopilotHook()
+	t.IgnoresDeployments = !slices.Contains(p.Features, correction.NeedsDeploymentFailover)
 	t.LacksAgentTools = !slices.Contains(p.Features, order.FeatureAgentTools)
 	t.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
 	if k := p.Knows; k != nil {

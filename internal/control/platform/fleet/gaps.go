@@ -44,6 +44,7 @@ func (c *Service) Abilities(s *state.State, p *Point) effect.Gateway {
 	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped,
 		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
 	g.DropsRestrictions = !slices.Contains(p.Features, order.FeatureRestrictedFailover)
+	g.IgnoresDeployments = !slices.Contains(p.Features, correction.NeedsDeploymentFailover)
 	g.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
 	g.FailsOver = p.Knows != nil && p.Knows.Failover
 	if check := s.Drills.LastCheck(p.Gateway); check != nil {

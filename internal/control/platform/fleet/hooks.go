@@ -48,6 +48,9 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 	if text := c.describeUnknownModel(s, cor); text != "" {
 		warnings = append(warnings, api.Warning{Code: "unknown_model", Field: "scope.unknown", Detail: text})
 	}
+	if cor.IsFailover() {
+		return c.warnOfOlderHooks(s, cor)
+	}
 	if cor.Kind == correction.Stop { // Its preview names the channels that cannot use the fallback.
 		return warnings
 	}

@@ -317,6 +317,7 @@ var keyID = regexp.MustCompile(`^k-[0-9]{1,12}$`)
 // NameModels replaces the model names in a correction by those that gateways decide by, and
 // returns what it replaced. Unknown names are an error, or a stop with a typing error would
 // be accepted and stop nothing. While no model is known, any name is accepted.
+// It also limits a failover to the entries that it names.
 func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel, err error) {
 	names := c.ModelNames()
 	if len(names.Models) == 0 {
@@ -369,7 +370,11 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 			return nil, api.BadField("fallback", fmt.Sprintf("%s is a version of %s, but a fallback must be a model. Use the model's name.", strconv.Quote(api.Short(f)), m.Model), m.Model)
 		}
 	}
-	names.sellers.NameModels(cor, func(name string) []correction.ModelName { return found[name] }, names.aliases)
+	find := func(name string) []correction.ModelName { return found[name] }
+	if cor.IsFailover() {
+		cor.Scope.OnlyNamed = names.namesOnlyEntries(cor.Scope, find)
+	}
+	names.sellers.NameModels(cor, find, names.aliases)
 	took = append(took, names.nameVersions(cor)...)
 	if m, err := c.namePin(names, cor); err != nil {
 		return nil, err
@@ -401,7 +406,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 // the fallback is excepted.
 func (n *ModelNames) fallsWith(cor *correction.Correction) string {
 	base := cmp.Or(n.Models[cor.Fallback].Base, n.Models[cor.Fallback].SameAs)
-	if base == "" || len(cor.Scope.Versions) > 0 || !slices.Contains(cor.Scope.Models, base) || cor.Params.Pin != "" {
+	if base == "" || cor.CoversOnlyNamedEntries() || len(cor.Scope.Versions) > 0 || !slices.Contains(cor.Scope.Models, base) || cor.Params.Pin != "" {
 		return "" // a derived model is not a version of its base
 	}
 	for _, s := range cor.Except.Alternatives() {

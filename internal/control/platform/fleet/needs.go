@@ -26,6 +26,9 @@ func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs
 	if slices.ContainsFunc(cor.Scope.Models, c.mayBeDerived) {
 		needs = append(needs, correction.NeedsOwnNames)
 	}
+	if c.ModelNamesLocked().Catalog.MovesBetweenDeployments(cor) {
+		needs = append(needs, correction.NeedsDeploymentFailover)
+	}
 	if c.UsesBuiltin(cor.Params.Filter) {
 		needs = append(needs, correction.NeedsBuiltin)
 	}

@@ -36,6 +36,9 @@ func (c *Service) ListStoppedModels(s *state.State, r *state.Record) []string {
 	}
 	models := c.ModelNamesLocked().Models
 	return slicesx.Filter(slices.Sorted(maps.Keys(models)), func(name string) bool {
+		if r.CoversOnlyNamedEntries() {
+			return slices.Contains(r.Scope.Models, name)
+		}
 		m := models[name]
 		return r.Scope.All || slicesx.Overlap(r.Scope.Models, []string{name, m.Base, m.SameAs})
 	})
