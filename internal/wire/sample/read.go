@@ -21,6 +21,9 @@ func match(path string) (wire.Wire, wire.Route, bool) {
 	return w, rt, ok
 }
 
+// MatchRoute returns the wire and the route of a POST request. ok is false if no wire has the path.
+func MatchRoute(path string) (w wire.Wire, rt wire.Route, ok bool) { return match(path) }
+
 // Read returns what a POST request asks for, and the users that its body names. Model is the name as it is written; "" if
 // the request goes to the provider's account. ok is false if no wire can read the request.
 func Read(path, body string) (q correction.Request, ok bool) {

@@ -37,7 +37,14 @@ func (c *Service) prepare(s *state.State, k *evaluation.Case, f *casefile.File) 
 		return p, err
 	}
 	var ok bool
-	if p.calls, ok = f.Calls(p.model.Wire, p.model.SameAs); !ok {
+	p.calls, ok = f.Calls(func(prompt string, maxTokens int64) (sample.Request, bool) {
+		wires := sample.Wires(p.model.Wire)
+		if len(wires) == 0 {
+			return sample.Request{}, false
+		}
+		return sample.Make(wires[0], sample.Spec{Model: f.Model, SameAs: p.model.SameAs, Text: prompt, MaxTokens: maxTokens})
+	})
+	if !ok {
 		return p, errors.New("this model's API does not take a plain prompt; give each request in the eval file a path and a body instead")
 	}
 	return p, nil

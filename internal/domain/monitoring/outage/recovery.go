@@ -57,5 +57,9 @@ func (r Recovery) IsBackFor(failover string) bool { return r.IsBack && r.Correct
 type Progress struct {
 	Successes  int    // in a row
 	LastStatus int    // of the last check, if that failed
-	Obstacle   string // why the last check did not reach the provider, as a clause
+	Failure    string // what that check got, such as "status 503"
+	Obstacle   string // why the last check says nothing about the provider, as a clause
+
+	IsRejected bool          // The obstacle is that the provider rejects the check itself.
+	Pause      time.Duration // until the next check
 }

@@ -128,6 +128,14 @@ func (p *Profile) addHangTo(h *outage.History, r *Row) {
 	h.AddFailure(outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang})
 }
 
+// FindPatience returns the wait from which an unstreamed request to a deployment counts as left waiting. It reports
+// false if the deployment has not served such a request before.
+func (s *Sums) FindPatience(entry string) (patience time.Duration, isKnown bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.findLocked(entry).profile.findPatience(false)
+}
+
 // ListServedRoutes returns the routes that a deployment has served in the last week.
 func (s *Sums) ListServedRoutes(entry string) []RouteUse {
 	s.mu.Lock()

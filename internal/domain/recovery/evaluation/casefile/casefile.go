@@ -242,17 +242,14 @@ func (f *File) checkJudge(wrong wrong) {
 	}
 }
 
-// Calls returns the requests for a model that is served on a wire, which may be "all". sameAs is the model
-// that it serves, if any. ok is false if the wire has no way to ask for the model.
-func (f *File) Calls(wire, sameAs string) (all []sample.Request, ok bool) {
+// Calls returns the eval's requests. build turns a plain prompt into a request that the model takes. ok is false if it
+// cannot.
+func (f *File) Calls(build func(prompt string, maxTokens int64) (sample.Request, bool)) (all []sample.Request, ok bool) {
 	for _, r := range f.Requests {
 		made := sample.Request{Path: r.Path, Header: sample.Headers(r.Path), Body: r.Body}
 		if r.Prompt != "" {
-			wires := sample.Wires(wire)
-			if len(wires) == 0 {
-				return nil, false
-			}
-			if made, ok = sample.Make(wires[0], sample.Spec{Model: f.Model, SameAs: sameAs, Text: r.Prompt, MaxTokens: f.MaxTokens}); !ok {
+			made, ok = build(r.Prompt, f.MaxTokens)
+			if !ok {
 				return nil, false
 			}
 		}

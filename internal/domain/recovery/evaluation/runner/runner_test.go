@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/domain/recovery/evaluation/runner"
+	"andon/internal/wire/sample"
 	"andon/plan"
 )
 
@@ -44,14 +45,21 @@ func status(code int, header ...string) reply {
 	}
 }
 
+// buildFor returns a function that builds the requests for plain prompts on a wire.
+func buildFor(wire string) func(string, int64) (sample.Request, bool) {
+	return func(prompt string, maxTokens int64) (sample.Request, bool) {
+		return sample.Make(wire, sample.Spec{Model: "m", Text: prompt, MaxTokens: maxTokens})
+	}
+}
+
 func TestRunner_WhatCountsAsPassed(t *testing.T) {
 	f, err := casefile.Read("", []byte("name: a\nmodel: m\nmax_tokens: 100\nrequests: [{prompt: hello}]\njudge: {cel: answer == 'bad'}"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, _ := f.Calls("all", "")
+	calls, _ := f.Calls(buildFor("openai"))
 	keeps := func(j *runner.Job) { j.Keep = map[string]bool{"c-2": true} }
-	asksAnthropic := func(j *runner.Job) { j.Calls, _ = f.Calls("anthropic", "") }
+	asksAnthropic := func(j *runner.Job) { j.Calls, _ = f.Calls(buildFor("anthropic")) }
 	for name, c := range map[string]struct {
 		old, fix    reply
 		change      func(*runner.Job)

@@ -38,7 +38,7 @@ func simulateGate(t *testing.T, f *casefile.File, seed uint64, planned plan.Fail
 	var mu sync.Mutex
 	random := rand.New(rand.NewPCG(seed, 0))
 	failureRates := map[string]float64{"v0": 0.9, "v1": fixFails}
-	calls, _ := f.Calls("all", "")
+	calls, _ := f.Calls(buildFor("openai"))
 	job := &runner.Job{File: f, Calls: calls, Standard: standard, OldServed: true, MostCalls: c.Allowance().Calls,
 		Old: api.EvaluationCount{Version: "v0"}, Fix: api.EvaluationCount{Version: "v1"}, Progress: func(api.EvaluationCounts) {}}
 	job.Send = func(_ context.Context, x call.Call) (*http.Response, error) {
