@@ -39,7 +39,7 @@ func (x *exchange) findCause(c *call) string {
 // fallsBackToSameModel reports whether the fallback of the call's model is another deployment of that model.
 func (x *exchange) fallsBackToSameModel(c *call) bool {
 	fallback := x.catalog.Evaluated[c.model.Fallback]
-	return fallback != nil && fallback.Base == c.model.Facts().Base
+	return fallback != nil && fallback.IsDeploymentOf(new(c.model.Facts()))
 }
 
 // findCountingTracker returns the tracker in which the current attempt counts, or nil.

@@ -23,6 +23,8 @@ import (
 // A streamed request can wait for long before it has a response: while its session is paused, or while its provider
 // thinks. Proxies and agents would give up, so the gateway can begin the stream by itself, and send keep-alives in it.
 
+const codeNotStreamed = "upstream_not_streamed"
+
 // earlyStream sends keep-alives until the stages begin to write their response. They write as if nothing had been
 // sent, so refusals, timeouts, failovers and the outcome work as usual. If no keep-alive was due, their response passes
 // unchanged. Otherwise a stream follows the keep-alives, and any other response becomes an error event.
@@ -213,6 +215,9 @@ func (s *earlyStream) writeError(body []byte) {
 	p := x.outcome.problem
 	if p == nil {
 		p = describeUnstreamed(s.status, body)
+		if !s.awaitsProvider { // Callers of a resumed session know this code.
+			p.Code = codeNotStreamed
+		}
 		p.RequestID = x.id
 		p.API = x.rt.API
 		x.preventDuplicate(p)
@@ -243,7 +248,7 @@ func (s *earlyStream) abortAfterError() {
 // describeUnstreamed returns the error for a provider's response that is not a stream. It keeps the provider's status,
 // code and message, because agents act on them, for example by shortening a prompt that is too long.
 func describeUnstreamed(status int, body []byte) *wire.Problem {
-	p := retryableFailure("upstream_not_streamed", "The provider responded with status "+strconv.Itoa(status)+" and no stream.")
+	p := retryableFailure(codeNotStreamed, "The provider responded with status "+strconv.Itoa(status)+" and no stream.")
 	if status >= http.StatusBadRequest {
 		p.Status = status
 		p.Retry = status == http.StatusTooManyRequests || fault.JudgeStatus(status) == fault.Outage

@@ -160,7 +160,7 @@ func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing 
 	switch {
 	case name == f.failing.Fallback:
 		rank = rankConfigured
-	case catalog[name].Base == catalog.Model(f.failing.Name).Base:
+	case catalog[name].IsDeploymentOf(new(catalog.Model(f.failing.Name))):
 		rank = rankSameModel
 	case len(served) == 0:
 		rank = rankUnused
@@ -252,7 +252,7 @@ func findConstraints(route outcomes.Route) effect.Constraints {
 		API:        route.Wire,
 		KeepFormat: route.OwnFormat,
 		NotChat:    route.API != "" && wires.NeedsMoreThanChat(&wire.Route{API: route.API}),
-		KeepModel:  route.Task == outcomes.Embed,
+		SameModel:  route.Task == outcomes.Embed,
 	}
 }
 
@@ -311,7 +311,7 @@ func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 		return true
 	}
 	failover := correction.Correction{Kind: correction.Stop, Params: correction.FailoverParams(), Fallback: fallback}
-	failover.Scope.Models = []string{model}
+	failover.Scope = correction.Scope{Models: []string{model}, OnlyNamed: true}
 	return c.forecastFailover(s, model, &failover).Usual != fallback
 }
 

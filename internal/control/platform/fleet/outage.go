@@ -32,6 +32,9 @@ func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *st
 			continue
 		}
 		isOfModel := r.Scope.All || slices.ContainsFunc(r.Scope.Models, isModel)
+		if r.CoversOnlyNamedEntries() {
+			isOfModel = slices.Contains(r.Scope.Models, model)
+		}
 		if !coversEveryCaller(r) || !isOfModel || s.HiddenFrom(op, r.ID) {
 			continue
 		}
