@@ -35,6 +35,9 @@ type Outage struct {
 	Fallbacks []string `json:"fallbacks,omitempty"` // working models that could serve its callers, the best first
 	Step      *Step    `json:"step,omitempty"`      // what to do next
 	Hints     []Step   `json:"hints,omitempty"`     // other options; not all of them have an action
+
+	Models   []string `json:"models,omitempty"`   // all models of the provider that share this problem; missing: only this one
+	Headline string   `json:"headline,omitempty"` // names the shared problem; missing: the case's title does
 }
 
 // IsFailing reports whether requests still reach the model and fail there.
@@ -55,3 +58,30 @@ func (o *Outage) SuggestReason() string {
 
 // FailoverReason is the default reason of a failover.
 const FailoverReason = "provider outage"
+
+// FailoverPlanRequest asks where the models of an upstream can fail over to.
+type FailoverPlanRequest struct {
+	Upstream string   `json:"upstream"`
+	Models   []string `json:"models,omitempty"` // default: all of its models, except those that it still serves during an outage
+	To       string   `json:"to,omitempty"`     // the fallback for all of them; default: the configured or else the recommended one
+}
+
+// FailoverPlan says where the models of an upstream would fail over to. Each move takes one correction.
+type FailoverPlan struct {
+	Moves   []FailoverMove `json:"moves"`
+	Skipped []SkippedModel `json:"skipped"`
+}
+
+// FailoverMove is a model with the fallback that would serve its requests.
+type FailoverMove struct {
+	Model    string `json:"model"`
+	Fallback string `json:"fallback"`
+	Says     string `json:"says"` // both names, with what you should know about the fallback
+}
+
+// SkippedModel is a model that a failover of several models leaves as it is.
+type SkippedModel struct {
+	Model    string `json:"model"`
+	Why      string `json:"why"`                // in complete sentences
+	Failover string `json:"failover,omitempty"` // ID of the failover that has already moved it
+}

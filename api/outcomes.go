@@ -16,8 +16,9 @@ func (o Outcomes) Total() int64 { return o.Served + o.Failed + o.Refused }
 // RecentRequests says what all callers got in the last five minutes. Gateways report every ten seconds.
 type RecentRequests struct {
 	Outcomes
-	Spend    float64         `json:"spend"`              // in US dollars, for the models with a price
+	Spend    float64         `json:"spend"`              // in US dollars, for the models with a price; 0 if your role may not read traffic
 	Unlisted []UnlistedModel `json:"unlisted,omitempty"` // at most 50, the most requested first
+	Says     string          `json:"says,omitempty"`     // the requests, errors and spend in one line
 }
 
 // UnlistedModel is a model that callers with a valid key have asked for in the last hour, and that no gateway serves.

@@ -33,6 +33,15 @@ var ListModels = declare[None, api.ModelList](Spec{
 	Permission: allow("model.read", authority.All),
 })
 
+var PlanFailover = declare[api.FailoverPlanRequest, api.FailoverPlan](Spec{
+	Route:      "POST /failovers/plan",
+	ID:         "planFailover",
+	Summary:    "Choose a fallback for each model of an upstream",
+	Details:    "This changes nothing. To carry out the plan, create one failover for each move.",
+	Permission: ListModels.Spec.Permission,
+	ReadOnly:   true,
+})
+
 var RetryModel = declare[None, api.ModelRetry](Spec{
 	Route:      "POST /models/{name}/retry",
 	ID:         "retryModel",

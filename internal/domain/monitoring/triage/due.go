@@ -23,6 +23,9 @@ type Situation struct {
 	// Restricted reports whether one of an incident's corrections restricted a subject at the time when it recurred.
 	// If Restricted is nil, no subject counts as restricted.
 	Restricted func(in *incident.Incident, who *incident.Subject, at time.Time) bool
+
+	// ListSameProblem returns the other cases that are about the same problem as a case. It may be nil.
+	ListSameProblem func(caseID string) []string
 }
 
 const (

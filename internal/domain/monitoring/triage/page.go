@@ -137,6 +137,7 @@ type pagingRound struct {
 	dutiesLoaded bool
 	woken        map[string]int
 	pagedLevels  map[[2]string]incident.Severity // pagedLevels is the highest severity paged, by incident and roster.
+	pagedCases   []string                        // pagedCases have a page in this round that is not postponed.
 }
 
 // chooseRoster returns the best roster for a team's case, or nil if there is no roster. In order of importance, it
@@ -197,6 +198,9 @@ func (r *pagingRound) addPages(t *Told) bool {
 	if (!t.needsOwnAlert() || t.isOnlyRecurrence()) && r.wasIncidentPaged(t, d) {
 		return true
 	}
+	if t.isOnlyGrowth() && r.wasProblemPaged(t.Case) {
+		return true
+	}
 	urgent := !incident.Sev2.Worse(t.Level)
 	// The public must not be able to wake anybody, so a threat's severity is ignored for a case of public signals.
 	if _, threat := cs.findDeadline(r.Plan); t.Deadline != nil && !cs.hasOnlyPublicSignals() {
@@ -207,6 +211,9 @@ func (r *pagingRound) addPages(t *Told) bool {
 			p := r.choosePage(candidates, urgent)
 			p.Key = t.Case + "/" + strconv.Itoa(cs.pageCount+len(t.Pages)+1)
 			t.Pages = append(t.Pages, p)
+			if !p.Held {
+				r.pagedCases = append(r.pagedCases, t.Case)
+			}
 		}
 	}
 	onCall := listCandidates(d)
@@ -248,6 +255,21 @@ func (r *pagingRound) wasIncidentPaged(t *Told, d *Duty) bool {
 		cs := paged.Get(&r.cases, id)
 		return cs != nil && id != t.Case && cs.lastPage.Roster == d.Roster &&
 			r.Now.Sub(cs.pagedAt) < duplicatePageWindow && !t.Level.Worse(cs.pagedLevel)
+	})
+}
+
+// SameProblemWindow is how long one page stands for further cases about the same problem.
+const SameProblemWindow = time.Hour
+
+// wasProblemPaged reports whether someone has recently been paged for another case about the same problem.
+func (r *pagingRound) wasProblemPaged(caseID string) bool {
+	if r.ListSameProblem == nil {
+		return false
+	}
+	return slices.ContainsFunc(r.ListSameProblem(caseID), func(id string) bool {
+		other := paged.Get(&r.cases, id)
+		wasPaged := other != nil && !other.lastPage.Held && r.Now.Sub(other.pagedAt) < SameProblemWindow
+		return wasPaged || slices.Contains(r.pagedCases, id)
 	})
 }
 

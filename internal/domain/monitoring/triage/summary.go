@@ -76,6 +76,9 @@ func labelStop(args []string) string {
 }
 
 func labelFailover(args []string) string {
+	if len(args) > 1 && args[0] == "--upstream" {
+		return "Fail over from " + args[1]
+	}
 	flag := slices.Index(args, "--to")
 	if flag < 0 || flag+1 == len(args) {
 		return "Fail over"
