@@ -21,7 +21,10 @@ func TestSecondFailover_CannotEndTheFirstSooner(t *testing.T) {
 		tokens := w.rules(rules, func(p *plan.Plan) { p.UndoAlone = correction.Duration(10 * time.Minute) })
 		failOver := func(who, fallback, more string) string {
 			body := `{"kind":"stop","params":{"level":"L2","cause":"outage"},"scope":{"models":["sim-large"]},"reason":"down","fallback":"` + fallback + `"` + more + `}`
-			_, _, response := w.by(tokens[who], "POST", "/corrections", body)
+			status, problem, response := w.by(tokens[who], "POST", "/corrections", body)
+			if status >= 400 {
+				return problem.Detail
+			}
 			return string(response)
 		}
 		failOver("com", "sim-small", "")
