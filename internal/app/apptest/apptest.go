@@ -17,6 +17,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -67,6 +68,12 @@ type Options struct {
 	// Providers are the hosts of further simulated providers. Config reaches the host east at http://east.
 	Providers []string
 
+	// AlertDetails gives the receivers details, such as the arguments of a recommended command.
+	AlertDetails bool
+
+	// Log gets the warnings of all parts, from several goroutines. The default is the test's output.
+	Log io.Writer
+
 	// Config is the andon.yaml of the control plane and of all gateways, instead of DefaultConfig. Start sets the
 	// folders, names, addresses and TLS modes itself.
 	Config string
@@ -84,6 +91,7 @@ type Installation struct {
 	Pager  *sink.Sink // It gets what PagerDuty gets by default. A page has the type pagerduty.trigger.
 
 	t          *testing.T
+	log        io.Writer
 	configFile string
 	control    *process
 	balancer   *balancer
@@ -94,14 +102,14 @@ type Installation struct {
 // Start starts an installation, and returns when the balancer uses all its gateways.
 func Start(t *testing.T, options Options) *Installation {
 	t.Helper()
-	in := &Installation{t: t, configFile: filepath.Join(t.TempDir(), "andon.yaml")}
+	in := &Installation{t: t, log: cmp.Or(options.Log, t.Output()), configFile: filepath.Join(t.TempDir(), "andon.yaml")}
 	in.failOnError(os.WriteFile(in.configFile, []byte(cmp.Or(options.Config, DefaultConfig)), 0o600))
 	in.Provider = in.startProvider(ProviderHost)
 	in.Providers = map[string]*sim.Sim{ProviderHost: in.Provider}
 	for _, host := range options.Providers {
 		in.Providers[host] = in.startProvider(host)
 	}
-	in.startControl()
+	in.startControl(options.AlertDetails)
 	in.startBalancer()
 	for range cmp.Or(options.Gateways, 1) {
 		in.AddGateway()
@@ -118,7 +126,7 @@ func (in *Installation) startProvider(host string) *sim.Sim {
 	return provider
 }
 
-func (in *Installation) startControl() {
+func (in *Installation) startControl(alertDetails bool) {
 	in.t.Helper()
 	const busPort = 4222
 	bubble.Hosts(in.t).ExemptHandshakes(busPort) // The NATS client holds a mutex while it connects.
@@ -128,7 +136,7 @@ func (in *Installation) startControl() {
 		"control.tls.mode":     "auto",
 		"control.bus_tls.mode": "auto",
 	})
-	cfg.Control.Alerts = append(cfg.Control.Alerts, in.startReceivers()...)
+	cfg.Control.Alerts = append(cfg.Control.Alerts, in.startReceivers(alertDetails)...)
 	in.failOnError(cfg.CheckControl())
 	in.control = in.startProcess(ControlHost, cfg, app.Control)
 

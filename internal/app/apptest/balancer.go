@@ -44,7 +44,7 @@ func (in *Installation) startBalancer() {
 	network := bubble.Hosts(in.t).Host(BalancerHost)
 	in.balancer = &balancer{
 		transport: &http.Transport{DialContext: network.DialContext, DisableCompression: true},
-		log:       log.New(in.t.Output(), "balancer: ", 0),
+		log:       log.New(in.log, "balancer: ", 0),
 	}
 	in.serveHTTP(BalancerHost, ":80", in.balancer)
 }

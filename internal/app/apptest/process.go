@@ -34,7 +34,7 @@ func (in *Installation) loadConfig(flags map[string]string) *config.Config {
 }
 
 func (in *Installation) startProcess(host string, cfg *config.Config, parts app.Parts) *process {
-	log := slog.New(slog.NewTextHandler(in.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	log := slog.New(slog.NewTextHandler(in.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	started, err := app.New(cfg, parts, log.With("host", host))
 	in.failOnError(err)
 	started.Network = bubble.Hosts(in.t).Host(host)

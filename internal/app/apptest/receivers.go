@@ -9,7 +9,7 @@ import (
 
 // startReceivers starts the webhook, the chat and the pager, and returns them as destinations with default events.
 // They listen on the control plane's own host, because alerts use plain HTTP only on loopback.
-func (in *Installation) startReceivers() []config.Alert {
+func (in *Installation) startReceivers(details bool) []config.Alert {
 	const (
 		webhookAddress = "127.0.0.1:9000"
 		chatAddress    = "127.0.0.1:9001"
@@ -21,9 +21,9 @@ func (in *Installation) startReceivers() []config.Alert {
 	in.Chat = in.startReceiver(chatAddress, secret)
 	in.Pager = in.startReceiver(pagerAddress, secret)
 	return []config.Alert{
-		{Name: "receiver", URL: "http://" + webhookAddress, Secret: secret},
-		{Name: "chat", Kind: "slack", URL: "http://" + chatAddress + sink.SlackPath},
-		{Name: "pager", Kind: "pagerduty", URL: "http://" + pagerAddress + sink.PagerDutyPath, Secret: routingKey},
+		{Name: "receiver", URL: "http://" + webhookAddress, Secret: secret, Details: details},
+		{Name: "chat", Kind: "slack", URL: "http://" + chatAddress + sink.SlackPath, Details: details},
+		{Name: "pager", Kind: "pagerduty", URL: "http://" + pagerAddress + sink.PagerDutyPath, Secret: routingKey, Details: details},
 	}
 }
 
