@@ -9,7 +9,7 @@ export GOFLAGS := -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-mutants test-packages test-suites test-agents
+.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-suites test-agents
 .PHONY: golden docs screenshots formatting vet lint check bench soak fuzz shots suites agents
 
 help: ## list the targets
@@ -71,9 +71,9 @@ test-stress: ## the tests of make test beside a busy processor, paused at random
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" STRESS=1 \
 		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
 
-test-release: ## what a release needs besides make check: long runs, more of the race detector, stress, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
+test-release: ## what a release needs besides make check: long runs, more of the race detector, stress, scenarios, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
 	@GO="$(GO)" sh .ci/parts.sh test-long "test-race PACKAGES=./internal/control/..." "test-race PACKAGES=./internal/gateway/..." \
-		test-stress fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
+		test-stress test-scenarios fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
 
 USE_LATEST = $(filter-out 0,$(LATEST))
 REAL_TESTS = $(or $(ONLY),$(if $(USE_LATEST),^Test(Agent|CodingAgents|Copilot|Prices)))
@@ -84,6 +84,11 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m
+
+# Without a package argument, go test prints each scenario's result at once.
+test-scenarios: ## plays random provider outages, follows Andon's advice, and judges what callers get; options: FOR=20m SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row)
+	@cd test/scenarios && $(GO) test -vet=off -timeout 0 -run '^TestScenarios$$' -for "$(or $(FOR),20m)" \
+		$(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh

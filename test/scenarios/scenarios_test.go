@@ -1,0 +1,122 @@
+package scenarios
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx/bubble"
+)
+
+// make test-scenarios sets these flags. Without them, the fixed sample is played.
+var (
+	timeLimit = flag.Duration("for", 0, "play new seeds for this long")
+	firstSeed = flag.Uint64("seed", 0, "play this seed, and print its story")
+	seedCount = flag.Uint64("seeds", 0, "play this many seeds in a row")
+)
+
+// showsLog helps to debug a failure.
+var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
+
+// sample has the seeds that make test plays.
+var sample = []uint64{1, 2, 4, 5, 6, 11, 14, 20, 22, 32}
+
+func TestScenarios(t *testing.T) {
+	t.Parallel()
+	if *timeLimit != 0 || *firstSeed != 0 || *seedCount != 0 {
+		playSeries(t)
+		return
+	}
+	for _, seed := range sample {
+		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
+			t.Parallel()
+			playSeed(t, seed, t.Output())
+		})
+	}
+}
+
+func TestSample_CoversEveryKind(t *testing.T) {
+	t.Parallel()
+	var covered []string
+	for _, seed := range sample {
+		covered = append(covered, listKinds(chooseScenario(seed))...)
+	}
+	for seed := uint64(1); seed <= 500; seed++ {
+		for _, kind := range listKinds(chooseScenario(seed)) {
+			if !slices.Contains(covered, kind) {
+				t.Errorf("the sample lacks %q; add a seed that has it, such as %d", kind, seed)
+				covered = append(covered, kind)
+			}
+		}
+	}
+}
+
+// listKinds names a scenario's trouble and its other features.
+func listKinds(s *scenario) []string { return append([]string{"trouble: " + s.trouble}, s.features...) }
+
+// isSingleSeed reports whether the flags ask for exactly one scenario.
+func isSingleSeed() bool { return *firstSeed != 0 && *seedCount <= 1 }
+
+// isSeriesOver reports whether the series that the flags ask for has been played.
+func isSeriesOver(played uint64, elapsed time.Duration) bool {
+	if *firstSeed != 0 || *seedCount != 0 {
+		return played >= max(1, *seedCount)
+	}
+	return played > 0 && elapsed >= *timeLimit
+}
+
+// playSeries plays consecutive seeds, and prints how often each kind of thing came up.
+func playSeries(t *testing.T) {
+	began := time.Now()
+	first := cmp.Or(*firstSeed, 1+rand.Uint64N(1e9))
+	counts := map[string]int{}
+	var failed []uint64
+	var played uint64
+	for ; !isSeriesOver(played, time.Since(began)); played++ {
+		seed := first + played
+		fmt.Printf("seed %d: %s\n", seed, chooseScenario(seed).trouble) // A crash or a deadlock then has its seed too.
+		hasPassed := t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
+			// The test's own output is buffered, so an interrupted series would lose its stories.
+			for _, kind := range playSeed(t, seed, os.Stdout) {
+				counts[kind]++
+			}
+		})
+		if !hasPassed {
+			failed = append(failed, seed)
+		}
+	}
+	fmt.Printf("\nScenarios played: %d. Failed: %d %v.\n", played, len(failed), failed)
+	for _, kind := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Printf("%6d  %s\n", counts[kind], kind)
+	}
+}
+
+// playSeed plays and judges one scenario. It returns the kinds of trouble, advice and faults that came up.
+func playSeed(t *testing.T, seed uint64, stories io.Writer) []string {
+	s := chooseScenario(seed)
+	var r *record
+	bubble.Run(t, func(t *testing.T) { r = playScenario(t, s) })
+	findings := judgeRecord(r)
+	kinds := listKinds(s)
+	for _, c := range r.commands {
+		kinds = append(kinds, "advice: "+c.action.Verb.With().Command())
+	}
+	for _, f := range findings {
+		kinds = append(kinds, "fault: "+f.fault)
+		t.Errorf("Seed %d at %s: %s", seed, formatTime(f.at), f.text)
+	}
+	if t.Failed() {
+		fmt.Fprintf(stories, "This scenario failed. To play it again, run: make test-scenarios SEED=%d\n%s", seed, tellStory(s, r, findings))
+	} else if isSingleSeed() {
+		fmt.Fprint(stories, tellStory(s, r, nil))
+	}
+	return slicesx.SortUnique(kinds)
+}

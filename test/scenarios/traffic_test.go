@@ -1,0 +1,220 @@
+package scenarios
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"sync"
+	"time"
+
+	"andon/internal/lib/timex"
+)
+
+// These are the routes that callers use.
+const (
+	chatRoute       = "/v1/chat/completions"
+	responsesRoute  = "/v1/responses"
+	embeddingsRoute = "/v1/embeddings"
+)
+
+// organizations all call every model that is not idle.
+var organizations = []string{"acme", "globex", "initech"}
+
+// caller is an application that sends the same kind of request again and again.
+type caller struct {
+	org        string
+	model      string
+	route      string
+	isStreamed bool
+	options    string // These are further members of the body, each after a comma.
+	directive  string // It goes into the prompt, for the simulator.
+	quirk      string // It says why the caller's requests are not served even by a healthy model. Most callers have none.
+
+	startsAt time.Duration
+	interval time.Duration // This is the average time between two requests.
+	patience time.Duration // The caller then gives up.
+	seed     uint64        // It chooses the exact times.
+}
+
+// nameKey names the caller's API key. A caller with a quirk has its own, and the others share their organization's.
+func (c *caller) nameKey() string { return c.org + " " + c.quirk }
+
+// chooseTraffic adds the callers. Each route in use gets about 36 requests a minute.
+func (s *scenario) chooseTraffic(d dice) {
+	for _, m := range s.world {
+		for _, route := range chooseRoutes(d, m) {
+			for _, org := range organizations {
+				s.callers = append(s.callers, chooseCaller(d, m, route, org))
+			}
+		}
+	}
+	ordinary := s.callers
+	if d.rollPercent(50) {
+		s.features = append(s.features, "traffic: quick cancellations")
+		model := pickOne(d, ordinary...)
+		for _, org := range organizations[:2] {
+			s.callers = append(s.callers, makeImpatient(d, model, org))
+		}
+	}
+	if d.rollPercent(50) {
+		s.features = append(s.features, "traffic: one caller's mistakes")
+		s.callers = append(s.callers, makeMistaken(d, pickOne(d, ordinary...)))
+	}
+	for i := range s.callers {
+		s.callers[i].seed = d.Uint64()
+	}
+}
+
+// chooseRoutes returns the routes on which a deployment has callers.
+func chooseRoutes(d dice, m *deployment) []string {
+	switch {
+	case m.isIdle:
+		return nil
+	case m.kind == embeddingKind:
+		return []string{embeddingsRoute}
+	case m.kind == responsesKind:
+		return []string{responsesRoute}
+	case d.rollPercent(20):
+		return []string{chatRoute, responsesRoute}
+	}
+	return []string{chatRoute}
+}
+
+// chooseCaller returns a caller whose requests its own model accepts.
+func chooseCaller(d dice, m *deployment, route, org string) caller {
+	c := caller{org: org, model: m.name, route: route, directive: "tokens=2 first=300ms", interval: 5 * time.Second}
+	c.patience = pickOne(d, longestWait, 10*time.Minute)
+	if route == embeddingsRoute {
+		c.options = `,"dimensions":4`
+		return c
+	}
+	c.isStreamed = d.rollPercent(50)
+	if m.getsTemperature || m.kind != strictKind && d.rollPercent(40) {
+		c.options = `,"temperature":0.2`
+	}
+	if d.rollPercent(60) {
+		c.options += fmt.Sprintf(`,%q:2000`, chooseLimitName(d, m, route))
+	}
+	return c
+}
+
+// chooseLimitName returns a name for the token limit that a deployment accepts.
+func chooseLimitName(d dice, m *deployment, route string) string {
+	switch {
+	case route == responsesRoute:
+		return "max_output_tokens"
+	case m.kind == oldLimitKind:
+		return "max_tokens"
+	case m.kind == newLimitKind:
+		return "max_completion_tokens"
+	}
+	return pickOne(d, "max_tokens", "max_completion_tokens")
+}
+
+// makeImpatient returns a caller like c that cancels before the first token, as an editor's completions do.
+func makeImpatient(d dice, c caller, org string) caller {
+	c.org = org
+	c.quirk = "cancels after a moment"
+	c.directive = "tokens=2 first=3s"
+	c.patience = d.rollDuration(100*time.Millisecond, 2*time.Second)
+	c.interval = 3 * time.Second
+	return c
+}
+
+// makeMistaken returns a caller like c whose requests all fail, and outnumber the others on their route.
+func makeMistaken(d dice, c caller) caller {
+	c.startsAt = d.rollDuration(90*time.Second, 6*time.Minute)
+	c.interval = 1200 * time.Millisecond
+	switch d.IntN(4) {
+	case 0:
+		c.quirk = "misspells the model"
+		c.model += "-typo"
+	case 1:
+		c.quirk = "sends a prompt that gets 400"
+		c.directive = "error=400"
+	case 2:
+		c.quirk = "sends a prompt that gets 500"
+		c.directive = "error=500"
+	default:
+		c.quirk = "uses the wrong route"
+		c.isStreamed = false
+		c.options = ""
+		if c.route == embeddingsRoute {
+			c.route = chatRoute
+		} else {
+			c.route = embeddingsRoute
+		}
+	}
+	return c
+}
+
+// These find a request's number in its prompt, and the model in a request or a response.
+var (
+	numberPattern = regexp.MustCompile(`This is request (\d+)`)
+	modelPattern  = regexp.MustCompile(`"model":\s*"([^"]+)"`)
+)
+
+// findMatch returns what the group of a pattern matches in a body, or "".
+func findMatch(pattern *regexp.Regexp, body []byte) string {
+	match := pattern.FindSubmatch(body)
+	if match == nil {
+		return ""
+	}
+	return string(match[1])
+}
+
+// formatBody returns a request's body. Its number identifies it in the providers' journals.
+func (c *caller) formatBody(number int) string {
+	prompt := fmt.Sprintf("This is request %d.\nsim: %s", number, c.directive)
+	options := c.options
+	if c.isStreamed {
+		options += `,"stream":true`
+	}
+	if c.route == chatRoute {
+		return fmt.Sprintf(`{"model":%q,"messages":[{"role":"user","content":%q}]%s}`, c.model, prompt, options)
+	}
+	return fmt.Sprintf(`{"model":%q,"input":%q%s}`, c.model, prompt, options)
+}
+
+// isComplete reports whether a body has a whole response, because an error can also come with status 200.
+func (c *caller) isComplete(body []byte) bool {
+	switch c.route {
+	case chatRoute:
+		return bytes.Contains(body, []byte(`"finish_reason":"stop"`))
+	case responsesRoute:
+		return bytes.Contains(body, []byte(`"status":"completed"`))
+	}
+	return bytes.Contains(body, []byte(`"embedding":`))
+}
+
+// runCaller sends a caller's requests until the scenario is over, and returns when all of them have ended.
+func (p *play) runCaller(ctx context.Context, c *caller, apiKey string) {
+	var open sync.WaitGroup
+	defer open.Wait()
+	d := newDice(c.seed)
+	time.Sleep(c.startsAt)
+	for timex.Sleep(ctx, d.rollDuration(c.interval/2, c.interval*3/2)) == nil && p.readClock() < scenarioLength {
+		open.Go(func() { p.sendRequest(ctx, c, apiKey) })
+	}
+}
+
+// sendRequest sends one request without retries, and records what its caller gets.
+func (p *play) sendRequest(ctx context.Context, c *caller, apiKey string) {
+	q := &request{caller: c, sentAt: p.readClock()}
+	number := p.addRequest(q)
+	defer func() { q.endedAt = p.readClock() }()
+	ctx, cancel := context.WithTimeout(ctx, c.patience)
+	defer cancel()
+	response, err := p.in.SendRequest(ctx, apiKey, c.route, c.formatBody(number))
+	if err != nil {
+		return
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	q.status = response.StatusCode
+	q.isAnswered = err == nil && q.status == http.StatusOK && c.isComplete(body)
+	q.version = findMatch(modelPattern, body)
+}

@@ -1,0 +1,169 @@
+package scenarios
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/lib/slicesx"
+	"andon/internal/sim"
+)
+
+// These are the upstreams, and the hosts of their providers. Trouble always begins in the east.
+const (
+	east  = "east"
+	west  = "west"
+	north = "north"
+)
+
+// upstreams has all upstreams of every world.
+var upstreams = []string{east, west, north}
+
+// dice makes the choices of one seed.
+type dice struct{ *rand.Rand }
+
+// newDice returns dice that always make the same choices for a seed.
+func newDice(seed uint64) dice { return dice{rand.New(rand.NewPCG(seed, 0))} }
+
+// rollPercent returns true in this percentage of its calls.
+func (d dice) rollPercent(percent int) bool { return d.IntN(100) < percent }
+
+// rollDuration returns a duration between two limits.
+func (d dice) rollDuration(least, most time.Duration) time.Duration {
+	return least + time.Duration(d.Int64N(int64(most-least)))
+}
+
+// pickOne returns one of the choices.
+func pickOne[T any](d dice, choices ...T) T { return choices[d.IntN(len(choices))] }
+
+// modelKind is a way in which real models behave.
+type modelKind struct {
+	label  string
+	traits sim.Traits
+}
+
+// These are the kinds of models in a world.
+var (
+	tolerantKind  = modelKind{"accepts every option", sim.Traits{NoEmbeddings: true}}
+	embeddingKind = modelKind{"serves only embeddings", sim.Traits{OnlyEmbeddings: true}}
+	responsesKind = modelKind{"serves only Responses", sim.Traits{OnlyResponses: true}}
+	strictKind    = modelKind{"rejects temperature", sim.Traits{NoEmbeddings: true, RejectsTemperature: true}}
+	oldLimitKind  = modelKind{"knows only max_tokens", sim.Traits{NoEmbeddings: true, RejectsMaxCompletionTokens: true}}
+	newLimitKind  = modelKind{"knows only max_completion_tokens", sim.Traits{NoEmbeddings: true, RejectsMaxTokens: true}}
+	thinkingKind  = modelKind{"thinks for a minute", sim.Traits{NoEmbeddings: true, ThinksFor: time.Minute, ReasoningTokens: 200}}
+)
+
+// deployment is one model entry at one upstream.
+type deployment struct {
+	name      string
+	upstream  string
+	kind      modelKind
+	sameAs    string
+	fallback  string
+	onFailing bool
+
+	isIdle          bool // It has no callers of its own.
+	getsTemperature bool // All of its callers send temperature.
+}
+
+// nameAtProvider returns the name under which the provider serves the deployment.
+func (m *deployment) nameAtProvider() string { return cmp.Or(m.sameAs, m.name) }
+
+// formatEntry returns the deployment's entry in andon.yaml.
+func (m *deployment) formatEntry() string {
+	entry := "name: " + m.name + ", upstream: " + m.upstream
+	if m.sameAs != "" {
+		entry += ", upstream_model: " + m.sameAs + ", same_as: " + m.sameAs
+	}
+	if m.fallback != "" {
+		entry += ", fallback: " + m.fallback
+	}
+	if m.onFailing {
+		entry += ", on_failing: fallback"
+	}
+	return "{" + entry + "}"
+}
+
+// world has the deployments of a scenario, in the order of the configuration.
+type world []*deployment
+
+// Every world has these two chat models. The main one is in the east, and the spare one is not.
+const (
+	mainModel  = "big"
+	spareModel = "small"
+)
+
+// chooseWorld returns the deployments of a scenario.
+func chooseWorld(d dice) world {
+	spareKind := pickOne(d, tolerantKind, tolerantKind, strictKind, oldLimitKind, newLimitKind)
+	w := world{
+		{name: mainModel, upstream: east, kind: pickOne(d, tolerantKind, oldLimitKind, newLimitKind)},
+		{name: spareModel, upstream: west, kind: spareKind, isIdle: d.rollPercent(25)},
+		{name: "embed", upstream: pickOne(d, upstreams...), kind: embeddingKind},
+	}
+	optional := world{
+		{name: "mini", upstream: east, kind: tolerantKind},
+		{name: "coder", upstream: pickOne(d, upstreams...), kind: responsesKind},
+		{name: "thinker", upstream: pickOne(d, upstreams...), kind: thinkingKind},
+		{name: "vectors", upstream: north, kind: embeddingKind},
+	}
+	w = append(w, slicesx.Filter(optional, func(*deployment) bool { return d.rollPercent(40) })...)
+	for _, m := range w.listAt(east) {
+		var fallbacks []string
+		if m.kind != embeddingKind {
+			fallbacks = append(fallbacks, spareModel)
+		}
+		if d.rollPercent(30) {
+			twin := &deployment{name: m.name + "-north", upstream: north, kind: m.kind, sameAs: m.name, isIdle: d.rollPercent(70)}
+			w = append(w, twin)
+			fallbacks = append(fallbacks, twin.name)
+		}
+		if len(fallbacks) > 0 && d.rollPercent(50) {
+			m.fallback = pickOne(d, fallbacks...)
+			m.onFailing = d.rollPercent(40)
+		}
+	}
+	d.Shuffle(len(w), func(i, j int) { w[i], w[j] = w[j], w[i] })
+	return w
+}
+
+// findDeployment returns the deployment of this name, or nil.
+func (w world) findDeployment(name string) *deployment {
+	return slicesx.Find(w, func(m *deployment) bool { return m.name == name })
+}
+
+// listAt returns the deployments of an upstream.
+func (w world) listAt(upstream string) world {
+	return slicesx.Filter(w, func(m *deployment) bool { return m.upstream == upstream })
+}
+
+// listFeatures names what is special about a world, for the summary of a run.
+func (w world) listFeatures() (features []string) {
+	if slices.ContainsFunc(w, func(m *deployment) bool { return m.sameAs != "" }) {
+		features = append(features, "world: same_as")
+	}
+	if slices.ContainsFunc(w, func(m *deployment) bool { return m.onFailing }) {
+		features = append(features, "world: on_failing")
+	}
+	if slices.ContainsFunc(w, func(m *deployment) bool { return m.kind == thinkingKind }) {
+		features = append(features, "world: a slow reasoning model")
+	}
+	return features
+}
+
+// formatConfig returns the world's andon.yaml.
+func (w world) formatConfig() string {
+	var config strings.Builder
+	config.WriteString("gateway:\n  upstreams:\n")
+	for _, name := range upstreams {
+		fmt.Fprintf(&config, "    - {name: %[1]s, wire: openai, base_url: \"http://%[1]s/v1\", key: sk-sim-%[1]s}\n", name)
+	}
+	config.WriteString("  models:\n")
+	for _, m := range w {
+		fmt.Fprintf(&config, "    - %s\n", m.formatEntry())
+	}
+	return config.String()
+}
