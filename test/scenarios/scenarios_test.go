@@ -26,8 +26,9 @@ var (
 // showsLog helps to debug a failure.
 var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
 
-// sample has the seeds that make test plays.
-var sample = []uint64{1, 2, 4, 5, 6, 11, 14, 20, 22, 32}
+// sample has the seeds that make test plays. Seed 7 invites an embedding model as the fallback for chats, seed 11 has
+// a hang, and the fallback of seed 32 rejects every request.
+var sample = []uint64{1, 2, 3, 4, 5, 7, 11, 14, 20, 22, 32}
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()

@@ -99,7 +99,7 @@ func (l *timeline) addResults(r *record, model string) {
 		results := slices.Sorted(maps.Keys(counts))
 		if len(results) > 0 && !slices.Equal(results, previous) {
 			parts := slicesx.Map(results, func(result string) string { return fmt.Sprint(counts[result], " ", result) })
-			l.addLine(until, "callers", model+" in the last 30 s: "+strings.Join(parts, ", "))
+			l.addLine(until, "callers", model+", sent in the last 30 s: "+strings.Join(parts, ", "))
 		}
 		previous = results
 	}

@@ -42,7 +42,7 @@ type caller struct {
 // nameKey names the caller's API key. A caller with a quirk has its own, and the others share their organization's.
 func (c *caller) nameKey() string { return c.org + " " + c.quirk }
 
-// chooseTraffic adds the callers. Each route in use gets about 36 requests a minute.
+// chooseTraffic adds the callers. A route in use usually gets about 36 requests a minute.
 func (s *scenario) chooseTraffic(d dice) {
 	for _, m := range s.world {
 		for _, route := range chooseRoutes(d, m) {
@@ -65,6 +65,19 @@ func (s *scenario) chooseTraffic(d dice) {
 	}
 	for i := range s.callers {
 		s.callers[i].seed = d.Uint64()
+	}
+	if s.world.findDeployment(mainModel).onFailing && d.rollPercent(60) {
+		s.makeBusy(mainModel)
+	}
+}
+
+// makeBusy gives a model so many requests that each gateway sees enough failures to skip it by itself.
+func (s *scenario) makeBusy(model string) {
+	s.features = append(s.features, "traffic: a busy model with on_failing")
+	for i, c := range s.callers {
+		if c.model == model && c.quirk == "" {
+			s.callers[i].interval = 1200 * time.Millisecond
+		}
 	}
 }
 
@@ -124,7 +137,7 @@ func makeImpatient(d dice, c caller, org string) caller {
 	return c
 }
 
-// makeMistaken returns a caller like c whose requests all fail, and outnumber the others on their route.
+// makeMistaken returns a caller like c whose requests all fail, and usually outnumber the others on their route.
 func makeMistaken(d dice, c caller) caller {
 	c.startsAt = d.rollDuration(90*time.Second, 6*time.Minute)
 	c.interval = 1200 * time.Millisecond
