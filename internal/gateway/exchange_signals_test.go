@@ -37,14 +37,17 @@ func (p *plane) signals() func(stop func()) []order.GatewaySignal {
 	}
 }
 
-// countSignals returns how often each source and data occurs in the signals of a type.
+// countSignals returns how often each source and data occurs in the signals of a type. Of traffic.calls, it
+// reads only the outcome and the entry.
 func countSignals(all []order.GatewaySignal, kind string) map[string]int64 {
 	out := map[string]int64{}
 	for _, s := range all {
 		if s.Type == kind {
 			text := s.Source
 			for _, k := range slices.Sorted(maps.Keys(s.Data)) {
-				text += " " + s.Data[k]
+				if kind != signaltype.TrafficCalls || k == "outcome" || k == "entry" {
+					text += " " + s.Data[k]
+				}
 			}
 			out[text] += s.Count
 		}

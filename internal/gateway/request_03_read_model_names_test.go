@@ -84,10 +84,10 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 		}
 		got := fmt.Sprintf("%+v", b.Names)
 		want := fmt.Sprintf("%+v", []order.ModelNames{
-			{Name: "sim-large", Current: "sim-large-1", Fallback: "sim-small", Wire: "all", OnStale: "hold", Aliases: []string{"best"}, Versions: map[string]string{
+			{Name: "sim-large", Current: "sim-large-1", Fallback: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"best"}, Versions: map[string]string{
 				"sim-large-1": "sim-large-1", "sim-large-0": "sim-large-0", "sim-large-0-internal": "sim-large-0"}},
-			{Name: "sim-small", Wire: "all", OnStale: "hold", Aliases: []string{"sim-small-weights"}, Others: true},
-			{Name: "tuned", Base: "sim-large", Fallback: "sim-small", Wire: "all", OnStale: "hold", Aliases: []string{"medical"}},
+			{Name: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"sim-small-weights"}, Others: true},
+			{Name: "tuned", Base: "sim-large", Fallback: "sim-small", Upstream: "sim", Wire: "all", OnStale: "hold", Aliases: []string{"medical"}},
 		})
 		if got != want {
 			t.Errorf("names: %s\nwant %s", got, want)

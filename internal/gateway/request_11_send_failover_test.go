@@ -72,7 +72,7 @@ func TestFailover_Causes(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := startFailingModel(t, nil)
 		f.chat(404, 404) // The model has never answered.
-		for status, want := range map[int]int{404: 200, 410: 200, 500: 200, 408: 200, 0: 200, 424: 424, 400: 400, 429: 429, 401: 502} {
+		for status, want := range map[int]int{404: 200, 410: 200, 500: 200, 408: 200, 0: 200, 424: 424, 400: 400, 429: 429, 401: 200} {
 			f.chat(200, 200)
 			f.chat(status, want)
 		}

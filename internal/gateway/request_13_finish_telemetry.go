@@ -86,6 +86,10 @@ func (x *exchange) exportRequest(c *call, summary *record.Call) {
 	if o.result == resultRejected && c.asked == nil { // The record has no class for requests that were not decided.
 		r.Outcome, r.ErrorType = order.OutcomeRefused, o.code
 	}
+	if x.unknown != nil && c.asked == nil && !x.g.cfg.Observes() { // An unlisted name can hold anything.
+		r.Model = ""
+		r.Code = o.code
+	}
 	if o.result == resultOK && r.Status == 0 { // The gateway has answered by itself, such as with a list of models.
 		r.Status = http.StatusOK
 	}

@@ -80,7 +80,7 @@ func TestCommonError_IsAnOutageOfItsRoute(t *testing.T) {
 		w.expect(200, 12, embed("big"))
 		w.readOutage("big", api.OutageFailing)
 		w.expect(200, 12, chat("big"))
-		if k := fetch(w, ops.Call(ops.GetCase, outage.Case)); k.Outage.State != api.OutageRecovered {
+		if k := fetch(w, ops.Call(ops.GetTriageCase, outage.Case)); k.Outage.State != api.OutageRecovered {
 			t.Errorf("after chats work again, the outage is %s", k.Outage.State)
 		}
 	})
@@ -126,7 +126,7 @@ func TestOutage_IsSevereIfMostRequestsFail(t *testing.T) {
 				w.east.Fail("big", sim.Overloaded)
 				w.expect(503, 24, chat("big"))
 				healthy.Wait()
-				k := fetch(w, ops.Call(ops.GetCase, w.readOutage("big", api.OutageFailing).Case))
+				k := fetch(w, ops.Call(ops.GetTriageCase, w.readOutage("big", api.OutageFailing).Case))
 				if string(k.Severity) != severity {
 					t.Errorf("the case is %s", k.Severity)
 				}

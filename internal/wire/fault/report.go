@@ -71,7 +71,7 @@ func (r *report) readMember(s *scan.Scanner, name string, depth int) {
 		}
 	case "param", "loc":
 		value := s.Bytes(s.Skip())
-		r.parameter = string(value[:min(len(value), maxText)])
+		r.parameter += string(value[:min(len(value), maxText-len(r.parameter))])
 	case "error", "errors", "last_error", "message", "Message", "msg", "detail", "choices":
 		r.readValue(s, depth)
 	case "response", "interaction":

@@ -82,7 +82,7 @@ func TestFigures_ListMissingSettings(t *testing.T) {
 		{outage.Figures{Error: outage.ErrorNoCredit}, []order.ModelNames{hasFallback}, "on_failing"},
 		{outage.Figures{Error: outage.ErrorNoCredit}, []order.ModelNames{hasAll}, ""},
 		{outage.Figures{Error: "429"}, []order.ModelNames{{}}, ""},
-		{outage.Figures{Error: "key_refused"}, []order.ModelNames{{}}, ""},
+		{outage.Figures{Error: "redirect"}, []order.ModelNames{{}}, ""},
 		{outage.Figures{Error: "timeout"}, []order.ModelNames{{}}, "fallback"},
 		{withdrawn, []order.ModelNames{hasFallback}, "on_withdrawn"},
 		{withdrawn, []order.ModelNames{hasAll}, ""},
