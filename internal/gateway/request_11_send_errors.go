@@ -30,7 +30,7 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
-	case isDeniedToCaller(c.model, resp):
+	case isDeniedToCaller(c.model, resp), x.isDeniedToTest(c, resp, body):
 		return nil
 	case x.ownKey(c) && lacksGoogleRole(c.model, resp.StatusCode, body):
 		code = codeKeyRefused
@@ -71,10 +71,23 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail}
 }
 
+// isDeniedToTest reports whether the provider forbids one of Andon's own requests, such as a chat with an embedding
+// model. The control plane gets that error as it is, unless it may quote a credential.
+func (x *exchange) isDeniedToTest(c *call, resp *http.Response, body []byte) bool {
+	if x.probe == nil || resp.StatusCode != http.StatusForbidden || c.model.Endpoint.Credentials != nil {
+		return false
+	}
+	text := string(body)
+	return c.model.Endpoint.RedactKey(text) == text
+}
+
 // tellOperator reports what is wrong with the configuration of the provider that was asked.
 func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer string) {
 	answer = c.model.Endpoint.RedactKey(answer)
 	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", refusal.Printable(answer))
+	if x.probe != nil && !answered(resp) { // The key may lack only the route or the version that the test has chosen.
+		return
+	}
 	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
 	if c.model.Endpoint.NoteMistake(text) {
 		x.g.agent.Announce()

@@ -1,6 +1,7 @@
 package drills
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -27,6 +28,7 @@ import (
 	"andon/internal/ops"
 	"andon/internal/wire"
 	"andon/internal/wire/sample"
+	"andon/internal/wire/sample/plain"
 	"andon/plan"
 )
 
@@ -53,7 +55,9 @@ type load struct {
 	duration        time.Duration // 0: the calls are sent as fast as possible
 	rate            float64       // the calls per second that the model must serve; 0: any
 	interval        time.Duration // between two calls, if there is a duration
-	request         sample.Request
+	model           plain.Model
+	requests        []sample.Request // one for each form that the model may take
+	accepted        atomic.Int64     // the index of the request that the model has last served
 	http            *http.Client
 
 	mu     sync.Mutex
@@ -130,15 +134,10 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 	if err != nil {
 		return err
 	}
-	made := false
 	if i := slices.IndexFunc(list.Models, func(m api.Model) bool { return m.Name == model }); i >= 0 {
-		for _, name := range sample.Wires(list.Models[i].Wire) {
-			if !made {
-				l.request, made = sample.Make(name, sample.Spec{Model: model, SameAs: list.Models[i].SameAs, Text: "Answer with one word: ready.", MaxTokens: answerTokens})
-			}
-		}
+		l.buildRequests(&list.Models[i])
 	}
-	if !made {
+	if len(l.requests) == 0 {
 		hint := term.Textf("To list the models and their fallbacks, run: %s", words.ListModels.With())
 		return term.Usagef(hint, "No connected gateway serves a model named %q.", model)
 	}
@@ -158,6 +157,20 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 	pool, err := c.Authorities()
 	l.http = c.SecuredGateway(apiclient.HTTP(), pool)
 	return err
+}
+
+// buildRequests builds the request that the model's callers would send, or several candidates if that is unknown.
+func (l *load) buildRequests(model *api.Model) {
+	l.model = plain.Model{Name: model.Name, SameAs: model.SameAs, Wire: model.Wire}
+	var used []plain.Form
+	for _, route := range model.Routes {
+		used = append(used, plain.Form{API: route.API, TokenLimit: route.TokenLimit})
+	}
+	for _, form := range l.model.ChooseForms(used) {
+		if request, ok := l.model.Build(form, "Answer with one word: ready.", answerTokens); ok {
+			l.requests = append(l.requests, request)
+		}
+	}
 }
 
 // pace derives the number of calls and their interval from the duration, if there is one.
@@ -212,14 +225,31 @@ func (l *load) run(ctx context.Context) {
 	wg.Wait()
 }
 
+// call gets one response from the model. After a rejection, it tries the next form, and reports the first error.
 func (l *load) call(ctx context.Context) (wire.Usage, error) {
+	var first error
+	for i := l.accepted.Load(); i < int64(len(l.requests)); i++ {
+		verdict, err := l.sendRequest(ctx, l.requests[i])
+		if err == nil {
+			l.accepted.Store(i)
+		}
+		if verdict.Result != plain.Rejected {
+			return verdict.Usage, err
+		}
+		first = cmp.Or(first, err)
+	}
+	return wire.Usage{}, first
+}
+
+// sendRequest returns an error unless the model itself serves a request.
+func (l *load) sendRequest(ctx context.Context, request sample.Request) (plain.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTime)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, l.gateway+l.request.Path, strings.NewReader(l.request.Body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, l.gateway+request.Path, strings.NewReader(request.Body))
 	if err != nil {
-		return wire.Usage{}, err
+		return plain.Verdict{}, err
 	}
-	for name, value := range l.request.Header {
+	for name, value := range request.Header {
 		r.Header.Set(name, value)
 	}
 	if r.Header.Set("Content-Type", "application/json"); l.key != "" {
@@ -227,17 +257,24 @@ func (l *load) call(ctx context.Context) (wire.Usage, error) {
 	}
 	resp, err := l.http.Do(r)
 	if err != nil {
-		return wire.Usage{}, err
+		return plain.Verdict{}, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	verdict := l.model.Judge(request.Path, resp.StatusCode, body)
+	if verdict.IsExhausted {
+		verdict.Usage.Output = answerTokens
+	}
+	if verdict.Result == plain.Rejected && (resp.StatusCode == http.StatusUnauthorized || bytes.Contains(body, []byte(`"andon_correction"`))) {
+		verdict.Result = plain.Failed // The gateway has refused the caller, and another form must not get around that.
+	}
 	switch {
-	case resp.StatusCode != http.StatusOK:
+	case verdict.Result != plain.Served:
 		err = fmt.Errorf("the gateway returned status %d: %s", resp.StatusCode, words.Shorten(errorMessage(body), 150))
 	case resp.Header.Get("Andon-Fallback-From") != "":
 		err = errors.New("the model under test is stopped, so its own fallback responded instead")
 	}
-	return sample.Usage(l.request.Path, body), err
+	return verdict, err
 }
 
 // errorMessage returns the message of an error, which every wire has in the same place, or else the whole body.

@@ -3,6 +3,7 @@ package restrict
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -56,6 +57,9 @@ To end a rollback, lift its correction.`,
 	return cmd
 }
 
+// rollbackTimeout leaves the control plane time to test a version of a model that thinks for minutes.
+const rollbackTimeout = 6 * time.Minute
+
 func (c *command) runRollback(cmd *cobra.Command, o *rollbackOptions) error {
 	ctx := cmd.Context()
 	cl, wait, err := c.Waiter(o.wait)
@@ -67,6 +71,9 @@ func (c *command) runRollback(cmd *cobra.Command, o *rollbackOptions) error {
 		if err != nil {
 			return err
 		}
+	}
+	if transport, ok := cl.HTTP.Transport.(*http.Transport); ok {
+		transport.ResponseHeaderTimeout = rollbackTimeout
 	}
 	p, err := term.Do(ctx, cl, ops.Send(ops.PreviewRollback, o.request))
 	if err != nil {

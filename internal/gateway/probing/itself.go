@@ -66,7 +66,7 @@ func (l *Listener) local() string {
 
 // Limits of calls that a gateway sends to itself.
 const (
-	relayFor   = time.Minute            // then the call is ended
+	relayFor   = 5 * time.Minute        // then the call is ended; a real model may think for minutes
 	relayFirst = 20 * time.Millisecond  // how long the first part waits for the end of the answer
 	relayNext  = 250 * time.Millisecond // and a later one
 	relayBytes = 1 << 20                // of an answer

@@ -9,7 +9,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
@@ -107,9 +106,11 @@ func (c *Service) warnOfMissingChecks(cor *correction.Correction) (out []api.War
 		return []api.Warning{warn("failover", "scope", warning, "this failover covers only some requests")}
 	}
 	c.View(func(s *state.State) {
-		_, err := c.fleet.FindChecker(s, fleet.ModelCheck{Model: cor.Scope.Models[0], IsRecovery: true})
-		if err != nil {
-			out = append(out, warn("failover", "scope.models", warning, err))
+		for _, model := range cor.Scope.Models {
+			if why := c.fleet.ExplainUntestable(s, model); why != "" {
+				out = append(out, warn("failover", "scope.models", warning, why))
+				return
+			}
 		}
 	})
 	return out

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,38 +14,49 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/call"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/words"
-	"andon/internal/wire/sample"
+	"andon/internal/wire/fault"
+	"andon/internal/wire/openai"
+	"andon/internal/wire/sample/plain"
 	"andon/order"
 )
 
 const (
-	modelCheckPrompt  = "Reply with OK."
-	modelCheckTokens  = 16
-	modelCheckTimeout = 30 * time.Second
+	modelCheckPrompt = "Reply with OK."
+
+	// ModelCheckTokens is the output limit of a test request. It leaves room for reasoning.
+	ModelCheckTokens = 1024
+
+	// completionTokens is the limit on the legacy Completions API, where a model continues the prompt up to any limit.
+	completionTokens = 16
 )
 
-// ModelCheck asks for one tiny real request to a model.
+// ModelCheck asks for one small real request on each route that a model's callers use.
 type ModelCheck = fleet.ModelCheck
 
-// ModelReply is the provider's response to a ModelCheck.
+// ModelReply is the provider's response to a ModelCheck: the first one that was not served, if there is one.
 type ModelReply struct {
+	plain.Verdict
 	Gateway string
-	Status  int    // 504 if there was no response in time, and 502 for status 200 without a completion
-	Model   string // the name in the response, if it has one
+	Status  int    // 504 if there was no response in time
+	Failure string // what a request that was not served got, such as "status 503 on openai.chat"
+	Tokens  int64  // the output of all the check's requests
 }
 
-// CheckModel sends one tiny request to a model's provider. Unlike a probe, it is real: a gateway forwards, records and
-// counts it like a request of an eval. A stopped model never gets one.
+// checkedRoute identifies a route of a model by the first of its forms.
+type checkedRoute struct {
+	model string
+	first plain.Form
+}
+
+// CheckModel tests a model at its provider. Unlike probes, its requests are real: a gateway forwards, records and
+// counts them like those of an eval. A stopped model never gets one.
 //
-// An error means that the provider's response is unknown, and is a clause that says why. The caller holds no lock.
+// An error means that the provider's response is unknown, and is a clause that says why. The reply then has only
+// Tokens. The caller holds no lock.
 func (c *Service) CheckModel(ctx context.Context, check ModelCheck) (ModelReply, error) {
-	findChecker := func(s *state.State) (fleet.Checker, error) { return c.fleet.FindChecker(s, check) }
-	checker, err := core.ReadPair(c.Core, findChecker)
-	if err != nil {
-		return ModelReply{}, err
-	}
-	request, err := buildModelCheck(check, &checker.Model)
+	checker, err := c.findChecker(check)
 	if err != nil {
 		return ModelReply{}, err
 	}
@@ -52,43 +64,142 @@ func (c *Service) CheckModel(ctx context.Context, check ModelCheck) (ModelReply,
 	if err != nil {
 		return ModelReply{}, err
 	}
-	if _, err := core.ReadPair(c.Core, findChecker); err != nil { // The model may have been stopped meanwhile.
+	run := &checkRun{Service: c, check: check, plan: checker.Plan, route: route}
+	reply, err := run.checkRoutes(ctx)
+	reply.Tokens = run.tokens
+	return reply, err
+}
+
+// findChecker returns the gateway and the plan for a check. The caller holds no lock.
+func (c *Service) findChecker(check ModelCheck) (fleet.Checker, error) {
+	return core.ReadPair(c.Core, func(s *state.State) (fleet.Checker, error) { return c.fleet.FindChecker(s, check) })
+}
+
+// checkRun sends the requests of one ModelCheck.
+type checkRun struct {
+	*Service
+	check  ModelCheck
+	plan   fleet.CheckPlan
+	route  *Route
+	tokens int64
+}
+
+// checkRoutes tests each route until one does not work. If all do, it prefers a reply that names the model.
+func (r *checkRun) checkRoutes(ctx context.Context) (ModelReply, error) {
+	var served ModelReply
+	for _, forms := range r.plan.Routes {
+		reply, err := r.tryForms(ctx, forms)
+		if err != nil || reply.Result != plain.Served {
+			return reply, err
+		}
+		if served.Model == "" {
+			served = reply
+		}
+	}
+	return served, nil
+}
+
+// tryForms returns the first reply that is no rejection, or else the first rejection. It begins with the form that has
+// last been served.
+func (r *checkRun) tryForms(ctx context.Context, forms []plain.Form) (ModelReply, error) {
+	key := checkedRoute{model: r.check.Model, first: forms[0]}
+	start := 0
+	if form, isKnown := r.accepted.Load(key); isKnown {
+		start = max(0, slices.Index(forms, form.(plain.Form)))
+	}
+	var rejections []ModelReply
+	for _, form := range slices.Concat(forms[start:], forms[:start]) {
+		reply, err := r.sendForm(ctx, form)
+		if reply.Result == plain.Served {
+			r.accepted.Store(key, form)
+		}
+		if err != nil || reply.Result != plain.Rejected {
+			return reply, err
+		}
+		rejections = append(rejections, reply)
+	}
+	return rejections[0], nil
+}
+
+// sendForm sends one test request.
+func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, error) {
+	if _, err := r.findChecker(r.check); err != nil { // The model may have been stopped meanwhile.
 		return ModelReply{}, err
 	}
-	sending, cancel := context.WithTimeout(ctx, modelCheckTimeout)
+	request := r.buildCall(form)
+	sending, cancel := context.WithTimeout(ctx, r.plan.Timeout)
 	defer cancel()
-	answer, err := c.Send(sending, route, request)
+	began := time.Now()
+	answer, err := r.Send(sending, r.route, request)
+	hasTimedOut := sending.Err() != nil || answer.Error == call.Cause(context.DeadlineExceeded) // An older gateway waits only a minute.
 	switch {
 	case err != nil:
 		return ModelReply{}, err
-	case sending.Err() != nil && ctx.Err() == nil:
-		return ModelReply{Gateway: checker.Gateway, Status: http.StatusGatewayTimeout}, nil
+	case hasTimedOut && ctx.Err() == nil:
+		failure := "no response within " + words.Span(time.Since(began).Round(time.Second)) + " on " + form.API
+		return ModelReply{Gateway: r.route.Gateway, Status: http.StatusGatewayTimeout, Failure: failure}, nil
 	case answer.Status == 0:
-		return ModelReply{}, errors.New("gateway " + checker.Gateway + " did not respond (" + answer.Error + ")")
+		return ModelReply{}, errors.New("gateway " + r.route.Gateway + " did not respond (" + answer.Error + ")")
 	case answer.FallbackFrom != "", isRefusedByCorrection(&answer):
-		return ModelReply{}, errors.New("a correction kept the test request from " + check.Model)
+		return ModelReply{}, errors.New("a correction kept the test request from " + r.check.Model)
 	}
-	body := []byte(answer.Body)
-	reply := ModelReply{Gateway: checker.Gateway, Status: answer.Status, Model: words.Shorten(sample.ReadModel(request.Path, body), 200)}
-	usage := sample.Usage(request.Path, body)
-	if reply.Status == http.StatusOK && usage.Input+usage.Output == 0 && sample.Output(request.Path, answer.Body) == "" {
-		reply.Status = http.StatusBadGateway
+	reply := ModelReply{Gateway: r.route.Gateway, Status: answer.Status}
+	reply.Verdict = r.plan.Model.Judge(request.Path, answer.Status, []byte(answer.Body))
+	reply.Model = words.Shorten(reply.Model, 200)
+	r.countTokens(reply.Verdict)
+	if reply.Result == plain.Rejected && r.plan.IsOutage(reply.Status, reply.Verdict) {
+		reply.Result = plain.Failed
+	}
+	if reply.Result != plain.Served {
+		reply.Failure = reply.describeResponse() + " on " + form.API
 	}
 	return reply, nil
 }
 
-func buildModelCheck(check ModelCheck, model *order.ModelNames) (call.Call, error) {
-	as := &order.Evaluation{Model: check.Model, Version: check.Version, Except: check.Except, Observed: check.Observed}
-	if check.IsRecovery {
+// buildCall returns the test request in one of the plan's forms.
+func (r *checkRun) buildCall(form plain.Form) call.Call {
+	as := &order.Evaluation{Model: r.check.Model, Version: r.check.Version, Except: r.check.Except, Observed: r.check.Observed}
+	if r.check.IsRecovery {
 		as.Except = append(slices.Clip(as.Except), correction.EveryFailover)
 	}
-	for _, wire := range sample.Wires(model.Wire) {
-		request, ok := sample.Make(wire, sample.Spec{Model: model.Name, SameAs: model.SameAs, Text: modelCheckPrompt, MaxTokens: modelCheckTokens})
-		if ok {
-			return call.Call{Path: request.Path, Header: request.Header, Body: request.Body, Evaluation: as}, nil
-		}
+	limit := int64(ModelCheckTokens)
+	if form.API == openai.Completions {
+		limit = completionTokens
 	}
-	return call.Call{}, errors.New("the API of " + check.Model + " does not take a plain prompt")
+	request, _ := r.plan.Model.Build(form, modelCheckPrompt, limit) // A plan has only forms that can be built.
+	return call.Call{Path: request.Path, Header: request.Header, Body: request.Body, Evaluation: as}
+}
+
+// countTokens counts a response's output. A figure above the limit is not believed, because it could pause tests for days.
+func (r *checkRun) countTokens(v plain.Verdict) {
+	if v.IsExhausted {
+		r.tokens += ModelCheckTokens
+	} else {
+		r.tokens += min(v.Usage.Output, ModelCheckTokens)
+	}
+}
+
+// describeResponse says what a request that was not served got. It never quotes the provider's message.
+func (r *ModelReply) describeResponse() string {
+	status := "status " + strconv.Itoa(r.Status)
+	detail := outcomes.Error{Code: r.Detail.Code, Option: r.Detail.Option}.DescribeDetail()
+	switch {
+	case r.IsDenied && r.Status != http.StatusForbidden: // The status and the code are the gateway's.
+		return "an authorization error"
+	case r.Status == http.StatusOK && r.Fault == fault.None:
+		return status + " without any output"
+	case r.Status == http.StatusOK:
+		status += " with an error"
+	}
+	if detail == "" {
+		return status
+	}
+	return status + " (" + detail + ")"
+}
+
+// ExplainRejection returns a clause that says why a rejected request shows nothing about the model.
+func (r *ModelReply) ExplainRejection() string {
+	return "the provider rejects the test request itself, with " + r.Failure
 }
 
 // isRefusedByCorrection tells a refusal from a provider's error for a request that a correction has only changed. Both

@@ -30,6 +30,7 @@ type Service struct {
 	preview   *preview.Service
 	client    *http.Client
 	unreached sync.Map // gateway → unreached
+	accepted  sync.Map // checkedRoute → the plain.Form that the provider has last served
 
 	mu       sync.Mutex             // taken after the core's lock; never held during I/O
 	known    map[string]*standing   // by id of the correction

@@ -141,6 +141,7 @@ func (c *Service) propose(cl *core.Call, request api.NewRollback) (*proposal, er
 	if request.Change == "" {
 		return nil, api.BadField("change", "Name a change or a model. To list the changes, run: "+words.ListChanges.With().Command())
 	}
+	allowTimeForTests(cl)
 	trace, err := c.changes.Find(cl.R.Context(), cl.Op, request.Change)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -13,7 +14,23 @@ import (
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/internal/wire/fault"
+	"andon/internal/wire/sample/plain"
 )
+
+// codeNoDeployment is Azure's error code for a name that is not one of the account's deployments.
+const codeNoDeployment = "DeploymentNotFound"
+
+// maxTestTime limits all test requests of a rollback together.
+const maxTestTime = 5 * time.Minute
+
+// allowTimeForTests lets a response take longer than the server's timeout, because a model may think for minutes.
+func allowTimeForTests(cl *core.Call) {
+	if cl.W != nil {
+		deadline := time.Now().Add(maxTestTime + time.Minute)
+		_ = http.NewResponseController(cl.W).SetWriteDeadline(deadline) // Not every writer has a deadline.
+	}
+}
 
 // proposePin adds the pin to the version before a change, if the provider still serves that version.
 func (c *Service) proposePin(ctx context.Context, p *proposal) error {
@@ -29,6 +46,8 @@ func (c *Service) proposePin(ctx context.Context, p *proposal) error {
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, maxTestTime)
+	defer cancel()
 	reply, err := c.probes.CheckModel(ctx, test.ModelCheck)
 	if err != nil {
 		return refuse(fmt.Sprintf("Andon cannot test version %s of %s, because %v.", test.Version, test.Model, err),
@@ -97,10 +116,16 @@ func (t *versionTest) judgeReply(reply probes.ModelReply) error {
 	instead := "To stop the model instead, run: " + words.Stop.With(t.Model, "--preview").Command()
 	gone := "The provider no longer serves version " + t.Version + " of " + t.Model + "."
 	switch {
-	case reply.Status == http.StatusNotFound, reply.Status == http.StatusGone:
-		return refuse(fmt.Sprintf("%s A test request got status %d.", gone, reply.Status), instead)
-	case reply.Status != http.StatusOK:
-		detail := fmt.Sprintf("A test request for version %s of %s got status %d, so the provider may no longer serve it.", t.Version, t.Model, reply.Status)
+	case reply.Detail.Code == codeNoDeployment:
+		return refuse("Version "+t.Version+" of "+t.Model+" needs its own deployment, because Azure serves one version per deployment.",
+			`Deploy that version in Azure. Then list it under "versions" with the deployment's name as "upstream_model", reload, and try again.`)
+	case reply.Fault == fault.Withdrawn:
+		return refuse(gone+" A test request got "+reply.Failure+".", instead)
+	case reply.Result == plain.Rejected:
+		return refuse(fmt.Sprintf("Andon cannot test version %s of %s, because %s.", t.Version, t.Model, reply.ExplainRejection()),
+			`To pin it without a test, list the version under "versions", reload, and run: `+words.Pin.With(t.Model, t.Version).Command())
+	case reply.Result == plain.Failed:
+		detail := fmt.Sprintf("A test request for version %s of %s got %s, so Andon cannot tell whether the provider still serves it.", t.Version, t.Model, reply.Failure)
 		return refuse(detail, "Try again if the error is temporary. "+instead)
 	case reply.Model == "":
 		return refuse("The response to a test request named no model, so Andon cannot tell whether the provider still serves "+t.Version+".", instead)
@@ -120,10 +145,12 @@ func (c *Service) testOtherEntries(ctx context.Context, p *proposal, check probe
 		check.Model = name
 		reply, err := c.probes.CheckModel(ctx, check)
 		switch {
+		case ctx.Err() != nil:
+			return refuse("The pin would also cover "+name+", but the test requests took more than "+words.Span(maxTestTime)+".", "Try again later.")
 		case err != nil:
 			p.Notes = append(p.Notes, fmt.Sprintf("The pin also covers %s, which Andon could not test, because %v.", name, err))
-		case reply.Status != http.StatusOK:
-			return refuse(fmt.Sprintf("The pin would also cover %s, where a test request for version %s got status %d.", name, check.Version, reply.Status),
+		case reply.Result != plain.Served: // A rejection may be about the version's name, which callers would then get too.
+			return refuse(fmt.Sprintf("The pin would also cover %s, where a test request for version %s got %s.", name, check.Version, reply.Failure),
 				`List that provider's ID of the version under "versions" of `+name+", reload, and try again.")
 		}
 	}

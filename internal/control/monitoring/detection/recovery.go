@@ -3,7 +3,6 @@ package detection
 import (
 	"context"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/timex"
+	"andon/internal/wire/sample/plain"
 )
 
 // recoveryJob tests the provider of each failover. Only a change of the result is in the ledger, so a new process counts
@@ -75,55 +75,68 @@ func (j *recoveryJob) publishProgress(id string, progress *outage.Progress) {
 	j.fleet.RecoveryProgress.Store(new(maps.Clone(j.progress)))
 }
 
-// followFailover sends checks until the failover ends, or until none may be sent. The next goroutine counts from zero.
+// followFailover sends checks until the failover ends. After a time in which none may be sent, it counts from zero.
 func (j *recoveryJob) followFailover(ctx context.Context, id string) {
 	defer j.publishProgress(id, nil)
 	var progress outage.Progress
+	var budget checkBudget
 	for {
-		models, interval := j.planRound(id)
+		models, interval, err := j.planRound(id)
 		if len(models) == 0 {
 			return
 		}
-		progress = j.checkModels(ctx, models, progress)
+		pause := time.Second
+		if err != nil {
+			progress = outage.Progress{Obstacle: err.Error()}
+		} else {
+			var tokens int64
+			progress, tokens = j.checkModels(ctx, models, progress)
+			pause = interval * time.Duration(budget.spendTokens(tokens))
+			progress.Pause = pause
+		}
 		if ctx.Err() != nil {
 			return
 		}
 		j.publishProgress(id, &progress)
 		j.NoteFault("the result of a recovery check cannot be recorded; retrying", j.recordResult(ctx, id, models, progress))
-		if timex.Sleep(ctx, interval) != nil {
+		if timex.Sleep(ctx, pause) != nil {
 			return
 		}
 	}
 }
 
-// planRound returns the models of a failover and the time until their next checks, or no models if one cannot be tested.
-func (j *recoveryJob) planRound(id string) (models []string, interval time.Duration) {
+// planRound returns the models of a failover and the interval of their checks. The error says why one cannot be tested.
+func (j *recoveryJob) planRound(id string) (models []string, interval time.Duration, obstacle error) {
 	j.View(func(s *state.State) {
 		models = j.listFailovers(s)[id]
 		for _, model := range models {
 			checker, err := j.fleet.FindChecker(s, fleet.ModelCheck{Model: model, IsRecovery: true})
 			if err != nil {
-				models = nil
+				obstacle = err
 				return
 			}
 			interval = max(interval, checker.Interval)
 		}
 	})
-	return models, interval
+	return models, interval, obstacle
 }
 
-// checkModels sends one check to each model. The round succeeds only if all do, because one lift returns them all.
-func (j *recoveryJob) checkModels(ctx context.Context, models []string, before outage.Progress) outage.Progress {
+// checkModels tests each model, and also returns the output tokens that this has used. The round succeeds only if all
+// models work, because one lift returns them all.
+func (j *recoveryJob) checkModels(ctx context.Context, models []string, before outage.Progress) (after outage.Progress, tokens int64) {
 	for _, model := range models {
 		reply, err := j.CheckModel(ctx, fleet.ModelCheck{Model: model, IsRecovery: true})
-		if err != nil { // A rate limit may refuse some checks, which says nothing about the provider.
-			return outage.Progress{Successes: before.Successes, Obstacle: err.Error()}
-		}
-		if reply.Status != http.StatusOK {
-			return outage.Progress{LastStatus: reply.Status}
+		tokens += reply.Tokens
+		switch {
+		case err != nil: // A rate limit may refuse some checks, which says nothing about the provider.
+			return outage.Progress{Successes: before.Successes, Obstacle: err.Error()}, tokens
+		case reply.Result == plain.Rejected: // LastStatus takes back an earlier report that the model is back.
+			return outage.Progress{LastStatus: reply.Status, Obstacle: reply.ExplainRejection(), IsRejected: true}, tokens
+		case reply.Result == plain.Failed:
+			return outage.Progress{LastStatus: reply.Status, Failure: reply.Failure}, tokens
 		}
 	}
-	return outage.Progress{Successes: before.Successes + 1}
+	return outage.Progress{Successes: before.Successes + 1}, tokens
 }
 
 // recordResult writes an entry for each model that has come back, or that was back and has failed again.

@@ -13,7 +13,7 @@ import (
 	"andon/order"
 )
 
-// ModelCheck asks for one tiny real request to a model.
+// ModelCheck asks for one small real request on each route that a model's callers use.
 type ModelCheck struct {
 	Model   string
 	Version string   // empty for the version that the model's name stands for
@@ -29,6 +29,7 @@ type Checker struct {
 	Gateway  string
 	Model    order.ModelNames
 	Interval time.Duration // of its recovery checks
+	Plan     CheckPlan
 }
 
 // FindChecker returns the gateway that sends a check. Its error is a clause that says why none may be sent. It names no
@@ -53,6 +54,11 @@ func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error)
 	if found.Gateway == "" {
 		return Checker{}, obstacle
 	}
+	plan, err := c.planCheck(s, &found.Model, check)
+	if err != nil {
+		return Checker{}, err
+	}
+	found.Plan = plan
 	return found, nil
 }
 

@@ -19,7 +19,7 @@ import (
 // real requests of a restoration know better.
 func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool {
 	found := s.Recoveries[model]
-	if !found.IsBackFor(stop.ID) {
+	if !found.IsBackFor(stop.ID) || c.readProgress(stop).IsRejected {
 		return false
 	}
 	if restoration := findLiveRestoration(s, stop); restoration != nil {
@@ -54,6 +54,20 @@ func (c *Service) readProgress(failover *state.Record) outage.Progress {
 	return outage.Progress{}
 }
 
+// ExplainUntestable returns a clause that says why Andon cannot test whether a model is back, or "" if it knows of no
+// such reason.
+func (c *Service) ExplainUntestable(s *state.State, model string) string {
+	if _, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true}); err != nil {
+		return err.Error()
+	}
+	if failover := c.FindStop(s, nil, model); failover != nil {
+		if progress := c.readProgress(failover); progress.IsRejected {
+			return progress.Obstacle
+		}
+	}
+	return ""
+}
+
 func describeReturn(v *api.Outage, found outage.Recovery) {
 	v.State = api.OutageBack
 	v.BackAt = found.At
@@ -70,7 +84,7 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 	}
 	says := c.describeDiversion(s, v.Model, failover)
 	v.Step = &api.Step{
-		Says:   "Andon tests provider " + v.Provider + " every " + correction.Duration(checker.Interval).String() + ", and alerts you when it is back",
+		Says:   "Andon tests provider " + v.Provider + " every " + correction.Duration(max(checker.Interval, progress.Pause)).String() + ", and alerts you when it is back",
 		Action: words.ListRequests.With("--model", v.Model),
 	}
 	switch {
@@ -78,7 +92,7 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 		says += ". Andon cannot test provider " + v.Provider + ", because " + progress.Obstacle
 		v.Step = suggestStages(failover)
 	case progress.LastStatus != 0:
-		says += fmt.Sprintf(". The last test request got status %d", progress.LastStatus)
+		says += ". The last test request got " + progress.Failure
 	case progress.Successes > 0:
 		says += fmt.Sprintf(". Provider %s has served %d of the %d test requests that show a recovery",
 			v.Provider, min(progress.Successes, outage.ChecksToRecover), outage.ChecksToRecover)

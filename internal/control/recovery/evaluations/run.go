@@ -26,6 +26,7 @@ type prepared struct {
 	*survey
 	gateway *fleet.Point
 	calls   []sample.Request
+	prompts *promptBuilder
 }
 
 // prepare needs the core's lock.
@@ -36,14 +37,9 @@ func (c *Service) prepare(s *state.State, k *evaluation.Case, f *casefile.File) 
 	if p.gateway, err = c.gatewayFor(s, k, p.survey, f.Judge.Detector); err != nil {
 		return p, err
 	}
+	p.prompts = c.newPromptBuilder(&p.model)
 	var ok bool
-	p.calls, ok = f.Calls(func(prompt string, maxTokens int64) (sample.Request, bool) {
-		wires := sample.Wires(p.model.Wire)
-		if len(wires) == 0 {
-			return sample.Request{}, false
-		}
-		return sample.Make(wires[0], sample.Spec{Model: f.Model, SameAs: p.model.SameAs, Text: prompt, MaxTokens: maxTokens})
-	})
+	p.calls, ok = f.Calls(p.prompts.buildRequest)
 	if !ok {
 		return p, errors.New("this model's API does not take a plain prompt; give each request in the eval file a path and a body instead")
 	}
@@ -70,6 +66,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	}
 	var job *runner.Job
 	var gateway string
+	var prompts *promptBuilder
 	var failure *evaluation.Failure
 	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		p, err := c.prepare(s, k, f)
@@ -77,6 +74,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 			return nil, err
 		}
 		job, gateway = jobOf(k, f, p), p.gateway.Gateway
+		prompts = p.prompts
 		job.Standard = k.Standard(k.AskedRate, s.PlannedFailureRate(k.Incident))
 		failure = k.FindFailure(p.setup)
 		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup}}}, nil
@@ -92,7 +90,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	if err != nil {
 		return unknown(errors.New("cannot send requests through gateway " + gateway + ": " + err.Error()))
 	}
-	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) {
+	send := func(ctx context.Context, x call.Call) (*http.Response, error) {
 		err := core.Read(c.Core, func(s *state.State) error {
 			return c.over(s, k)
 		})
@@ -102,6 +100,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		}
 		return c.probes.Open(ctx, route, x)
 	}
+	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) { return prompts.sendCall(ctx, x, send) }
 	job.Progress = func(counts api.EvaluationCounts) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
