@@ -192,7 +192,9 @@ func TestRecoveryChecks_GoOnIfTheOutageIsARejection(t *testing.T) {
 func TestRecoveryChecks_PromiseNothingThatATestCannotShow(t *testing.T) {
 	t.Parallel()
 	runTestedSite(t, "a route without a test", func(s *testedSite) {
+		bubble.Hosts(s.t).Cut("gateway-1", apptest.ProviderHost) // The simulator would reject this route.
 		s.sendRounds(1, usualChat, usualModeration)
+		bubble.Hosts(s.t).Heal("gateway-1", apptest.ProviderHost)
 		s.expectOutput("failover big", "for which Andon has no test request", "alerts you")
 		s.expectAlerts(150*time.Second, "andon lift c-1 --reason", 0)
 	})
