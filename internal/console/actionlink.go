@@ -98,6 +98,9 @@ func linkToAction(a *api.Action) string {
 	if a == nil {
 		return ""
 	}
+	if path := linkToFailovers(a); path != "" {
+		return path
+	}
 	if form := fillCorrectionForm(a); form != nil {
 		return emptyCorrectionForm + "?" + form.Encode()
 	}

@@ -33,6 +33,7 @@ var attentionKinds = []attentionKind{
 	{"actuator", "server", "actuator problem", "/actuators", nil},
 	{"source", "server", "failing usage source", "/sources", nil},
 	{"failover", "change", "model failover", "/models", linkToModel},
+	{"unlisted", "info", "unlisted model", "", nil},
 	{"change", "change", "recent change", "/changes", kinds.Change.Link},
 	{"restored", "undo", "recovered change", "", nil},
 	{"hold", "pause", "held request", "/holds", nil},
@@ -117,9 +118,9 @@ func (t item) Recommendation() *nextStep {
 	return next
 }
 
-// Subject returns Line as the title of a row. Cases and outages can begin with a name, which keeps its spelling.
+// Subject returns Line as the title of a row. Some kinds can begin with a name, which keeps its spelling.
 func (t item) Subject() string {
-	if t.Kind == "triage" || t.Kind == "outage" {
+	if t.Kind == "triage" || t.Kind == "outage" || t.Kind == "unlisted" {
 		return t.Line()
 	}
 	return capital(t.Line())
@@ -188,7 +189,7 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (rows 
 		case entry.Recommendation() != nil && (t.Late || cases < casesWithOwnRow):
 			cases++
 			groups = append(groups, []item{entry})
-		case hasGroup:
+		case hasGroup && t.Kind != "unlisted": // Each of those has its own line to add.
 			groups[at] = append(groups[at], entry)
 		default:
 			groupOfKind[kind] = len(groups)

@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"andon/api"
+	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -93,6 +94,12 @@ func readRecommendedCorrection(v *visit, k *api.TriageCase) (*newCorrectionPage,
 // correction would be refused, the button opens the form, which explains why.
 func (d *caseData) prepareStep(v *visit) error {
 	d.Next = translateCaseStep(&d.TriageCase)
+	if d.Next != nil {
+		if command, ok := commandline.ReadUpstreamFailover(d.Step.Action); ok {
+			d.Failover, _ = planUpstreamFailover(v, command, d.ID) // The button's own page explains an error.
+			return nil
+		}
+	}
 	form, err := readRecommendedCorrection(v, &d.TriageCase)
 	if err != nil || form == nil {
 		return err

@@ -152,6 +152,9 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ShowEval:
 		return newLinkStep(stepTest, "View evals", base+"/evals")
 	case words.Restore, words.Lift:
+		if path := linkToFailovers(a); path != "" {
+			return newLinkStep(stepRestore, labelAction(a), path)
+		}
 		if a.Verb == words.Lift && i.Status != incident.StatusRecovering { // during recovery, stages come first
 			return newLinkStep(stepRestore, "Lift "+a.ID, kinds.Correction.Link(a.ID)+"/lift")
 		}

@@ -21,6 +21,7 @@ func routes() []route {
 		channelRoutes(),
 		correctionRoutes(),
 		correctionChangeRoutes(),
+		failoverRoutes(),
 		correctionEditRoutes(),
 		correctionListRoutes(),
 		criteriaRoutes(),

@@ -159,10 +159,11 @@ type caseData struct {
 	Preview   *api.MutePreview
 	NoMute    string // why it cannot be muted
 
-	Next         *nextStep          // the recommended action
-	Confirmation *newCorrectionPage // set if Next is a correction that one click applies
-	Ask          *whomToAsk         // set if Next is a correction that the reader may not apply
-	Outdated     bool               // the reader has confirmed an action that is no longer recommended
+	Next         *nextStep             // the recommended action
+	Confirmation *newCorrectionPage    // set if Next is a correction that one click applies
+	Failover     *upstreamFailoverForm // replaces Confirmation if several models fail over
+	Ask          *whomToAsk            // set if Next is a correction that the reader may not apply
+	Outdated     bool                  // the reader has confirmed an action that is no longer recommended
 }
 
 func (d *caseData) exercise() bool { return d.Exercise }

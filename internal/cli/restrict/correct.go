@@ -67,11 +67,10 @@ func (c *command) correct(v *verb) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Long: v.long, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			err := c.runVerb(cmd, v, &o, args)
 			if cmd.Name() == "failover" {
-				return c.explainFailoverError(cmd.Context(), err, o.scope.reached().Models)
+				return c.runFailover(cmd, v, &o, args)
 			}
-			return c.suggestTool(cmd, args, err)
+			return c.suggestTool(cmd, args, c.runVerb(cmd, v, &o, args))
 		},
 	}
 	o.add(cmd)
@@ -99,11 +98,16 @@ func (c *command) correct(v *verb) *cobra.Command {
 
 // runVerb previews or applies the correction that a command describes.
 func (c *command) runVerb(cmd *cobra.Command, v *verb, o *options, args []string) error {
-	ctx := cmd.Context()
 	d, err := c.draft(v, o, args)
 	if err != nil {
 		return err
 	}
+	return c.runDraft(cmd, v, o, d)
+}
+
+// runDraft previews or applies one correction.
+func (c *command) runDraft(cmd *cobra.Command, v *verb, o *options, d *term.Draft) (err error) {
+	ctx := cmd.Context()
 	d.Prompt, err = c.readPromptOptions(v.prompt)
 	if err != nil {
 		return err

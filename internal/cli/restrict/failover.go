@@ -17,32 +17,38 @@ import (
 
 func failoverVerb() *verb {
 	return &verb{
-		use: "failover MODEL", kind: correction.Stop, bare: "model",
-		commonFlags:   "to preview reason for incident yes",
+		use: "failover [MODEL…] [--upstream NAME]", kind: correction.Stop, bare: "model",
+		commonFlags:   "to upstream preview reason for incident yes",
 		defaultReason: api.FailoverReason,
 		short:         "Send a model's traffic to its fallback during an outage",
 		long: `Send the requests for a model to another model, because its provider is failing. Running requests
 can finish, and the model's limits, filters and instructions still apply.
 
+With --upstream, all models of that provider fail over, or those that you name. Each goes to its
+configured fallback, or else to the recommended one. Andon skips and names the models that cannot
+move, and during an outage also those that the provider still serves.
+
 Andon then tests the provider with a tiny request every 15 seconds, and alerts you when it is back.
 To end the failover, use "andon lift". If the model itself does harm, use "andon stop" instead,
 because a stopped model gets no such requests.`,
 		example: `  andon failover sim-large
-  andon failover sim-large --to sim-small --preview`,
+  andon failover sim-large --to sim-small --preview
+  andon failover --upstream sim --preview`,
 		flags: func(cmd *cobra.Command) {
 			flags := cmd.Flags()
 			flags.Var(flags.Lookup("fallback").Value, "to", "`MODEL` that serves the requests (default: the model's fallback)")
 			for _, name := range []string{"fallback", "legal-order"} {
 				_ = flags.MarkHidden(name) // Every verb has these flags.
 			}
-			term.MustNotBeEmpty(cmd, "to")
+			flags.String("upstream", "", "fail over the models of the upstream with this `NAME`")
+			term.MustNotBeEmpty(cmd, "to", "upstream")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			return asParams(new(correction.FailoverParams()))
 		},
 		rescope: func(scope *correction.Scope, _ term.Params) error {
 			if len(scope.Models) != 1 {
-				return term.Usagef(words.ListModels.With(), "Name the one model whose provider is failing.")
+				return term.Usagef(words.ListModels.With(), "Name the models whose provider is failing, or name the provider with --upstream.")
 			}
 			return nil
 		},

@@ -105,6 +105,9 @@ func describeActionRow(v *api.Correction) string {
 func (p correctionPage) terms() {
 	v := p.v
 	p.Printf("%s  %s\n", v.ID, v.Title())
+	if v.OutcomesSay != "" {
+		p.row("result", v.OutcomesSay)
+	}
 	p.textRow("Status", term.TextOf(term.Status(words.Capital(v.State))))
 	if v.Exercise {
 		p.row("exercise", "This correction is part of an exercise and does not affect callers.")

@@ -30,11 +30,21 @@ func (c *command) printStatus(v *status, showsAll bool, printSetup func()) {
 		s.addCorrections(v.Corrections)
 		s.addPrinted(s.addSection(section{weight: 4, isApart: true}), "", func() { c.printEnforcement(c.Stdout, &v.overview) })
 	}
+	s.addRecentRequests(v)
 	s.addNextStep(chooseNext(items), v.Outages)
-	if len(v.Waiting) == 0 && len(v.Restorations) == 0 {
+	isProblem := func(t api.WaitingItem) bool { return t.Kind != "unlisted" }
+	if !slices.ContainsFunc(v.Waiting, isProblem) && len(v.Restorations) == 0 {
 		s.addPrinted(s.ending, "", printSetup)
 	}
 	s.print()
+}
+
+// addRecentRequests adds the line with requests, errors and spend, unless a problem needs the space.
+func (s *screen) addRecentRequests(v *status) {
+	isUrgent := func(t api.WaitingItem) bool { return !t.Chore && t.Kind != "unlisted" }
+	if v.Recent != nil && (s.showsAll || !slices.ContainsFunc(v.Waiting, isUrgent)) {
+		s.addBlock(s.addSection(section{weight: 1}), s.newTextBlock("note", "", v.Recent.Says+"."))
+	}
 }
 
 // addWarnings adds what the rest of the status cannot show.

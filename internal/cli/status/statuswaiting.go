@@ -37,6 +37,8 @@ type outlook struct {
 	Failovers    []api.Failover    `json:"failovers,omitempty"`
 	Actuators    []api.Actuator    `json:"actuators,omitempty"`
 	Restorations []api.Restoration `json:"restorations,omitempty"`
+
+	Recent *api.RecentRequests `json:"recent,omitzero"`
 }
 
 // status is all that the control plane says at once.
@@ -116,6 +118,7 @@ func canActOn(t api.WaitingItem) bool {
 var itemNouns = map[string]string{
 	"approval": "approval request", "filing": "filing", "hold": "held request", "incident": "incident",
 	"legal-order": "legal order", "outage": "outage", "triage": "case", "agent": "agent session",
+	"unlisted": "unlisted model",
 }
 
 // addItems adds what needs attention, which the control plane has sorted by urgency. chores is the line for the folded
@@ -132,6 +135,8 @@ func (s *screen) addItems(items []api.WaitingItem, chores string) {
 		isHarm := t.Severity != "" || t.Kind == "outage" || t.Kind == "agent"
 		b.isRepeat = seen[t.Kind] > 1 && !isHarm // A queue of held requests must not push an outage off the screen.
 		switch {
+		case t.Kind == "unlisted":
+			b.isRepeat = i > 0 // It gives way to every real problem.
 		case i == 0 || i == nextAt:
 			b.noun = ""
 		case b.isRepeat && seen[t.Kind] > maxSimilarItems && !s.showsAll:
@@ -155,6 +160,9 @@ func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 	paintWord(&b, incident.Severity(t.Severity))
 	if details := findDetails(t); details != "" {
 		b.lines = append(b.lines, s.wrapLines(textIndent, details+".", screenRows)...)
+	}
+	if purpose, line, found := strings.Cut(t.Details, ": "); found && t.Kind == "unlisted" {
+		b.lines = append(b.lines, term.TextOf(textIndent+purpose+":"), term.TextOf(commandIndent+term.Tidy(line)))
 	}
 	if t.Kind == "hold" && allOf[t.Kind].Command() != next.Plain() {
 		b.appendCommand(s.Render(term.TextOf(allOf[t.Kind]))) // Read it before you decide.
@@ -207,6 +215,9 @@ func (c *command) describeItem(t *api.WaitingItem) string {
 		return words.Join("  ", cmp.Or(t.Case, t.ID), t.Severity, formatTitle(t), words.Until(t.Since, c.Now())) + details
 	}
 	says := term.Tidy(t.Says)
+	if t.Kind == "unlisted" { // A command in a caller's text must not be shown as one.
+		return says + details
+	}
 	if t.Kind == "hold" { // The long form only adds a command.
 		says = cmp.Or(term.Tidy(t.Summary), says)
 	}
@@ -278,4 +289,5 @@ var allOf = map[string]*words.Action{
 	"source":       words.ShowTraffic.With("--sources"),
 	"task":         term.ListIncidents.With(),
 	"triage":       term.ListCases.With(),
+	"unlisted":     words.ListModels.With(),
 }

@@ -8,9 +8,11 @@ import (
 	"andon/internal/ops"
 )
 
-// models returns an item for each failing or returned model whose case is not listed, and then one for each other failover.
+// models returns an item for each failing or returned model whose case is not listed, and then one for each other failover
+// and each unlisted model.
 func (m *maker) models() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListModels))
+	m.out.Recent = got.Recent
 	for _, state := range []string{api.OutageFailing, api.OutageFailedOver, api.OutageBack} { // Callers of the first kind get errors.
 		for _, model := range got.Models {
 			if model.Outage != nil && model.Outage.State == state {
@@ -43,7 +45,8 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 		if o.State == api.OutageFailing {
 			m.noteHarm(&item)
 		}
+		m.noteOutage(&item, &o)
 		out = append(out, item)
 	}
-	return append(out, m.failovers(got.Models)...), err
+	return slices.Concat(out, m.failovers(got.Models), m.listUnlisted()), err
 }

@@ -40,6 +40,8 @@ type maker struct {
 	forked []string // gateways that report a fork of the ledger
 
 	harming map[itemKey]bool // the items whose harm is still going on
+
+	sharedOutages map[itemKey]*api.Outage // of the items whose problem affects several models of a provider
 }
 
 // read sends a request to the maker's source. After an error, the response is the zero value.
@@ -146,6 +148,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		}
 		out.Waiting = append(out.Waiting, items...)
 	}
+	m.mergeOutages()
 	m.addOwnProblems()
 	m.rankItems()
 	out.Corrections = cs.Corrections

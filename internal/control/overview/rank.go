@@ -19,6 +19,7 @@ const (
 	rankHarm                 // Traffic, users or data are being harmed.
 	rankDegraded             // Something has failed, but no harm is known.
 	rankOther
+	rankUnlisted // Any caller can cause these with a typing error.
 	rankChore
 )
 
@@ -36,6 +37,7 @@ var ranksByKind = map[string]rank{
 	"failover":    rankDegraded,
 	"source":      rankDegraded,
 	"restoration": rankDegraded,
+	"unlisted":    rankUnlisted,
 }
 
 // choreKinds lists the kinds whose items are all chores.

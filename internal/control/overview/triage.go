@@ -50,6 +50,7 @@ func (m *maker) newCaseItem(k *api.TriageCase) api.WaitingItem {
 	}
 	item.Route = findCaseRoute(k.ID, item.Action)
 	addCaseState(&item, k)
+	m.noteOutage(&item, k.Outage)
 	if isHarming(k) {
 		item.Late = true
 		m.noteHarm(&item)

@@ -1,8 +1,12 @@
 package state
 
 import (
+	"cmp"
+	"slices"
+
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -61,4 +65,38 @@ var outageEvents = []declared{
 			}
 			return []Alert{{Event: alertevent.Case, Key: b.Case, Text: makeSentence(b.Describe()), Over: true}}
 		}},
+}
+
+// FindOutageOfCase returns the latest outage for which a case was opened, or the zero Record.
+func (s *State) FindOutageOfCase(caseID string) outage.Record {
+	for _, record := range s.Outages {
+		if caseID != "" && record.Case == caseID {
+			return record
+		}
+	}
+	return outage.Record{}
+}
+
+// ListOutagesAt returns the open outages that are one problem of an upstream, the oldest first. A withdrawn model is a
+// problem of its own.
+func (s *State) ListOutagesAt(upstream string) (open []outage.Record) {
+	for _, record := range s.Outages {
+		if upstream != "" && record.Provider == upstream && record.IsOpen() && record.Figures.Cause != order.CauseWithdrawn {
+			open = append(open, record)
+		}
+	}
+	slices.SortFunc(open, func(a, b outage.Record) int {
+		return cmp.Or(a.Figures.From.Compare(b.Figures.From), cmp.Compare(a.Model, b.Model))
+	})
+	return open
+}
+
+// ListSameProblem returns the other cases about the upstream whose outage a case is about.
+func (s *State) ListSameProblem(caseID string) []string {
+	outages := s.ListOutagesAt(s.FindOutageOfCase(caseID).Provider)
+	cases := slicesx.Map(outages, func(record outage.Record) string { return record.Case })
+	if !slices.Contains(cases, caseID) {
+		return nil
+	}
+	return slices.DeleteFunc(cases, func(id string) bool { return id == caseID || id == "" })
 }

@@ -11,8 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
@@ -87,6 +90,10 @@ type queued struct {
 	text       string        // what the entry says, without additions
 	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
 	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
+
+	checked  outage.Checked  // the result of test requests, if the alert reports one
+	upstream *fleet.Upstream // of the failing model that the alert is about; nil for a webhook and for other alerts
+	wasHeld  bool            // it has waited for the upstream's other models
 
 	// How people read the alert, if that differs from what.Data.Says and a general link.
 	headline  string
@@ -183,6 +190,9 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	case alertevent.Case:
 		q.caseID = a.Key
 		q.isUpdate = x.Type == outage.TypeChecked || x.Type == outage.TypeFallbackJudged
+		if x.Type == outage.TypeChecked {
+			_ = json.Unmarshal(x.Body, &q.checked) // The alert was made from this body.
+		}
 	case alertevent.Page:
 		q.caseID = a.About
 		q.canEnd = a.About != "" // A morning summary has no end.

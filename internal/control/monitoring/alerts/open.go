@@ -18,6 +18,8 @@ type openAlerts struct {
 	Keys       []string `json:"keys"`                // oldest first
 	Incomplete bool     `json:"incomplete,omitzero"` // some were forgotten, so any alert may be open
 
+	Upstreams map[string]*toldUpstream `json:"upstreams,omitempty"`
+
 	files store.Store
 	file  string
 }
@@ -45,6 +47,7 @@ func (e *destination) recordOpen(q *queued) {
 		return // A pager stops ringing, but a chat still has to hear how the problem ends.
 	}
 	o := e.open
+	o.recordUpstream(q)
 	data := &q.what.Data
 	o.Keys = slices.DeleteFunc(o.Keys, func(key string) bool { return key == data.Key })
 	if !data.Over && (q.canEnd || data.Correction != "") {
@@ -72,6 +75,11 @@ func (c *Service) rememberAccepted(e *destination, q *queued) {
 		return
 	}
 	e.recordOpen(q)
+	c.saveOpenAlerts(e)
+}
+
+// saveOpenAlerts stores what a destination has heard, for the next leader.
+func (c *Service) saveOpenAlerts(e *destination) {
 	err := store.WriteJSON(e.open.files, e.open.file, e.open)
 	if err != nil && c.Complaints.First("open alerts "+e.Name) {
 		c.Log.Error("cannot save which alerts are open, so some may not be resolved after a restart", "endpoint", e.Name, "error", err)

@@ -81,7 +81,7 @@ func (c *Service) deliver(ctx context.Context, e *destination) {
 
 // deliverSome sends at most one alert, and returns how long to wait before the next call.
 func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration {
-	if err := c.collectAlerts(ctx, e); err != nil {
+	if err := c.fillQueue(ctx, e); err != nil {
 		if ctx.Err() == nil && c.Complaints.First("alerts "+err.Error()) {
 			c.Log.Error("cannot read alerts from the audit log and will retry", "endpoint", e.Name, "error", err)
 		}
@@ -165,7 +165,7 @@ func (c *Service) prepare(e *destination, place int) *queued {
 		if e.hasCaseMessage(q) && q.what.Data.Over { // The case's own message shows this.
 			e.board.noteAlert(q.caseID, q.text)
 			c.rememberAccepted(e, q)
-		} else if c.wants(e, q) {
+		} else if c.selectAlert(e, q) {
 			return q
 		}
 		e.queue = slices.Delete(e.queue, place, place+1)
@@ -265,6 +265,15 @@ func (c *Service) alertOff(e *destination) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
 		return s.Alert.Off[e.Name] == e.digest
 	})
+}
+
+// fillQueue queues an endpoint's new alerts, or else one that was held.
+func (c *Service) fillQueue(ctx context.Context, e *destination) error {
+	err := c.collectAlerts(ctx, e)
+	if err != nil || len(e.queue) > 0 {
+		return err
+	}
+	return c.releaseHeld(ctx, e)
 }
 
 // collectAlerts fills an endpoint's queue from the ledger.

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/slackapp"
+	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/inprocess"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -48,6 +50,9 @@ func (c *Service) answerClick(ctx context.Context, e *destination, click slackap
 func explainClickError(err error) string {
 	if errors.Is(err, errStaleButton) {
 		return "This click changed nothing, because the button is out of date. You or someone else has already acted, or the recommendation has changed. The case's message shows what applies now."
+	}
+	if partial, ok := errors.AsType[*partialFailover](err); ok {
+		return partial.text
 	}
 	if waiting, ok := errors.AsType[*client.Waiting](err); ok {
 		return "Nothing has changed yet, because approval request " + waiting.Approval.ID + " needs another operator's approval in the console."
@@ -88,7 +93,7 @@ func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID 
 	if err != nil {
 		return m.Case, err
 	}
-	summary, _ := c.SummarizeCase(m.Case)
+	summary, _ := c.summarizeProblem(m.Case)
 	m = board.change(m.Case, func(m *caseMessage) { m.renewButtons(&summary) })
 	origin := "from Slack by " + click.User
 	assess := func(text string) error {
@@ -102,20 +107,32 @@ func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID 
 		return m.Case, errStaleButton
 	}
 
-	n, _ := findClickable(&summary)
-	n.Reason = words.Join(" ", n.Reason, "("+origin+")")
-	made, err := ops.Do(ctx, operator, ops.Send(ops.CreateCorrection, n))
-	if _, isWaiting := errors.AsType[*client.Waiting](err); err == nil || isWaiting {
+	ids, err := applyRecommendation(ctx, operator, &summary, origin)
+	if _, isWaiting := errors.AsType[*client.Waiting](err); len(ids) > 0 || isWaiting {
 		board.change(m.Case, func(m *caseMessage) {
 			m.ApplyButton = ""
-			m.Correction = made.ID
+			m.Correction = cmp.Or(ids...)
 		})
 	}
-	if err != nil || !summary.Open {
+	if len(ids) == 0 || !summary.Open {
 		return m.Case, err
 	}
-	if err := assess("Applied " + made.ID + " " + origin + "."); err != nil {
-		c.Log.Info("could not record a correction on its case", "case", m.Case, "correction", made.ID, "error", err)
+	if err := assess("Applied " + words.And(ids) + " " + origin + "."); err != nil {
+		c.Log.Info("could not record a correction on its case", "case", m.Case, "correction", ids[0], "error", err)
 	}
-	return m.Case, nil
+	return m.Case, err
+}
+
+// applyRecommendation creates the corrections that a case's button stands for, and returns their IDs.
+func applyRecommendation(ctx context.Context, operator *client.Client, summary *triage.Summary, origin string) ([]string, error) {
+	if command, ok := readUpstreamFailover(summary); ok {
+		return failOverUpstream(ctx, operator, command, origin)
+	}
+	n, _ := findClickable(summary)
+	n.Reason = words.Join(" ", n.Reason, "("+origin+")")
+	made, err := ops.Do(ctx, operator, ops.Send(ops.CreateCorrection, n))
+	if err != nil {
+		return nil, err
+	}
+	return []string{made.ID}, nil
 }

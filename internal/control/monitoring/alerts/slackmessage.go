@@ -31,7 +31,7 @@ func (c *Service) postCase(ctx context.Context, e *destination, q *queued) error
 		e.board.noteAlert(m.Case, "")
 		return e.app.Reply(ctx, m.ID, e.makeCard(q))
 	}
-	summary, _ := c.SummarizeCase(q.caseID) // The alert comes from the case, so that exists.
+	summary, _ := c.summarizeProblem(q.caseID) // The alert comes from the case, so that exists.
 	card := c.composeCaseCard(e, q.caseID, &summary)
 	id, err := e.app.Post(ctx, card)
 	if err != nil {
@@ -64,7 +64,7 @@ func (c *Service) editOneMessage(ctx context.Context, e *destination) error {
 		if !found {
 			return nil
 		}
-		summary, exists := c.SummarizeCase(m.Case)
+		summary, exists := c.summarizeProblem(m.Case)
 		if !exists {
 			e.board.remove(m.Case)
 			continue
@@ -94,6 +94,9 @@ func digestCard(card *channel.Card) string { return blob.Digest(core.Body(card))
 func findClickable(summary *triage.Summary) (n api.NewCorrection, digest string) {
 	if summary.Marked || summary.Step == nil {
 		return n, ""
+	}
+	if command, ok := readUpstreamFailover(summary); ok { // The click makes one correction for each model.
+		return n, blob.Digest(core.Body(command))
 	}
 	n, ok := commandline.ReadAction(summary.Step.Action)
 	stopsAgent := n.Kind == correction.Stop && len(n.Scope.Sessions) > 0
@@ -148,6 +151,9 @@ func (c *Service) composeCaseCard(e *destination, caseID string, summary *triage
 func describeButton(e *destination, summary *triage.Summary) string {
 	n, _ := findClickable(summary)
 	advice := words.EndSentence(words.Capital(summary.Step.Says))
+	if command, ok := readUpstreamFailover(summary); ok {
+		return advice + " The button does the same as: " + command.Action().Command()
+	}
 	if summary.Step.Action.Is(words.Failover) {
 		return advice + " The button sends all new requests for " + words.And(n.Scope.Models) + " to " + cmp.Or(n.Fallback, "its fallback") + "."
 	}

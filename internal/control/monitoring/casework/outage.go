@@ -22,7 +22,7 @@ func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentI
 	switch {
 	case o == nil:
 		return step
-	case o.IsBack():
+	case o.IsBack(), o.IsFailing() && o.Stop != "": // Its step ends or replaces the failover.
 		return addressStep(s, op, *o.Step)
 	case step.Action.Is(words.Restore):
 		return step

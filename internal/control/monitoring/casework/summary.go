@@ -75,6 +75,8 @@ func (c *Service) summarizeOutage(summary *triage.Summary, o *api.Outage) {
 		summary.AnonymousHeadline = summary.Headline
 	case o.IsBack():
 		summary.AnonymousHeadline = summary.Headline
+	case o.IsFailing() && o.Stop != "":
+		summary.OutageNote = "The failover is not helping, because its fallback fails too."
 	case o.IsFailing(): // With the current figures, a message in Slack would be edited every few seconds.
 		first := core.Read(c.Core, func(s *state.State) outage.Figures { return s.Outages[o.Model].Figures })
 		summary.OutageNote = words.Capital(first.DescribeErrors(o.Provider)) + "."

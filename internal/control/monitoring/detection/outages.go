@@ -120,6 +120,9 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 		signalID = last.ID()
 		hasTrigger = j.triggers.NewMatcher()(&last)
 	}
+	if core.Read(j.Core, func(s *state.State) bool { return j.fleet.AwaitsReports(s, began, complete) }) {
+		return nil
+	}
 	var signals []casework.Incoming
 	if !j.Cfg.NoDefaultCases && !hasTrigger {
 		began.Signal = signalID

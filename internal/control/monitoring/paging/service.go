@@ -89,6 +89,7 @@ func draft(s *state.State, actor string, now time.Time, events ...triage.Event) 
 
 func (c *Service) situation(s *state.State, now time.Time) *triage.Situation {
 	return &triage.Situation{Book: s.Book(), Counts: c.counts, Plan: core.Planned(s), Now: now, Duties: func() []triage.Duty { return alerts.ListDuties(s, now) },
+		ListSameProblem: s.ListSameProblem,
 		Restricted: func(in *incident.Incident, who *incident.Subject, at time.Time) bool {
 			return core.Restricted(s, in, who, at)
 		}}

@@ -23,6 +23,7 @@ func (c *Service) listRoutes() []core.Route {
 		core.Handle(ops.ListKinds, c.listKinds),
 		core.Handle(ops.ListUseCases, listUseCases),
 		core.Handle(ops.ListModels, c.listModels),
+		core.HandleBody(ops.PlanFailover, c.planFailover),
 	}
 }
 
@@ -82,7 +83,7 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 	c.View(func(s *state.State) {
 		live := c.Live()
 		failovers := c.Failovers(s)
-		list.Recent = c.viewRecentRequests()
+		list.Recent = c.viewRecentRequestsFor(cl.Op)
 		for _, name := range slices.Sorted(maps.Keys(models)) {
 			m := models[name]
 			m.Failover = failovers[name]

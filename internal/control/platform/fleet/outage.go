@@ -89,6 +89,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	} else if !record.IsOpen() && v.Case != "" && k.IsOpen() {
 		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
 	}
+	c.addUpstream(s, op, v)
 	return v
 }
 

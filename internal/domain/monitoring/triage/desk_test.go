@@ -16,6 +16,8 @@ import (
 
 // desk is a control plane without I/O: a ledger, a signal log and a clock.
 type desk struct {
+	listSameProblem func(caseID string) []string
+
 	t      testing.TB
 	book   *incident.Book
 	state  *State
@@ -124,7 +126,8 @@ func times(n int, x incident.SignalSpec) []incident.SignalSpec {
 }
 
 func (d *desk) situation() *Situation {
-	return &Situation{Book: d.book, Counts: d.counts, Plan: d.plan, Now: d.now, Duties: func() []Duty { return d.duties }}
+	return &Situation{Book: d.book, Counts: d.counts, Plan: d.plan, Now: d.now, ListSameProblem: d.listSameProblem,
+		Duties: func() []Duty { return d.duties }}
 }
 
 // settle writes what is due, until nothing is.

@@ -182,3 +182,15 @@ func TestTheLedgerDoesNotSayThatAPageArrived(t *testing.T) {
 		}
 	}
 }
+
+func TestPages_OneForTheCasesOfOneProblem(t *testing.T) {
+	d := newDesk(t).staffed()
+	d.listSameProblem = func(string) []string { return []string{"t-1"} }
+	d.send(signal("drift", "a", incident.Sev3), signal("drift", "b", incident.Sev3))
+	d.told("case t-1 needs triage")
+	d.send(signal("drift", "c", incident.Sev2))
+	d.told()
+	d.wait(SameProblemWindow)
+	d.send(signal("drift", "d", incident.Sev3))
+	d.told("case t-4 needs triage")
+}
