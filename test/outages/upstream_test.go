@@ -36,15 +36,14 @@ func (w *world) failEast() {
 	w.sendInTurn(50*time.Second, "large", "large", "small")
 }
 
-// expectMessages checks how many of a receiver's messages have a text, and returns those.
-func (w *world) expectMessages(receiver *sink.Sink, want int, text string) []string {
+// expectMessages checks how many of a receiver's messages have a text.
+func (w *world) expectMessages(receiver *sink.Sink, want int, text string) {
 	w.t.Helper()
 	all := slicesx.Map(receiver.Taken(), func(r sink.Request) string { return r.Type + " " + string(r.Payload) })
 	found := slicesx.Filter(all, func(message string) bool { return strings.Contains(message, text) })
 	if len(found) != want {
 		w.t.Fatalf("%d messages have %q, want %d:\n%s", len(found), text, want, strings.Join(all, "\n"))
 	}
-	return found
 }
 
 // followOneProblem checks that the overview has one case, with a command that the chat has got once. It runs that.
@@ -52,7 +51,7 @@ func (w *world) followOneProblem(command string) string {
 	w.t.Helper()
 	items := slicesx.Filter(fetch(w, ops.Call(ops.GetOverview)).Waiting, func(t api.WaitingItem) bool { return !t.Chore })
 	w.t.Log(w.run("status"))
-	if len(items) != 1 || strings.Split(items[0].Do, " --reason")[0] != command {
+	if len(items) != 1 || items[0].Case != "t-1" || strings.Split(items[0].Do, " --reason")[0] != command {
 		w.t.Fatalf("want one item with the command %s, got %+v", command, items)
 	}
 	w.expectMessages(w.Chat, 1, "Next step: "+command)
@@ -92,11 +91,11 @@ func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
 		w.expectMessages(w.Pager, 1, "pagerduty.resolve")
 		w.expectMessages(w.Chat, 1, "is failing")
 		w.expectMessages(w.Chat, 1, "east is back")
-		w.expectMessages(w.Chat, 1, "Resolved")
+		w.expectMessages(w.Chat, 1, "Resolved: no model of provider east")
+		w.expectMessages(w.Chat, 3, "")
 		w.expectMessages(w.Alerts, 2, "needs triage")
 		w.expectMessages(w.Alerts, 3, "test requests in a row")
 		w.expectPatterns(w.run("status"), `Last 5 minutes: \d+ requests, \d+ errors`)
-		t.Log(strings.Join(slicesx.Map(w.Chat.Taken(), func(r sink.Request) string { return string(r.Payload) }), "\n"))
 	})
 }
 
@@ -114,7 +113,7 @@ func TestUpstream_AServedModelStaysUntilItFails(t *testing.T) {
 
 		w.east.Fail("rare", sim.Overloaded)
 		w.sendInTurn(40*time.Second, "rare")
-		w.expectMessages(w.Chat, 1, "failing for large, rare and small")
+		w.expectMessages(w.Chat, 1, "Next step: andon failover rare --to spare")
 		w.expectMessages(w.Pager, 1, "pagerduty.trigger")
 	})
 }
@@ -204,6 +203,15 @@ func TestStatus_ShowsUnlistedModelsWithoutAnAlert(t *testing.T) {
 			t.Error("the status offers a caller's text for the configuration")
 		}
 		w.expectMessages(w.Chat, 0, "")
+
+		token := api.NewToken{Name: "board", Roles: []string{"administrator"}, Scopes: []string{"model.read"}, ExpiresAt: time.Now().Add(time.Hour)}
+		board := *w.Operator
+		board.Token = fetch(w, ops.Send(ops.CreateToken, token)).Token
+		seen, err := ops.Do(t.Context(), &board, ops.Call(ops.ListModels))
+		if err != nil || seen.Recent.Refused != 6 || len(seen.Recent.Unlisted) > 0 {
+			t.Errorf("a token that may not read traffic got %+v and %v", seen.Recent, err)
+		}
+
 		w.failEast()
 		if first := fetch(w, ops.Call(ops.GetOverview)).Waiting[0]; first.Kind != "outage" {
 			t.Errorf("the first item is %+v", first)

@@ -327,7 +327,11 @@ func (c *command) tabulateCorrections(vs []api.Correction) [][]string {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, words.Join(". ", v.OutcomesSay, c.Cut(v.Title(), 80)), enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		title := c.Cut(v.Title(), 80)
+		if v.OutcomesSay != "" {
+			title = v.OutcomesSay + " (" + title + ")"
+		}
+		rows = append(rows, []string{v.ID, state, title, enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	return rows
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
 
@@ -52,7 +53,8 @@ func (m *maker) mergeOutages() {
 // mergeItems returns the item with the most useful step, under the provider's headline. It is as urgent as any of them.
 func (m *maker) mergeItems(items []api.WaitingItem) api.WaitingItem {
 	lead := slices.MinFunc(items, func(a, b api.WaitingItem) int {
-		return cmp.Or(cmp.Compare(m.rankStep(a), m.rankStep(b)), a.Since.Compare(b.Since))
+		byCase := cmp.Compare(incident.Number(a.Case), incident.Number(b.Case)) // The first case is the one that has alerted.
+		return cmp.Or(cmp.Compare(m.rankStep(a), m.rankStep(b)), byCase)
 	})
 	o := m.findSharedOutage(lead)
 	details := o.Headline + ": for example, " + o.Says

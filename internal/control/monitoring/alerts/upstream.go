@@ -94,6 +94,9 @@ func (c *Service) selectAlert(e *destination, q *queued) bool {
 	case q.what.Data.Over && !q.isHandled && e.open.has(q.what.Data.Key) && c.standsForFailure(e, u):
 		c.holdAlert(e, q)
 		return false
+	case q.what.Data.Over && q.caseID != "" && len(u.Outages) == 0 && len(e.open.findTold(u.Name).Models) > 1:
+		q.headline = "Resolved: no model of provider " + u.Name + " has an outage"
+		return c.wants(e, q)
 	case q.what.Data.Over, q.isUpdate:
 		return c.wants(e, q)
 	}
@@ -106,8 +109,9 @@ func (c *Service) selectFailure(e *destination, q *queued, model string) bool {
 	if q.caseID != "" {
 		summary, _ := c.summarizeProblem(q.caseID)
 		q.headline = e.chooseHeadline(&summary)
-		if command, ok := readUpstreamFailover(&summary); ok {
-			q.remark = words.Join("\n", q.remark, "Next step: "+command.Action().Command())
+		isShared := len(u.ListAffected()) > 1 || len(u.ListModelsToMove()) > 1
+		if isShared && summary.Step != nil && summary.Step.Action.Is(words.Failover) { // It names only what is configured.
+			q.remark = words.Join("\n", q.remark, "Next step: "+summary.Step.Action.Command())
 		}
 	}
 	told := e.open.findTold(u.Name)

@@ -20,8 +20,8 @@ import (
 // This file treats the outages of one upstream's models as one problem. All callers hold mu.
 
 const (
-	maxNamedModels = 4               // in a headline or a recommendation
-	maxReturnWait  = 3 * time.Minute // for further models, after one is back
+	maxOutageModels = 4               // in a headline or a recommendation
+	maxReturnWait   = 3 * time.Minute // for further models, after one is back
 )
 
 // Upstream is the state of one upstream's models. It leaves out those that are withdrawn or have an ordinary stop.
@@ -155,7 +155,7 @@ func (u *Upstream) listBack() []string {
 }
 
 // nameModels names the first few models, and counts the others.
-func nameModels(models []string) string { return words.And(words.FewItems(models, maxNamedModels)) }
+func nameModels(models []string) string { return words.And(words.FewItems(models, maxOutageModels)) }
 
 // SuggestLift returns the step that ends the failovers of all models that are back. There must be at least one.
 func (u *Upstream) SuggestLift() *api.Step {
@@ -218,7 +218,7 @@ func (c *Service) recommendUpstreamFailover(s *state.State, op *state.Operator, 
 	var moves []string
 	movesAnother := false
 	for _, model := range planner.models {
-		if len(moves) == maxNamedModels { // Choosing a fallback is slow.
+		if len(moves) == maxOutageModels { // Choosing a fallback is slow.
 			moves = append(moves, "and the other models that can move")
 			break
 		}
