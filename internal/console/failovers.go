@@ -32,7 +32,7 @@ func linkToFailovers(a *api.Action) string {
 		return linkToUpstreamFailover(command)
 	}
 	if ids := commandline.ListLifted(a); len(ids) > 1 && slices.Contains(a.Args, outage.LiftReason) {
-		return addQuery("/failovers/lift", url.Values{"id": ids})
+		return addQuery("/failovers/lift", url.Values{"correction": ids})
 	}
 	return ""
 }
@@ -83,7 +83,11 @@ func planUpstreamFailover(v *visit, command commandline.UpstreamFailover, caseID
 func readUpstreamFailover(v *visit) (*upstreamFailoverForm, error) {
 	query := v.r.URL.Query()
 	command := commandline.UpstreamFailover{Upstream: query.Get("upstream"), Models: query["model"], Incident: query.Get("incident")}
-	return planUpstreamFailover(v, command, v.r.PostFormValue("case"))
+	d, err := planUpstreamFailover(v, command, v.r.PostFormValue("case"))
+	if p := correctable(err); p != nil { // The configuration may have changed since the link was made.
+		return &upstreamFailoverForm{UpstreamFailover: command, Wrong: explained(p)}, nil
+	}
+	return d, err
 }
 
 // show renders the form on a page of its own.
@@ -155,7 +159,7 @@ func readActiveFailovers(v *visit) (active []api.Correction, err error) {
 	if err := v.r.ParseForm(); err != nil {
 		return nil, problem("invalid_field", "The form could not be read.")
 	}
-	for _, id := range slicesx.SortUnique(v.r.Form["id"]) {
+	for _, id := range slicesx.SortUnique(v.r.Form["correction"]) {
 		c, err := fetch(v, ops.Call(ops.GetCorrection, id))
 		if err != nil {
 			return nil, err

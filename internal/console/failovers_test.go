@@ -62,15 +62,16 @@ func TestCase_FailsOverAnUpstream(t *testing.T) {
 func TestCase_LiftsSeveralFailovers(t *testing.T) {
 	t.Parallel()
 	a := caseRecommending(words.Lift.On("c-1", "c-2", "--reason", outage.LiftReason))
+	a["/approvals"] = `{}`
 	for _, id := range []string{"c-1", "c-2"} {
 		c := api.Correction{State: "enforced", OutcomesSay: "28 of 28 requests succeeded on x"}
 		c.Correction = correction.Correction{ID: id, Kind: correction.Stop, Params: correction.FailoverParams()}
 		a["/corrections/"+id] = c
 	}
 	says(t, a.markup(t, "/corrections/c-1"), `id="outcomes"><b>28 of 28 requests succeeded on x.`)
-	says(t, a.markup(t, "/triage/t-1"), "/failovers/lift?id=c-1&amp;id=c-2")
-	says(t, a.markup(t, "/failovers/lift?id=c-1&id=c-2"), "Lift 2 failovers")
-	_, posted := a.submitForm(t, "/failovers/lift", "id=c-1&id=c-2", "/corrections/c-1/lift")
+	says(t, a.markup(t, "/triage/t-1"), "/failovers/lift?correction=c-1&amp;correction=c-2")
+	says(t, a.markup(t, "/failovers/lift?correction=c-1&correction=c-2"), "Lift 2 failovers")
+	_, posted := a.submitForm(t, "/failovers/lift", "correction=c-1&correction=c-2", "/corrections/c-1/lift")
 	says(t, posted, `"also":["c-2"]`)
 }
 

@@ -69,6 +69,8 @@ var Pages = []Page{
 	{"corrections-ended", "/corrections?state=ended"},
 	{"correction", "/corrections/{correction}"},
 	{"lift", "/corrections/{correction}/lift"},
+	{"failover-new", "/failovers/new?upstream=sim"},
+	{"failover-lift", "/failovers/lift?correction={correction}"},
 	{"extend", "/corrections/{correction}/extend"},
 	{"level", "/corrections/{correction}/level"},
 	{"except", "/corrections/{unratified}/except?org={org}"},
