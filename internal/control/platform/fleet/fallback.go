@@ -122,8 +122,9 @@ func (c *Service) beginSearch(s *state.State, model string) *fallbackSearch {
 	return search
 }
 
+// isNeighbor reports whether a model may have the same upstream. Older gateways do not name upstreams.
 func (f *fallbackSearch) isNeighbor(m api.Model) bool {
-	return m.Upstream != "" && m.Upstream == f.failing.Upstream
+	return m.Upstream == f.failing.Upstream
 }
 
 // isFailing reports whether a model has an outage, or has failed its latest requests.
