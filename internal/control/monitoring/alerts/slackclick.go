@@ -107,7 +107,7 @@ func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID 
 		return m.Case, errStaleButton
 	}
 
-	ids, err := applyRecommendation(ctx, operator, &summary, origin)
+	ids, err := c.applyRecommendation(ctx, operator, &summary, origin)
 	if _, isWaiting := errors.AsType[*client.Waiting](err); len(ids) > 0 || isWaiting {
 		board.change(m.Case, func(m *caseMessage) {
 			m.ApplyButton = ""
@@ -124,9 +124,9 @@ func (c *Service) applyClick(ctx context.Context, click slackapp.Click) (caseID 
 }
 
 // applyRecommendation creates the corrections that a case's button stands for, and returns their IDs.
-func applyRecommendation(ctx context.Context, operator *client.Client, summary *triage.Summary, origin string) ([]string, error) {
+func (c *Service) applyRecommendation(ctx context.Context, operator *client.Client, summary *triage.Summary, origin string) ([]string, error) {
 	if command, ok := readUpstreamFailover(summary); ok {
-		return failOverUpstream(ctx, operator, command, origin)
+		return c.failOverUpstream(ctx, operator, command, origin)
 	}
 	n, _ := findClickable(summary)
 	n.Reason = words.Join(" ", n.Reason, "("+origin+")")

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/commandline"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -19,8 +20,9 @@ func (e *partialFailover) Error() string { return e.text }
 
 // failOverUpstream does what "andon failover --upstream" does, and returns the IDs of the new failovers. If it has
 // skipped a model, the error is a *partialFailover.
-func failOverUpstream(ctx context.Context, operator *client.Client, command commandline.UpstreamFailover, origin string) (ids []string, err error) {
-	plan, err := ops.Do(ctx, operator, ops.Send(ops.PlanFailover, api.FailoverPlanRequest{Upstream: command.Upstream, Models: command.Models}))
+func (c *Service) failOverUpstream(ctx context.Context, operator *client.Client, command commandline.UpstreamFailover, origin string) (ids []string, err error) {
+	outsider := &state.Operator{} // The result appears in Slack, so it must not name a confidential stop.
+	plan, err := c.fleet.PlanFailover(outsider, api.FailoverPlanRequest{Upstream: command.Upstream, Models: command.Models})
 	if err != nil {
 		return nil, err
 	}

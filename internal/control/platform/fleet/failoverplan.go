@@ -23,10 +23,15 @@ type failoverPlanner struct {
 	to       string    // the fallback that the operator has chosen, if any
 }
 
-// planFailover says where several models would fail over to.
+// planFailover serves ops.PlanFailover.
 func (c *Service) planFailover(cl *core.Call, request api.FailoverPlanRequest) (api.FailoverPlan, error) {
+	return c.PlanFailover(cl.Op, request)
+}
+
+// PlanFailover says where several models would fail over to, as far as an operator may see. The caller holds no lock.
+func (c *Service) PlanFailover(op *state.Operator, request api.FailoverPlanRequest) (api.FailoverPlan, error) {
 	return core.ReadPair(c.Core, func(s *state.State) (plan api.FailoverPlan, err error) {
-		p := failoverPlanner{Service: c, state: s, op: cl.Op, upstream: c.SurveyUpstream(s, cl.Op, request.Upstream)}
+		p := failoverPlanner{Service: c, state: s, op: op, upstream: c.SurveyUpstream(s, op, request.Upstream)}
 		if err := p.readRequest(request); err != nil {
 			return plan, err
 		}
