@@ -1,12 +1,15 @@
 package outages
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 	"andon/internal/sim"
+	"andon/internal/sim/sink"
 )
 
 const (
@@ -107,6 +110,19 @@ func TestStop_HoldsWhileItsFallbackHasAnOutage(t *testing.T) {
 		w.expectFallbacks("thinker", "third")
 		if verdict := fetch(w, ops.Call(ops.GetCorrection, "c-1")).Assessment.Verdict; verdict != api.VerdictVerified {
 			t.Errorf("the stop is %s", verdict)
+		}
+	})
+}
+
+func TestFailover_TakesBackItsPromiseIfTheTestIsRejected(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.expect(200, 3, chat("big"))
+		w.east.Fail("big", unknownError)
+		w.run("failover big")
+		time.Sleep(3 * time.Minute)
+		isNotice := func(r sink.Request) bool { return strings.Contains(string(r.Payload), "cannot test big") }
+		if count := len(slicesx.Filter(w.Chat.Taken(), isNotice)); count != 1 || hasGot(w.Pager, "big") || hasGot(w.Chat, "secret") {
+			t.Errorf("the chat was told %d times, someone was paged, or the provider was quoted", count)
 		}
 	})
 }

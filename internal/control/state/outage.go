@@ -7,6 +7,7 @@ import (
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -30,9 +31,12 @@ var outageEvents = []declared{
 		// The alert does not end the case's earlier one, because someone still has to lift the failover.
 		Alert: func(_ *State, _ ledger.Entry, b outage.Checked) []Alert {
 			alert := Alert{Event: alertevent.Case, Key: b.Case, Text: makeSentence(b.Describe())}
-			if b.IsBack {
+			switch {
+			case b.Obstacle != "":
+				alert.Text += " No alert will say that it is back. When you think it is, run: " + words.Restore.On(b.Correction, "--preview").Command()
+			case b.IsBack:
 				alert.Text += " To end the failover, run: " + b.SuggestLift().Command()
-			} else {
+			default:
 				alert.Text += " Keep the failover " + b.Correction + "."
 			}
 			if b.Case == "" {

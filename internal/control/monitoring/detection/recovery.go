@@ -139,18 +139,24 @@ func (j *recoveryJob) checkModels(ctx context.Context, models []string, before o
 	return outage.Progress{Successes: before.Successes + 1}, tokens
 }
 
-// recordResult writes an entry for each model that has come back, or that was back and has failed again.
+// recordResult writes an entry for each model that has come back, that was back and has failed again, or that
+// turns out to reject its tests.
 func (j *recoveryJob) recordResult(ctx context.Context, id string, models []string, progress outage.Progress) error {
 	isBack := progress.Successes >= outage.ChecksToRecover
-	if !isBack && progress.LastStatus == 0 {
+	if !isBack && progress.LastStatus == 0 && !progress.IsRejected {
 		return nil
 	}
 	draftChanges := func(s *state.State) (drafts []core.Draft) {
 		for _, model := range j.listFailovers(s)[id] {
-			if !slices.Contains(models, model) || s.Recoveries[model].IsBackFor(id) == isBack {
+			last := s.Recoveries[model]
+			isNewObstacle := progress.IsRejected && (last.Correction != id || last.Obstacle == "")
+			if !slices.Contains(models, model) || last.IsBackFor(id) == isBack && !isNewObstacle {
 				continue
 			}
 			checked := outage.Checked{Correction: id, Model: model, Provider: j.fleet.ModelNamesLocked().Models[model].Upstream, IsBack: isBack}
+			if progress.IsRejected {
+				checked.Obstacle = progress.Obstacle
+			}
 			if record := s.Outages[model]; record.IsOpen() {
 				checked.Provider = record.Provider
 				checked.Case = record.Case

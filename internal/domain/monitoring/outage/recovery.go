@@ -25,6 +25,8 @@ type Checked struct {
 	Provider   string `json:"provider"`
 	Case       string `json:"case,omitempty"` // of the model's outage, if that is open
 	IsBack     bool   `json:"back"`           // otherwise, the provider was back and has failed again
+
+	Obstacle string `json:"obstacle,omitempty"` // why Andon cannot test the model, as a clause; it then says nothing about the provider
 }
 
 // Describe returns the text of the entry.
@@ -32,6 +34,9 @@ func (b Checked) Describe() string {
 	provider := "provider " + b.Provider
 	if b.Provider == "" {
 		provider = "the provider"
+	}
+	if b.Obstacle != "" {
+		return "Andon cannot test " + b.Model + ", because " + b.Obstacle
 	}
 	if b.IsBack {
 		return provider + " is back: " + b.Model + " has served " + words.Plural(ChecksToRecover, "test request") + " in a row"
