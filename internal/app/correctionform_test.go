@@ -70,7 +70,7 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 			`"kind":"capability","params":{"instruct":{"replace":[{"old":"tone=warm","new":"Be frank."}],"unseen":"pass"}}` + large},
 		{"rollback", "pin=previous", `"kind":"capability","params":{"pin":"sim-large-0"}` + large},
 		{"prohibit", "use=medical&model=&all=1&prohibit_quiet=1", `"quiet":true,"kind":"use","params":{"use_case":"medical"},"scope":{"all":true}`},
-		{"failover", "failover_fallback=sim-small", `"kind":"stop","params":{"level":"L2","cause":"outage"},"fallback":"sim-small"` + large},
+		{"failover", "failover_fallback=sim-small", `"kind":"stop","params":{"level":"L2","cause":"outage"},"fallback":"sim-small","scope":{"models":["sim-large"],"only_named":true}`},
 		{"stop", "level=L1&stop_fallback=none", `"kind":"stop","params":{"level":"L1"},"fallback":"none"` + large},
 	} {
 		t.Run(tc.action, func(t *testing.T) {

@@ -31,7 +31,7 @@ func linkToFailovers(a *api.Action) string {
 	if command, ok := commandline.ReadUpstreamFailover(a); ok {
 		return linkToUpstreamFailover(command)
 	}
-	if ids := commandline.ListLifted(a); len(ids) > 1 && slices.Contains(a.Args, outage.LiftReason) {
+	if ids := commandline.ListLifted(a); len(ids) > 1 && slices.Equal(a.Args, outage.SuggestLift(ids...).Args) {
 		return addQuery("/failovers/lift", url.Values{"correction": ids})
 	}
 	return ""

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -16,9 +15,6 @@ const (
 	oldLimitName = "max_tokens"
 	newLimitName = "max_completion_tokens"
 )
-
-// saysUnsupported matches the ways in which providers say that they do not know a parameter.
-var saysUnsupported = regexp.MustCompile(`(?i)unsupported|not supported|unknown|unrecognized|unexpected|extra.(?:forbidden|inputs)`)
 
 // findLimitName returns the name under which a chat limits its output, or "" for any other request.
 func (x *exchange) findLimitName() string {
@@ -55,12 +51,12 @@ func (x *exchange) renameLimit(c *call, body []byte) []byte {
 
 // learnLimitName reports whether a fallback has rejected the name of the caller's output limit, so that the request has
 // to be repeated with the other one. A request is repeated once.
-func (x *exchange) learnLimitName(c *call, rejection []byte) bool {
+func (x *exchange) learnLimitName(c *call) bool {
 	sent := x.provider.tokenLimit
 	if c.move == nil || sent == "" || !x.tally.unused || x.rewrite.rebounded || x.outcome.detail == nil {
 		return false
 	}
-	if x.outcome.detail.Option != sent || !saysUnsupported.Match(rejection) {
+	if x.outcome.detail.Option != sent || !x.outcome.detail.IsUnknownOption {
 		return false
 	}
 	x.rewrite.rebounded = true

@@ -23,7 +23,7 @@ func (x *exchange) findCause(c *call) string {
 	case fault.Outage, fault.NoCredit:
 		return order.CauseFailing
 	case fault.Limited: // Another deployment has a quota of its own, and callers get the same model there.
-		if x.usesOperatorsAccount(c) && x.fallsBackToSameModel(c) {
+		if x.usesOperatorsAccount(c) && c.model.FallsBackToSameVersion() {
 			return order.CauseFailing
 		}
 	case fault.Withdrawn:
@@ -34,12 +34,6 @@ func (x *exchange) findCause(c *call) string {
 		}
 	}
 	return ""
-}
-
-// fallsBackToSameModel reports whether the fallback of the call's model is another deployment of that model.
-func (x *exchange) fallsBackToSameModel(c *call) bool {
-	fallback := x.catalog.Evaluated[c.model.Fallback]
-	return fallback != nil && fallback.IsDeploymentOf(new(c.model.Facts()))
 }
 
 // findCountingTracker returns the tracker in which the current attempt counts, or nil.

@@ -172,7 +172,7 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && x.canRepeat(c) {
 		return nil, true
 	}
-	if x.learnLimitName(c, a.body) && x.canRepeat(c) {
+	if x.learnLimitName(c) && x.canRepeat(c) {
 		return nil, true
 	}
 	if x.tally.unused {

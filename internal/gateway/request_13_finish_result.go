@@ -10,6 +10,8 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/refusal"
+	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
 	"andon/internal/wire/wires"
@@ -159,11 +161,14 @@ func (x *exchange) isRefusedAtAskedModel(c *call) bool {
 	return slices.ContainsFunc(slices.Concat(v.Refused, v.Limits, v.Filters, v.Sessions, v.Guards, v.Strips), hasRefused)
 }
 
+// maxUnlistedName keeps one long name from widening every row of a list of requests.
+const maxUnlistedName = 80
+
 // noteUnlistedModel marks a request that p refuses because the configuration lacks its model, so that it is recorded
 // and counted.
 func (x *exchange) noteUnlistedModel(p *wire.Problem) {
 	if x.unknown == nil && x.probe == nil && p.Code == "model_not_found" && x.env.Model != "" && x.findModel(x.env.Model) == nil {
-		x.noteUnknown(record.UnknownModel, x.env.Model)
+		x.noteUnknown(record.UnknownModel, words.Shorten(refusal.Printable(x.env.Model), maxUnlistedName))
 	}
 }
 

@@ -1,7 +1,9 @@
 package outages
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/internal/sim"
@@ -70,5 +72,23 @@ func TestAutomatic_CallerKeepsTheErrorThatItsSDKRetries(t *testing.T) {
 		}
 		w.follow(w.expectFallbacks("big", "third").Step.Action)
 		w.expect(200, 6, chat("big", temperature))
+		w.east.Recover("big")
+		time.Sleep(3 * time.Minute)
+		w.expectPatterns(w.run("status"), "next: andon lift c-1")
+	})
+}
+
+func TestAutomatic_UnusedFallbackIsNotFailedOver(t *testing.T) {
+	play(t, automatic, func(t *testing.T, w *world) {
+		w.east.Fail("big", sim.Overloaded)
+		w.west.Fail(sim.AllModels, sim.Overloaded)
+		w.expect(503, 24, chat("big"))
+		w.readOutage("thinker", api.OutageFailing)
+		w.east.Recover("big")
+		w.expect(200, 12, chat("big"))
+		time.Sleep(2 * time.Minute)
+		if status := w.run("status"); strings.Contains(status, "andon failover") {
+			t.Errorf("no caller gets errors, but the status says:\n%s", status)
+		}
 	})
 }

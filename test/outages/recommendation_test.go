@@ -24,7 +24,8 @@ func TestRecommendation_ServesTheCallersRoutes(t *testing.T) {
 		if !strings.Contains(outage.Step.Says, "20 times") || !strings.Contains(outage.Hints[0].Says, "no recent traffic") {
 			t.Errorf("the advice omits the price or the lack of traffic: %+v, %+v", outage.Step, outage.Hints)
 		}
-		w.expectRefusal("failover big --to vectors", "openai.chat")
+		w.expectRefusal("failover big --to vectors", "embedding model")
+		w.expectRefusal("failover unused --to text-embedding-idle", "embedding model")
 		w.follow(outage.Step.Action)
 		w.expectOutcomes("c-1", api.Outcomes{}, false)
 		w.expect(200, 28, chat("big"))

@@ -91,7 +91,7 @@ func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
 		w.expectMessages(w.Pager, 1, "pagerduty.resolve")
 		w.expectMessages(w.Chat, 1, "is failing")
 		w.expectMessages(w.Chat, 1, "east is back")
-		w.expectMessages(w.Chat, 1, "Resolved: no model of provider east")
+		w.expectMessages(w.Chat, 1, "Resolved: the outage of provider east")
 		w.expectMessages(w.Chat, 3, "")
 		w.expectMessages(w.Alerts, 2, "needs triage")
 		w.expectMessages(w.Alerts, 3, "test requests in a row")
@@ -216,5 +216,23 @@ func TestStatus_ShowsUnlistedModelsWithoutAnAlert(t *testing.T) {
 		if first := fetch(w, ops.Call(ops.GetOverview)).Waiting[0]; first.Kind != "outage" {
 			t.Errorf("the first item is %+v", first)
 		}
+	})
+}
+
+func TestUpstream_PageStaysOpenForAModelThatCannotMove(t *testing.T) {
+	play(t, threeAtEast+"\nname: vectors, upstream: east", func(t *testing.T, w *world) {
+		w.expect(200, 3, embed("vectors"))
+		w.failEast()
+		w.expect(503, 4, embed("vectors"))
+		w.expectRefusal("failover east", "--upstream east")
+		w.expectPatterns(w.run("failover --upstream east"), "Skipped vectors")
+		fetch(w, ops.Send(ops.AssessCase, api.TriageAssessment{Text: "Failed over."}, "t-1"))
+		w.expect(503, 24, embed("vectors"))
+		w.expectMessages(w.Pager, 0, "pagerduty.resolve")
+		w.expectMessages(w.Chat, 1, "still failing for vectors")
+		w.east.Recover(sim.AllModels)
+		w.expect(200, 12, embed("vectors"))
+		w.expectMessages(w.Pager, 1, "pagerduty.trigger")
+		w.expectMessages(w.Pager, 1, "pagerduty.resolve")
 	})
 }

@@ -126,3 +126,15 @@ func TestFailover_TakesBackItsPromiseIfTheTestIsRejected(t *testing.T) {
 		}
 	})
 }
+
+func TestFailover_OfAFallbackMovesItsRequestsOn(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.run("failover big")
+		w.expect(200, 3, chat("big"))
+		w.expectPatterns(w.run("failover thinker --to third --preview"), `3 +served by a fallback`)
+		w.run("failover thinker --to third")
+		w.expect(200, 4, chat("big", temperature))
+		w.expectOutcomes("c-1", api.Outcomes{Served: 7}, false)
+		w.expectOutcomes("c-2", api.Outcomes{Served: 4}, false)
+	})
+}

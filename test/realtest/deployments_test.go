@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -110,8 +109,7 @@ func followAdvice(t *testing.T, a *installation, advice <-chan *words.Action, ve
 				continue
 			}
 			t.Logf("After %s, an alert recommends: %s", time.Since(began).Round(time.Second), action.Command())
-			args := slices.Concat([]string{string(verb)}, strings.Fields(action.ID), action.Args)
-			a.run(t, args...)
+			a.run(t, action.ListWords()...)
 			return
 		}
 	}

@@ -161,7 +161,10 @@ func TestFailover_DeploymentInheritsThePrice(t *testing.T) {
 		r.expectOutput("limit big --spend 50/1d --per key --reason budget", "c-1")
 		r.expectOutput("failover big", "c-2")
 		r.expectChat("big", "big at west")
+		r.expectOutput("failover big --to small-west", "has no price")
+		r.expectOutput("lift c-1 --reason done", "c-1")
 		r.expectOutput("failover big --to small-west", "c-3")
+		r.expectOutput("limit big --spend 50/1d --per key --reason budget", "c-4")
 		r.expectChat("big", `no price for the model \"small-west\"`)
 	})
 }

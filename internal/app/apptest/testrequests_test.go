@@ -163,7 +163,7 @@ func TestRecoveryChecks_RejectedTestEndsThePromise(t *testing.T) {
 			s.Provider.Recover("big")
 			s.expectAlerts(150*time.Second, "andon lift c-1 --reason", 1)
 			reject(s.Provider)
-			s.expectAlerts(30*time.Second, "Keep the failover", 1)
+			s.expectAlerts(30*time.Second, "No alert will say that it is back", 1)
 			s.expectOutput("cases show t-1", "rejects the test request itself", "alerts you")
 			s.expectOutput("status", "cannot test", "alerts you", "big is back", "API key")
 		})

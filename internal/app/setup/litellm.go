@@ -14,6 +14,7 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire"
+	"andon/internal/wire/openai"
 )
 
 // conversion is the state of FromLiteLLM.
@@ -155,7 +156,7 @@ func (c *conversion) noteAPIs(d *deployment) {
 	case effect.AllAPIs:
 		c.note(differs, d.entry, "Anthropic serves this model through /v1/messages and /v1/chat/completions only. "+
 			"In Chat Completions, it ignores some fields that LiteLLM translates, such as response_format")
-	case "openai":
+	case openai.Wire.Name():
 		c.note(differs, nil, "Andon does not translate between APIs, so upstreams with wire: openai do not serve /v1/messages, "+
 			"which Claude Code uses, or Gemini's own API. If a server has these routes itself, set wire: all")
 	}

@@ -13,6 +13,8 @@ import (
 
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/yamlfile"
+	"andon/internal/wire/gemini"
+	"andon/internal/wire/wires"
 )
 
 // deployment is an entry of LiteLLM's model_list.
@@ -222,6 +224,9 @@ func (d *deployment) wire() string {
 	}
 	return cmp.Or(d.provider.publicWire, "openai")
 }
+
+// needsOwnAPI reports whether the deployment has only an API that no other imported provider offers.
+func (d *deployment) needsOwnAPI() bool { return wires.ByName(d.wire()) == gemini.Wire }
 
 // chooseKey decides from which variable the key comes. A provider's usual variable is used only at its own address.
 func (c *conversion) chooseKey(d *deployment) {

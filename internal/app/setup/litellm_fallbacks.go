@@ -188,7 +188,7 @@ func (c *conversion) describeMismatch(m, fallback *settings.Model) string {
 	switch {
 	case from.identifySource() == to.identifySource() || gateway.SameModel(m, fallback):
 		return "it is the same model on the same server as " + m.Name
-	case !sharesAPI || (from.wire() == "gemini") != (to.wire() == "gemini"): // Anthropic's wire is all, but it lacks Gemini's API.
+	case !sharesAPI || from.needsOwnAPI() != to.needsOwnAPI(): // Anthropic's wire is all, but it lacks Gemini's API.
 		return "the two models use different APIs"
 	case from.isEmbedding() && cmp.Or(m.SameAs, m.Name) != cmp.Or(fallback.SameAs, fallback.Name):
 		return "embeddings move only between entries that same_as links. The vectors of different models do not match"

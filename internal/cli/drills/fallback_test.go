@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"andon/api"
 	"andon/plan"
 )
 
@@ -18,7 +19,7 @@ func (slots limitedModel) RoundTrip(*http.Request) (*http.Response, error) {
 	slots <- struct{}{}
 	time.Sleep(time.Second)
 	<-slots
-	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("{}"))}, nil
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"choices":[{"message":{"content":"ready"}}]}`))}, nil
 }
 
 func TestLoad_PassesOnlyIfTheModelSustainsTheRate(t *testing.T) {
@@ -26,6 +27,7 @@ func TestLoad_PassesOnlyIfTheModelSustainsTheRate(t *testing.T) {
 	for perSecond, passes := range map[int]bool{100: true, 21: true, 19: false, 8: false} {
 		synctest.Test(t, func(t *testing.T) {
 			l := &load{gateway: "http://127.0.0.1:1", duration: plan.MinLoadTest, rate: 20, http: &http.Client{Transport: make(limitedModel, perSecond)}}
+			l.buildRequests(&api.Model{Name: "small", Wire: "openai"})
 			if err := l.pace(false, false); err != nil {
 				t.Fatal(err)
 			}

@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -28,9 +30,9 @@ With --upstream, all models of that provider fail over, or those that you name. 
 configured fallback, or else to the recommended one. Andon skips and names the models that cannot
 move, and during an outage also those that the provider still serves.
 
-Andon then tests the provider with a tiny request every 15 seconds, and alerts you when it is back.
-To end the failover, use "andon lift". If the model itself does harm, use "andon stop" instead,
-because a stopped model gets no such requests.`,
+Andon then tests the provider with a tiny request every 15 seconds, and tells you when it is back
+or that it cannot be tested. To end the failover, use "andon lift". If the model itself does harm,
+use "andon stop" instead, because a stopped model gets no such requests.`,
 		example: `  andon failover sim-large
   andon failover sim-large --to sim-small --preview
   andon failover --upstream sim --preview`,
@@ -67,27 +69,20 @@ func (c *command) explainFailoverError(ctx context.Context, err error, failing [
 		problem.Hint = "Upgrade the control plane, or stop the model with --level L2 and --fallback."
 	case "fallback":
 		problem.Field = "to"
-		if problem.Hint == "" {
-			problem.Hint = words.Join(" ", "Choose the model with --to.", c.describeOtherModels(ctx, failing))
+		problem.Hint = cmp.Or(problem.Hint, "Choose the model with --to.")
+		problem.Allowed = slicesx.Filter(problem.Allowed, func(name string) bool { return name != correction.NoFallback && !slices.Contains(failing, name) })
+	case "scope.models[0]":
+		if c.isUpstream(ctx, failing[0]) {
+			return term.Usagef(words.Failover.With("--upstream", failing[0]), "%s is an upstream and not a model.", failing[0])
 		}
 	}
 	return err
 }
 
-// describeOtherModels names the other models that have no outage. It returns "" if there are none, or if they cannot
-// be read.
-func (c *command) describeOtherModels(ctx context.Context, failing []string) string {
+// isUpstream reports whether a name is that of an upstream. It reports false if the models cannot be read.
+func (c *command) isUpstream(ctx context.Context, name string) bool {
 	list, _ := term.Fetch(ctx, c.Command, ops.Call(ops.ListModels))
-	var names []string
-	for _, model := range list.Models {
-		if model.Outage == nil && !slices.Contains(failing, model.Name) {
-			names = append(names, model.Name)
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return "Other models: " + words.Few(names, 8) + "."
+	return slices.ContainsFunc(list.Models, func(m api.Model) bool { return m.Upstream == name })
 }
 
 // isPlainFailover reports whether all callers get the fallback that the failover's title already names.

@@ -253,8 +253,12 @@ func (b *failoverBatch) finish(failure error) error {
 	if len(b.result.Corrections)+len(b.result.Previews) == 0 {
 		b.Printf("Nothing has changed.\n")
 	}
-	if lift != nil {
+	switch {
+	case lift == nil:
+	case len(ids) == len(b.result.Corrections):
 		b.PrintUndo(lift)
+	default: // The lift would also end earlier failovers, so it is no undo.
+		b.PrintHint("To end all of these failovers: %s", lift)
 	}
 	return failure
 }

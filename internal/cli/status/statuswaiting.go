@@ -161,8 +161,8 @@ func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 	if details := findDetails(t); details != "" {
 		b.lines = append(b.lines, s.wrapLines(textIndent, details+".", screenRows)...)
 	}
-	if purpose, line, found := strings.Cut(t.Details, ": "); found && t.Kind == "unlisted" {
-		b.lines = append(b.lines, term.TextOf(textIndent+purpose+":"), term.TextOf(commandIndent+term.Tidy(line)))
+	if t.Kind == "unlisted" && t.Details != "" { // It ends with a line to copy, so it is not wrapped.
+		b.lines = append(b.lines, term.TextOf(textIndent+term.Tidy(t.Details)))
 	}
 	if t.Kind == "hold" && allOf[t.Kind].Command() != next.Plain() {
 		b.appendCommand(s.Render(term.TextOf(allOf[t.Kind]))) // Read it before you decide.

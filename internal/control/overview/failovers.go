@@ -19,7 +19,7 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 			continue
 		}
 		m.out.Failovers = append(m.out.Failovers, *f)
-		if model.Outage != nil && model.Outage.State == api.OutageStopped {
+		if model.Outage != nil && model.Outage.Stop != "" {
 			continue // No request tries a stopped model, so ending its failover would change nothing.
 		}
 		trial := "is the model's next request"

@@ -32,6 +32,9 @@ func (m *maker) listUnlisted() (out []api.WaitingItem) {
 		}
 		item := api.WaitingItem{Kind: "unlisted", Yours: m.may(ops.RemovePoint.Spec)} // Administrators manage gateways.
 		item.Says = callers + " asked " + times + " for " + quoteUnlessPlain(model.Name) + ", which is not in the configuration"
+		if others := len(all) - maxUnlisted; others > 0 && len(out) == maxUnlisted-1 {
+			item.Says += ". Callers asked for " + words.Plural(int64(others), "other unlisted name") + " too"
+		}
 		if plainName.MatchString(model.Name) { // Nobody should be told to paste other text of a caller.
 			setEffect(&item, item.Says, ". ", "To serve it, add to gateway.models: - {name: "+model.Name+", upstream: UPSTREAM}")
 		}

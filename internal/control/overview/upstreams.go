@@ -69,6 +69,9 @@ func (m *maker) mergeItems(items []api.WaitingItem) api.WaitingItem {
 			failing = append(failing, other.Model)
 		}
 	}
+	if o.IsBack() {
+		details = o.Headline + ": their test requests succeed"
+	}
 	if o.IsBack() && len(failing) > 0 {
 		details = o.Headline + ": requests still fail for " + words.And(failing)
 	}

@@ -52,6 +52,7 @@ func laterEntries() []string {
 		`failover.ended {"model":"a","fallback":"b","cause":"failing"}`,
 		`outage.began {"model":"a","provider":"b","case":"t-1","resumes":true}`,
 		`outage.ended {"model":"a","provider":"b","case":"t-1","recovered":true}`,
+		`outage.fallback_judged {"model":"a","case":"t-1","failure":"c has not served 10 of the latest 10 requests"}`,
 		`outage.checked {"correction":"c-1","model":"a","provider":"b","case":"t-1","back":true}`,
 		`alert.deleted {"name":"team","id":"MARKER","kind":"slack","host":"MARKER"}`,
 		`usage_source.failing {"usage_source":"own","error":"MARKER"}`,

@@ -74,7 +74,7 @@ operator.created operator.token_replaced operator.removed operator.roles_changed
 operator.proved operator.enrolled operator.readmitted operator.renamed passkey.registered passkey.used passkey.deleted
 operator.slack_linked operator.slack_unlinked alert.added alert.deleted
 change.recorded actuator.interrupted actuator.resumed
-failover.began failover.ended failover.retried outage.began outage.checked outage.ended
+failover.began failover.ended failover.retried outage.began outage.checked outage.ended outage.fallback_judged
 usage_source.failing usage_source.recovered usage_source.coverage usage_source.blind usage_source.counting
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked

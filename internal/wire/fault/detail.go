@@ -17,7 +17,8 @@ type Detail struct {
 	Option string // the parameter that it rejects; empty if it names none of knownOptions
 	Digest string // equal for messages that begin with the same words, and too short to reveal them
 
-	IsDisabled bool // It says that the provider has closed the account, which more credit would not change.
+	IsUnknownOption bool // It says that the model does not take an option at all, whatever its value.
+	IsDisabled      bool // It says that the provider has closed the account, which more credit would not change.
 }
 
 var (
@@ -41,7 +42,8 @@ func ReadDetail(data []byte) Detail {
 		Option: strings.Clone(cmp.Or(knownOptions.FindString(r.parameter), knownOptions.FindString(r.text))),
 		Digest: fmt.Sprintf("%04x", uint16(sum)),
 
-		IsDisabled: r.findNoCreditSentence() == disabledSentence,
+		IsUnknownOption: containsAny(r.text, "unsupported param", "not supported", "unknown", "unrecognized", "unexpected", "extra inputs"),
+		IsDisabled:      r.findNoCreditSentence() == disabledSentence,
 	}
 }
 

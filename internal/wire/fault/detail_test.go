@@ -9,8 +9,8 @@ func TestReadDetail_QuotesNothingThatACallerHasWritten(t *testing.T) {
 	for body, want := range map[string]Detail{
 		`{"type":"error","error":{"type":"invalid_request_error","message":"temperature is deprecated for this model."}}`:  {Code: "invalid_request_error", Option: "temperature"},
 		`{"error":{"type":"invalid_request_error","code":"unsupported_parameter","param":"max_tokens","message":"tools"}}`: {Code: "unsupported_parameter", Option: "max_tokens"},
-		`{"detail":[{"type":"extra_forbidden","loc":["body","max_completion_tokens"],"msg":"Extra inputs"}],"param":null}`: {Code: "extra_forbidden", Option: "max_completion_tokens"},
-		`{"error":{"code":"my secret plan","param":"my_secret","message":"Unknown parameter: my_secret"}}`:                 {},
+		`{"detail":[{"type":"extra_forbidden","loc":["body","max_completion_tokens"],"msg":"Extra inputs"}],"param":null}`: {Code: "extra_forbidden", Option: "max_completion_tokens", IsUnknownOption: true},
+		`{"error":{"code":"my secret plan","param":"my_secret","message":"Unknown parameter: my_secret"}}`:                 {IsUnknownOption: true},
 		`{"error":{"message":"This organization has been disabled."}}`:                                                     {IsDisabled: true},
 		`<html>`: {},
 	} {

@@ -76,6 +76,12 @@ func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models e
 		return
 	}
 	byBase := findFallbackLimits(v.Instead, models)
+	if cor.IsFailover() && len(v.Instead) == 1 { // Other models' requests are affected if they were moved to this one.
+		limits := byBase[models.Model(v.Instead[0].Model).Base]
+		for name := range m.models {
+			byBase[name] = limits
+		}
+	}
 	var total int64
 	for _, name := range slices.Sorted(maps.Keys(byBase)) {
 		r := m.models[name]

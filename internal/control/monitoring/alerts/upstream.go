@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -91,11 +92,11 @@ func (c *Service) selectAlert(e *destination, q *queued) bool {
 		return c.wants(e, q)
 	case q.checked.IsBack:
 		return c.selectReturn(e, q)
-	case q.what.Data.Over && !q.isHandled && e.open.has(q.what.Data.Key) && c.standsForFailure(e, u):
+	case q.what.Data.Over && (!q.isHandled || isPartlyMoved(e, u)) && e.open.has(q.what.Data.Key) && c.standsForFailure(e, u):
 		c.holdAlert(e, q)
 		return false
 	case q.what.Data.Over && q.caseID != "" && len(u.Outages) == 0 && len(e.open.findTold(u.Name).Models) > 1:
-		q.headline = "Resolved: no model of provider " + u.Name + " has an outage"
+		q.headline = "Resolved: the outage of provider " + u.Name + " is over"
 		return c.wants(e, q)
 	case q.what.Data.Over, q.isUpdate:
 		return c.wants(e, q)
@@ -157,6 +158,8 @@ func (c *Service) selectReturn(e *destination, q *queued) bool {
 			q.what.Data.Link = c.Page(found.Case)
 		}
 	}
+	summary, _ := c.SummarizeCase(q.caseID)
+	q.what.Data.Severity = cmp.Or(summary.Severity, q.what.Data.Severity)
 	step := u.SuggestLift()
 	q.headline = u.DescribeReturn()
 	q.remark = words.Capital(step.Says) + ".\nNext step: " + step.Action.Command()
@@ -172,11 +175,21 @@ func nameCaseKey(caseID string) string {
 // standsForFailure reports whether an open alert also stands for a model that still fails, because that model
 // has no open alert of its own.
 func (c *Service) standsForFailure(e *destination, u *fleet.Upstream) bool {
+	lacksCase := func(model string) bool { return !u.FindOutage(model).IsOpen() }
+	if isPartlyMoved(e, u) && slices.ContainsFunc(u.Failing, lacksCase) {
+		return true
+	}
 	return slices.ContainsFunc(u.Outages, func(record outage.Record) bool {
 		getsRequests := slices.Contains(slices.Concat(u.Failing, u.Rescued, u.Served), record.Model)
 		isDismissed := record.Case != "" && core.Read(c.Core, func(s *state.State) bool { return !s.Book().Case(record.Case).IsOpen() })
 		return getsRequests && !isDismissed && !e.open.has(nameCaseKey(record.Case))
 	})
+}
+
+// isPartlyMoved reports whether a page must stay open although someone has failed over, because callers of another
+// model still get errors. That model will not page again.
+func isPartlyMoved(e *destination, u *fleet.Upstream) bool {
+	return !e.IsChat() && len(u.Moved) > 0 && len(u.Failing) > 0
 }
 
 // holdAlert stores an alert until releaseHeld queues it again.

@@ -24,6 +24,9 @@ import (
 const (
 	maxReportDelay = 20 * time.Second // A gateway that is further behind does not delay the verdict.
 	idleAfter      = time.Hour
+
+	// fallbackIdleAfter is for a model without callers of its own. No request will show its recovery.
+	fallbackIdleAfter = 2 * time.Minute
 )
 
 // outageJob keeps the sums of what callers got up to date, and records the outages that they show. The ledger has the
@@ -153,7 +156,8 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 	activity := j.fleet.Results.ReadActivity(record.Model, record.Figures.From)
 	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case}
 	ended.Recovered = activity.HasRecovered || j.isLiftedAfterChecks(record, activity.LastFailure)
-	isIdle := now.Sub(timex.Later(activity.LastRequest, j.started)) >= idleAfter
+	unused := now.Sub(timex.Later(activity.LastRequest, j.started))
+	isIdle := unused >= idleAfter || activity.FallbackFor != "" && unused >= fallbackIdleAfter
 	if !ended.Recovered && !isIdle {
 		return nil
 	}

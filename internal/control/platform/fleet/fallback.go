@@ -214,8 +214,8 @@ var (
 	mediaName     = regexp.MustCompile(`(?i)whisper|transcribe|dall-e|image|moderation|realtime|\b(?:tts|sora|veo)\b`)
 )
 
-// guessTask returns what a model does, judging by its name. It is only for recommendations about a model without any
-// traffic. If it is wrong, the failover gets the doubt fallback_failing.
+// guessTask returns what a model does, judging by its name. It is only for a model without any traffic.
+// If it misses the task of a fallback, the failover gets the doubt fallback_failing.
 func guessTask(model string) outcomes.Task {
 	switch {
 	case embeddingName.MatchString(model):
@@ -235,16 +235,23 @@ func (c *Service) listRoutesOf(model string) []sums.RouteUse {
 }
 
 // canMove reports whether a gateway would send a request on a route to a fallback, and whether that is the right kind
-// of model. A model that has served nothing but embeddings generates no text.
+// of model.
 func (c *Service) canMove(model, fallback string, route outcomes.Route) bool {
 	catalog := c.ModelNamesLocked().Catalog
 	way := effect.NewRoute(catalog.Model(model), findConstraints(route))
 	if !way.FailOver(catalog, fallback) {
 		return false
 	}
-	served := c.Results.ListServedRoutes(fallback)
-	doesMoreThanEmbed := func(u sums.RouteUse) bool { return u.Task != outcomes.Embed }
-	return route.Task == outcomes.Embed || len(served) == 0 || slices.ContainsFunc(served, doesMoreThanEmbed)
+	return catalog[fallback].IsDeploymentOf(new(catalog.Model(model))) || !c.onlyEmbeds(fallback)
+}
+
+// onlyEmbeds reports whether a model has served nothing but embeddings. Without any traffic, its name decides.
+func (c *Service) onlyEmbeds(model string) bool {
+	served := c.Results.ListServedRoutes(model)
+	if len(served) == 0 {
+		return guessTask(model) == outcomes.Embed
+	}
+	return !slices.ContainsFunc(served, func(u sums.RouteUse) bool { return u.Task != outcomes.Embed })
 }
 
 // findConstraints returns what limits the fallbacks of the requests on a route.
@@ -274,13 +281,15 @@ func (c *Service) explainUselessFallback(s *state.State, model string, failover 
 	if c.ModelNamesLocked().Catalog[model] == nil {
 		return ""
 	}
-	routes := c.Results.ListUsedRoutes(model)
+	routes := c.listRoutesOf(model)
 	canMove := func(u sums.RouteUse) bool { return c.canMove(model, failover.Fallback, u.Route) }
 	switch {
-	case len(routes) == 0 || slices.ContainsFunc(routes, canMove):
+	case slices.ContainsFunc(routes, canMove):
 	case routes[0].Task == outcomes.Embed:
 		return "callers must not get the embeddings of another model. Choose another deployment of the same model, which has same_as in the configuration."
-	default:
+	case c.onlyEmbeds(failover.Fallback):
+		return "that is an embedding model. Choose another model."
+	case routes[0].API != "":
 		return "that model does not serve the route " + routes[0].API + ", which the callers use. Choose another model."
 	}
 	if c.forecastFailover(s, model, failover).Refused == effect.All {

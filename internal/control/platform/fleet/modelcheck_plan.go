@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/internal/control/state"
@@ -47,7 +46,7 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 	option := ""
 	if record := s.Outages[model.Name]; record.IsOpen() && check.IsRecovery {
 		plan.outages = []outage.Figures{record.Figures, c.measureOutage(record)}
-		_, option, _ = strings.Cut(cmp.Or(plan.outages[1].Detail, record.Figures.Detail), "option ")
+		option = cmp.Or(plan.outages[1].Option, record.Figures.Option)
 	}
 	if option != "" && option != plain.OldLimit && option != plain.NewLimit {
 		return CheckPlan{}, errors.New("the provider rejects the option " + option + ", which test requests do not copy from callers")
@@ -92,7 +91,6 @@ func guessForms(model plain.Model) []plain.Form {
 
 // IsOutage reports whether the model's outage consists of the same rejection that a test request has got.
 func (p *CheckPlan) IsOutage(status int, v plain.Verdict) bool {
-	detail := outcomes.Error{Code: v.Detail.Code, Option: v.Detail.Option}.DescribeDetail()
 	return slices.ContainsFunc(p.outages, func(f outage.Figures) bool {
 		switch {
 		case f.Cause == order.CauseWithdrawn:
@@ -102,6 +100,6 @@ func (p *CheckPlan) IsOutage(status int, v plain.Verdict) bool {
 		case f.Error != strconv.Itoa(status):
 			return false
 		}
-		return f.Detail == detail || f.Detail == "" && v.Detail.Option == ""
+		return f.Option == v.Detail.Option && (f.Code == "" || f.Code == v.Detail.Code)
 	})
 }

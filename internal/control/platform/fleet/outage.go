@@ -103,7 +103,7 @@ func (c *Service) measureOutage(record outage.Record) outage.Figures {
 
 func describeEnd(v *api.Outage, record outage.Record) {
 	v.State = api.OutageIdle
-	v.Says = v.Model + " has had no requests for an hour, so it is unknown whether provider " + v.Provider + " has recovered"
+	v.Says = v.Model + " no longer gets requests, so it is unknown whether provider " + v.Provider + " has recovered"
 	if record.Recovered {
 		v.State = api.OutageRecovered
 		v.Says = outage.RecoveredHeadline(v.Model) + ": provider " + v.Provider + " was serving it again at " + outage.FormatTime(record.EndedAt)
@@ -132,9 +132,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	if v.Cause == order.CauseWithdrawn {
 		v.Hints = append(v.Hints, c.suggestUnpinning(s, op, v.Model)...)
 	}
-	listFailed := words.ListRequests.With("--model", v.Model)
-	if figures.Error != outage.ErrorHang && figures.Detail == "" { // Records have other outcomes for hangs and rejections.
-		listFailed = words.ListRequests.With("--model", v.Model, "--outcome", order.OutcomeFailed)
+	listFailed := c.suggestListing(v, "--outcome", order.OutcomeFailed)
+	if figures.Error == outage.ErrorHang || c.Results.ReadActivity(v.Model, v.Since).IsRejecting {
+		listFailed = c.suggestListing(v) // Records have other outcomes for hangs and rejections.
 	}
 	if c.allGatewaysObserve() {
 		v.Step = &api.Step{Says: "all gateways are in observe mode, so Andon cannot fail over", Action: listFailed}
@@ -158,6 +158,12 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	}
 }
 
+// suggestListing returns the action that lists the requests of an outage, under the model that their callers asked for.
+func (c *Service) suggestListing(v *api.Outage, flags ...string) *words.Action {
+	asked := cmp.Or(c.Results.ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
+	return words.ListRequests.With(append([]string{"--model", asked}, flags...)...)
+}
+
 // describeAutomaticFailover says what the gateways' own failover does for the callers, and reports whether it helps.
 func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (helps bool) {
 	moved := c.Results.JudgeMoved(sums.Automatically(v.Model), v.Since)
@@ -176,7 +182,7 @@ func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (help
 	if moved.Recent.Total() > 0 {
 		says = describeSuccesses(&moved)
 	}
-	v.Step = &api.Step{Says: says + ". They return to " + v.Model + " once it works again", Action: words.ListRequests.With("--model", v.Model)}
+	v.Step = &api.Step{Says: says + ". They return to " + v.Model + " once it works again", Action: c.suggestListing(v)}
 	return true
 }
 

@@ -80,7 +80,7 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	isUsed := v.Hits != nil && v.Hits.Calls > 0
 	switch {
 	case moved.IsFailing:
-		v.OutcomesSay = fmt.Sprintf("The failover is not helping: %d of the latest %d requests succeeded on %s",
+		v.OutcomesSay = fmt.Sprintf("%d of the latest %d requests succeeded on %s",
 			moved.Latest.Served, moved.Latest.Total(), moved.Fallback)
 	case moved.Recent.Total() > 0:
 		v.OutcomesSay = describeSuccesses(&moved)
@@ -111,7 +111,7 @@ func (c *Service) addFallbackDoubt(s *state.State, found *Findings, r *state.Rec
 		return
 	}
 	step := c.suggestAfterFailedFailover(s, r)
-	text := "The failover is not helping: " + moved.DescribeFailure() + ". " + endSentence(words.Capital(step.Says))
+	text := "The fallback " + moved.DescribeFailure() + ". " + endSentence(words.Capital(step.Says))
 	found.Add(api.DoubtFallbackFailing, text, step.Action)
 }
 

@@ -140,6 +140,9 @@ func (u *Upstream) ListAffected() []string {
 
 // DescribeFailure returns a headline such as "Provider east is failing for large and small".
 func (u *Upstream) DescribeFailure() string {
+	if len(u.Moved) > 0 && len(u.Failing) > 0 { // The others no longer affect callers.
+		return "Provider " + u.Name + " is still failing for " + nameModels(u.Failing)
+	}
 	isBack := func(model string) bool { return slices.Contains(u.listBack(), model) }
 	return "Provider " + u.Name + " is failing for " + nameModels(slices.DeleteFunc(u.ListAffected(), isBack))
 }
@@ -168,7 +171,7 @@ func (u *Upstream) SuggestLift() *api.Step {
 	if len(others) > 0 {
 		says += ". Test requests have not shown a recovery of " + nameModels(others)
 	}
-	return &api.Step{Says: says, Action: words.Lift.On(ids[0], append(ids[1:], "--reason", outage.LiftReason)...)}
+	return &api.Step{Says: says, Action: outage.SuggestLift(ids...)}
 }
 
 // AwaitsReports reports whether a new outage should wait a few seconds, because its advice would move a model that may

@@ -208,7 +208,9 @@ type Figures struct {
 	Requests int64     `json:"requests"`
 	Retried  bool      `json:"retried,omitzero"` // only in entries of earlier releases
 
-	Detail string `json:"detail,omitempty"` // the code and the option of an error that nearly all requests got
+	// These describe an error that nearly all requests got.
+	Code   string `json:"code,omitempty"`
+	Option string `json:"option,omitempty"`
 }
 
 // Measure returns the figures from the first failure in a period. Failed is 0 if there was none.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -34,7 +35,7 @@ type Ended struct {
 	Model     string `json:"model"`
 	Provider  string `json:"provider"`
 	Case      string `json:"case,omitempty"`
-	Recovered bool   `json:"recovered"` // otherwise, the model has had no requests for an hour
+	Recovered bool   `json:"recovered"` // otherwise, the model no longer gets requests
 }
 
 // Record is a model's latest outage.
@@ -62,7 +63,7 @@ func (b Ended) Describe() string {
 	if b.Recovered {
 		return "provider " + b.Provider + " serves model " + b.Model + " again"
 	}
-	return "the outage of model " + b.Model + " is no longer tracked, because it has had no requests for an hour"
+	return "the outage of model " + b.Model + " is no longer tracked, because it gets no requests"
 }
 
 // Headline names the problem of a model, such as "chat-large is failing".
@@ -115,10 +116,11 @@ func (f Figures) DescribeErrors(provider string) string {
 }
 
 func (f Figures) quoteDetail() string {
-	if f.Detail == "" {
+	detail := outcomes.Error{Code: f.Code, Option: f.Option}.DescribeDetail()
+	if detail == "" {
 		return ""
 	}
-	return " (" + f.Detail + ")"
+	return " (" + detail + ")"
 }
 
 // AffectsWholeProvider reports whether the error does not depend on the model.

@@ -1,6 +1,7 @@
 package outage
 
 import (
+	"slices"
 	"time"
 
 	"andon/internal/lib/words"
@@ -46,7 +47,12 @@ func (b Checked) Describe() string {
 
 // SuggestLift returns the action that ends the failover.
 func (b Checked) SuggestLift() *words.Action {
-	return words.Lift.On(b.Correction, "--reason", LiftReason)
+	return SuggestLift(b.Correction)
+}
+
+// SuggestLift returns the action that ends some failovers because their provider is back. There must be at least one.
+func SuggestLift(ids ...string) *words.Action {
+	return words.Lift.On(ids[0], slices.Concat(ids[1:], []string{"--reason", LiftReason})...)
 }
 
 // Recovery is a model's latest entry of TypeChecked.

@@ -1,6 +1,7 @@
 package sums
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -17,6 +18,10 @@ type deployment struct {
 	profile   Profile
 	responses map[string][]response // by route, the oldest first
 	rejection *commonError          // nil unless a route has one now
+
+	askedAt  time.Time     // of the last request that named it
+	lastMove outcomes.Move // of the last request that came from another model
+	movedAt  time.Time
 }
 
 // findLocked returns a deployment for reading. It is empty if nothing is known about it.
@@ -49,7 +54,7 @@ func (d *deployment) advance(now, complete time.Time) {
 }
 
 func (d *deployment) isEmpty(now time.Time) bool {
-	return len(d.profile.Routes) == 0 && len(d.counts.bySecond) == 0 && now.Sub(d.history.LastRequest()) > profileFor
+	return len(d.profile.Routes) == 0 && len(d.counts.bySecond) == 0 && now.Sub(timex.Later(d.history.LastRequest(), d.askedAt)) > profileFor
 }
 
 // readHistoryLocked returns a deployment's history together with the requests that it is leaving waiting now. Those
@@ -121,7 +126,8 @@ func (s *Sums) Measure(entry string, from time.Time) outage.Figures {
 func (s *Sums) measureLocked(entry string, from, until time.Time) outage.Figures {
 	figures := s.readHistoryLocked(entry).Measure(from, until)
 	if found := s.findLocked(entry).rejection; found != nil && figures.Failed > 0 {
-		figures.Detail = found.err.DescribeDetail()
+		figures.Code = found.err.Code
+		figures.Option = found.err.Option
 	}
 	return figures
 }
@@ -131,17 +137,37 @@ type Activity struct {
 	LastRequest  time.Time
 	LastFailure  time.Time
 	HasRecovered bool // from the outage that the caller has asked about
+
+	IsRejecting bool   // Nearly all requests on one of its routes get the same error.
+	FallbackFor string // If it has had only other models' requests during the outage, this is the last of those models.
 }
 
 // ReadActivity returns the activity of a deployment whose outage began at start.
 func (s *Sums) ReadActivity(entry string, start time.Time) Activity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	d := s.findLocked(entry)
 	history := s.readHistoryLocked(entry)
-	return Activity{
+	activity := Activity{
 		LastRequest:  history.LastRequest(),
 		LastFailure:  history.LastFailure(),
-		HasRecovered: s.findLocked(entry).rejection == nil && history.HasRecovered(start, s.now),
+		HasRecovered: d.rejection == nil && history.HasRecovered(start, s.now),
+		IsRejecting:  d.rejection != nil,
+	}
+	if d.askedAt.Before(start) && d.movedAt.After(start) {
+		activity.FallbackFor = d.lastMove.From
+	}
+	return activity
+}
+
+// noteOriginLocked notes which deployment the callers have asked for, and which one has taken its place.
+func (s *Sums) noteOriginLocked(r *Row) {
+	asked := s.openLocked(cmp.Or(r.Move.From, r.Entry))
+	asked.askedAt = timex.Later(asked.askedAt, r.At)
+	if r.Move.To != "" {
+		fallback := s.openLocked(r.Move.To)
+		fallback.lastMove = r.Move
+		fallback.movedAt = r.At
 	}
 }
 

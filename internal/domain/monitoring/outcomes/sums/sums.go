@@ -74,6 +74,7 @@ func (s *Sums) Add(r Row, hasOutage bool) {
 	s.addMovedLocked(&r)
 	d := s.openLocked(r.Entry)
 	d.counts.add(&r)
+	s.noteOriginLocked(&r)
 	switch r.Result {
 	case outcomes.Served:
 		d.history.AddServed(r.At, r.Caller.String(), r.Count)
