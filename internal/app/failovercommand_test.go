@@ -142,7 +142,7 @@ func TestFailoverCommand_RefusesWhatWouldNotFailOver(t *testing.T) {
 	g := serveForGuide(t, guideConfig)
 	g.mustRun("andon failover chat-large")
 	for command, want := range map[string]string{
-		"andon failover":                               "Name the one model",
+		"andon failover":                               "Name the models",
 		"andon failover coder":                         "no default fallback for coder",
 		"andon failover coder --to chat-small":         "the APIs differ",
 		"andon failover chat-small --to none":          "needs a fallback model",

@@ -154,6 +154,15 @@ type failoverLiftForm struct {
 	Ask       *whomToAsk // nil unless the reader lacks the role
 }
 
+// Command returns the command that does the same as the form.
+func (d *failoverLiftForm) Command() string {
+	if len(d.Failovers) == 0 {
+		return words.Command("corrections", "list")
+	}
+	ids := slicesx.Map(d.Failovers, func(c api.Correction) string { return c.ID })
+	return outage.SuggestLift(ids...).Command()
+}
+
 // readActiveFailovers returns those of the request's corrections that are failovers and have not ended.
 func readActiveFailovers(v *visit) (active []api.Correction, err error) {
 	if err := v.r.ParseForm(); err != nil {

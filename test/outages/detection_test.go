@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/sim"
 )
@@ -149,5 +150,26 @@ func TestUnlistedModel_IsCountedAndRecorded(t *testing.T) {
 			t.Errorf("the requests are not listed:\n%s", list)
 		}
 		w.expectNoCase()
+	})
+}
+
+func TestHang_ReturnIsReportedAfterTheBacklogWasServed(t *testing.T) {
+	play(t, twoRegions, func(t *testing.T, w *world) {
+		w.expect(200, 6, chat("big"))
+		w.east.Hang("big")
+		finish := w.begin(24, chat("big"))
+		time.Sleep(40 * time.Second)
+		w.follow(w.readOutage("big", api.OutageFailing).Step.Action)
+		w.east.Recover("big")
+		finish()
+		time.Sleep(3 * time.Minute)
+		w.expectMessages(w.Alerts, 1, string(words.Lift))
+		w.expectMessages(w.Chat, 1, "SEV-2: big is back")
+		w.run("lift c-1 --reason back")
+		awaitReports()
+		w.expectMessages(w.Pager, 1, "pagerduty.trigger")
+		if k := fetch(w, ops.Call(ops.GetTriageCase, "t-1")); k.IsOpen() {
+			t.Error("the case has not closed itself")
+		}
 	})
 }

@@ -36,6 +36,7 @@ var outageEvents = []declared{
 				alert.Text += " No alert will say that it is back. When you think it is, run: " + words.Restore.On(b.Correction, "--preview").Command()
 			case b.IsBack:
 				alert.Text += " To end the failover, run: " + b.SuggestLift().Command()
+				alert.Action = b.SuggestLift()
 			default:
 				alert.Text += " Keep the failover " + b.Correction + "."
 			}

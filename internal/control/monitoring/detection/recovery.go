@@ -157,7 +157,8 @@ func (j *recoveryJob) recordResult(ctx context.Context, id string, models []stri
 			if progress.IsRejected {
 				checked.Obstacle = progress.Obstacle
 			}
-			if record := s.Outages[model]; record.IsOpen() {
+			// A server that continues after a hang serves its waiting requests. That ends the outage, but not its case.
+			if record := s.Outages[model]; record.IsOpen() || s.Book().Case(record.Case).IsOpen() {
 				checked.Provider = record.Provider
 				checked.Case = record.Case
 			}
