@@ -48,8 +48,10 @@ func TestGuide_SurviveAProviderOutage(t *testing.T) {
 		before:      map[string]func(){"andon failover": stopSending},                                 // The result would mention a running request.
 		prepare: func(command string) string {
 			if hasFailedOver && command == "andon status" {
-				g.expectServedBy("chat-small", request)
-				g.keepSending(request)
+				for range 18 { // With a varying number, the table would wrap differently.
+					g.expectServedBy("chat-small", request)
+				}
+				g.awaitOutput("andon corrections show c-1", "18 of 18 requests")
 				g.provider.setReply("chat-large", mockReply{})
 				g.awaitOutput("andon status", "andon lift")
 			}

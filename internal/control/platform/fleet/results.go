@@ -98,7 +98,8 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 
 // describeSuccesses returns a clause such as "28 of 28 requests succeeded on chat-small".
 func describeSuccesses(moved *sums.Moved) string {
-	return words.Number(moved.Recent.Served) + " of " + words.Plural(moved.Recent.Total(), "request") + " succeeded on " + moved.Fallback
+	total := moved.Recent.Total()
+	return fmt.Sprintf("%s of %s %s succeeded on %s", words.Number(moved.Recent.Served), words.Number(total), words.Metric(total, "requests"), moved.Fallback)
 }
 
 // addFallbackDoubt adds a doubt if the fallback of a failover does not serve its requests. The caller holds mu.
