@@ -117,8 +117,8 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 	start := figures.From
 	began := outage.Began{Model: name, Provider: j.fleet.Models()[name].Upstream, Figures: figures, IsWidespread: j.fleet.Results.FailsMostRequests(start)}
 	signalID := defaultcase.NameOutageSignal(name, start)
-	hasTrigger := false // A hang and a common error send no signal that a trigger could count.
-	if last := j.lastFailures[name]; !last.ObservedAt.Before(start) {
+	hasTrigger := false
+	if last := j.lastFailures[name]; !figures.IsSilent && last.N != 0 {
 		began.Provider = strings.TrimPrefix(last.Source, "provider:")
 		signalID = last.ID()
 		hasTrigger = j.triggers.NewMatcher()(&last)

@@ -133,7 +133,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 		v.Hints = append(v.Hints, c.suggestUnpinning(s, op, v.Model)...)
 	}
 	listFailed := c.suggestListing(v, "--outcome", order.OutcomeFailed)
-	if figures.Error == outage.ErrorHang || c.Results.ReadActivity(v.Model, v.Since).IsRejecting {
+	if figures.IsSilent {
 		listFailed = c.suggestListing(v) // Records have other outcomes for hangs and rejections.
 	}
 	if c.allGatewaysObserve() {

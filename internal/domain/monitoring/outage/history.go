@@ -24,6 +24,8 @@ const ReportPeriod = 11 * time.Second
 const MinSuccesses = 10
 
 const (
+	freezeSkew = 2 * time.Second // A wait is known only to the second, and so is a slot.
+
 	minRequests    = 20 // at least half of which must fail
 	minWithdrawals = 3  // in a row
 	minOwnFailures = 10 // before another caller's success shows that they are one caller's own
@@ -55,6 +57,7 @@ type tally struct {
 	served    int64
 	failed    int64 // attempts, including those that a fallback repeated
 	withdrawn int64 // the part of failed
+	silent    int64 // the part of failed with Failure.IsSilent
 
 	errors        distinct
 	servedCallers distinct
@@ -65,6 +68,7 @@ func (t *tally) merge(other *tally) {
 	t.served += other.served
 	t.failed += other.failed
 	t.withdrawn += other.withdrawn
+	t.silent += other.silent
 	t.errors.merge(other.errors)
 	t.servedCallers.merge(other.servedCallers)
 	t.failedCallers.merge(other.failedCallers)
@@ -84,6 +88,7 @@ type History struct {
 	lastFailure time.Time
 	servedSince int64 // successes after lastFailure
 	lastRequest time.Time
+	lastSuccess time.Time // see NoteLastSuccess
 }
 
 // Failure is a number of requests that failed in the same way.
@@ -99,6 +104,9 @@ type Failure struct {
 	// NoticedAfter is how long after At it became a failure. A request that was left waiting is dated by when it was
 	// sent, so that it is compared with the requests that were sent beside it.
 	NoticedAfter time.Duration
+
+	// IsSilent means that no signal upstream.failing reports it, because it is a hang or a common error.
+	IsSilent bool
 }
 
 func (h *History) findSlot(at time.Time) *slot {
@@ -115,6 +123,9 @@ func (h *History) findSlot(at time.Time) *slot {
 func (h *History) AddFailure(f Failure) {
 	s := h.findSlot(f.At)
 	s.failed += f.Count
+	if f.IsSilent {
+		s.silent += f.Count
+	}
 	if f.Withdrawn {
 		s.withdrawn += f.Count
 	} else if f.FallbackFor != "" && f.Error != ErrorNoCredit { // No prompt causes a withdrawal or an empty balance.
@@ -142,11 +153,15 @@ func (h *History) AddServed(at time.Time, caller string, count int64) {
 	}
 }
 
+// NoteLastSuccess notes when the last request of a report was served.
+func (h *History) NoteLastSuccess(at time.Time) { h.lastSuccess = timex.Later(h.lastSuccess, at) }
+
 // Forget drops what is older than Window, and what lies in the future because the clock was set back.
 func (h *History) Forget(now time.Time) {
 	h.slots = slices.DeleteFunc(h.slots, func(s slot) bool { return now.Sub(s.start) > Window || s.start.After(now) })
 	h.lastFailure = timex.Earlier(h.lastFailure, now)
 	h.lastRequest = timex.Earlier(h.lastRequest, now)
+	h.lastSuccess = timex.Earlier(h.lastSuccess, now)
 }
 
 // LastRequest returns when the model last served or failed a request. It is zero if that is unknown.
@@ -211,6 +226,8 @@ type Figures struct {
 	// These describe an error that nearly all requests got.
 	Code   string `json:"code,omitempty"`
 	Option string `json:"option,omitempty"`
+
+	IsSilent bool `json:"silent,omitzero"` // most of the failures sent no signal that a trigger could count
 }
 
 // Measure returns the figures from the first failure in a period. Failed is 0 if there was none.
@@ -226,6 +243,7 @@ func (h *History) Measure(from, until time.Time) Figures {
 		Cause:    order.CauseFailing,
 		Failed:   total.failed,
 		Requests: total.failed + total.served,
+		IsSilent: 2*total.silent > total.failed,
 	}
 	if 2*total.withdrawn > total.failed {
 		f.Cause = order.CauseWithdrawn
@@ -263,7 +281,10 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 		served := total.served + earlier.served
 		failsHalf := total.failed >= served && total.failed+max(0, served-h.servedSince) >= minRequests // A success never opens a case.
 		isWithdrawn := isAfterLastSuccess && lateWithdrawals >= minWithdrawals
-		if failsHalf || isWithdrawn || hasFailedOver && isAfterLastSuccess {
+		// Callers with a fixed number of connections send nothing more once all of them hang. Their few requests would
+		// never outweigh the successes just before.
+		isFrozen := total.silent >= minRequests && h.lastSuccess.Before(s.start.Add(freezeSkew))
+		if failsHalf || isFrozen || isWithdrawn || hasFailedOver && isAfterLastSuccess {
 			start = s.start
 			isFailing = true
 		}

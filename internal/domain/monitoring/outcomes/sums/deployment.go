@@ -138,7 +138,6 @@ type Activity struct {
 	LastFailure  time.Time
 	HasRecovered bool // from the outage that the caller has asked about
 
-	IsRejecting bool   // Nearly all requests on one of its routes get the same error.
 	FallbackFor string // If it has had only other models' requests during the outage, this is the last of those models.
 }
 
@@ -152,7 +151,6 @@ func (s *Sums) ReadActivity(entry string, start time.Time) Activity {
 		LastRequest:  history.LastRequest(),
 		LastFailure:  history.LastFailure(),
 		HasRecovered: d.rejection == nil && history.HasRecovered(start, s.now),
-		IsRejecting:  d.rejection != nil,
 	}
 	if d.askedAt.Before(start) && d.movedAt.After(start) {
 		activity.FallbackFor = d.lastMove.From

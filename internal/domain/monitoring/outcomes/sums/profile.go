@@ -125,7 +125,7 @@ func (p *Profile) addHangTo(h *outage.History, r *Row) {
 	if !isKnown || r.Wait < patience {
 		return
 	}
-	h.AddFailure(outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang})
+	h.AddFailure(outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang, IsSilent: true})
 }
 
 // FindPatience returns the wait from which an unstreamed request to a deployment counts as left waiting. It reports

@@ -79,7 +79,7 @@ func (d *deployment) countCommonErrors(complete time.Time) {
 				continue
 			}
 			r.isCounted = true
-			d.history.AddFailure(outage.Failure{At: r.at, Count: r.count, Caller: r.caller.String(), Error: strconv.Itoa(r.err.Status)})
+			d.history.AddFailure(outage.Failure{At: r.at, Count: r.count, Caller: r.caller.String(), Error: strconv.Itoa(r.err.Status), IsSilent: true})
 			if use := d.profile.findRoute(api); use != nil {
 				use.FailedAt = timex.Later(use.FailedAt, r.last)
 			}

@@ -78,6 +78,7 @@ func (s *Sums) Add(r Row, hasOutage bool) {
 	switch r.Result {
 	case outcomes.Served:
 		d.history.AddServed(r.At, r.Caller.String(), r.Count)
+		d.history.NoteLastSuccess(r.At.Add(r.Span))
 	case outcomes.Waiting:
 		d.profile.addHangTo(&d.history, &r)
 	}

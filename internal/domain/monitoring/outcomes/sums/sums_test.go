@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode"
 
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
 )
 
@@ -112,5 +113,23 @@ func TestUnlisted_InventedNamesDoNotDisplaceARealOne(t *testing.T) {
 	}
 	if all := s.ListUnlisted(); len(all) != maxUnlistedNames || all[0].Name != "big" {
 		t.Errorf("there are %d names, and the first is %s", len(all), all[0].Name)
+	}
+}
+
+func TestHang_OfABusyModelNeedsNoFurtherRequests(t *testing.T) {
+	t.Parallel()
+	// The 20 requests were sent at second 10. Successes after that show that the model is not frozen.
+	for servedUntil, want := range map[time.Duration]bool{10 * time.Second: true, 14 * time.Second: false} {
+		var s Sums
+		served := makeRow(5, "acme", outcomes.Served, 1000)
+		served.Span = servedUntil - 5*time.Second
+		s.Add(served, false)
+		if got := hasHang(&s, 50, 40*time.Second); got != want {
+			t.Errorf("with successes until %s, the outage is %t", servedUntil, got)
+		}
+		s.AddFailure("big", outage.Failure{At: at(20), Count: 1, Error: "503"})
+		if figures := s.Measure("big", start); !figures.IsSilent {
+			t.Errorf("one error would leave the hang to a trigger that cannot see it: %+v", figures)
+		}
 	}
 }
