@@ -383,6 +383,38 @@ func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
 	})
 }
 
+func TestDroppedEmergency_WarnsOfNamesThatMatchNothing(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t)
+		dir := t.TempDir()
+		_, stop := p.launch(startSim(t), func(c *Config) { c.Data = dir })
+		defer stop()
+		file := filepath.Join(dir, "drop", "stop.json")
+		must(0, os.MkdirAll(filepath.Dir(file), 0o700))
+		drop := func(text string) (warnings []byte, err error) {
+			e := must(order.NewEmergency("on-call", time.Now(), time.Hour, must(correction.Parse([]byte(text)))))
+			must(0, os.WriteFile(file+".part", must(order.Sign(e, p.emergency)), 0o600))
+			must(0, os.Rename(file+".part", file))
+			p.await("the order to be obeyed", func() bool { return os.Remove(file+".obeyed") == nil })
+			return os.ReadFile(file + ".warnings")
+		}
+		for text, want := range map[string]string{
+			strings.Replace(stopLarge, "sim-large", "sim-lrage", 1):                                 `no effect on "sim-lrage"`,
+			`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["amce"]},"reason":"test"}`: `organization "amce"`,
+		} {
+			warnings, err := drop(text)
+			if !strings.Contains(string(warnings), want) {
+				t.Errorf("the warnings lack %s: %s, %v", want, warnings, err)
+			}
+		}
+		warnings, err := drop(stopLarge)
+		if !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("a correct order has warnings: %s, %v", warnings, err)
+		}
+	})
+}
+
 // An order does not contain what was lost on a damaged disk.
 func TestOrderAfterDamageDoesNotServe(t *testing.T) {
 	t.Parallel()

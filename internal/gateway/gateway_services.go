@@ -101,6 +101,8 @@ func (g *Gateway) openAgent() error {
 		Log:      g.log,
 		Guard:    g.guard,
 		Gateway:  enforcer{g},
+
+		ListWarnings: func(e order.Emergency) []string { return g.newEmergencyHandler().ListWarnings(e) },
 	})
 	if err != nil {
 		return err

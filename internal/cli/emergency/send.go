@@ -32,7 +32,9 @@ The exit code is 4 if a gateway cannot fully enforce the order, for example in o
 
 If you cannot reach a gateway's admin address, copy the file to gateway/NAME/drop/stop.json in its
 data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.
-A gateway that only observes requests renames it to stop.json.observed.`,
+A gateway that only observes requests renames it to stop.json.observed.
+If a name in the order matches nothing, or the gateway can enforce only part of the order, it also
+writes stop.json.warnings. Look for that file before you rely on the order.`,
 		Example: "  andon emergency send order.json --to http://10.0.0.5:8081,http://10.0.0.6:8081",
 		Args:    term.Exactly(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.sendOrderFile(cmd.Context(), args[0], to) },

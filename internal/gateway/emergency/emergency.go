@@ -116,7 +116,24 @@ func (h *Handler) Obey(ctx context.Context, signed []byte, received time.Time) (
 	if err != nil && !errors.Is(err, order.ErrNotKept) {
 		return nil, err
 	}
-	a := &Answer{ID: e.ID, Gateway: h.Name, Cut: cut, Kept: err == nil, Corrections: []string{}}
+	a := h.assessOrder(e)
+	a.Cut = cut
+	a.Kept = err == nil
+	return a, nil
+}
+
+// ListWarnings says which names of an active order match nothing at this gateway, and what the gateway cannot enforce.
+func (h *Handler) ListWarnings(e order.Emergency) []string {
+	a := h.assessOrder(e)
+	unknown := slicesx.Map(a.Unknown, func(name string) string {
+		return fmt.Sprintf("The emergency order has no effect on %q, because this gateway has no such model, version or alias. Check the spelling.", name)
+	})
+	return slices.Concat(unknown, a.Warnings, a.Gaps)
+}
+
+// assessOrder compares an active order with this gateway's models, API keys and endpoints.
+func (h *Handler) assessOrder(e order.Emergency) *Answer {
+	a := &Answer{ID: e.ID, Gateway: h.Name, Corrections: []string{}}
 	k := h.Gateway.Catalog()
 	for _, c := range correction.WithoutOlder(e.Corrections) {
 		a.Corrections = append(a.Corrections, c.ID)
@@ -137,7 +154,7 @@ func (h *Handler) Obey(ctx context.Context, signed []byte, received time.Time) (
 			a.Gaps = slicesx.AppendUnique(a.Gaps, gap.Text)
 		}
 	}
-	return a, nil
+	return a
 }
 
 func (a *Answer) addUnknownModels(k *catalog.Catalog, c *correction.Correction) {

@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"andon/internal/domain/effect"
+	"andon/internal/lib/durable"
 	"andon/internal/lib/textfile"
 	"andon/order"
 )
@@ -18,7 +20,8 @@ const MaxEmergency = 1 << 20
 
 const (
 	emergencyDropEvery = time.Second
-	dropDir            = "drop" // the subfolder of the data folder for emergency orders as files
+	dropDir            = "drop"      // the subfolder of the data folder for emergency orders as files
+	warningsSuffix     = ".warnings" // of the file that says what an obeyed order does not achieve
 )
 
 // watchDrop puts emergency orders in force that are placed as files in the drop folder, for
@@ -61,22 +64,43 @@ func (a *Agent) obeyDropped(ctx context.Context, dir string) {
 			data, err = textfile.Decode(data)
 		}
 		suffix := ".obeyed"
+		var e order.Emergency
 		if err == nil {
-			if _, _, err = a.Emergency(ctx, data, time.Now()); errors.Is(err, order.ErrNotKept) {
+			e, _, err = a.Emergency(ctx, data, time.Now())
+			if errors.Is(err, order.ErrNotKept) {
 				continue // in force, but a restart would need the file: it stays until the order is on disk
 			}
 		}
 		if ctx.Err() != nil {
 			return
 		}
+		os.Remove(f + warningsSuffix) // An earlier order may have had the same file name.
 		if err != nil {
 			suffix = ".refused"
 			a.log.Error("refused an emergency order from a file", "file", filepath.Base(f), "error", err)
 		} else if !a.canRefuse() {
 			suffix = ".observed"
 			a.log.Warn("an emergency order from a file is not enforced, because this gateway only observes requests", "file", filepath.Base(f))
+		} else {
+			a.writeWarnings(f, e)
 		}
 		os.Rename(f, f+suffix)
+	}
+}
+
+// writeWarnings reports what an order does not achieve, in the log and beside the order's file.
+func (a *Agent) writeWarnings(file string, e order.Emergency) {
+	if a.cfg.ListWarnings == nil {
+		return
+	}
+	warnings := a.cfg.ListWarnings(e)
+	if len(warnings) == 0 {
+		return
+	}
+	a.log.Warn("an emergency order from a file may not have the intended effect", "file", filepath.Base(file), "warnings", strings.Join(warnings, " "))
+	err := durable.WriteFile(file+warningsSuffix, []byte(strings.Join(warnings, "\n")+"\n"), 0o600)
+	if err != nil {
+		a.log.Error("cannot save the warnings about an emergency order", "file", filepath.Base(file), "error", err)
 	}
 }
 

@@ -95,6 +95,9 @@ type Config struct {
 	Log      *slog.Logger
 	Guard    *guard.Guard
 	Gateway  Enforcer
+
+	// ListWarnings says what an active emergency order does not achieve at this gateway. It may be nil.
+	ListWarnings func(order.Emergency) []string
 }
 
 // Start subscribes on the bus and follows the control plane until ctx ends. It passes each
