@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -25,13 +27,14 @@ type Suspect struct {
 
 // NamesSeveralValues reports whether a correction can have suspects.
 func NamesSeveralValues(cor *correction.Correction) bool {
-	return max(len(cor.Scope.Orgs), len(cor.Scope.Keys), len(cor.Scope.Models)) > 1
+	return max(len(cor.Scope.Orgs), len(cor.Scope.Keys), len(cor.Scope.Models), len(cor.Scope.Tiers), len(cor.Scope.Attributes)) > 1
 }
 
-// ListSuspects returns the organizations, API keys and models that a correction names beside others, and that the
-// control plane does not know. The caller holds the core's lock.
+// ListSuspects returns the organizations, API keys, models, tiers and attributes that a correction names beside others,
+// and that the control plane does not know. The caller holds the core's lock.
 func (c *Service) ListSuspects(s *state.State, cor *correction.Correction) []Suspect {
-	suspects := slices.Concat(listSuspectOrgs(s, cor.Scope.Orgs), listSuspectKeys(s, cor.Scope.Keys), c.listSuspectModels(cor.Scope.Models))
+	suspects := slices.Concat(listSuspectOrgs(s, cor.Scope.Orgs), listSuspectKeys(s, cor.Scope.Keys), c.listSuspectModels(cor.Scope.Models),
+		listSuspectTiers(s, cor.Scope.Tiers), listSuspectAttributes(s, cor.Scope.Attributes))
 	return suspects[:min(len(suspects), maxSuspects)]
 }
 
@@ -76,6 +79,73 @@ func listSuspectKeys(s *state.State, ids []string) (suspects []Suspect) {
 		return nil
 	}
 	return suspects
+}
+
+// listSuspectTiers returns the tiers that look like a misspelling of an API key's tier.
+func listSuspectTiers(s *state.State, tiers []string) (suspects []Suspect) {
+	for _, m := range findMisspellings(s, tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }) {
+		suspects = append(suspects, Suspect{correction.Scope{Tiers: []string{m.typed}}, m.describe("tier")})
+	}
+	return suspects
+}
+
+// listSuspectAttributes returns the attributes that look like a misspelling of an API key's attribute.
+func listSuspectAttributes(s *state.State, attributes []string) (suspects []Suspect) {
+	for _, m := range findMisspellings(s, attributes, func(k *state.KeyRecord) []string { return k.Attributes }) {
+		suspects = append(suspects, Suspect{correction.Scope{Attributes: []string{m.typed}}, m.describe("attribute")})
+	}
+	return suspects
+}
+
+// misspelling is a value that no API key has, with the value that was probably meant.
+type misspelling struct {
+	typed string
+	meant string
+}
+
+// describe returns the text of the doubt. what is the kind of value.
+func (m misspelling) describe(what string) string {
+	return fmt.Sprintf("No API key and no recent request has the %s %q. Did you mean %q?", what, api.Short(m.typed), api.Short(m.meant))
+}
+
+// findMisspellings compares the values of a condition that no API key has with those that the condition leaves out.
+func findMisspellings(s *state.State, values []string, valuesOf func(*state.KeyRecord) []string) (found []misspelling) {
+	if len(values) < 2 {
+		return nil
+	}
+	issued := map[string]bool{}
+	for _, key := range s.Keys {
+		for _, value := range valuesOf(key) {
+			issued[value] = true
+		}
+	}
+	unknown := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return issued[value] })
+	if len(unknown) == 0 {
+		return nil
+	}
+	for _, value := range values {
+		delete(issued, value)
+	}
+	outside := slices.Sorted(maps.Keys(issued))
+	for _, typed := range unknown[:min(len(unknown), maxSuspects)] {
+		i := slices.IndexFunc(outside, func(meant string) bool { return isMisspelling(typed, meant) })
+		if i >= 0 {
+			found = append(found, misspelling{typed, outside[i]})
+		}
+	}
+	return found
+}
+
+// spelledWord matches a word, as opposed to a number or a short code.
+var spelledWord = regexp.MustCompile(`\pL{3,}`)
+
+// isMisspelling reports whether two values differ only in case, or by one typing mistake within a word. Numbers and short
+// codes must be equal, because tier-2 and tier-3, or region=uk and region=us, differ on purpose.
+func isMisspelling(typed, meant string) bool {
+	typed = strings.ToLower(typed)
+	meant = strings.ToLower(meant)
+	slips, isAlike := correction.Slips(typed, meant)
+	return isAlike && slips <= 1 && spelledWord.ReplaceAllString(typed, "") == spelledWord.ReplaceAllString(meant, "")
 }
 
 // listSuspectModels returns the models that only a check at a hook could name. The caller holds the core's lock.

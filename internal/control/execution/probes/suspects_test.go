@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/internal/gateway"
@@ -56,5 +57,38 @@ func TestAssessment_MistypedModelBesideACorrectOne(t *testing.T) {
 		in.awaitDoubt(id, api.DoubtNeverMatched, `the model "agent-smlal"`)
 		prompt("agent-smlal")
 		in.awaitVerdict(id, api.VerdictVerified)
+	})
+}
+
+func TestAssessment_MistypedTierOrAttributeBesideACorrectOne(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in, _ := installServing(t)
+		issue := func(tier string, attributes ...string) {
+			ask[api.Key](in, "POST", "/keys", api.NewKey{Org: "acme", Tier: tier, Attributes: attributes})
+		}
+		issue("free", "region=eu")
+		issue("trial", "region=us")
+		issue("tier-2", "status=verified")
+		in.gateways("gw-1")
+		block := func(scope string) string { return in.apply("access", `{"mode":"block"}`, scope) }
+		for _, inAdvance := range []string{
+			`{"tiers":["free","tier-3","student"]}`,
+			`{"tiers":["trial","trail"]}`,
+			`{"attributes":["region=eu","region=uk","status=unverified"]}`,
+		} {
+			id := block(inAdvance)
+			time.Sleep(5 * time.Second) // Several rounds of probes pass.
+			in.expectDoubts(id)
+			in.lift(id)
+		}
+		tier := block(`{"tiers":["free","trail"]}`)
+		attribute := block(`{"attributes":["region=eu","regoin=us"]}`)
+		in.awaitDoubt(tier, api.DoubtNeverMatched, `tier "trail". Did you mean "trial"?`)
+		in.awaitDoubt(attribute, api.DoubtNeverMatched, `attribute "regoin=us". Did you mean "region=us"?`)
+
+		issue("trail", "regoin=us")
+		in.awaitVerdict(tier, api.VerdictVerified)
+		in.awaitVerdict(attribute, api.VerdictVerified)
 	})
 }
