@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 	"andon/order"
@@ -73,4 +74,19 @@ func (r *Record) noteVersion(model string, changed change.VersionChange) {
 		drifts = append(drifts, drift)
 	}
 	r.Drifts = drifts
+}
+
+// noteFrozenModels gives each new freeze of all models the list of the gateways' models. Folds call it before they
+// change a gateway. If no gateway has a model yet, a later call sets the list.
+func (s *State) noteFrozenModels(at time.Time) {
+	for _, r := range s.Unended {
+		if len(r.Scope.Models)+len(r.FrozenModels) > 0 || r.FindFreezeStart("", at).IsZero() || !r.CoversWholeModels() {
+			continue
+		}
+		var models []string
+		for _, gateway := range s.Points {
+			models = append(models, gateway.Models...)
+		}
+		s.Correction(r.ID).FrozenModels = slicesx.SortUnique(models)
+	}
 }

@@ -48,6 +48,7 @@ func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
 		}
 		h.joined[b.Name] = at
 	}
+	s.noteFrozenModels(at)
 	s.Points[b.Name] = b
 	s.noteAbilities(b.Name, b.Abilities, at)
 }
@@ -62,6 +63,7 @@ func (s *State) removeGateway(name string, at time.Time) {
 	h.noteServed(before.Models, at)
 	paged.Append(&h.Departures, Departure{Gateway: name, Joined: h.joined[name], Left: at})
 	delete(h.joined, name)
+	s.noteFrozenModels(at)
 	delete(s.Points, name)
 	s.noteAbilities(name, entry.Abilities{}, at)
 }

@@ -61,6 +61,9 @@ type Record struct {
 	PostponedExpiry time.Time
 
 	Drifts []VersionDrift // of a freeze; replaced, never changed
+
+	// FrozenModels are the models that gateways had when a freeze of all models began. It is empty until a gateway changes.
+	FrozenModels []string
 }
 
 // Lift is what the ledger notes about the lift of a correction.

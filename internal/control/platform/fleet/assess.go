@@ -119,6 +119,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		c.UsageSources.AddDoubts(s, &found, r)
 	}
 	addVersionDoubts(s, &found, r, c.EarliestNow())
+	addNewModelDoubts(&found, r, enforcing)
 	addMaskedDoubt(s, &found, r, c.ModelNamesLocked().Catalog, c.EarliestNow())
 	c.addReachDoubts(s, &found, r)
 	c.addReviewDoubts(s, &found, r, enforcing)

@@ -7,7 +7,9 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // addVersionDoubts adds a doubt for each model whose version has changed under a freeze, which cannot prevent that.
@@ -21,6 +23,38 @@ func addVersionDoubts(s *state.State, found *Findings, r *state.Record, now time
 			"If the change was intended, apply a new freeze and lift this one."
 		found.Add(api.DoubtVersionChanged, text, words.Pin.With(drift.Model, drift.Frozen))
 	}
+}
+
+// addNewModelDoubts adds a doubt for each model that a gateway has gained under a freeze of all models.
+func addNewModelDoubts(found *Findings, r *state.Record, gateways []*Point) {
+	if len(r.FrozenModels) == 0 {
+		return
+	}
+	var added []string
+	for _, p := range gateways {
+		added = append(added, listNewModels(p.Names(), r.FrozenModels)...)
+	}
+	for _, model := range slicesx.SortUnique(added) {
+		text := "Model " + api.Short(model) + " was added during this freeze, because level L0 does not stop deployments. " +
+			"Remove it from gateway.models. If the change was intended, apply a new freeze and lift this one."
+		found.Add(api.DoubtVersionChanged, text, words.ListModels.With())
+	}
+}
+
+// listNewModels returns the models of a gateway that are neither frozen nor another deployment of a frozen model.
+func listNewModels(models []order.ModelNames, frozen []string) (added []string) {
+	known := slices.Clone(frozen)
+	for _, m := range models {
+		if m.SameAs != "" && slices.Contains(frozen, m.Name) {
+			known = append(known, m.SameAs)
+		}
+	}
+	for _, m := range models {
+		if !slices.Contains(known, m.Name) && !slices.Contains(known, m.SameAs) {
+			added = append(added, m.Name)
+		}
+	}
+	return added
 }
 
 // isPinnedTo reports whether a pin gives all callers of a model one version, and no pin gives some of them another.
