@@ -322,7 +322,7 @@ func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 	}
 	failover := correction.Correction{Kind: correction.Stop, Params: correction.FailoverParams(), Fallback: fallback}
 	failover.Scope = correction.Scope{Models: []string{model}, OnlyNamed: true}
-	return c.forecastFailover(s, model, &failover).Usual != fallback
+	return c.CheckDeploymentFailover(s, &failover) != nil || c.forecastFailover(s, model, &failover).Usual != fallback
 }
 
 // listUnpricedLimits returns the spend limits that would refuse a model's requests at a fallback for lack of a price.
