@@ -2,6 +2,7 @@ package outages
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -32,14 +33,33 @@ gateway:
 `
 
 // regions is an installation with regionsConfig.
-type regions struct{ acme }
+type regions struct {
+	*apptest.Installation
+	t   *testing.T
+	key string
+}
+
+func formatChat(model, prompt string) string {
+	return fmt.Sprintf(`{"model":%q,"stream":true,"messages":[{"role":"user","content":%q}]}`, model, prompt)
+}
+
+// readToEnd returns the whole body of a response.
+func (r *regions) readToEnd(response *http.Response) string {
+	r.t.Helper()
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return string(body)
+}
 
 // runInRegions runs a parallel test on a new installation.
 func runInRegions(t *testing.T, test func(r *regions)) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := apptest.Start(t, apptest.Options{Providers: []string{"east", "west"}, Config: regionsConfig})
-		test(&regions{acme{Installation: in, t: t, key: in.CreateKey("acme")}})
+		test(&regions{Installation: in, t: t, key: in.CreateKey("acme")})
 	})
 }
 

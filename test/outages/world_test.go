@@ -54,6 +54,8 @@ func play(t *testing.T, models string, test func(t *testing.T, w *world)) {
 	})
 }
 
+const chatPath = "/v1/chat/completions"
+
 // request is what callers send.
 type request struct {
 	path, body string
@@ -64,7 +66,7 @@ type request struct {
 // chat returns a chat with further members, each of which begins with a comma.
 func chat(model string, members ...string) request {
 	body := `{"model":"` + model + `","messages":[{"role":"user","content":"sim: tokens=2"}]` + strings.Join(members, "") + `}`
-	return request{path: "/v1/chat/completions", body: body}
+	return request{path: chatPath, body: body}
 }
 
 func embed(model string) request {

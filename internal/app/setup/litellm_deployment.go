@@ -96,7 +96,7 @@ func (d *deployment) setProvider(prefix string) error {
 	}
 	prefix = cmp.Or(prefix, guessPrefix(d.model))
 	if cloud := cloudNames[prefix]; cloud != "" {
-		return fmt.Errorf("Andon serves %s through that cloud's own APIs, and does not translate requests as LiteLLM does. "+
+		return fmt.Errorf("a gateway serves %s through that cloud's own APIs, and does not translate requests as LiteLLM does. "+
 			"Add the model as docs/integrations/clouds.md describes", cloud)
 	}
 	d.provider = findProvider(prefix)

@@ -89,7 +89,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 		"line 8: model_list[0].litellm_params.rpm: This limit no longer applies",
 		"line 10: model_list[1]: Andon does not balance load, so gpt-4o uses its first deployment. This deployment was imported as gpt-4o-2",
 		"line 10: model_list[1]: ...not copied...AZURE_API_KEY",
-		"titan is left out: Andon serves Amazon Bedrock",
+		"titan is left out: a gateway serves Amazon Bedrock",
 		"wildcards are not supported",
 		"litellm_settings.drop_params: Andon forwards parameters unchanged",
 		"gpt-4o is left out as a fallback, because the fallbacks would form a loop",
