@@ -99,7 +99,7 @@ func TestErrors_NameTheMissingFlag(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		r := newReal(t)
 		r.as("ann", "signals", "send", "odd", "--type", "drift").want(t, 2, "The flag --source is required.", "person or system")
-		r.as("ann", "failover", "sim-large").want(t, 2, "--to. Other models: sim-small.")
+		r.as("ann", "failover", "sim-large").want(t, 2, "allowed: sim-small\nhint: Choose the model with --to.")
 	})
 }
 
