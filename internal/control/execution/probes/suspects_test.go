@@ -69,6 +69,7 @@ func TestAssessment_MistypedTierOrAttributeBesideACorrectOne(t *testing.T) {
 		}
 		issue("free", "region=eu")
 		issue("trial", "region=us")
+		issue("trial", "region=asia")
 		issue("tier-2", "status=verified")
 		in.gateways("gw-1")
 		block := func(scope string) string { return in.apply("access", `{"mode":"block"}`, scope) }
@@ -83,11 +84,11 @@ func TestAssessment_MistypedTierOrAttributeBesideACorrectOne(t *testing.T) {
 			in.lift(id)
 		}
 		tier := block(`{"tiers":["free","trail"]}`)
-		attribute := block(`{"attributes":["region=eu","regoin=us"]}`)
+		attribute := block(`{"attributes":["region=eu","region=aisa"]}`)
 		in.awaitDoubt(tier, api.DoubtNeverMatched, `tier "trail". Did you mean "trial"?`)
-		in.awaitDoubt(attribute, api.DoubtNeverMatched, `attribute "regoin=us". Did you mean "region=us"?`)
+		in.awaitDoubt(attribute, api.DoubtNeverMatched, `attribute "region=aisa". Did you mean "region=asia"?`)
 
-		issue("trail", "regoin=us")
+		issue("trail", "region=aisa")
 		in.awaitVerdict(tier, api.VerdictVerified)
 		in.awaitVerdict(attribute, api.VerdictVerified)
 	})
