@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/wire/gemini"
+	"andon/internal/wire/openai"
 	"andon/internal/wire/wires"
 )
 
@@ -222,7 +223,7 @@ func (d *deployment) wire() string {
 	if d.provider.wire != "" && !d.provider.owns(d.address) {
 		return d.provider.wire
 	}
-	return cmp.Or(d.provider.publicWire, "openai")
+	return cmp.Or(d.provider.publicWire, openai.Wire.Name())
 }
 
 // needsOwnAPI reports whether the deployment has only an API that no other imported provider offers.
