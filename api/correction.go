@@ -47,6 +47,8 @@ type Correction struct {
 	Exercise       bool                  `json:"exercise,omitempty"`          // it belongs to an exercise
 	Recovered      bool                  `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
 
+	KeptBy string `json:"kept_by,omitempty"` // the restoration that created this stop, to keep a faulty or untested version stopped
+
 	Unenforced   bool `json:"unenforced,omitzero"`    // no gateway can enforce any of it, for example because they are in observe mode
 	StatusVaries bool `json:"status_varies,omitzero"` // only of a single one: some refused callers get another HTTP status than usual, because of their API or a LiteLLM guardrail
 

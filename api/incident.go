@@ -274,6 +274,7 @@ type IncidentCorrection struct {
 	Owner    string           `json:"owner,omitempty"`                                                           // who answers for it after the incident is closed
 	Incident string           `json:"incident,omitempty"`                                                        // the incident that it belongs to, if incidents were merged
 
+	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ type NewRestoration struct {
 	stage.Stages
 	Announcement
 	Preview bool `json:"preview,omitempty"` // change nothing
+
+	AllVersions bool `json:"all_versions,omitzero"` // also give back the versions and models that kept_stopped would list
 
 	Seed          string `json:"seed,omitempty"`   // from a preview, so that the stages select the same callers; default: a new one
 	PreviewDigest string `json:"digest,omitempty"` // from a preview; the request is refused if the corrections or stages differ from it
@@ -68,6 +71,9 @@ type Restoration struct {
 
 	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
 
+	KeptStopped []KeptStop `json:"kept_stopped,omitempty"` // what stays stopped when its corrections are lifted
+	AllVersions bool       `json:"all_versions,omitzero"`  // it was asked to give back faulty and untested versions too
+
 	Coverage *RestorationCoverage `json:"coverage,omitempty"` // missing: the control plane runs release 0.4 or earlier
 
 	Corrections []string                       `json:"corrections"`
@@ -93,6 +99,18 @@ type Restoration struct {
 	RequestedAt time.Time           `json:"requested_at"`
 	History     []RestorationChange `json:"history,omitempty"` // the last 200 entries, oldest first; not in lists
 }
+
+// KeptStop is a version or a model that a restoration does not give back.
+type KeptStop struct {
+	Model   string `json:"model"`
+	Version string `json:"version"` // empty: the whole model
+	Reason  string `json:"reason"`  // a clause such as "no eval has tested it"
+
+	Correction string `json:"correction,omitempty"` // the stop that keeps it from callers; missing: the restoration has not begun
+}
+
+// Name returns the version, or the model if all its versions stay stopped.
+func (k KeptStop) Name() string { return cmp.Or(k.Version, k.Model) }
 
 // RestorationCoverage says what could show that the problem is back, and when dependent systems return.
 type RestorationCoverage struct {
@@ -183,11 +201,12 @@ type RestorationList struct {
 func (r *Restoration) Live() bool { return r.State != "done" && r.State != "aborted" }
 
 // DefaultRestored returns the corrections that a restoration of the incident lifts if the operator chooses none: the
-// active ones, apart from those that one of the live restorations is already lifting.
+// active ones, apart from those that one of the live restorations is already lifting, and the stops that an
+// earlier restoration has kept.
 func (in *Incident) DefaultRestored(live []Restoration) (ids []string) {
 	for _, c := range in.Corrections {
 		isTaken := slices.ContainsFunc(live, func(r Restoration) bool { return slices.Contains(r.Corrections, c.ID) })
-		if c.Status.EnforcedOrSuspended() && !isTaken {
+		if c.Status.EnforcedOrSuspended() && !isTaken && c.KeptBy == "" {
 			ids = append(ids, c.ID)
 		}
 	}

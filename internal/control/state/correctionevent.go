@@ -28,7 +28,7 @@ var correctionEvents = []declared{
 			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces, Creates: []string{b.Correction.ID}}
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CreatedBody) []Alert {
-			if b.With != "" { // a command sends one alert
+			if b.With != "" || b.KeptBy != "" { // A command sends one alert, and a kept stop restricts nobody further.
 				return nil
 			}
 			out := hardStops("A hard stop was applied by "+s.DoneBy(e)+": ", b.Correction)

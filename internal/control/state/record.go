@@ -52,6 +52,11 @@ type Record struct {
 
 	listAtEnd *correction.ListSize // see MeasureList
 
+	// KeptBy is the restoration that created this stop, to keep a faulty or untested version stopped. Such a stop
+	// continues a part of the stop KeptFrom, so it restricts nobody further. Its copies for dependent systems have both too.
+	KeptBy   string
+	KeptFrom string
+
 	Runs []string // the playbook runs that applied it
 
 	Criteria []api.RestorationCriterion // replaced, never changed
@@ -101,6 +106,9 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 		add()
 		made := s.Correction(b.Correction.ID)
 		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
+		made.KeptBy = b.KeptBy
+		made.KeptFrom = b.KeptFrom
+		s.summarize(made)
 		made.Criteria = b.Criteria
 		made.PostponedExpiry = b.PostponedExpiry
 		s.indexCriteria(made)
@@ -111,7 +119,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 				s.summarize(one)
 			}
 		}
-		if b.With == "" { // a command has one review
+		if b.With == "" && b.KeptBy == "" { // A command has one review, and a kept stop restricts nobody further.
 			s.openStopReview(&b.Correction, e)
 		}
 	}, err

@@ -76,9 +76,10 @@ func (s *State) summarize(r *Record) {
 }
 
 // Restricts reports whether a correction counts as a restriction in metrics. Stops of dependent systems belong
-// to the command that applied them, and exercises use shadow mode in place of the real thing.
+// to the command that applied them, and exercises use shadow mode in place of the real thing. A kept stop only
+// continues an earlier restriction.
 func (r *Record) Restricts(exercise bool) bool {
-	return r.With == "" && (r.Mode != correction.Shadow || exercise)
+	return r.With == "" && r.KeptBy == "" && (r.Mode != correction.Shadow || exercise)
 }
 
 func (m *Summary) count(c counted, effect *measure.Effect, verified *measure.Verification, n int) {

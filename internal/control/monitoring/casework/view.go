@@ -162,6 +162,7 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 		if rec := s.Correction(l.ID); rec != nil {
 			whole := preview.WithDependants(s, rec, early)
 			x.Kind = string(rec.Kind)
+			x.KeptBy = rec.KeptBy
 			x.Says = s.Title(&whole) + Inactive(&rec.Correction, early)
 			x.State = rec.StateAt(early)
 			x.Status = rec.Status(early)
