@@ -38,6 +38,9 @@ type RunEvaluation struct {
 	Dollars *float64            `json:"dollars,omitempty"` // 0: no bound, as for a model without a price
 
 	MaxFailureRate float64 `json:"max_failure_rate,omitzero"` // a fraction that is not looser than the plan's; default: the file's, the plan's, or 0.05
+
+	FixVersion string `json:"fix_version,omitempty"` // the version to test as the fix; default: the one that was named last, until callers get another
+	LowerStop  bool   `json:"lower_stop,omitzero"`   // lower the stops at L4 that keep the eval from running to L3, under the same approval
 }
 
 // EvaluationCase is what the ledger has of a regression case. Its requests and the rule of its judge are
@@ -75,6 +78,11 @@ type EvaluationView struct {
 
 	// Unblock lowers a stop at L4 that keeps the eval from running. It is missing if there is no such stop.
 	Unblock *Action `json:"unblock,omitempty"`
+
+	// Advice says what to do so that the eval passes for the version that callers get, and Action is its command.
+	// Both are missing if the eval passes or is running.
+	Advice string  `json:"advice,omitempty"`
+	Action *Action `json:"action,omitempty"`
 }
 
 // EvaluationList is a page of regression cases, the newest first.
@@ -99,13 +107,18 @@ type EvaluationUse struct {
 	UsedDollars float64 `json:"used_dollars"`
 }
 
-// EvaluationSetup is what a result depends on. When it changes, the result no longer counts.
+// EvaluationSetup is what a result depends on. A pass counts until the filters, the fallback or the sources change.
 type EvaluationSetup struct {
 	Version         string `json:"version,omitempty"` // that callers get
 	OldServed       bool   `json:"old_served"`        // the incident's version can be called
 	Filters         string `json:"filters,omitempty"` // ids of the filters on the model, and of the fix's corrections that are in force
 	Fallback        string `json:"fallback,omitempty"`
 	FallbackVersion string `json:"fallback_version,omitempty"`
+
+	// Sources has digests of the servers and names to which gateways send requests for the tested version. Commas
+	// separate those of different gateways, and plus signs the equivalent ones of a gateway.
+	Sources    string `json:"sources,omitempty"`
+	OldSources string `json:"old_sources,omitempty"` // the same for the incident's version
 }
 
 // EvaluationCount counts the runs on one version.
@@ -116,6 +129,11 @@ type EvaluationCount struct {
 	Failed   int      `json:"failed"`
 	Requests []string `json:"requests,omitempty"` // andon-request-id of the first calls that failed
 	Why      string   `json:"why,omitempty"`      // it has fewer runs than planned
+
+	ServedAs     []string `json:"served_as,omitempty"`    // up to 8 names that responses gave this version
+	CutOff       int      `json:"cut_off,omitzero"`       // responses of a fix that did not count, because they ended at the token limit
+	OtherVersion int      `json:"other_version,omitzero"` // responses of a fix that named another version
+	FailedAs     string   `json:"failed_as,omitempty"`    // the other version that the bad responses named, to which the failure belongs
 }
 
 // EvaluationCounts is what the calls of a result have shown so far.
@@ -143,6 +161,8 @@ type EvaluationResult struct {
 	EndedAt   time.Time       `json:"ended_at,omitzero"`
 	Gateway   string          `json:"gateway,omitempty"`
 	Setup     EvaluationSetup `json:"setup,omitzero"`
+
+	FixVersion string `json:"fix_version,omitempty"` // the version that this run tests; a queued run has it only if the operator named it
 	EvaluationCounts
 
 	// FailureBound is the upper limit of the fix's failure rate that a passed run shows with 95% confidence. It is above

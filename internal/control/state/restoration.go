@@ -41,6 +41,9 @@ func foldRestoration(s *State, e ledger.Entry, b *recovery.Event, o *order.Order
 		return apply, err
 	}
 	changes := []func(){apply}
+	if b.Type == recovery.TypeOverridden {
+		changes = append(changes, func() { s.noteOverriddenEvals(next, b.Unmet, e.Seq) })
+	}
 	for _, id := range next.Corrections {
 		r := s.Correction(id)
 		clauses := next.Clauses(id)

@@ -57,6 +57,7 @@ type Case struct {
 	failed map[api.EvaluationSetup]string
 
 	failures map[testedFix]*Failure // shared by all cases
+	versions []*VersionResult
 }
 
 // Last returns the newest result, or nil.
@@ -182,12 +183,14 @@ func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 	}
 	return func() {
 		r := c.Open()
-		c.recordFailure(&b.EvaluationCounts)
+		c.recordFailure(&b.EvaluationCounts, e.At)
 		if b.State == Passed {
 			r.FailureBound = float64(plan.FailureBound(b.Fix.Runs))
+			c.recordVersion(PassedAsFix, b.Fix, e.At)
 		}
 		if b.State == Passed && b.MaxFailureRate == 0 { // Release 0.4 let a pass with another setup end a failure.
 			delete(c.failures, c.testedFix(r.Setup))
+			c.versions = slices.DeleteFunc(c.versions, func(v *VersionResult) bool { return v.Outcome == FailedAsFix && v.Version == b.Fix.Version })
 		}
 		r.State, r.Summary, r.EndedAt, r.EvaluationCounts = b.State, b.Summary(), e.At.UTC(), b.EvaluationCounts
 		c.spends.UsedCalls += b.Calls

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/ledger"
@@ -45,8 +46,14 @@ func (c *Case) testedFix(setup api.EvaluationSetup) testedFix {
 // another case of the incident with the same requests and judge.
 func (c *Case) FindFailure(setup api.EvaluationSetup) *Failure { return c.failures[c.testedFix(setup)] }
 
-// recordFailure keeps the failure of the open result's fix, if the counts have one.
-func (c *Case) recordFailure(counts *api.EvaluationCounts) {
+// recordFailure keeps the failures that the open result's counts have.
+func (c *Case) recordFailure(counts *api.EvaluationCounts, at time.Time) {
+	if counts.Old.Failed > 0 {
+		c.recordVersion(CausedIncident, counts.Old, at)
+	}
+	if counts.Fix.Failed > 0 {
+		c.recordVersion(FailedAsFix, counts.Fix, at)
+	}
 	fix := c.testedFix(c.Open().Setup)
 	if counts.Fix.Failed > 0 && c.failures[fix] == nil {
 		c.failures[fix] = &Failure{Eval: c.ID, Old: counts.Old, Fix: counts.Fix}
@@ -67,7 +74,7 @@ func (b FixFailed) Text() string {
 }
 
 // FailFix is the fold of TypeFixFailed.
-func (k *Book) FailFix(_ ledger.Entry, b FixFailed) (apply func(), err error) {
+func (k *Book) FailFix(e ledger.Entry, b FixFailed) (apply func(), err error) {
 	c := k.byID[b.ID]
 	if c == nil || c.Open() == nil || c.Open().State != Running || b.Fix.Failed < 1 {
 		return nil, inconsistent("cannot record a failure of eval %q, because it is not running or no run has failed", b.ID)
@@ -76,6 +83,6 @@ func (k *Book) FailFix(_ ledger.Entry, b FixFailed) (apply func(), err error) {
 		r := c.Open()
 		r.Old = b.Old
 		r.Fix = b.Fix
-		c.recordFailure(&r.EvaluationCounts)
+		c.recordFailure(&r.EvaluationCounts, e.At)
 	}, nil
 }
