@@ -250,6 +250,8 @@ type Incident struct {
 	Untold          []UntoldCustomer `json:"untold,omitempty"`           // the first 3 customers that its corrections name, and that have had no notice
 	OtherSteps      []Step           `json:"other_steps,omitempty"`      // what you can do besides the next step: tell a customer, report to an authority, or look back at who used a stopped model
 
+	Exposed []ExposedVersion `json:"exposed,omitempty"` // versions that have failed its evals, and that callers can get
+
 	Reach []ReachRow `json:"reach,omitempty"` // where the models of its active stops from L2 up can still be reached
 	Told  []ToldRow  `json:"told,omitempty"`  // who has been told; of customers, at most 200, the untold ones first
 

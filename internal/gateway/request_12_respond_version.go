@@ -3,6 +3,7 @@ package gateway
 import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/served"
 	"andon/internal/wire"
 	"andon/order"
 	"andon/signaltype"
@@ -44,7 +45,7 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 	}
 	x.outcome.responseID, x.outcome.responseModel = response.ID, response.Model
 	if x.outcome.versionSampled {
-		x.g.versions.Note(c.model.ServedSource(), c.model.Name, refusal.Printable(response.Model))
+		x.g.versions.Note(x.findServedSource(c.model), refusal.Printable(response.Model))
 	}
 	if len(x.verdict.Pins) == 0 || x.probe != nil {
 		return true
@@ -73,7 +74,16 @@ func (x *exchange) samplesVersion(m *catalog.Model) bool {
 		// A rollback's test request that gets the wrong version says nothing about what callers get.
 		isTest := x.probe != nil && x.probe.Evaluation != nil && x.probe.Evaluation.Observed
 		o.versionDrawn = true
-		o.versionSampled = !isTest && x.runsModel() && !x.rt.Answers && !m.IsAccount && x.g.versions.Draw(m.ServedSource())
+		o.versionSampled = !isTest && x.runsModel() && !x.rt.Answers && !m.IsAccount && x.g.versions.Draw(x.findServedSource(m))
 	}
 	return o.versionSampled
+}
+
+// findServedSource returns the source under which the response's version is sampled.
+func (x *exchange) findServedSource(m *catalog.Model) served.Source {
+	source := m.ServedSource()
+	if len(x.verdict.Returned) > 0 && x.probe == nil {
+		source.Stage = x.verdict.Returned[0].Clause.Stage
+	}
+	return source
 }

@@ -185,7 +185,7 @@ func (m *Model) FallbackFor(refusing ...*correction.Rule) string {
 
 // ServedSource names the model for the samples of the versions that providers respond with.
 func (m *Model) ServedSource() served.Source {
-	return served.Source{Upstream: m.Upstream, Requested: m.UpstreamModel}
+	return served.Source{Upstream: m.Upstream, Requested: m.UpstreamModel, Model: m.Name, Configured: m.Version}
 }
 
 // AtPinned returns the model at a version, with the provider's name for that version. It returns nil if the

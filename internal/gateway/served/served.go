@@ -20,8 +20,17 @@ const (
 	refresh    = 10 * time.Minute // between two reports of an unchanged version
 )
 
-// Source is a name that the gateway requests from an upstream.
-type Source struct{ Upstream, Requested string }
+// Source is a name that the gateway requests from an upstream. Each entry, version and stage of a restoration is
+// sampled apart, so that its first response is reported at once.
+type Source struct{ Upstream, Requested, Model, Configured, Stage string }
+
+// clone returns a copy that does not refer to a request's body.
+func (s Source) clone() Source {
+	s.Requested = strings.Clone(s.Requested)
+	s.Model = strings.Clone(s.Model)
+	s.Configured = strings.Clone(s.Configured)
+	return s
+}
 
 type sourceState struct {
 	sampled  atomic.Int64 // time since Sampler.began
@@ -50,7 +59,7 @@ func New() *Sampler {
 
 // Draw reports whether to read a response. It does so at most once per second for each source.
 func (s *Sampler) Draw(from Source) bool {
-	if s == nil || len(from.Requested) > maxName {
+	if s == nil || max(len(from.Requested), len(from.Configured)) > maxName {
 		return false
 	}
 	now := int64(time.Since(s.began))
@@ -63,12 +72,12 @@ func (s *Sampler) Draw(from Source) bool {
 	}
 	state := new(sourceState)
 	state.sampled.Store(now)
-	_, raced := s.sources.LoadOrStore(Source{from.Upstream, strings.Clone(from.Requested)}, state)
+	_, raced := s.sources.LoadOrStore(from.clone(), state)
 	return !raced
 }
 
 // Note takes the version in a response that Draw has chosen. It never waits.
-func (s *Sampler) Note(from Source, model, version string) {
+func (s *Sampler) Note(from Source, version string) {
 	state, ok := s.sources.Load(from)
 	if !ok {
 		return
@@ -76,7 +85,9 @@ func (s *Sampler) Note(from Source, model, version string) {
 	if last := state.reported.Load(); last != nil && last.Version == version && time.Since(last.at) < refresh {
 		return
 	}
-	v := order.ServedVersion{Model: strings.Clone(model), Upstream: from.Upstream, Requested: strings.Clone(from.Requested), Version: strings.Clone(version)}
+	from = from.clone()
+	v := order.ServedVersion{Model: from.Model, Upstream: from.Upstream, Requested: from.Requested, Version: strings.Clone(version),
+		Configured: from.Configured, Stage: from.Stage}
 	select {
 	case s.noted <- v:
 		state.reported.Store(&report{v, time.Now()})

@@ -10,12 +10,12 @@ import (
 
 func TestSampler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, from := New(), Source{"openai", "m"}
+		s, from := New(), Source{Upstream: "openai", Requested: "m"}
 		for _, version := range []string{"v1", "v2", "v1"} {
-			if !s.Draw(from) || s.Draw(from) || !s.Draw(Source{"openai", "pinned"}) {
+			if !s.Draw(from) || s.Draw(from) || !s.Draw(Source{Upstream: "openai", Requested: "pinned"}) {
 				t.Fatal("want one sample per second for each source")
 			}
-			s.Note(from, "m", version)
+			s.Note(from, version)
 			time.Sleep(time.Second)
 		}
 		if n := testx.AllocsPerRun(t, 10, func() { s.Draw(from) }); n != 0 {

@@ -249,7 +249,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	if p.Output != nil && len(p.Output.Models) > order.MaxModelOutputs {
 		p.Output = nil
 	}
-	p.Served = b.Served[:min(len(b.Served), order.MaxServedVersions)]
+	c.takeServed(p, b.Served, now)
 	p.PromptChanges = slicesx.Map(b.PromptChanges[:min(len(b.PromptChanges), order.MaxPromptChanges)], change.DescribePrompt)
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {

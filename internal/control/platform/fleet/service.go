@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/lib/bus"
@@ -43,6 +44,11 @@ type Service struct {
 	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
 	lapses     lapseTable // of session filters
+
+	// Sightings has the versions that providers have named, and SightingChanges counts how often one has changed. The
+	// core's lock guards both. Package changes saves the sightings.
+	Sightings       change.Sightings
+	SightingChanges uint64
 
 	// Results has the sums of what callers got. Package detection adds to them.
 	Results sums.Sums
