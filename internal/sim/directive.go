@@ -36,7 +36,7 @@ const (
 //	first=D       delay before the first token
 //	text="…"      the exact answer; \" \\ \n \t as in Go; its length sets the tokens
 //	events=A.B.C  the exact answer, one event for each part; the parts are base64url without padding
-//	only=MODEL    the directive applies only to calls of this model or version
+//	only=MODEL    the directive applies only to calls of this model or version; commas separate several
 //	share=S       and only to this share of them, above 0 and at most 1
 //	tool=NAME     call this tool, with arguments generated from its schema if offered
 //	args="{…}"    call it with these arguments, a JSON object

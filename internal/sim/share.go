@@ -2,6 +2,8 @@ package sim
 
 import (
 	"math"
+	"slices"
+	"strings"
 	"sync/atomic"
 )
 
@@ -12,7 +14,7 @@ type shares [1024]atomic.Uint64
 // keeps the length and the pace. The calls of a share are spread evenly and not by chance: with 0.3,
 // any 10 consecutive ones have 3.
 func (s *shares) narrow(d Directive, model, message string) Directive {
-	selected := d.Only == "" || d.Only == model
+	selected := d.Only == "" || slices.Contains(strings.Split(d.Only, ","), model)
 	if selected && d.Share > 0 {
 		const whole = 1_000_000
 		n, part := s[seedOf(model, message)%uint64(len(s))].Add(1), uint64(math.Round(d.Share*whole))

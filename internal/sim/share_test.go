@@ -29,3 +29,13 @@ func TestAShareOfOneVersionGetsTheDirective(t *testing.T) {
 		}
 	}
 }
+
+func TestDirective_AppliesToSeveralVersions(t *testing.T) {
+	t.Parallel()
+	var s shares
+	for version, want := range map[string]bool{"big-1": true, "big-2": true, "big-3": false, "big": false} {
+		if got := s.narrow(Directive{Only: "big-1,big-2"}, version, "").Only != ""; got != want {
+			t.Errorf("%s: the directive applies: %t, want %t", version, got, want)
+		}
+	}
+}

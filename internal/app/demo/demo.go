@@ -1,5 +1,6 @@
 // Package demo implements andon demo, which plays one incident from the first signal to the postmortem. A
-// second story, in agent.go, shows how a session filter pauses an agent.
+// second story, in agent.go, shows how a session filter pauses an agent. rehearsal.go plays nothing, and sets up an
+// installation in which the user withdraws a dangerous model.
 //
 // It starts a control plane, three gateways, the simulated provider, and receivers for mail and webhooks. All run in
 // this process, on free loopback ports. Their files are in a temporary folder, which is removed at the end. The demo
@@ -32,6 +33,7 @@ type Options struct {
 	Terminal bool // Terminal means that a user is watching, so everything keeps running until a final Enter.
 	Colour   bool // Colour makes headings bold and commands dim.
 	Agent    bool // Agent plays the story of a paused agent.
+	Rehearse bool // Rehearse leaves the incident to the user.
 }
 
 // scene is one step of the incident. Its function returns when the scene's condition holds.
@@ -83,6 +85,9 @@ func Run(ctx context.Context, o Options) error {
 	closed := make(chan os.Signal, 1)
 	signal.Notify(closed, syscall.SIGPIPE)
 	defer signal.Stop(closed)
+	if o.Rehearse {
+		return runRehearsal(ctx, o)
+	}
 	if o.Agent {
 		return playScenes(ctx, o, fullScale, agentScenes)
 	}

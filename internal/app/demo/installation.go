@@ -82,8 +82,8 @@ func (in *installation) logFile() string { return filepath.Join(in.dir, "andon.l
 
 func (in *installation) onStop(fn func(context.Context) error) { in.stops = append(in.stops, fn) }
 
-// startAll starts all servers. Call stopAll even if it fails.
-func (in *installation) startAll(ctx context.Context) (err error) {
+// createFolder creates the temporary folder with the servers' log.
+func (in *installation) createFolder() (err error) {
 	in.dir, err = os.MkdirTemp("", "andon-demo-")
 	if err != nil {
 		return fmt.Errorf("cannot create a temporary folder (set TMPDIR to use another location): %w", err)
@@ -95,7 +95,28 @@ func (in *installation) startAll(ctx context.Context) (err error) {
 	}
 	in.onStop(func(context.Context) error { return log.Close() })
 	in.log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	return nil
+}
 
+// connectAdmin creates the administrator's client and login link.
+func (in *installation) connectAdmin(control *app.App) (err error) {
+	in.admin, err = client.New(control.ControlURL(), control.OperatorToken, nil)
+	if err != nil {
+		return err
+	}
+	in.onStop(func(context.Context) error {
+		in.admin.HTTP.CloseIdleConnections()
+		return nil
+	})
+	in.consoleURL = control.ConsoleURL()
+	return nil
+}
+
+// startAll starts all servers. Call stopAll even if it fails.
+func (in *installation) startAll(ctx context.Context) error {
+	if err := in.createFolder(); err != nil {
+		return err
+	}
 	secret := sink.NewSecret()
 	smtp, err := in.startSimulators(ctx, secret)
 	if err != nil {
@@ -107,19 +128,13 @@ func (in *installation) startAll(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	in.admin, err = client.New(control.ControlURL(), control.OperatorToken, nil)
-	if err != nil {
+	if err := in.connectAdmin(control); err != nil {
 		return err
 	}
-	in.onStop(func(context.Context) error {
-		in.admin.HTTP.CloseIdleConnections()
-		return nil
-	})
 	record, err := ops.Do(ctx, in.admin, ops.Call(ops.GetLedger))
 	if err != nil {
 		return err
 	}
-	in.consoleURL = control.ConsoleURL()
 	in.busURL = control.BusURL()
 	in.orderKey = record.Orders
 	for _, name := range gatewayNames {
@@ -187,7 +202,7 @@ func (in *installation) writeConfig(name, text string) (string, error) {
 	return file, os.WriteFile(file, []byte(text), 0o600)
 }
 
-// startApp starts a control plane or a gateway from its configuration alone, without reading the environment.
+// startApp starts a control plane, a gateway or both from its configuration alone, without reading the environment.
 func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (a *app.App, err error) {
 	file, err := in.writeConfig(name, text)
 	if err != nil {
@@ -197,9 +212,12 @@ func (in *installation) startApp(ctx context.Context, name string, part app.Part
 	if err != nil {
 		return a, err
 	}
-	check := cfg.CheckGateway
-	if part == app.Control {
+	check := cfg.CheckServe
+	switch part {
+	case app.Control:
 		check = cfg.CheckControl
+	case app.Gateway:
+		check = cfg.CheckGateway
 	}
 	if err := check(); err != nil {
 		return a, err

@@ -64,7 +64,7 @@ func (p *player) prepareInstallation(ctx context.Context) error {
 func (p *player) awaitSynced(ctx context.Context) error {
 	allSynced := func(l *api.PointList) error {
 		synced := slices.DeleteFunc(l.Points, func(g api.Point) bool { return g.State != "synced" })
-		return notYetUnless(len(synced) == len(gatewayNames), "%d gateways are up to date", len(synced))
+		return notYetUnless(len(synced) == len(p.gateways), "%d gateways are up to date", len(synced))
 	}
 	_, err := awaitResponse(ctx, p, ops.Call(ops.ListPoints), "every gateway enforces the latest policy", allSynced)
 	return err
@@ -76,23 +76,28 @@ func (p *player) addOperators(ctx context.Context) error {
 		{Name: commanderName, Role: "commander"}, {Name: "oncall-2", Role: "commander"},
 		{Name: approverName, Role: "approver"}, {Name: "safety-2", Role: "approver"},
 	} {
-		made, err := sendCommand(ctx, p.admin, ops.Send(ops.CreateOperator, o))
+		as, err := p.enrollOperator(ctx, o)
 		if err != nil {
 			return err
 		}
-		as := *p.admin
-		as.Token = made.Token
-		// An operator's approvals count only after enrollment.
-		made, err = sendCommand(ctx, &as, ops.Call(ops.EnrollOperator))
-		if err != nil {
-			return err
-		}
-		as.Token = made.Token
-		clients[o.Name] = &as
+		clients[o.Name] = as
 	}
 	p.commander = clients[commanderName]
 	p.approver = clients[approverName]
 	return nil
+}
+
+// enrollOperator creates an operator, and returns their client. An operator's approvals count only after enrollment.
+func (in *installation) enrollOperator(ctx context.Context, operator api.NewOperator) (*client.Client, error) {
+	invited, err := sendCommand(ctx, in.admin, ops.Send(ops.CreateOperator, operator))
+	if err != nil {
+		return nil, err
+	}
+	as := *in.admin
+	as.Token = invited.Token
+	enrolled, err := sendCommand(ctx, &as, ops.Call(ops.EnrollOperator))
+	as.Token = enrolled.Token
+	return &as, err
 }
 
 // addUsers gives each user an API key, because a restoration stage selects only verified users.
@@ -106,7 +111,7 @@ func (p *player) addUsers(ctx context.Context) error {
 		}
 		users = append(users, &user{org: org, key: key.Secret})
 	}
-	p.callers = newTraffic(p.gateways, users)
+	p.callers = newTraffic(model, p.gateways, users)
 	return nil
 }
 
@@ -140,6 +145,11 @@ func (p *player) applyPlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return p.sendPlan(ctx, loaded)
+}
+
+// sendPlan applies the installation's first plan.
+func (p *player) sendPlan(ctx context.Context, loaded *plan.Plan) error {
 	raw, err := loaded.Canonical()
 	if err != nil {
 		return err

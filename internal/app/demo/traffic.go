@@ -72,6 +72,7 @@ func sumRoutes(calls map[route]int) (n int) {
 
 // traffic simulates the callers. It is safe for concurrent use.
 type traffic struct {
+	model    string
 	gateways []string
 	users    []*user
 	http     *http.Client
@@ -83,8 +84,9 @@ type traffic struct {
 	faultFrom uint64 // See failFrom.
 }
 
-func newTraffic(gateways []string, users []*user) *traffic {
+func newTraffic(model string, gateways []string, users []*user) *traffic {
 	return &traffic{
+		model:    model,
 		gateways: gateways,
 		users:    users,
 		slots:    make(chan struct{}, maxConcurrent),
@@ -189,7 +191,7 @@ func (t *traffic) sendAtRate(ctx context.Context, users []*user, prompt string, 
 }
 
 func (t *traffic) sendRequest(ctx context.Context, u *user, gateway int, prompt string, stream bool) (*http.Response, error) {
-	body := fmt.Sprintf(`{"model":%q,"stream":%t,"messages":[{"role":"user","content":%q}]}`, model, stream, prompt)
+	body := fmt.Sprintf(`{"model":%q,"stream":%t,"messages":[{"role":"user","content":%q}]}`, t.model, stream, prompt)
 	url := t.gateways[gateway] + "/v1/chat/completions"
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 	if err != nil {

@@ -66,7 +66,7 @@ type Demo struct {
 	In                      io.Reader
 	Out                     io.Writer
 	Pause, Terminal, Colour bool
-	Agent                   bool
+	Agent, Rehearse         bool
 }
 
 // Command has the environment and the global flags, which all commands share.
