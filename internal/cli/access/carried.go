@@ -31,16 +31,14 @@ func (c *command) sendAnswer(ctx context.Context, id string, how answer, reason,
 	}
 	a := newAct(answered)
 	unknown := settleAct(ctx, cl, a, limit)
-	if c.Output == "json" {
+	switch {
+	case c.Output == "json":
 		err = c.JSON(raw)
-	} else {
-		if how.verb == approve.verb && a.State == "open" {
-			a.YourWord = "Your approval is recorded." // The control plane explains why you cannot approve again.
-		}
+	case how.verb == approve.verb:
+		c.PrintApproved(a)
+		c.Next(ctx, a.Incidents...)
+	default: // The incident's next step would be the change that was just turned down.
 		c.PrintAct(a)
-		if how.verb == approve.verb { // Otherwise, the next step would be the change that was just turned down.
-			c.Next(ctx, a.Incidents...)
-		}
 	}
 	pending, _ := term.Pending(a.Effect)
 	switch {

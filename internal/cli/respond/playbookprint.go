@@ -2,6 +2,7 @@ package respond
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,12 +20,8 @@ func (c *command) printRun(r *api.Run) error {
 	now := c.Now()
 	c.printRunHead(r, now)
 	states := map[string]string{}
-	var inForce []string
 	for _, k := range r.Corrections {
 		states[k.ID] = k.State
-		if runInForce(k) {
-			inForce = append(inForce, k.ID)
-		}
 	}
 	var rows [][]string
 	for i := range r.Steps {
@@ -54,15 +51,22 @@ func (c *command) printRun(r *api.Run) error {
 	if r.State == "running" {
 		c.Printf("To pause the run without lifting its corrections: %s\n", words.AdvanceRun.With("pause", r.ID))
 	}
-	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
-		c.Printf("These corrections from the run are still active: %s.\n", strings.Join(inForce, ", "))
-		if r.Incident != "" { // The incident knows what must stay stopped, and whether access returns in stages.
-			c.Printf("To see the incident's next step: %s\n", words.ShowIncident.On(r.Incident))
-		} else {
-			c.Printf("To lift the first: %s\n", words.Lift.On(inForce[0]))
-		}
-	}
+	c.printRemainingCorrections(r)
 	return nil
+}
+
+// printRemainingCorrections says which corrections have outlasted their run.
+func (c *command) printRemainingCorrections(r *api.Run) {
+	inForce := slicesx.Map(slicesx.Filter(r.Corrections, runInForce), func(k api.RunCorrection) string { return k.ID })
+	if r.State != "aborted" && r.State != "ended" || len(inForce) == 0 {
+		return
+	}
+	c.Printf("These corrections from the run are still active: %s.\n", strings.Join(inForce, ", "))
+	if r.Incident != "" { // The incident knows what must stay stopped, and whether access returns in stages.
+		c.Next(context.Background(), r.Incident)
+	} else {
+		c.Printf("To lift the first: %s\n", words.Lift.On(inForce[0]))
+	}
 }
 
 // printMissingConfirmations prints a line for each confirmation that is due. One confirmation covers all parts of a stop.
@@ -80,11 +84,7 @@ func (c *command) printMissingConfirmations(r *api.Run, now time.Time) {
 
 // printRunHead prints the lines above a run's steps.
 func (c *command) printRunHead(r *api.Run, now time.Time) {
-	what := r.Playbook
-	if r.StopGap != nil {
-		what = "temporary containment of " + what
-	}
-	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, term.Status(r.State), words.Until(r.StartedAt, now), c.Person(r.By))
+	c.Printf("%s  %s  %s  started %s by %s", r.ID, describeRun(r), term.Status(r.State), words.Until(r.StartedAt, now), c.Person(r.By))
 	if r.Incident != "" {
 		c.Printf("  %s", r.Incident)
 	}
@@ -95,6 +95,11 @@ func (c *command) printRunHead(r *api.Run, now time.Time) {
 		c.Printf("  EXERCISE")
 	}
 	c.Printf("\n%s\n", r.Reason)
+	c.printRunNotes(r)
+}
+
+// printRunNotes says why a run is paused or over, and whether its playbook has changed.
+func (c *command) printRunNotes(r *api.Run) {
 	if r.Note != "" {
 		c.Printf("%s: %s\n", r.State, term.Prose(r.Note))
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/authority"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -19,6 +20,8 @@ type Act struct {
 	api.PendingAct
 	Evidence *api.EvidenceWish `json:"evidence,omitempty"`
 	Effect   *api.Effect       `json:"effect,omitempty"`
+
+	isNew bool // The reader has just made the request.
 }
 
 // ToRatify describes the ratifications that are still missing, or why none was needed after all.
@@ -62,8 +65,8 @@ func (c *Command) printActHeading(a *Act) {
 	}
 }
 
-// printActStatus prints the impact of a request, its answers, and who can still answer.
-func (c *Command) printActStatus(a *Act) {
+// printActImpact prints the traffic that a request affects, its results and its warnings.
+func (c *Command) printActImpact(a *Act) {
 	for _, t := range a.Traffic {
 		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
 			c.Printf("  Traffic: %s\n", Prose(t.Says))
@@ -78,6 +81,11 @@ func (c *Command) printActStatus(a *Act) {
 	} else if e != nil {
 		c.Printf("  Andon saves an evidence snapshot of the state before this change.\n")
 	}
+}
+
+// printActStatus prints the impact of a request, its answers, and who can still answer.
+func (c *Command) printActStatus(a *Act) {
+	c.printActImpact(a)
 	for _, x := range a.Answers {
 		word := "Approved"
 		if !x.Yes {
@@ -136,7 +144,9 @@ func (c *Command) printActStatus(a *Act) {
 		}
 	}
 	if a.YourWord != "" {
-		c.PrintfFor(Others, "  %s\n", Prose(a.YourWord))
+		if !a.isNew {
+			c.PrintfFor(Others, "  %s\n", Prose(a.YourWord))
+		}
 		who := cmp.Or(words.Either(a.CanAnswer), "an eligible approver")
 		c.addStep(nextStep{who: who, runner: Others, command: TextOf(words.Approve.On(a.ID))})
 		return
@@ -202,7 +212,7 @@ func (c *Command) printChange(ch api.ActChange, line string) {
 
 // Waited prints that a command needs approval, and returns an error with exit code 3.
 func (c *Command) Waited(w *apiclient.Waiting) error {
-	a := Act{PendingAct: w.Approval, Evidence: (*api.EvidenceWish)(w.Approval.Evidence)}
+	a := Act{PendingAct: w.Approval, Evidence: (*api.EvidenceWish)(w.Approval.Evidence), isNew: true}
 	if c.Output == "json" {
 		out := map[string]any{"approval": a}
 		if w.Done != "" {
@@ -259,7 +269,10 @@ func (c *Command) printExecuted(a *Act) {
 	} else {
 		c.Printf("  The change is in policy revision %d.\n", a.Revision) // of a list, for example
 	}
-	c.Points(a.Effect)
+	if a.Effect != nil {
+		isNotable := func(p api.PointEffect) bool { return p.State != "synced" || p.Error != "" || p.Cut > 0 }
+		c.Points(&api.Effect{Points: slicesx.Filter(a.Effect.Points, isNotable)})
+	}
 	c.PrintGaps(a.Effect)
 	switch pending, _ := Pending(WithoutLimited(a.Effect)); {
 	case a.Effect == nil, OnlyLimited(a.Effect):
@@ -267,5 +280,7 @@ func (c *Command) printExecuted(a *Act) {
 		c.Printf("  These gateways do not enforce the change yet: %s\n", strings.Join(pending, ", "))
 	case a.TimeToEffect != nil:
 		c.Printf("  Enforced on every connected gateway in %s.\n", words.Span(time.Duration(*a.TimeToEffect*float64(time.Millisecond))))
+	default:
+		c.Printf("  Enforced on every connected gateway.\n")
 	}
 }

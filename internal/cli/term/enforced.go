@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/ops"
 )
@@ -79,6 +81,8 @@ func AwaitCorrection(ctx context.Context, cl *Client, id string, deadline time.T
 // each, except with -o json. If that takes longer than wait, it returns an error with exit code 4.
 func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string, sent time.Time, wait time.Duration) error {
 	var late, unknown error
+	var results []string // of the corrections that need no further explanation
+	idsByResult := map[string][]string{}
 	for _, id := range ids {
 		v, pending, err := AwaitCorrection(ctx, cl, id, sent.Add(wait))
 		if err != nil {
@@ -91,9 +95,18 @@ func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string
 		if c.Output == "json" {
 			continue
 		}
-		c.Printf("%s: %s\n", id, c.Took(&v, ""))
+		result := c.Took(&v, "")
+		if len(pending) == 0 && len(v.Effect.Gaps()) == 0 {
+			results = slicesx.AppendUnique(results, result)
+			idsByResult[result] = append(idsByResult[result], id)
+			continue
+		}
+		c.Printf("%s: %s\n", id, result)
 		c.PrintGaps(&v.Effect)
 		c.PrintUnconfirmed(&v.Effect, wait)
+	}
+	for _, result := range results {
+		c.Printf("%s: %s\n", strings.Join(idsByResult[result], ", "), result)
 	}
 	if unknown != nil {
 		return Uncertain(unknown, "")

@@ -1,0 +1,111 @@
+package respond
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/playbook"
+)
+
+// printAdvancedRun prints the result of a command that can apply corrections. The warnings of steps behind a later
+// decision appear when that decision is due.
+func (c *command) printAdvancedRun(r *api.Run) error {
+	c.printRunProgress(r)
+	c.printRunCorrections(r, c.Now())
+	shown := r.Warnings
+	if awaitsLaterDecision(r.Steps) {
+		shown = slicesx.Filter(shown, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
+	}
+	for _, w := range shown {
+		c.PrintWarning("%s", term.Prose(w.Detail))
+	}
+	if hidden := len(r.Warnings) - len(shown); hidden > 0 {
+		c.PrintHint("To read %s about later steps: %s", words.Plural(int64(hidden), "warning"), words.ShowRun.On(r.ID))
+	}
+	c.printRunTasks(r)
+	return nil
+}
+
+// printUpdatedRun prints the result of a command that applies nothing, and so repeats no correction or warning.
+func (c *command) printUpdatedRun(r *api.Run) error {
+	c.printRunProgress(r)
+	c.printRunTasks(r)
+	return nil
+}
+
+// printRunProgress prints how far a run is, and the steps that hold it up without being an operator's task.
+func (c *command) printRunProgress(r *api.Run) {
+	c.Printf("Playbook run %s (%s): %s%s.\n", r.ID, c.Titled(describeRun(r), 80, r.Exercise), term.Status(r.State), describeProgress(r))
+	c.printRunNotes(r)
+	if r.StopGap != nil {
+		c.printDecision(r, c.Now())
+	}
+	for _, s := range r.Steps {
+		isTask := slices.ContainsFunc(r.Pending, func(p api.RunPending) bool { return p.Step == s.Name })
+		if s.State == playbook.Failed || s.State == playbook.Ready && (s.Held != "" || !isTask) {
+			_, progress := c.stepProgress(&s, "", c.Now())
+			c.Printf("Step \"%s\": %s\n", s.Name, progress)
+		}
+	}
+}
+
+// describeRun names what a run carries out.
+func describeRun(r *api.Run) string {
+	if r.StopGap != nil {
+		return "temporary containment of " + r.Playbook
+	}
+	return r.Playbook
+}
+
+// describeProgress counts the steps that are left or, after the last one, the exit criteria that are met.
+func describeProgress(r *api.Run) string {
+	left := slicesx.Count(r.Steps, func(s api.RunStepState) bool {
+		return s.State == playbook.Waiting || s.State == playbook.Ready || s.State == playbook.Failed
+	})
+	met := slicesx.Count(r.Exit, func(e api.RunCriterion) bool { return !e.MetAt.IsZero() })
+	switch {
+	case left > 0:
+		return fmt.Sprintf(", %d of %d steps left", left, len(r.Steps))
+	case len(r.Exit) > 0:
+		return fmt.Sprintf(", %d of %d exit criteria met", met, len(r.Exit))
+	}
+	return ""
+}
+
+// printRunTasks prints what operators have to do for a run, and the next step of its incident.
+func (c *command) printRunTasks(r *api.Run) {
+	c.printMissingConfirmations(r, c.Now())
+	c.printRemainingCorrections(r)
+	var next *api.Step
+	if r.Incident != "" {
+		next = c.FetchStep(context.Background(), r.Incident)
+	}
+	if next == nil {
+		c.printPending(r.Pending, r)
+		return
+	}
+	c.printPending(slicesx.Filter(r.Pending, func(p api.RunPending) bool {
+		return describeRunStep(p.Do, p.Run, p.Step, choicesOf(r, &p)).Plain() != term.TextOf(next.Action).Plain()
+	}), r)
+	c.PrintStep(next, "")
+}
+
+// awaitsLaterDecision reports whether a run applies no further correction before a decision that is not due yet.
+func awaitsLaterDecision(steps []api.RunStepState) bool {
+	later := map[string]bool{} // such decisions, and the steps that wait for them
+	isLater := func(name string) bool { return later[name] }
+	for _, s := range steps {
+		switch {
+		case s.State == playbook.Waiting && (s.Kind == playbook.KindDecision || slices.ContainsFunc(s.Before, isLater)):
+			later[s.Name] = true
+		case s.Kind == playbook.KindCorrection && (s.State == playbook.Waiting || s.State == playbook.Ready):
+			return false
+		}
+	}
+	return len(later) > 0
+}
