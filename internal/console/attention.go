@@ -33,6 +33,7 @@ var attentionKinds = []attentionKind{
 	{"actuator", "server", "actuator problem", "/actuators", nil},
 	{"source", "server", "failing usage source", "/sources", nil},
 	{"failover", "change", "model failover", "/models", linkToModel},
+	{"version", "alert", "faulty version", "", kinds.Incident.Link},
 	{"unlisted", "info", "unlisted model", "", nil},
 	{"change", "change", "recent change", "/changes", kinds.Change.Link},
 	{"restored", "undo", "recovered change", "", nil},

@@ -61,6 +61,9 @@ func (d *incidentData) LinkToStop(model string) string {
 	return stopAbout(query, []string{model}, nil, nil, nil)
 }
 
+// LinkToAction returns the page on which a suggested action is taken.
+func (d *incidentData) LinkToAction(a *api.Action) string { return linkToAction(a) }
+
 // ToneOfReach returns the style of a route's badge.
 func (d *incidentData) ToneOfReach(row api.ReachRow) string {
 	switch {

@@ -88,6 +88,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
+	c.changes.Inbox = c.casework.Inbox
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.appeals = appeals.New(k, c.fleet, c.namedlist)
@@ -131,7 +132,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
 	c.casework.AddSteps = append(c.casework.AddSteps, c.notices.AddSteps, c.filings.AddSteps)
-	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
+	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddExposed, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil

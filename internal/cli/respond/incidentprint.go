@@ -45,6 +45,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	for _, w := range v.Warnings {
 		c.PrintWarning("%s", term.Prose(w))
 	}
+	c.warnOfExposed(v)
 	c.WarnOfExclusion(v.Excluded)
 	c.printReachAndTold(v)
 	c.printBlockHints(v)

@@ -30,6 +30,17 @@ func (c *command) printReach(reach []api.ReachRow) {
 	term.Table(c.Stdout, rows)
 }
 
+// warnOfExposed names the faulty versions that callers can get. It leaves out a command that is the next step anyway.
+func (c *command) warnOfExposed(v *api.Incident) {
+	for _, exposed := range v.Exposed {
+		if exposed.Action == nil || exposed.Action.Command() == v.NextCommand {
+			c.PrintWarning("%s", exposed.Says)
+		} else {
+			c.PrintWarning("%s To stop that: %s", exposed.Says, exposed.Action)
+		}
+	}
+}
+
 // printTold prints who has been told of an incident.
 func (c *command) printTold(told []api.ToldRow) {
 	if len(told) == 0 {

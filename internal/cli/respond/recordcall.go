@@ -376,6 +376,7 @@ func (c *command) printIncidentChange(v *api.Incident, undo term.Text) {
 	for _, w := range v.Warnings {
 		c.PrintWarning("%s", term.Prose(w))
 	}
+	c.warnOfExposed(v)
 	postmortem := words.ShowPostmortem.On(v.ID)
 	if v.ReviewCompletedBy != "" {
 		c.PrintWarning("%s has already completed this incident's postmortem. To see what has changed since: %s", api.LabelInSentences(v.ReviewCompletedBy), postmortem)

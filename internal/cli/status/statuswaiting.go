@@ -118,7 +118,7 @@ func canActOn(t api.WaitingItem) bool {
 var itemNouns = map[string]string{
 	"approval": "approval request", "filing": "filing", "hold": "held request", "incident": "incident",
 	"legal-order": "legal order", "outage": "outage", "triage": "case", "agent": "agent session",
-	"unlisted": "unlisted model",
+	"unlisted": "unlisted model", "version": "faulty version",
 }
 
 // addItems adds what needs attention, which the control plane has sorted by urgency. chores is the line for the folded
@@ -290,4 +290,5 @@ var allOf = map[string]*words.Action{
 	"task":         term.ListIncidents.With(),
 	"triage":       term.ListCases.With(),
 	"unlisted":     words.ListModels.With(),
+	"version":      term.ListIncidents.With(),
 }

@@ -31,6 +31,8 @@ type maker struct {
 
 	hasDraft func(run, step string) bool // whether a notice of a playbook step needs approval; nil: unknown
 
+	listExposed func() []api.ExposedVersion // the faulty versions that callers can get; nil: unknown
+
 	faults []core.Fault
 
 	duty    api.OnCall
@@ -126,6 +128,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		{"runs", m.runs},
 		{"tasks", m.tasks},
 		{"incidents", m.incidents},
+		{"", m.listFaultyVersions},
 		{"filings", m.filings},
 		{"notices", m.notices},
 		{"triage cases", m.triage},

@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/ops"
@@ -21,12 +22,13 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	fleet *fleet.Service
 	below map[*ops.Spec]*core.Route // the routes that the overview can read
 }
 
 // New returns the service. below are the routes of the other packages.
-func New(c *core.Core, below []core.Route) *Service {
-	s := &Service{Core: c, below: map[*ops.Spec]*core.Route{}}
+func New(c *core.Core, fleet *fleet.Service, below []core.Route) *Service {
+	s := &Service{Core: c, fleet: fleet, below: map[*ops.Spec]*core.Route{}}
 	for i := range below {
 		route := &below[i]
 		if route.CanQuery() {
@@ -55,6 +57,9 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 		faults:   c.ListFaults(),
 		standing: func(id string) *correction.Correction { return c.standing(cl.Op, id) },
 		hasDraft: c.hasDraft,
+		listExposed: func() []api.ExposedVersion {
+			return core.Read(c.Core, func(s *state.State) []api.ExposedVersion { return c.fleet.ListExposed(s, cl.Op, nil) })
+		},
 	}
 	q := cl.Query()
 	onlyCounts := q.Get("counts") == "true"

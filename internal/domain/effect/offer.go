@@ -1,6 +1,10 @@
 package effect
 
-import "andon/correction"
+import (
+	"cmp"
+
+	"andon/correction"
+)
 
 // Offer is one way in which some caller can be served.
 type Offer struct {
@@ -70,9 +74,9 @@ func (s *Snapshot) WithoutExemptCallers() *Snapshot {
 }
 
 // SelectOffers returns the offers that a stop of one version of a model would end. They include those of the model's
-// other entries and sellers.
+// other entries and sellers. version is empty for a model without versions.
 func (c Catalog) SelectOffers(offers []Offer, model, version string) (selected []Offer) {
-	scope := correction.Scope{Models: []string{model}, Versions: []string{version}}
+	scope := correction.Scope{Models: []string{model}, Versions: []string{cmp.Or(version, correction.Latest(c.Model(model).Base))}}
 	stop := c.WidenStop(&correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: scope})
 	matcher, err := NewMatcher(blockOf(stop.Scope), nil)
 	if err != nil {

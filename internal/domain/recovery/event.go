@@ -64,6 +64,8 @@ type Event struct {
 	Whom     string `json:"whom,omitempty"`     // opened: the stage's callers, in words
 	Versions string `json:"versions,omitempty"` // opened: of the models that are served
 
+	Sources []string `json:"sources,omitempty"` // opened: what gateways ask of which server, as in order.ModelSource
+
 	Soaked correction.Duration `json:"soaked,omitzero"` // soaked, resumed: watched time
 	Ended  *order.StageCounts  `json:"ended,omitzero"`  // closed, opened: counts that go on; soaked, in older releases: of ended processes
 	Since  time.Time           `json:"since,omitzero"`  // closed, opened: when the counts in Ended began

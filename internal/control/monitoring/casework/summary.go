@@ -134,6 +134,9 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 
 // suggestInvestigation returns the step of an open case for which Andon knows no correction.
 func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
+	if stop := c.suggestFaultyVersionStop(s, op, k); stop != nil {
+		return stop
+	}
 	look := &api.Step{Says: "look at the case", Action: words.ShowCase.On(k.ID)}
 	newest := findNewestSignal(s, op, k, func(*incident.Signal) bool { return true })
 	if newest == nil || !defaultcase.IsCopy(newest.By, newest.Dedup) {

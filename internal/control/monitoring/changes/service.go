@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
@@ -27,6 +28,9 @@ type Service struct {
 	fleet   *fleet.Service
 	signals *signallog.Service
 	traffic *traffic.Service
+
+	// Inbox opens the cases about faulty versions. It has to be set before the jobs run.
+	Inbox *casework.Inbox
 
 	goneBack sync.Map // has the IDs of the changes that have gone back
 }

@@ -3,6 +3,7 @@ package changes
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -25,6 +26,10 @@ type versions struct {
 	Served   change.Served `json:"served"`
 	Signaled uint64        `json:"signaled"` // the changes in this many ledger entries have their signals
 
+	Sightings change.Sightings `json:"sightings,omitempty"` // a copy of the fleet's
+
+	copied     uint64    // the fleet's SightingChanges when Sightings was copied
+	checked    time.Time // faulty responses before this time have their cases
 	unrecorded []change.Record
 	unsaved    bool
 }
@@ -48,8 +53,9 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 		if json.Unmarshal(data, v) != nil || v.Served == nil { // A missing or damaged file is learned again.
 			*v = versions{Served: change.Served{}}
 		}
+		c.restoreSightings(v)
 	}
-	if err := errors.Join(c.recordServed(ctx, v), c.signalVersions(v)); err != nil || !v.unsaved {
+	if err := errors.Join(c.recordServed(ctx, v), c.signalVersions(v), c.reportFaultyResponses(ctx, v)); err != nil || !v.unsaved {
 		return err
 	}
 	data, err := json.Marshal(v)
@@ -58,6 +64,21 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 	}
 	v.unsaved = err != nil
 	return err
+}
+
+// restoreSightings puts the saved sightings before those that gateways have reported since the control plane started.
+func (c *Service) restoreSightings(v *versions) {
+	c.Update(func(*state.State) {
+		recent := c.fleet.Sightings
+		v.checked = c.Cfg.Now()
+		if len(recent) > 0 {
+			v.checked = recent[0].At
+		}
+		c.fleet.Sightings = slices.Clone(v.Sightings)
+		for _, seen := range recent {
+			c.fleet.Sightings.Put(seen)
+		}
+	})
 }
 
 func (c *Service) recordServed(ctx context.Context, v *versions) error {
@@ -71,6 +92,11 @@ func (c *Service) recordServed(ctx context.Context, v *versions) error {
 			}
 		}
 		frozenSince = findFreezes(s, reports, now)
+		if v.copied != c.fleet.SightingChanges {
+			v.Sightings = slices.Clone(c.fleet.Sightings)
+			v.copied = c.fleet.SightingChanges
+			v.unsaved = true
+		}
 	})
 	records, changed := v.Served.Add(reports, frozenSince, now)
 	if v.unrecorded, v.unsaved = append(v.unrecorded, records...), v.unsaved || changed; len(v.unrecorded) == 0 {

@@ -62,6 +62,8 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 			in.Other = other.ID
 		}
 	}
+	in.Faulty = c.describeFaultyResponse(s, r)
+	in.Moved = c.describeMove(s, r)
 	in.Unmet = c.findHolds(s, r)
 	in.CannotMatch = !correct.CanMatch(s, r, &r.Stages)
 	in.Guardrails = c.listGuardrails(s, r)

@@ -126,6 +126,9 @@ func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.
 		if e.Type == recovery.TypeDone && e.Cause == "" && nameUnwatchedStages(s, r) != "" {
 			e.Reason = "no gate checked the responses of " + nameUnwatchedStages(s, r) + " for the problem itself"
 		}
+		if e.Type == recovery.TypeOpened {
+			e.Sources = c.listSources(s, r)
+		}
 		e.Reason = correct.Curtailed(e.Reason, "")
 		if e.Type == recovery.TypeOpened && e.Processes == nil { // an operator's command opens the stage
 			e.Processes = watch.Running(c.input(s, r))

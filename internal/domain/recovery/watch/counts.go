@@ -273,7 +273,7 @@ func opening(r *recovery.Record, in *Input) *recovery.Event {
 // renewing returns the entry that starts the count of the open stage again. If the stage opened before any gateway had
 // reported, the versions have only become known, so the counts go on.
 func renewing(r *recovery.Record, in *Input, f *Finding) *recovery.Event {
-	if r.Count.Versions != "" || in.Newer != "" || len(r.Last(recovery.TypeOpened).Processes) > 0 {
+	if r.Count.Versions != "" || in.Newer != "" || in.Moved != "" || len(r.Last(recovery.TypeOpened).Processes) > 0 {
 		return r.Opening(r.Step(), in.Versions, "the stage's timer and request counts start over, because "+f.renew)
 	}
 	e := r.Opening(r.Step(), in.Versions, "the stage's timer starts over, because "+f.renew)

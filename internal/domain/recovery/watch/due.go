@@ -40,6 +40,10 @@ func (w *Watch) Due(r *recovery.Record, in *Input, f *Finding) []*recovery.Event
 // changes returns the entries that change the restoration, or save its watched time.
 func (w *Watch) changes(r *recovery.Record, in *Input, f *Finding) []*recovery.Event {
 	switch {
+	case in.Faulty != "": // The callers of passed stages get that version too.
+		e := r.Tightening(0, recovery.ByBreach, in.Faulty)
+		e.Gates = []stage.Reading{{Text: "a response names a faulty version", Is: "true", Holds: stage.Yes}}
+		return []*recovery.Event{e}
 	case stage.Any(f.Breach) == stage.Yes:
 		terms := slices.DeleteFunc(slices.Clone(f.Breach), func(g stage.Reading) bool { return g.Holds != stage.Yes })
 		e := r.Tightening(r.AfterBreach(in.Sev1), recovery.ByBreach, list(terms))

@@ -51,6 +51,9 @@ type Input struct {
 	Other    string      // a restoration with an unproven stage for one of the same models
 	Sev1     bool        // its incident is of SEV-1
 
+	Faulty string // which faulty version a response has named since the count began, as a clause
+	Moved  string // what has changed behind Versions since the count began, as a clause
+
 	CannotMatch bool // no judge, filter or detector checks the stage's requests, so a lack of matches shows nothing
 
 	Unmet []recovery.Unmet // evals and criteria that keep every stage from opening or passing
@@ -124,6 +127,8 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	w.measure(in.Now, f)
 	if r.Open && in.Versions != r.Count.Versions && f.missing == "" {
 		f.renew = "the served model versions changed to " + in.Versions
+	} else if r.Open && in.Moved != "" {
+		f.renew = in.Moved
 	} else if r.Open && in.Newer != "" {
 		f.renew = "correction " + in.Newer + " was applied to the same callers"
 	}

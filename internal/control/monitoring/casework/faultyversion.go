@@ -1,0 +1,26 @@
+package casework
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// suggestFaultyVersionStop returns the step of a case about a provider that responds with a faulty version. It returns
+// nil for other cases, and once callers no longer get that version.
+func (c *Service) suggestFaultyVersionStop(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
+	signal := findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.By == core.System && x.Type == defaultcase.FaultyVersion })
+	if signal == nil {
+		return nil
+	}
+	for _, v := range c.fleet.ListExposed(s, op, nil) {
+		if v.Route == api.ExposedByProvider && v.Action != nil && slices.Contains(signal.Subject.Models, v.Model) {
+			return addressStep(s, op, api.Step{Says: "stop the requests that get the faulty version", Action: v.Action})
+		}
+	}
+	return nil
+}
