@@ -16,6 +16,7 @@ type NewNotice struct {
 	Subject      string              `json:"subject,omitempty"`                       // default: that of the template, or the beginning of the text
 	Incident     string              `json:"incident,omitempty"`                      // id of an incident, or of a correction
 	Kind         string              `json:"kind,omitempty" enum:"first,update,last"` // default: first, or update if all recipients were told before. After last they get no further message
+	PublicReason string              `json:"public_reason,omitempty"`                 // the reason that the template gives, at most 500 bytes; default: the public reasons of the corrections
 	NextUpdateIn correction.Duration `json:"next_update_in,omitzero"`                 // promises another message within this time, 1m to 30d
 	Redact       []string            `json:"redact,omitempty"`                        // fields of the template that are left out, such as Reason
 	Hold         bool                `json:"hold,omitzero"`                           // write it without releasing it

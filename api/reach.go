@@ -64,6 +64,8 @@ type ToldRow struct {
 	Urgent   bool      `json:"urgent,omitzero"`                                     // it is safety-critical and restricted, and no notice has reached it
 	Action   *Action   `json:"action,omitempty"`                                    // a command that tells it
 	Incident string    `json:"incident,omitempty"`                                  // outside an incident's own list: the incident, or the stop that has none
+
+	WithoutContact int64 `json:"without_contact,omitzero"` // if set, the row stands for this many affected customers that have no contact, and name says so
 }
 
 // IsTold reports whether the party's last message has reached it.

@@ -91,7 +91,7 @@ func TestCustomersArePromisedNothingThatAnotherCorrectionWithholds(t *testing.T)
 			in.command(token, "POST", "/notices", `{"to":["dependants"],"incident":"i-1","hold":true}`, &n)
 			return n.Text
 		}
-		in.says(written(), "Fallback model: sim-small")
+		in.says(written(), "sim-small answers your requests")
 
 		in.printed("block", "org=globex,acme", "--reason", "r") // of no incident
 		shows("globex", "the fallback is gone", func(page string) bool { return !strings.Contains(page, offered) })

@@ -106,6 +106,7 @@ func normalizeTextArea(text string) string {
 // parseNotice reads the fields that a new notice and an edited draft share.
 func parseNotice(value func(string) string) (b api.NewNotice, err error) {
 	b.Subject, b.Text = strings.TrimSpace(value("subject")), normalizeTextArea(value("text"))
+	b.PublicReason = value("public_reason")
 	if next := value("next"); next != "" {
 		if b.NextUpdateIn, err = correction.ParseDuration(next); err != nil {
 			return b, problem("invalid_field", "Choose the time of the next update from the list.")

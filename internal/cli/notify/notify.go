@@ -144,6 +144,7 @@ each recipient's name and a link to the details. Temporary failures are retried 
 	f.StringVar(&o.notice.Text, "text", "", "text of the notice, or - for standard input")
 	f.StringVar(&o.notice.Subject, "subject", "", "subject line (default: the template's subject, or the first line of --text)")
 	f.StringVar(&o.notice.Kind, "kind", "", "kind of notice: first, update or last (default: based on earlier notices)")
+	f.StringVar(&o.notice.PublicReason, "public-reason", "", "tell the recipients why, in this `text` (default: the corrections' public reasons)")
 	f.StringVar(&o.nextUpdate, "next-update", "", "promise an update within this `time`, 1m to 30d; Andon reminds you when it is due")
 	f.StringSliceVar(&o.notice.Redact, "redact", nil, "template `fields` to omit, such as Reason")
 	f.BoolVar(&o.notice.Hold, "hold", false, "save the notice as a draft to approve later")

@@ -166,8 +166,8 @@ func (c *Service) signOf(s *state.State, root string, records int) sign {
 			if c.fleet.IsApplied(s, r) {
 				x.applied++
 			}
-			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && effect.OffersFallback(&r.Correction) {
-				x.revision = s.Revision // any other correction can withhold its fallback
+			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && (effect.OffersFallback(&r.Correction) || r.Action() == correction.ActionAllowOnly) {
+				x.revision = s.Revision // any other correction can withhold its fallback, and a new API key can be on its allowlist
 			}
 		}
 	}
@@ -191,6 +191,8 @@ func (c *Service) tell(ctx context.Context, root string) (again bool, err error)
 		if t.NeedsRecord(r) && (!t.Quiet || len(t.told) > 0) {
 			c.records.want(r)
 			unknown = unknown || r.Seen == nil
+		} else if t.countsCustomersOf(r) {
+			c.records.want(r)
 		}
 	}
 	waitsForRecord := func(audience, kind string) bool {

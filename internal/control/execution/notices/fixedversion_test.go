@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/ledger"
@@ -44,7 +45,7 @@ func TestPartner_MayResumeOnlyTheFixedVersion(t *testing.T) {
 		{"large-1", evaluation.Passed, false}, // A filter was the fix.
 	} {
 		d := new(draft)
-		d.wordResumption(&topic{fixedVersions: findFixedVersions(recordEval(t, c.version, c.result), "i-1")}, []string{"large"})
+		d.wordResumption(&topic{Situation: thread.Situation{FixedVersions: findFixedVersions(recordEval(t, c.version, c.result), "i-1")}}, []string{"large"})
 		inText := strings.Contains(d.Text, "only to the fixed version, "+c.version)
 		if inText != c.isNamed || strings.Contains(d.Subject, "fixed version only") != c.isNamed {
 			t.Errorf("%+v: %s\n%s", c, d.Subject, d.Text)

@@ -33,8 +33,9 @@ func (c *Service) composeRoutes() []core.Route {
 // Notices that an operator or a playbook addresses.
 
 const (
-	maxNamed  = 20 // names in a ledger entry
-	maxListed = 50 // contacts and channels in a preview
+	maxNamed  = 20  // names in a ledger entry
+	maxListed = 50  // contacts and channels in a preview
+	maxReason = 500 // bytes of a public reason
 
 	// nextMark stands for the time of the next update until the preview's digest is computed, so that
 	// the digest does not change with the clock.
@@ -44,6 +45,9 @@ const (
 // draftEach returns the notices for some recipients. A template gives one for each group that other restrictions
 // affect, so that no customer reads about another.
 func (c *Service) draftEach(t *topic, b *api.NewNotice, to addressees) (drafts []*draft, err error) {
+	if slicesx.Overlap(b.Redact, []string{"Since", "Instead", "Differences"}) {
+		t.Forecaster = nil // The paragraph about a model would repeat these fields.
+	}
 	groups := []addressees{to}
 	if b.Text == "" {
 		groups = t.splitByRestrictions(to)
@@ -84,6 +88,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	t.attachAddresses(d)
 	d.To = hideEmails(b.To[:min(len(b.To), maxNamed)])
 	d.Public = to.public
+	d.reason = strings.TrimSpace(b.PublicReason)
 	d.Needs = 1
 	if audience == notice.Authorities {
 		d.Needs = 2
@@ -135,6 +140,8 @@ func checkNew(b *api.NewNotice) error {
 		return api.BadField("next_update_in", "The time until the next update must be between 1m and 30d.")
 	case in != 0 && b.Kind == notice.Last:
 		return api.BadField("next_update_in", "The last notice about an incident cannot promise another update. Remove the time, or send an update instead.")
+	case b.PublicReason != "" && b.Text != "":
+		return api.BadField("public_reason", "A public reason can be added only to a template. Write the reason in your own text instead.")
 	case len(b.Redact) > 0 && b.Text != "":
 		return api.BadField("redact", "You can redact fields only from a template. To omit something from your own text, edit the text.")
 	}
@@ -142,6 +149,9 @@ func checkNew(b *api.NewNotice) error {
 		if !slices.Contains(notice.FieldNames, name) {
 			return api.BadField("redact", words.QuoteInput(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
 		}
+	}
+	if err := api.CheckLine("public_reason", b.PublicReason, maxReason); err != nil {
+		return err
 	}
 	if b.Org != "" {
 		return checkOrg(b.Org)
@@ -303,7 +313,7 @@ func (c *Service) sendNotice(cl *core.Call, b api.NewNotice) (api.Notice, error)
 		}
 		for _, d := range drafts {
 			d.Agreed = !b.Hold
-			d.typed = b.Text != "" || b.Subject != ""
+			d.typed = b.Text != "" || b.Subject != "" || b.PublicReason != ""
 			if b.Text == "" {
 				warnings = append(warnings, t.warnOfUnknownCustomers(d)...)
 			}
@@ -333,7 +343,7 @@ func (c *Service) previewNotice(cl *core.Call, b api.NewNotice) (api.NoticePrevi
 			p := c.previewDraft(t, d)
 			p.Digest = digest
 			if b.Text == "" {
-				p.Warnings = t.warnOfUnknownCustomers(d)
+				p.Warnings = append(t.warnOfUnknownCustomers(d), askForReason(&d.Written)...)
 			}
 			p.Warnings = append(p.Warnings, c.checkPublic(&d.Written).List("The notice")...)
 			return p
@@ -408,4 +418,12 @@ func questions(n *notice.Written) []string {
 		return nil
 	}
 	return []string{"Are you sure that the text does not teach a reader how to repeat the attack?"}
+}
+
+// askForReason returns a warning if an unsent notice does not tell a customer why its users are blocked.
+func askForReason(n *notice.Written) []string {
+	if n.Shown == nil || !n.Shown.LacksReason {
+		return nil
+	}
+	return []string{"The notice does not say why these users are blocked. Edit its text, or send it with a public reason."}
 }

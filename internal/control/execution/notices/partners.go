@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -60,7 +61,7 @@ func (c *Service) listHostedStops(s *state.State, level int) (all []hostedStop) 
 		return nil
 	}
 	for _, r := range c.Unended(s) {
-		if r.Kind != correction.Stop || !c.fleet.IsActiveStop(r, level) {
+		if r.Kind != correction.Stop || r.KeptBy != "" || !c.fleet.IsActiveStop(r, level) {
 			continue
 		}
 		for _, host := range unreached.ListHosts(&r.Correction, p) {
@@ -263,12 +264,17 @@ func (d *draft) wordResumption(t *topic, models []string) {
 		"We asked you to stop serving " + names + ". Our own stop has ended, so you may resume.\n\n"
 	conditions := ""
 	for _, model := range models {
-		if version := t.fixedVersions[model]; version != "" {
+		if version := t.FixedVersions[model]; version != "" {
 			conditions += "For " + model + ", this applies only to the fixed version, " + version + ". Please keep all other versions of " + model + " out of service.\n\n"
 		}
 	}
 	if conditions != "" {
 		subject += " (fixed version only)"
+	}
+	for _, model := range models {
+		if t.FixedVersions[model] == "" && len(t.keptVersions[model]) > 0 {
+			conditions += "Please do not serve version " + strings.Join(t.keptVersions[model], " or ") + " of " + model + ", which we keep stopped.\n\n"
+		}
 	}
 	text += conditions + "If we have sent you a new version or other conditions, please apply those first."
 	redactions := selectRedactions(t.facts.redactions, d.to)

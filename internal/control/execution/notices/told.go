@@ -43,7 +43,7 @@ func (c *Service) AddTold(cl *core.Call, v *api.Incident) {
 		v.Warnings = append(v.Warnings, "Andon cannot read who has received this incident's notices. Check the control plane's log.")
 		return
 	}
-	v.Told = slices.Concat(v.Told, list.listDependents(), list.listCustomers(), list.listPartners(v.Reach), list.listOutsiders(len(v.Reach) > 0))
+	v.Told = slices.Concat(v.Told, list.listDependents(), list.listCustomers(), c.listWithoutContact(list), list.listPartners(v.Reach), list.listOutsiders(len(v.Reach) > 0))
 }
 
 // listUrgent returns the safety-critical systems that a correction restricts, and that no notice has reached.
@@ -120,8 +120,10 @@ func (c *Service) readToldList(root string) (*toldList, error) {
 		byContact: map[string][]addressed{},
 		byOrg:     map[string][]addressed{},
 	}
+	models := c.fleet.Catalog()
 	c.View(func(s *state.State) {
 		c.readTopic(s, l.topic)
+		c.readAccess(s, l.topic, models)
 		if in := s.Book().Incident(root); in != nil {
 			l.untoldOrgs = c.listUntoldOrgs(s, in)
 		}

@@ -36,7 +36,7 @@ type topic struct {
 	notices []*notice.Notice // in the order of writing
 	told    thread.Told
 
-	fixedVersions map[string]string // by model: the version on which an eval has passed
+	keptVersions map[string][]string // by model: the versions that a restoration has kept stopped
 
 	namedOrgs []string // the customers that its corrections name
 
@@ -87,9 +87,20 @@ func byNumber(ids []string) []string {
 	return slices.Compact(ids)
 }
 
-// restricts reports whether callers notice a correction, or would if it was not an exercise. Notices
-// never describe a quiet correction.
+// restricts reports whether a correction is a reason for a notice. A stop that a restoration has kept is not, because
+// it restricts nobody further.
 func restricts(r *state.Record, exercise bool) bool {
+	return isNoticeable(r, exercise) && r.KeptBy == ""
+}
+
+// keepsWholeModels reports whether a correction keeps all versions of its models stopped after a restoration.
+func keepsWholeModels(r *state.Record) bool {
+	return isNoticeable(r, false) && r.KeptBy != "" && len(r.Scope.Versions) == 0
+}
+
+// isNoticeable reports whether callers notice a correction, or would if it was not an exercise. Notices
+// never describe a quiet correction.
+func isNoticeable(r *state.Record, exercise bool) bool {
 	return r != nil && !r.Quiet && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
 }
 
@@ -100,8 +111,10 @@ func (c *Service) topic(root string) (*topic, error) {
 		return nil, err
 	}
 	t := &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir}
+	models := c.fleet.Catalog()
 	c.View(func(s *state.State) {
 		c.readTopic(s, t)
+		c.readAccess(s, t, models)
 		t.lastAddress = s.Notices.Customers.Addresses
 	})
 	if err := c.readAddressees(t, t.notices...); err != nil {
@@ -140,7 +153,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		t.facts = readIncidentFacts(s.Book(), in)
-		t.fixedVersions = findFixedVersions(s, in.ID)
+		t.FixedVersions = findFixedVersions(s, in.ID)
 		t.NeedToKnow = s.RestrictedIncidents(in.ID) != nil
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
@@ -148,7 +161,12 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
 	for _, id := range byNumber(all) {
-		if r := s.Correction(id); restricts(r, t.Exercise) {
+		r := s.Correction(id)
+		if keepsWholeModels(r) {
+			x := restriction(s, r, !slices.Contains(own, id))
+			x.Kept = true
+			t.Restrictions = append(t.Restrictions, x)
+		} else if restricts(r, t.Exercise) {
 			x := restriction(s, r, !slices.Contains(own, id))
 			x.Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
 			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(s, r)
@@ -159,12 +177,13 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return r.Ended }) {
 		t.OtherStops = listOtherStops(s, all, c.EarliestNow())
+		t.keptVersions = listKeptVersions(s)
 	}
 	t.Quiet = !fresh || run != nil
 	if run != nil {
 		t.Closed = !run.Live()
 	} else if in == nil {
-		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended })
+		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended && !r.Kept })
 	}
 	for _, r := range s.FindRuns(nil, slicesx.Map(own, s.Correction)...) {
 		if r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
@@ -177,7 +196,8 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 // listOtherStops returns copies of the stops that refuse new requests now, except those with the given IDs.
 func listOtherStops(s *state.State, own []string, now time.Time) (stops []*correction.Correction) {
 	for _, r := range s.Unended {
-		if r.Level() >= 2 && r.Scope.Sessions == nil && restricts(r, false) && r.Status(now).Enforced() && !slices.Contains(own, r.ID) {
+		isOther := r.Level() >= 2 && (keepsWholeModels(r) || restricts(r, false) && !slices.Contains(own, r.ID))
+		if isOther && r.Scope.Sessions == nil && r.Status(now).Enforced() {
 			stops = append(stops, new(preview.WithDependants(s, r, now)))
 		}
 	}

@@ -98,7 +98,8 @@ func listOrgsAwaitingUpdate(s *state.State, incidentID string) (orgs []string) {
 	}
 	for org, n := range latest {
 		ended := slicesx.Count(n.Corrections, func(id string) bool { return s.Correction(id).EndRecorded() })
-		continues := ended < len(n.Corrections) || slices.Contains(drafted, org)
+		followsAccess := n.Shown != nil && len(n.Shown.Access) > 0 // Then Andon drafts an update if anything has changed.
+		continues := ended < len(n.Corrections) && !followsAccess || slices.Contains(drafted, org)
 		if n.Released() && n.Kind != notice.Last && ended > 0 && continues {
 			orgs = append(orgs, org)
 		}

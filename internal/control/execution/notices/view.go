@@ -200,7 +200,7 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	case n.Waits():
 		v.State, v.Needs, v.ReleaseAt, v.Questions = notice.Held, n.Needs-len(n.ReleasedBy), n.ReleaseAt, questions(&n.Written)
 		v.DraftSubject, v.DraftText = written.Subject, written.Text
-		v.Warnings = c.checkPublic(written).List("The notice")
+		v.Warnings = append(c.checkPublic(written).List("The notice"), askForReason(written)...)
 		v.AudienceGap = c.describeAudienceGap(n.Kind, n.Audience, n.Corrections)
 	case !n.Released():
 		v.State, v.Totals = notice.Withdrawn, notice.Totals{}

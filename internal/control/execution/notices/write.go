@@ -52,6 +52,7 @@ type draft struct {
 	to       []thread.Recipient
 	unlisted bool           // see thread.Message
 	typed    bool           // an operator wrote its subject or its text
+	reason   string         // that an operator gives in place of the corrections' public reasons
 	replaces *notice.Notice // the earlier draft that is withdrawn when this one is written
 
 	personal map[string][]byte // sealed values by commitment
@@ -143,6 +144,7 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	if d.mayDescribeIncident(t) {
 		f.Title, f.Severity, f.Harms = t.facts.title, t.facts.severity, t.facts.harms
 	}
+	f.Reason = cmp.Or(d.reason, f.Reason)
 	f = f.Without(redact...)
 	if slices.Contains(redact, "Model") {
 		d.Models = nil // Webhooks list the models beside the text.
@@ -152,10 +154,13 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	d.Subject, d.Text = thread.Write(t.Plan, d.Audience, d.Kind, &f)
 	d.Shown = thread.Show(d.Audience, about, &f, d.Text)
+	isUnexplained := func(r *thread.Restriction) bool { return r.BlocksUsers() && r.PublicReason == "" }
+	d.Shown.LacksReason = thread.IsCaller(d.Audience) && d.Kind == notice.First && d.reason == "" && slices.ContainsFunc(about, isUnexplained)
 	if !t.ReadsAllModels(d.Audience) { // A title, a public reason or a quoted message can name a model, too.
 		allowed := slices.Clone(f.Instead)
 		for _, r := range about {
 			allowed = append(allowed, r.NamedModels()...)
+			allowed = append(allowed, r.Instead...)
 		}
 		d.Subject = internalmodel.Hide(t.Plan, d.Subject, allowed...)
 		d.Text = internalmodel.Hide(t.Plan, d.Text, allowed...)

@@ -91,7 +91,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		if terms != nil {
 			page.Terms, page.TermsSource = terms.Name, terms.Source
 		}
-		for _, id := range spokenOf(s, ns) {
+		for _, id := range slicesx.AppendUnique(spokenOf(s, ns), listUnannounced(s, ns)...) {
 			r := s.Correction(id)
 			if r == nil || r.Mode == correction.Shadow || r.Quiet {
 				continue
@@ -166,6 +166,37 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 			if r != nil && r.History[0].Entry < n.Order && (len(r.Scope.Orgs)+len(r.Scope.Keys) > 0 || !r.Scope.NamesCallers()) {
 				add(r.ID)
 			}
+		}
+	}
+	return ids
+}
+
+// listUnannounced returns the active stops and allowlists that needed no message, because they cover a model which the
+// customer knows to be restricted. Without them, the page could show only ended restrictions of a stopped model.
+func listUnannounced(s *state.State, ns []*notice.Notice) (ids []string) {
+	in := s.Book().Root(newest(ns).Incident)
+	if in == nil || newest(ns).Kind == notice.Last {
+		return nil
+	}
+	unexplained := map[string]bool{}
+	for _, n := range ns {
+		if n.Shown == nil {
+			continue
+		}
+		for _, access := range n.Shown.Access {
+			unexplained[access.Model] = !access.IsFull() && !slices.ContainsFunc(n.Corrections, func(id string) bool {
+				r := s.Correction(id)
+				return r != nil && !r.EndRecorded() && slices.Contains(r.Scope.Models, access.Model)
+			})
+		}
+	}
+	for _, linked := range in.Corrections {
+		r := s.Correction(linked.ID)
+		if r == nil || r.EndRecorded() || !slices.ContainsFunc(r.Scope.Models, func(model string) bool { return unexplained[model] }) {
+			continue
+		}
+		if core.NewRestriction(s, r).DecidesAccess() {
+			ids = slices.Concat(ids, []string{r.ID}, r.Held)
 		}
 	}
 	return ids

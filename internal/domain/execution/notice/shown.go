@@ -17,6 +17,12 @@ type Shown struct {
 	Stages  bool      `json:"stages,omitzero"`   // a line says that a restriction is being lifted in stages, or was
 	Promise string    `json:"promise,omitempty"` // the line that promises the next update
 	Facts   string    `json:"facts,omitempty"`   // a digest of the restrictions that does not depend on any wording
+
+	// Customers get an update only if one of these changes. Other audiences, and releases up to 0.5, have neither.
+	Access []Access `json:"access,omitempty"` // to each model that is stopped or has an allowlist
+	Rest   string   `json:"rest,omitempty"`   // a digest of the other restrictions and the end
+
+	LacksReason bool `json:"lacks_reason,omitzero"` // Andon's text tells a customer of blocked users without saying why
 }
 
 // Line is one line in a notice's list of restrictions.

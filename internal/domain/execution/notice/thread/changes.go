@@ -93,6 +93,19 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 	}
 	narrow := func(r *Restriction) *Restriction { return s.NarrowToNamed(r, audience, before.Models) }
 	ended := slicesx.Map(s.listEndedSince(before, about), narrow)
+	var byModel []notice.Access // These models have their own paragraphs, which also name their fallbacks.
+	if inSentences && s.Forecaster != nil && len(about) > 0 && len(about[0].customers) > 0 {
+		byModel = slices.Concat(collectAccess(about), listShownAccess(before))
+		out = s.describeReturnedModels(before, about)
+	}
+	lacksParagraph := func(model string) bool { return findModel(byModel, model) == nil }
+	ended = slices.DeleteFunc(ended, func(r *Restriction) bool {
+		return r.DecidesAccess() && !slices.ContainsFunc(r.Scope.Models, lacksParagraph)
+	})
+	earlier := *shownBy(before, nil)
+	if len(byModel) > 0 {
+		earlier.Instead = f.Instead
+	}
 	for _, x := range items(audience, ended) {
 		switch {
 		case inSentences:
@@ -103,7 +116,7 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 			out = append(out, "No longer applies: "+x.text)
 		}
 	}
-	for _, text := range listChangedTerms(about, f, shownBy(before, nil)) {
+	for _, text := range listChangedTerms(about, f, &earlier) {
 		if inSentences {
 			text += "."
 		}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
@@ -164,17 +163,23 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		return d.followPartner(h)
 	}
 	p, known := h.Party, h.Corrections
+	before := h.listing(d.Restrictions)
+	knowsAccess := len(listShownAccess(before)) > 0
 	if !p.Follows && !d.Quiet && planned != nil && len(d.hits(planned, nil)) > 0 {
 		p, known = *planned, nil
 		p.Thread = h.Thread
+	} else if len(p.Orgs) == 0 && planned != nil && knowsAccess { // an operator named it
+		p.Orgs = planned.Orgs
+		p.Models = planned.Models
 	}
 	p.Follows = p.Follows && !d.Removed[p.Contact]
-	hits := d.Narrow(d.Offered(d.hits(&p, known), p), d.told, p)
+	hits := slices.DeleteFunc(d.hits(&p, known), func(r *Restriction) bool { return knowsAccess && h.isOfUnusedModels(r, p) })
+	hits = d.Narrow(d.Offered(hits, p), d.told, p)
 	switch {
 	case len(hits) == 0 && !d.Closed && d.awaitsGateway(&p, len(known) > 0):
 		return false // A last message would be wrong as soon as a gateway applies that restriction.
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
-		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
+		about := slicesx.Filter(d.Restrictions, func(r *Restriction) bool { return slices.Contains(known, r.ID) || d.hasAppliedUntold(r, p, before) })
 		reader := p
 		if len(p.Orgs) == 0 && planned != nil && IsCaller(p.Audience) { // an operator named it
 			reader = *planned
@@ -186,8 +191,12 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		if !d.outdated(h, hits) {
 			return false
 		}
-		d.add(notice.Update, p, hits, cmp.Or(h.listing(d.Restrictions), h.Notice), false)
-	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation || d.repeats(h.Notice, p.Audience, hits):
+		d.add(notice.Update, p, hits, cmp.Or(before, h.Notice), false)
+	case len(hits) == 0 || !p.Follows:
+		return false
+	case len(d.listChangedAccess(before, hits)) > 0 && (h.situation != "" || changedSince(d.Restrictions, h)):
+		d.addUpdate(p, hits, before)
+	case hasNothingElseToSay(before, hits) || d.digest(hits) == h.situation || d.repeats(h.Notice, p.Audience, hits):
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
@@ -195,13 +204,17 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		d.digest(d.Offered(d.hits(&p, nil), p)) == h.situation:
 		return false // The first notice is still current. Restrictions that affected none of their requests wait for the next update.
 	default:
-		before := h.listing(d.Restrictions)
-		if before != nil && before.Situation == "" && d.omits(before, hits) { // an operator wrote to several orgs at once
-			before = nil
-		}
-		d.add(notice.Update, p, hits, before, false)
+		d.addUpdate(p, hits, before)
 	}
 	return true
+}
+
+// addUpdate adds an update that is compared with an earlier message, which may be nil.
+func (d *drafts) addUpdate(p Party, hits []*Restriction, before *notice.Notice) {
+	if before != nil && before.Situation == "" && d.omits(before, hits) { // an operator wrote to several orgs at once
+		before = nil
+	}
+	d.add(notice.Update, p, hits, before, false)
 }
 
 // asAnnounced leaves out that a lifting was taken back if the status page does not speak of one.
@@ -246,13 +259,7 @@ func (d *drafts) digest(all []*Restriction) string {
 	if d.digests[ids] == "" {
 		h := sha256.New()
 		for _, r := range all {
-			if len(r.orgs) > 0 && r.back() == correction.BackToNone { // stages that do not reach the readers are no news
-				r = new(*r)
-				r.Returned, r.Withdrawn = nil, false
-			} else if r.Withdrawn && r.back() >= correction.BackCapped { // nor are closed stages of other callers
-				r = new(*r)
-				r.Withdrawn = false
-			}
+			r = r.withoutOthersStages()
 			fmt.Fprintln(h, r.ID, legacyWhat(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead) // The digest is stored, so its wording is frozen.
 			if fewer(r) != "" {
 				fmt.Fprintln(h, r.TakenOut)
@@ -270,7 +277,8 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	for i := 0; kind == notice.Last && i < len(about); i++ {
 		key += "\n" + Times(about[i].applied()) + fmt.Sprint(about[i].continues)
 	}
-	if c := (comparison{before, key}); before != nil {
+	if before != nil {
+		c := comparison{before, key + fmt.Sprint(d.listChangedAccess(before, about))}
 		if d.news[c] == "" {
 			f := d.Fields(p.Audience, kind, about, before)
 			d.news[c] = fmt.Sprintf("%q %q", []string(f.What), []string(f.Changes))

@@ -76,7 +76,7 @@ var legacyPhrases = []string{
 }
 
 // SaysTheSame reports whether a stored draft says what a fresh one about the same situation says. A draft of a release
-// that wrote lists for every audience cannot be compared with sentences, so only its facts count.
+// that wrote lists for every audience, or a paragraph for every stop, has other words, so only its facts count.
 func SaysTheSame(stored, fresh *notice.Written, all []*Restriction) bool {
 	switch {
 	case stored.Situation != fresh.Situation:
@@ -85,7 +85,7 @@ func SaysTheSame(stored, fresh *notice.Written, all []*Restriction) bool {
 		return MatchesStored(stored.Text, fresh.Text, all)
 	case stored.Shown == nil:
 		return true
-	case !stored.Shown.Sentences:
+	case !stored.Shown.Sentences, stored.Shown.Rest == "" && fresh.Shown.Rest != "":
 		return slices.EqualFunc(stored.Shown.Lines, fresh.Shown.Lines, func(a, b notice.Line) bool { return MatchesStored(a.Text, b.Text, all) })
 	}
 	return stored.Text == fresh.Text

@@ -65,22 +65,24 @@ func (r *Restriction) HidesAllModels() bool {
 	return len(r.Scope.Models) > 0 && len(r.NamedModels())+len(r.Scope.Versions) == 0
 }
 
-// DescribeNames identifies the names and counts that a message about the restrictions has. Readers can share a message only if
+// DescribeNames identifies the names, counts and access that a message about the restrictions has. Readers can share a message only if
 // it is the same for them.
 func DescribeNames(all []*Restriction) string {
 	lines := slicesx.Map(all, func(r *Restriction) string {
-		return strings.Join(slices.Concat([]string{r.ID, r.Params.Pin, fmt.Sprint(r.counts)}, r.Scope.Models, r.Scope.Versions, r.Instead), "\x00")
+		return strings.Join(slices.Concat([]string{r.ID, r.Params.Pin, fmt.Sprint(r.counts, r.access, slicesx.Map(r.access, r.nameFallbacks))}, r.Scope.Models, r.Scope.Versions, r.Instead), "\x00")
 	})
 	return strings.Join(lines, "\n")
 }
 
-// Narrow returns restrictions with only the models and the counts that every reader may learn about.
+// Narrow returns restrictions with only the models and the counts that every reader may learn about, and with the
+// readers' access to those models.
 func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*Restriction {
 	outsiders := slicesx.Filter(readers, func(p Party) bool { return !s.ReadsAllModels(p.Audience) })
 	if len(outsiders) == 0 {
 		return all
 	}
 	org := findOnlyOrg(outsiders)
+	customers := listCustomerOrgs(readers)
 	mentionsHidden := !slices.ContainsFunc(outsiders, func(p Party) bool { return !readsWholeExtent(p.Audience) })
 	return slicesx.Map(all, func(r *Restriction) *Restriction {
 		r = r.withAllNames()
@@ -90,6 +92,9 @@ func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*R
 		}
 		r = s.narrow(r, mayName, mentionsHidden)
 		r.CountFor(org)
+		r.customers = customers
+		r.mayNameFallback = func(name string) bool { return mayName(name) || !s.Plan.IsInternal(name) }
+		r.access = s.listAccess(r)
 		return r
 	})
 }

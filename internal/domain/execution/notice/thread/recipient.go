@@ -6,6 +6,7 @@
 //
 //   - A contact that got a message gets a last one when the restrictions that affect it have ended,
 //     whatever the plan says by then, and not before.
+//   - A customer gets an update only if the outcome of its requests, or the announced end, has changed.
 //   - A message that is due describes only the restrictions that affect its recipients. It names no
 //     caller, no pattern of a filter, and no reason except the public one.
 //   - A message to anyone but staff names only the models that its readers use. If these are not known, it names

@@ -20,11 +20,17 @@ import (
 func Show(audience string, about []*Restriction, f *notice.Fields, text string) *notice.Shown {
 	shown := &notice.Shown{Facts: digestFacts(about), Sentences: readsSentences(audience)}
 	listed := slices.DeleteFunc(slices.Clone(about), func(r *Restriction) bool { return r.Ended })
+	if IsCaller(audience) {
+		shown.Access = collectAccess(listed)
+		shown.Rest = digestRest(listed)
+	}
 	all := items(audience, listed)
 	lines := slicesx.Map(all, func(x item) string { return x.text })
 	for i, line := range words.FewItems(lines, shownItems) {
 		written := line
-		if shown.Sentences && i < maxListed {
+		if r := all[i].of[0]; r.access != nil && i < maxListed {
+			written = describeOutcome(r.access[0], r.nameFallbacks(r.access[0]))
+		} else if shown.Sentences && i < maxListed {
 			written = strings.TrimSuffix(describeActiveItem(audience, all[i], listed), ".")
 		}
 		switch {

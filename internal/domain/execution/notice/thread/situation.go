@@ -33,6 +33,10 @@ type Situation struct {
 	// WithholdsVersion does the same for the version that a pin requires. It may be nil.
 	WithholdsVersion func(pin *correction.Correction, org string) bool
 
+	Forecaster    *Forecaster       // nil: every restriction gets its own sentences
+	FixedVersions map[string]string // by model: the version on which an eval has passed
+	HidesVersions bool              // another incident stops versions, so messages name no stopped version
+
 	Exercise     bool
 	Closed       bool
 	NeedToKnow   bool // the incident has a need-to-know list
@@ -49,6 +53,7 @@ type Restriction struct {
 	With    string // the stop in whose place it gives dependants their fallback
 	Foreign bool   // it has moved to another incident, and concerns only those who were told of it
 	Covered bool   // the stops that dependants got with it cover all that it excepts
+	Kept    bool   // it keeps models stopped after a restoration, and concerns only customers who wait for them
 	Instead []string
 
 	Replaced map[string][]string // for each fallback in Instead, the models whose requests it serves
@@ -81,6 +86,11 @@ type Restriction struct {
 
 	continues       bool // a stop of another thread still refuses the readers who hear of its end
 	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
+
+	customers       []string               // the organizations of the readers; nil: not all readers are known customers
+	access          []notice.Access        // theirs, to each of its models; nil: it has its own sentences
+	mayNameFallback func(name string) bool // whether they may read a fallback's name
+	parts           []*Restriction         // those that mergeByModel has made it from
 
 	all *allNames // nil: it was not narrowed to the models of some readers
 
@@ -170,6 +180,9 @@ func (s *Situation) awaitsGateway(p *Party, inThread bool) bool {
 }
 
 func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool {
+	if r.Kept && (len(p.Orgs) == 0 || !inThread) {
+		return false
+	}
 	if len(p.Orgs) == 0 {
 		return r.With == ""
 	}
@@ -181,7 +194,7 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 	}) {
 		return true // whichever models the plan lists for it
 	}
-	if s.ofOtherModels(r, p.Models) && !s.stopsRecordedUse(r, p) {
+	if s.ofOtherModels(r, p.Models) && !s.stopsRecordedUse(r, p) || s.exempts(r, p) {
 		return false
 	}
 	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model
@@ -275,7 +288,7 @@ func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(s.Restrictions), func(r *Restriction) bool {
-		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.Unapplied || r.With != "")
+		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.Kept || r.Unapplied || r.With != "")
 	})
 }
 
@@ -290,12 +303,14 @@ func (s *Situation) About(p Party, orgs []string) []*Restriction {
 			return hits
 		}
 	}
-	mayRead := func(r *Restriction) bool { return r.concerns(orgs) }
+	mayRead := func(r *Restriction) bool {
+		return r.concerns(orgs) && (len(orgs) == 0 || !s.exempts(r, &Party{Orgs: orgs}))
+	}
 	if active := slicesx.Filter(s.hits(&Party{}, nil), mayRead); len(active) > 0 {
 		return active
 	}
 	return slicesx.Filter(s.Restrictions, func(r *Restriction) bool {
-		return r.Ended && !r.Foreign && !r.Unapplied && r.With == "" && mayRead(r)
+		return r.Ended && !r.Foreign && !r.Kept && !r.Unapplied && r.With == "" && mayRead(r)
 	})
 }
 

@@ -65,9 +65,9 @@ func Builtin(audience, kind string) plan.Template {
 	t := plan.Template{Audience: audience, Kind: kind, Subject: chooseSubject(audience, kind)}
 	switch {
 	case IsCaller(audience):
-		t.Text = greeting + chooseSentences(kind, next+appeal, "The matter that we wrote to you about no longer affects you.")
+		t.Text = greeting + chooseSentences(kind, "", next+appeal, "The matter that we wrote to you about no longer affects you.")
 	case audience == notice.Public:
-		t.Text = chooseSentences(kind, next, "The incident is over, and its restrictions have ended.")
+		t.Text = chooseSentences(kind, "This is an update to our earlier message.", next, "The incident is over, and its restrictions have ended.")
 	case audience == notice.Staff:
 		t.Text = chooseList(kind)
 	case (audience == notice.Authorities || audience == notice.Peers) && kind != notice.Last:
@@ -118,12 +118,12 @@ func chooseList(kind string) string {
 
 // chooseSentences returns the text of a message that has a paragraph for each restriction. over is the last message
 // of a thread without restrictions.
-func chooseSentences(kind, footer, over string) string {
+func chooseSentences(kind, updateOpening, footer, over string) string {
 	switch kind {
 	case notice.First:
 		return "{{if .What}}" + paragraphs + "{{else}}We are investigating an incident.\n\n{{end}}" + whatChanged + terms + footer
 	case notice.Update:
-		const opening = "{{if .What}}This is an update to our earlier message.{{else}}We are still working on the incident.{{end}}\n\n"
+		opening := "{{if .What}}" + updateOpening + "{{else}}We are still working on the incident.{{end}}\n\n"
 		return opening + "{{range .Changes}}{{.}}\n\n{{end}}" + paragraphs + whatChanged + terms + footer
 	}
 	return fmt.Sprintf(endedInSentences, over)

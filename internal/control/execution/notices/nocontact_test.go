@@ -1,0 +1,30 @@
+package notices
+
+import (
+	"fmt"
+	"testing"
+
+	"andon/correction"
+	"andon/internal/control/execution/preview"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/order"
+)
+
+func TestTold_OneRowForCustomersWithoutContact(t *testing.T) {
+	affected := map[string]bool{"acme": true, "globex": true, order.EvalOrg: true}
+	for i := range 14 {
+		affected[fmt.Sprint("org-", i)] = true
+	}
+	c := new(Service)
+	stop := &thread.Restriction{Correction: correction.Correction{ID: "c-1"}}
+	c.records.want(stop).orgs = &preview.Orgs{Hit: affected, Count: int64(len(affected))}
+	list := &toldList{
+		topic: &topic{dir: &directory{orgs: map[string][]string{"acme-desk": {"acme"}}}},
+		byOrg: map[string][]addressed{"globex": nil}, // An operator has written to its address.
+	}
+	list.Restrictions = []*thread.Restriction{stop}
+	rows := c.listWithoutContact(list)
+	if len(rows) != 1 || rows[0].Name != "14 customers have no contact" || rows[0].WithoutContact != 14 {
+		t.Errorf("the rows are %+v", rows)
+	}
+}
