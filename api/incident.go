@@ -278,6 +278,8 @@ type IncidentCorrection struct {
 
 	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
+
+	PartOf string `json:"part_of,omitempty"` // of the stop of a dependent system: its main stop, as long as both act alike
 }
 
 // TriageCase is a triage case with its signals.

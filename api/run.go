@@ -161,6 +161,8 @@ type RunStepState struct {
 	Options []string `json:"options,omitempty"` // options of a decision
 	Default string   `json:"default,omitempty"`
 	Overdue bool     `json:"overdue,omitempty"`
+
+	ChosenBy string `json:"chosen_by,omitempty"` // the decision step whose choice determines whether this step runs
 }
 
 type RunCriterion struct {

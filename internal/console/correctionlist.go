@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/ops"
 )
 
@@ -51,6 +52,7 @@ func (v *visit) corrections() error {
 	if err != nil {
 		return err
 	}
+	list.Corrections = stoprows.Merge(list.Corrections)
 	d := correctionsData{CorrectionList: list, Filter: f}
 	for i := range list.Corrections {
 		if c := &list.Corrections[i]; c.CurrentStatus.Active() && past(c.ReviewBy, v.Now()) {

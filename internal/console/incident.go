@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/ops"
 )
@@ -127,13 +128,21 @@ func (d *incidentData) readRecords(v *visit) (err error) {
 
 // CorrectionRows returns the rows of the table of active corrections.
 func (d *incidentData) CorrectionRows() []api.Correction {
-	return slices.DeleteFunc(slices.Clone(d.loaded), func(c api.Correction) bool { return c.CurrentStatus.Ended() })
+	return slices.DeleteFunc(stoprows.Merge(d.loaded), func(c api.Correction) bool { return c.CurrentStatus.Ended() })
+}
+
+// CountActiveRows counts the corrections that have not ended. A stop and its copies count once.
+func (d *incidentPage) CountActiveRows() int { return len(stoprows.MergeInIncident(d.Unended())) }
+
+// NeedsRestoration reports whether a correction is left, other than the stops that a restoration has kept.
+func (d *incidentPage) NeedsRestoration() bool {
+	return slices.ContainsFunc(d.Unended(), func(c api.IncidentCorrection) bool { return c.KeptBy == "" })
 }
 
 // CanRestore reports whether a restoration can begin.
 func (d *incidentData) CanRestore() bool {
 	return d.Kind != incident.Exercise && d.Status.Contained() && d.restoration == nil &&
-		slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Enforced() })
+		slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Enforced() && c.KeptBy == "" })
 }
 
 // countPassedEvals returns how many of the incident's evals would pass a gate now.

@@ -75,7 +75,7 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	n := nextOf(d.IncidentRow)
 	switch {
 	case d.Step == nil:
-	case n.Title == stepResolve && d.restoration != nil: // the control plane says to wait for the restoration
+	case d.restoration != nil && (n.Title == stepResolve || d.Step.Action.Is(words.ShowRestoration) && slices.Contains(d.Step.Action.Args, "--follow")): // the control plane says to wait for the restoration
 		n = newProgressStep(d.restoration.ID)
 		n.Advice = "Resolve the incident after the last stage has passed."
 	case n.Title == stepContain:
@@ -131,7 +131,8 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	resolved := d.Status == incident.StatusResolved || closed && d.Closing == incident.CloseResolved
 	contained := resolved || d.Status.Contained() && !closed
 	containable := nextOf(d.IncidentRow).Title == stepContain // also without a correction, for example after a revocation
-	corrected, restricts := len(d.Corrections) > 0, len(d.Unended()) > 0
+	corrected := len(d.Corrections) > 0
+	restricts := d.NeedsRestoration()
 	doubted := d.Step != nil && (d.Step.Repairs != "" || d.Step.Action.Is(words.ListKeys)) // the corrections may not work
 
 	investigate := newLinkStep(stepInvestigate, "Investigate", kinds.Incident.Link(d.ID)+"/investigation")
@@ -179,7 +180,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	}
 	for _, c := range d.CorrectionRows() {
 		if r := c.Ratification; r != nil && r.State != "ratified" && c.With == "" {
-			s := newViewStep("Confirm", "correction "+c.ID, kinds.Correction.Link(c.ID)+"/ratify")
+			s := newConfirmationStep(c.ID)
 			s.Advice = words.Shorten(c.Title(), maxRowText)
 			s.Due = r.Until
 			if r.YourWord != "" {

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -66,6 +67,11 @@ func newApprovalStep(id string) nextStep {
 	return newViewStep("Review", "approval request "+id, kinds.Approval.Link(id))
 }
 
+// newConfirmationStep returns the step that confirms a correction.
+func newConfirmationStep(id string) nextStep {
+	return newViewStep("Confirm", "correction "+id, kinds.Correction.Link(id)+"/ratify")
+}
+
 func newProgressStep(id string) nextStep {
 	return nextStep{Title: stepRestore, Button: viewButton, Object: "restoration " + id, Path: kinds.Restoration.Link(id)}
 }
@@ -124,6 +130,10 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		if i.Agent != nil {
 			return newLinkStep(stepCorrect, "Stop this agent", newCaseAgentRow(*i.Agent).StopLink()+"&"+forIncident)
 		}
+		closesGap := (i.InForce > 0 || i.Status.Contained()) && i.Step != nil && i.Step.Repairs == "" && i.Step.Again == ""
+		if closesGap && a.Is(words.Stop) { // It stops a derivative or a version, and not the incident's own subject.
+			return newLinkStep("Stop what is still served", "Review the stop", linkToAction(a))
+		}
 		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
 	case words.ListModels, words.Suggest:
 		return newLinkStep(stepCorrect, "Choose a correction", addCorrectionPath(i))
@@ -139,6 +149,10 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newViewStep("Send", "notice "+a.ID, kinds.Notice.Link(a.ID))
 	case words.ShowRun:
 		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
+	case words.AdvanceRun:
+		return translateAction(i, words.ShowRun.On(a.Args[1])) // The run's ID follows the subcommand.
+	case words.Ratify:
+		return newConfirmationStep(a.ID)
 	case words.ShowCase:
 		return newViewStep("Review", "case "+a.ID, kinds.TriageCase.Link(a.ID))
 	case words.ShowDecision:
@@ -172,6 +186,9 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.MarkIncident:
 		return newLinkStep("Add the approvers to the need-to-know list", "Change sharing", kinds.Incident.Link(a.ID)+"/details?edit=marking#edit-marking")
 	case words.SetSeverity:
+		if slices.Contains(a.Args, "--harm") {
+			return newLinkStep("Record the harm", "Record harm", base+"/details?edit=severity")
+		}
 		return newLinkStep("Confirm the severity", "Set severity", base+"/details?edit=severity")
 	case words.AddCorrection:
 		correction := a.Args[1] // the value of --correction

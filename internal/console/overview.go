@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -48,7 +49,7 @@ func (v *visit) overview() error {
 	if err != nil {
 		return err
 	}
-	card, err := v.readTrafficCard("", o.Corrections)
+	card, err := v.readTrafficCard("", stoprows.Merge(o.Corrections))
 	if err != nil {
 		return err
 	}

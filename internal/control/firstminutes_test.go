@@ -155,7 +155,7 @@ func TestFirstMinutes_TheRunLeadsToTheStop(t *testing.T) {
 			t.Helper()
 			var in api.Incident
 			w.ok(200, "GET", "/incidents/i-1", "", &in)
-			if !in.Step.Action.Is(words.ShowRun) || !strings.Contains(in.Step.Says, step) {
+			if !in.Step.Action.Is(words.AdvanceRun) || !strings.Contains(in.Step.Says, step) {
 				t.Errorf("the next step is %s", in.Step.Line())
 			}
 		}

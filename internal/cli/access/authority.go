@@ -134,17 +134,16 @@ func (c *command) confirmCmd() *cobra.Command {
 	var reason string
 	var preview bool
 	cmd := &cobra.Command{
-		Use: "confirm ID", Short: "Confirm a correction that another operator applied", Args: term.Exactly(1),
+		Use: "confirm ID…", Short: "Confirm corrections that another operator applied", Args: cobra.MinimumNArgs(1),
 		Example: `  andon corrections confirm c-12 --reason "the reports are real"`,
 		Long:    "Record that you checked an active correction and agree with it. If another operator applied the\ncorrection, this counts toward the confirmations that the approval rules require. The next reminder\nto check whether the correction is still needed moves to one day from now.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if preview {
-				return c.previewConfirmation(cmd, args[0])
-			}
-			if err := c.askAboutInstruction(cmd, args[0]); err != nil {
-				return err
-			}
-			return term.Run(c.Command, cmd, ops.Send(ops.RatifyCorrection, api.Ratify{Reason: reason}, args[0]), c.printConfirmed)
+			return c.ChangeEach(cmd.Context(), args, func(id string) (string, error) {
+				if preview {
+					return "", c.previewConfirmation(cmd, id)
+				}
+				return c.confirmCorrection(cmd, id, reason)
+			})
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "what you checked before confirming")
@@ -171,6 +170,18 @@ func (c *command) printConfirmed(v *api.Correction) error {
 		c.Printf("The next reminder to check whether the correction is still needed is %s.\n", words.Until(v.ReviewBy, c.Now()))
 	}
 	return nil
+}
+
+// confirmCorrection confirms one correction, and returns the ID of its incident.
+func (c *command) confirmCorrection(cmd *cobra.Command, id, reason string) (incident string, err error) {
+	if err := c.askAboutInstruction(cmd, id); err != nil {
+		return "", err
+	}
+	err = term.Run(c.Command, cmd, ops.Send(ops.RatifyCorrection, api.Ratify{Reason: reason}, id), func(v *api.Correction) error {
+		incident = v.Incident
+		return c.printConfirmed(v)
+	})
+	return incident, err
 }
 
 // askAboutInstruction shows the whole text of an instruction at a terminal, before the operator confirms it.

@@ -240,26 +240,35 @@ func question(before []string) string { return strings.Join(append(before, "Send
 func (c *command) approveCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "approve ID", Short: "Approve a draft notice for sending", Args: term.Exactly(1), Example: "  andon notices approve n-3",
-		RunE: func(cmd *cobra.Command, args []string) error { return c.approveNotice(cmd, args[0], yes) },
+		Use: "approve ID…", Short: "Approve draft notices for sending", Args: cobra.MinimumNArgs(1),
+		Long:    "Approve draft notices for sending. At a terminal, Andon shows each draft and asks before it sends it.\nIf you answer no, the remaining drafts are not sent either.",
+		Example: "  andon notices approve n-3\n  andon notices approve n-3 n-4 n-5",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.ChangeEach(cmd.Context(), args, func(id string) (string, error) { return c.approveNotice(cmd, id, yes) })
+		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
-func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) error {
+// approveNotice approves one draft, and returns the ID of its incident.
+func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) (incident string, err error) {
 	shown := false
 	if c.asks(yes) {
 		n, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetNotice, id))
 		if err != nil {
-			return err
+			return "", err
 		}
 		shown = n.Needs > 0
 		if shown && !c.confirmDraft(&n) {
-			return errNotSent
+			return "", errNotSent
 		}
 	}
-	return term.Run(c.Command, cmd, ops.Call(ops.ReleaseNotice, id), c.printSent(shown))
+	err = term.Run(c.Command, cmd, ops.Call(ops.ReleaseNotice, id), func(n *api.Notice) error {
+		incident = n.Incident
+		return c.printSent(shown)(n)
+	})
+	return incident, err
 }
 
 // confirmDraft shows a draft with its recipients, and reports whether the operator wants to send it.

@@ -2,6 +2,7 @@ package respond
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"strconv"
 
@@ -66,7 +67,7 @@ func (c *command) sendEvaluation(cmd *cobra.Command, name string, o evaluationOp
 	if err != nil {
 		return err
 	}
-	if err := c.printEvaluation(&taken); err != nil {
+	if err := c.printEvaluation(cmd.Context(), &taken); err != nil {
 		return err
 	}
 	if o.check && !taken.Passed {
@@ -88,12 +89,19 @@ func readNumberFlag(cmd *cobra.Command, flag, text string, field **float64) erro
 	return nil
 }
 
-func (c *command) printEvaluation(taken *api.EvaluationTaken) error {
+func (c *command) printEvaluation(ctx context.Context, taken *api.EvaluationTaken) error {
 	if c.Output == "json" {
 		return c.JSON(taken)
 	}
 	c.Printf("%s.\n", term.Prose(taken.Says))
-	if taken.Case != "" {
+	if taken.Case == "" {
+		return nil
+	}
+	found, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetTriageCase, taken.Case))
+	if err == nil && found.Incident != "" { // Not every sender may read cases.
+		c.Printf("The result is part of incident %s.\n", found.Incident)
+		c.Next(ctx, found.Incident)
+	} else {
 		c.PrintNext(words.ShowCase.On(taken.Case))
 	}
 	return nil

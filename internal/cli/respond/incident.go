@@ -113,6 +113,7 @@ func (c *command) createIncident(cmd *cobra.Command, args []string, o incidentOp
 	}
 	return term.Run(c.Command, cmd, ops.Send(ops.OpenIncident, spec), func(v *api.Incident) error {
 		c.WarnOfExclusion(v.Excluded)
+		c.printUnstartedDeadlines(v)
 		c.printIncidentChange(v, undoOpen(v.ID, o.exercise, spec.Harm))
 		c.UnknownModels(cmd.Context(), spec.Subject.Models)
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -49,6 +50,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	c.WarnOfExclusion(v.Excluded)
 	c.printReachAndTold(v)
 	c.printBlockHints(v)
+	c.printUnstartedDeadlines(v)
 	c.printSteps(v)
 }
 
@@ -95,11 +97,11 @@ func (p incidentPage) addStatus() {
 
 func (p incidentPage) addCorrections() {
 	name := "Corrections" // only on the first row
-	for _, x := range p.v.Corrections {
+	for _, x := range stoprows.MergeInIncident(p.v.Corrections) {
 		if x.Status.Ended() {
 			continue
 		}
-		parts := []term.Text{term.Textf("%s  %s", x.ID, x.Says)}
+		parts := []term.Text{term.Textf("%s  %s", x.ID, x.Says+stoprows.DescribeCopies(x.Copies))}
 		if x.Assessment != nil {
 			parts = append(parts, term.TextOf(term.Status(x.Assessment.Verdict)))
 		} else if x.Verified != "" { // The control plane is older.

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -96,5 +97,15 @@ func isLookBack(step api.Step) bool { return step.Action.Is(words.ListRequests) 
 
 // listOtherSteps returns the steps that every command on an incident prints before the next step.
 func listOtherSteps(v *api.Incident) []api.Step {
-	return slices.DeleteFunc(slices.Clone(v.OtherSteps), isLookBack)
+	return slices.DeleteFunc(slices.Clone(v.OtherSteps), func(step api.Step) bool { return isLookBack(step) || startsDeadline(step) })
+}
+
+// startsDeadline reports whether a step records a finding from which another reporting deadline would count.
+func startsDeadline(step api.Step) bool { return step.Action.Is(words.SetTime) }
+
+// printUnstartedDeadlines asks for such findings. Only the incident's summary and the commands that record harm do so.
+func (c *command) printUnstartedDeadlines(v *api.Incident) {
+	for _, step := range slicesx.Filter(v.OtherSteps, startsDeadline) {
+		c.PrintStep(&step, "")
+	}
 }

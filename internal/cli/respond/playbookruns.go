@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -157,6 +159,7 @@ func (c *command) readRunStep(v *runVerb, args []string, text string) (api.RunSt
 type runDecisionOptions struct {
 	reason, extend, wait string
 	values               []string
+	confirm              bool
 }
 
 func (c *command) runsDecideCmd() *cobra.Command {
@@ -178,6 +181,7 @@ For a temporary containment, choose what happens next:
 	}
 	term.RequireReason(cmd.Flags(), &o.reason, "why you chose this option, for the audit log")
 	term.AddWait(cmd, &o.wait)
+	cmd.Flags().BoolVar(&o.confirm, "confirm", false, "also confirm the first step that your choice selects, and apply its correction")
 	cmd.Flags().StringVar(&o.extend, "for", "", "with extend: how long to keep the containment from now, 5m to 3d")
 	cmd.Flags().StringArrayVar(&o.values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
 	return cmd
@@ -200,7 +204,35 @@ func (c *command) decideRun(cmd *cobra.Command, args []string, o runDecisionOpti
 	if err != nil {
 		return err
 	}
+	if o.confirm && decision.Step != "" {
+		return c.decideAndConfirm(cmd, args[0], decision, o.wait)
+	}
 	return c.changeRunAndWait(cmd, ops.Send(ops.DecideRun, decision, args[0]), o.wait)
+}
+
+// decideAndConfirm makes a decision, and confirms the first step that the choice has made ready. The decision stands
+// even if the confirmation is refused.
+func (c *command) decideAndConfirm(cmd *cobra.Command, id string, decision api.RunDecision, wait string) error {
+	if _, err := term.Waiting(wait); err != nil {
+		return err
+	}
+	run, err := term.Fetch(cmd.Context(), c.Command, ops.Send(ops.DecideRun, decision, id))
+	if err != nil {
+		return err
+	}
+	chosen := slicesx.FindPointer(run.Steps, func(step *api.RunStepState) bool {
+		needsConfirmation := func(p api.RunPending) bool { return p.Step == step.Name && p.Do == "confirm" }
+		return step.ChosenBy == decision.Step && slices.ContainsFunc(run.Pending, needsConfirmation)
+	})
+	if c.Output != "json" {
+		c.Printf("Recorded your choice %q.\n", decision.Choice)
+	}
+	if chosen == nil {
+		return c.changeRunAndWait(cmd, ops.Call(ops.GetRun, id), wait)
+	}
+	return c.changeRunOrAsk(cmd, wait, false, func(acceptsSubstitute bool) ops.Request[api.Run] {
+		return term.SendSparse(ops.ConfirmStep, api.RunStep{Step: chosen.Name, Note: decision.Reason, AcceptOlder: acceptsSubstitute}, id)
+	})
 }
 
 // findOpenDecision returns the step of a run that waits for a decision; "" if the run is a temporary

@@ -160,6 +160,7 @@ func (r *recordCall) printIncident(v *api.Incident, body map[string]any) {
 	case ops.SetSeverity.Spec:
 		given, _ := body["harm"].([]incident.Fact)
 		r.c.printRecordedHarm(v, given)
+		r.c.printUnstartedDeadlines(v)
 	case ops.SetStatus.Spec:
 		if body["to"] != string(v.Status) { // The incident had already passed this status.
 			undo = nil

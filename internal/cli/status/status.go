@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -288,7 +289,7 @@ func hits(v *api.Correction, now time.Time) string {
 }
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
-	term.Table(w, c.tabulateCorrections(vs), term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
+	term.Table(w, c.tabulateCorrections(stoprows.Merge(vs)), term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
 	c.warnOfUnspared(w, vs)
 	c.printDoubts(w, vs)
 }
@@ -327,7 +328,7 @@ func (c *command) tabulateCorrections(vs []api.Correction) [][]string {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		title := c.Cut(v.Title(), 80)
+		title := c.Cut(v.Title(), 80) + stoprows.DescribeCopies(v.Held)
 		if v.OutcomesSay != "" {
 			title = v.OutcomesSay + " (" + title + ")"
 		}

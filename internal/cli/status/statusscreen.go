@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -128,7 +129,7 @@ func compareImportance(a, b api.Correction) int {
 }
 
 func (s *screen) addCorrections(all []api.Correction) {
-	sorted := slices.Clone(all)
+	sorted := stoprows.Merge(all)
 	slices.Reverse(sorted) // The newest ones belong to the current incident.
 	slices.SortStableFunc(sorted, compareImportance)
 	rows := s.tabulateCorrections(sorted)

@@ -178,10 +178,10 @@ func (c *Command) printOtherDoubts(v *api.Correction) {
 		default:
 			c.PrintWarning("%s", Prose(Tidy(doubt.Text)))
 		}
-		if doubt.Action.Is(words.ApplyCorrection) {
+		asksPartner := doubt.Action.Is(words.ApproveNotice) && v.Incident == "" // An incident has its own next step.
+		if asksPartner || doubt.Action.Is(words.ApplyCorrection) {
 			c.PrintNext(doubt.Action)
-		}
-		if doubt.Code.IsAboutReach() && doubt.Action != nil {
+		} else if doubt.Code.IsAboutReach() && doubt.Action != nil {
 			c.PrintHint("To look into the warning: %s", doubt.Action)
 		}
 		if doubt.Action.Is(words.PrintHooks) {

@@ -285,6 +285,10 @@ func (c *Service) mentions(s *state.State, v *api.Correction, words []string) bo
 
 func (c *Service) getCorrection(cl *core.Call) (api.Correction, error) {
 	v, err := c.fleet.ShowCorrection(cl.Op, cl.R.PathValue("id"))
+	if err == nil && v.Assessment.HasDoubt(api.DoubtPartnerUnconfirmed) { // The result of a stop names the request to the partner.
+		c.AwaitDrafts(cl.R.Context())
+		v, err = c.fleet.ShowCorrection(cl.Op, v.ID)
+	}
 	if err != nil {
 		return api.Correction{}, err
 	}

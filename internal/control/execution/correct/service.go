@@ -38,6 +38,9 @@ type Service struct {
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
 
+	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
+	AwaitDrafts func(context.Context)
+
 	// FindPrompt finds the fingerprint for a filter of similar prompts. It is called without locks.
 	FindPrompt func(cl *core.Call, q PromptQuery) (FoundPrompt, error)
 }

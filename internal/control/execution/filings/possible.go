@@ -11,7 +11,7 @@ import (
 	"andon/plan"
 )
 
-// AddSteps adds the deadlines of filings, and the reports that may be required, to an incident that the caller may
+// AddSteps adds the nearest deadline of a filing, and the reports that may be required, to an incident that the caller may
 // see. The caller holds no lock.
 func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	if len(v.Harm) > 0 {
@@ -33,8 +33,13 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 			v.PossibleFilings = g.ListUnconsidered(plan.BuiltInRegimes())
 		}
 	})
-	for _, f := range next {
-		v.OtherSteps = append(v.OtherSteps, api.Step{Says: filing.DescribeDuty(f, c.Cfg.Now()), Action: words.ShowFiling.On(f.ID)})
+	if len(next) > 0 {
+		nearest := api.Step{Says: filing.DescribeDuty(next[0], c.Cfg.Now()), Action: words.ShowFiling.On(next[0].ID)}
+		if len(next) > 1 {
+			nearest.Says += ". That is the nearest of " + words.Plural(int64(len(next)), "deadline")
+			nearest.Action = words.ListIncidentFilings.With("--incident", v.ID)
+		}
+		v.OtherSteps = append(v.OtherSteps, nearest)
 	}
 	v.OtherSteps = append(v.OtherSteps, unstarted...)
 	if len(v.PossibleFilings) == 0 {

@@ -65,6 +65,7 @@ func (c *Service) run(ctx context.Context) {
 		if version := [2]uint64{size, uint64(c.records.current())}; version != seen || time.Since(looked) >= idlePace {
 			seen, looked = version, time.Now()
 			err := c.round(ctx)
+			c.noticesDrafted.Store(size)
 			if err != nil && ctx.Err() == nil && time.Since(c.watch.failed) > retryPace {
 				c.watch.failed = looked
 				c.Log.Warn("cannot write a notice to the audit log and will retry", "error", err)

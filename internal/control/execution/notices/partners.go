@@ -38,6 +38,7 @@ func (c *Service) runPartners(ctx context.Context) {
 		seenSize = size
 		looked = time.Now()
 		err := errors.Join(c.updatePartnerTasks(ctx), c.updatePartnerRequests(ctx))
+		c.partnersAsked.Store(size)
 		if ctx.Err() == nil {
 			c.complain("cannot record a request to a partner, and will retry", err)
 		}

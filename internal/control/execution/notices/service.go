@@ -3,7 +3,7 @@
 // notice/thread has the rules, and package delivery the guarantees of sending.
 //
 // What is due is computed from the state and from what was said before, so a restart neither loses
-// nor repeats a message. No command waits for a notice. After a restore from a backup nothing is sent
+// nor repeats a message. No change waits for a notice. After a restore from a backup nothing is sent
 // until an operator resumes. Nobody is told of a restriction before a gateway applies it.
 package notices
 
@@ -43,6 +43,9 @@ type Service struct {
 	sender  atomic.Pointer[channel.Sender] // replaced when the mail server changes
 	plans   directories
 	records records
+
+	noticesDrafted progress
+	partnersAsked  progress
 
 	writing syncx.LongMutex // held from reading a thread until its notices are queued; guards the fields below
 	marks   marks

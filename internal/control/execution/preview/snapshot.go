@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/stoprows"
 )
 
 // Snapshot returns the enforced corrections, for the evaluator. It points into the state, so the caller must
@@ -69,13 +70,7 @@ func WithDependants(s *state.State, r *state.Record, now time.Time) correction.C
 			return one != nil && slices.Contains(one.Scope.Orgs, org) && restrictsAsMuch(one, r, now)
 		})
 	}
-	cor.Except = cor.Except.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
-		if !effect.OnlyOrgs(&except) {
-			return except, true
-		}
-		except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), stopped)
-		return except, len(except.Orgs) > 0
-	})
+	cor.Except = stoprows.DropExceptions(cor.Except, stopped)
 	return cor
 }
 

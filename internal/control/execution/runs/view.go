@@ -40,6 +40,9 @@ func (c *Service) viewRun(st *state.State, r *playbook.Run) api.Run {
 		if s.Decision != nil {
 			sv.Options, sv.Default = s.Decision.Options, s.Decision.Default
 		}
+		if s.If != nil {
+			sv.ChosenBy = s.If.Step
+		}
 		sv.Overdue = sv.State == playbook.Ready && !sv.Due.IsZero() && now.After(sv.Due) && r.State == playbook.Running
 		v.Steps = append(v.Steps, sv)
 	}

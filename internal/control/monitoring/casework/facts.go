@@ -3,6 +3,7 @@ package casework
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -44,7 +46,11 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			if h.Stands {
 				f.Containment = cmp.Or(f.Containment, fleet.ContainmentOf(s, r.ID))
 			}
-			f.Corrections = append(f.Corrections, h)
+			if r.KeptBy == "" {
+				f.Corrections = append(f.Corrections, h)
+			} else if h.Stands {
+				f.KeptStops = append(f.KeptStops, r.ID)
+			}
 			if found := fleet.FindProbeFailure(s, r.ID); h.Stands && verdict.Failed(found.State) {
 				if found.At.Before(h.Since) { // the surface was bypassed before
 					found.At = h.Since
@@ -71,7 +77,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
 		f.Scopes = s.Book().Scopes(in)
-		f.WaitingRun = findWaitingRun(s, of)
+		addRunSteps(&f, s, in, of)
 		for _, x := range s.Book().Family(in.ID) {
 			for _, id := range x.Cases {
 				addCaseFacts(&f, s, s.Book().Case(id))
@@ -81,7 +87,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			f.PlanThreat, f.Playbook = proposeByThreat(s, in)
 		}
 	}
-	if !in.Status.Contained() && len(f.Waiting) == 0 && f.WaitingRun.ID == "" {
+	if !in.Status.Contained() && len(f.Waiting) == 0 && f.RunDecision == nil {
 		f.Failing = append(f.Failing, listUnexplained(s, f.Corrections, now)...)
 	}
 	if in.Status == incident.StatusContained {
@@ -151,6 +157,8 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 		}
 		h.Kept = h.Kept || stopsReplacedVersion(s, in, r)
 		h.NoCriteria = s.LacksCriteria(r, now)
+		h.MeetCriterion = suggestEvidence(s, r)
+		h.HasBindingCriteria = h.MeetCriterion != nil && s.HasBindingCriteria(r)
 		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
 			h.Restoration, h.Running = back.ID, back.State == recovery.Running
 		}
@@ -164,6 +172,23 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 		h.Since = since(s, r, now)
 	}
 	return h
+}
+
+// suggestEvidence returns the step that marks a correction's first unmet criterion as met, or nil. The exit condition of
+// a playbook run is marked in that run, because that counts for all of its corrections.
+func suggestEvidence(s *state.State, r *state.Record) *incident.NextStep {
+	i := slices.IndexFunc(r.Criteria, func(c api.RestorationCriterion) bool { return c.MetAt.IsZero() })
+	if i < 0 {
+		return nil
+	}
+	number := strconv.Itoa(i + 1)
+	says := "before access returns, record your evidence for the criterion " + quoteInStep(r.Criteria[i].Text)
+	run := paged.Get(&s.Playbook.Runs, r.Criteria[i].Run)
+	if run != nil && run.Live() && i < len(run.Exit) && run.Exit[i].MetAt.IsZero() {
+		return newRunStep(run, "met", says, number, "--note", "TEXT")
+	}
+	step := words.Step{Says: says, Action: words.Criteria.On(r.ID, number, "--evidence", "TEXT")}
+	return &incident.NextStep{Step: step, Permission: "correction.criteria", Quotes: r.ID}
 }
 
 // Inactive says why a correction restricts no calls at the given time, as a suffix for its description:

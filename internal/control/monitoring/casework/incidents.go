@@ -46,10 +46,13 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 	}
 	setStep(&v.IncidentRow, c.skipEmptySearch(cl.R.Context(), cl.Op, id, v.Step))
 	c.setAgentStop(cl.Op, &v.IncidentRow)
+	if isSevere(v.Severity, v.Kind) && len(v.Corrections) > 0 && v.ClosedAt.IsZero() {
+		c.AwaitDrafts(cl.R.Context())
+	}
 	for _, add := range c.AddSteps {
 		add(cl, &v)
 	}
-	c.preferUrgentNotice(cl.Op, &v)
+	c.preferDuty(cl.Op, &v)
 	v.Warnings = append(warnings, v.Warnings...)
 	return v, nil
 }

@@ -12,6 +12,9 @@ import (
 	"andon/internal/ops"
 )
 
+// maxNamedOperators is how many operators a step names as able to take it.
+const maxNamedOperators = 3
+
 // nextOf returns the next step of a triage case; nil if there is none, or if the operator may not see it.
 func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Time) *api.Step {
 	if in := s.Book().Root(k.Incident); in != nil && !s.Book().Sees(s.ReaderOf(op), in) {
@@ -22,6 +25,9 @@ func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Tim
 
 // stepFor returns a next step for an operator, with who can take it if the operator cannot; nil if nothing is left to do.
 func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step {
+	if n.Quotes != "" && s.HiddenFrom(op, n.Quotes) { // A merged incident keeps its own marking.
+		return nil
+	}
 	var exclusion *api.Exclusion
 	if n.Action.Is(words.Approve) {
 		exclusion = FindExcludedApprovers(s, op, s.Approval(n.Action.ID))
@@ -82,44 +88,5 @@ func whoAnswers(s *state.State, op *state.Operator, p *state.PendingAct) string 
 	if len(names) == 0 {
 		return words.NoApprover
 	}
-	return words.Either(names[:min(len(names), 3)])
-}
-
-// preferUrgentNotice makes a draft that cannot wait the next step of an incident, unless the incident still needs
-// containment or an approval. It needs the incident's Told and Reach. The caller holds no lock.
-func (c *Service) preferUrgentNotice(op *state.Operator, v *api.Incident) {
-	if v.Step == nil || !canWaitForNotice(v.Step) {
-		return
-	}
-	urgent := findUrgentNotice(v)
-	if urgent.Action == nil {
-		return
-	}
-	c.View(func(s *state.State) {
-		setStep(&v.IncidentRow, stepFor(s, op, incident.NextStep{Step: urgent, Permission: "notice.release"}))
-	})
-}
-
-// canWaitForNotice reports whether a step only records progress, or belongs to the recovery.
-func canWaitForNotice(step *api.Step) bool {
-	if step.Again != "" || step.Repairs != "" {
-		return false
-	}
-	return step.Action.Is(words.SetStatus, words.CreateEval, words.RunEval, words.ShowEval, words.ChangeLevel, words.Criteria, words.Restore, words.Lift)
-}
-
-// findUrgentNotice returns the step that approves the draft to an untold safety-critical customer, or else the request
-// to a partner that hosts a stopped model. Its Action is nil if there is no such draft.
-func findUrgentNotice(v *api.Incident) api.Step {
-	for _, row := range v.Told {
-		if row.Urgent && row.Action.Is(words.ApproveNotice) {
-			return api.Step{Says: "the safety-critical customer " + row.Name + " has not been told, so approve its notice", Action: row.Action}
-		}
-	}
-	for _, row := range v.Reach {
-		if row.Kind == api.ReachPartner && row.Action.Is(words.ApproveNotice) {
-			return api.Step{Says: "the partner " + row.Name + " has not been asked to stop serving the model, so approve the request", Action: row.Action}
-		}
-	}
-	return api.Step{}
+	return words.Either(names[:min(len(names), maxNamedOperators)])
 }

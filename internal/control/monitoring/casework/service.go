@@ -36,6 +36,9 @@ type Service struct {
 
 	// AddSteps has the functions with which other services add their steps to an incident. They are called without locks.
 	AddSteps []func(*core.Call, *api.Incident)
+
+	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
+	AwaitDrafts func(context.Context)
 }
 
 // New returns the service.

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/monitoring/incident"
 	"andon/playbook"
 )
@@ -27,6 +28,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 	if !slices.EqualFunc(f.Scopes, v.About(), func(a, b incident.Subject) bool { return slices.Equal(a.Conditions(), b.Conditions()) }) {
 		v.Scopes = f.Scopes
 	}
+	v.InForce = len(f.KeptStops)
 	for _, c := range f.Corrections {
 		if c.Stands {
 			v.InForce++
@@ -124,7 +126,7 @@ func stillInForce(all []api.IncidentCorrection) []string {
 	const named = 5
 	var ids []string
 	for _, x := range all {
-		if x.Status.Active() {
+		if x.Status.Active() && x.PartOf == "" && x.KeptBy == "" {
 			ids = append(ids, x.ID)
 		}
 	}
@@ -166,6 +168,10 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 			x.Says = s.Title(&whole) + Inactive(&rec.Correction, early)
 			x.State = rec.StateAt(early)
 			x.Status = rec.Status(early)
+			main := s.Correction(rec.With)
+			if main != nil && main.Status(early).Phase == x.Status.Phase && stoprows.ActsAlike(&rec.Correction, &main.Correction) {
+				x.PartOf = main.ID
+			}
 			c.fleet.AddAssessment(s, &x, rec)
 		}
 		v.Corrections = append(v.Corrections, x)

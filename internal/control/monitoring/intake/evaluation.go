@@ -2,8 +2,10 @@ package intake
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -75,9 +77,16 @@ func (c *Service) sendEvaluation(cl *core.Call, e api.Evaluation) (api.Evaluatio
 	v.Repeated = got[0].Repeated
 	if !v.Passed {
 		v.Case = got[0].Case
+		ctx, cancel := context.WithTimeout(cl.R.Context(), maxTriggerWait)
+		defer cancel()
+		c.AwaitTriggers(ctx)
 	}
 	return v, nil
 }
+
+// maxTriggerWait limits how long the response to a failed eval waits for triggers. It waits so that the sender finds the
+// case in the incident that a trigger opens.
+const maxTriggerWait = time.Second
 
 const maxEvaluationName = 100 // bytes
 

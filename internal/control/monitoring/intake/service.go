@@ -34,6 +34,9 @@ type Service struct {
 	fleet     *fleet.Service
 	operators *operators.Service
 	delivered deliveries
+
+	// AwaitTriggers waits until triggers have counted the stored signals, or the context ends. It is called without locks.
+	AwaitTriggers func(context.Context)
 }
 
 // New returns the service.

@@ -15,12 +15,14 @@ import (
 // Facts are what the rules and the next step of an incident depend on besides its own entries.
 // They include those of the incidents that were merged into it.
 type Facts struct {
-	Corrections []Held
-	Actuators   []Held // the periods in which a target was confirmed as disabled; only Since, Until and Stands are set
-	Revocations []Held // the API keys that were revoked for it; only ID, Since and Stands are set
+	Corrections []Held   // without KeptStops
+	KeptStops   []string // the active stops that a restoration has left behind, which need no step and no owner
+	Actuators   []Held   // the periods in which a target was confirmed as disabled; only Since, Until and Stands are set
+	Revocations []Held   // the API keys that were revoked for it; only ID, Since and Stands are set
 	Waiting     []Waiting
 	Failing     []Failing
-	WaitingRun  Waiting       // a playbook run that cannot go on without a person; no ID: there is none
+	RunDecision *NextStep     // makes or confirms the decision that a playbook run waits for; nil: there is none
+	RunProgress *NextStep     // brings a playbook closer to its decision; nil: there is nothing to do
 	Decisions   []string      // open ones
 	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
@@ -96,9 +98,12 @@ type Held struct {
 	Restoration string // the restoration that is giving access back; "": none
 	Running     bool   // that restoration goes on by itself
 	RestoredBy  string // the restoration that has ended it; "": none
+
+	MeetCriterion      *NextStep // records the evidence for its first unmet restoration criterion; nil: there is none
+	HasBindingCriteria bool      // an unmet criterion also holds up a lift
 }
 
-// Waiting is a request for approval about an incident, or one of its playbook runs.
+// Waiting is a request for approval about an incident.
 type Waiting struct {
 	ID   string
 	Says string
@@ -106,6 +111,11 @@ type Waiting struct {
 
 func (f *Facts) stands(correction string) bool {
 	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands })
+}
+
+// isKept reports whether a correction is active, and no step may lift it.
+func (f *Facts) isKept(correction string) bool {
+	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands && c.Kept })
 }
 
 func (f *Facts) contained(b *Book, in *Incident) bool {
@@ -116,6 +126,7 @@ func (f *Facts) contained(b *Book, in *Incident) bool {
 type NextStep struct {
 	words.Step
 	Permission string   // that the action takes
+	Quotes     string   // the incident or correction whose marking covers Says; "": Says quotes nothing
 	Lifts      []string // corrections that it lifts
 	Exempts    []string // corrections that it exempts an eval from
 	Restorable []string // corrections of a contained incident that can be lifted in stages
@@ -131,7 +142,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	if root := b.root(in); root != in {
 		return newStep("incident.read", "", words.ShowIncident.On(root.ID))
 	}
-	n := f.next(b, in)
+	n := f.meetCriteriaFirst(f.next(b, in))
 	if f.Again == "" || in.Status == StatusClosed {
 		return n
 	}
@@ -173,8 +184,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 			return newStep("after_action.read", "a draft of the postmortem is ready for you to complete", words.ShowPostmortem.On(in.ID))
 		}
 		return lift
-	case rank[in.Status] <= rank[StatusContained] && f.WaitingRun.ID != "":
-		return newStep("run.read", f.WaitingRun.Says, words.ShowRun.On(f.WaitingRun.ID))
+	case rank[in.Status] <= rank[StatusContained] && f.RunDecision != nil:
+		return *f.RunDecision
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
@@ -184,6 +195,10 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		n.Repairs = f.findDeclaredOnly()
 		n.Says = "correction " + n.Repairs + " restricts only callers who declare the use case, so choose a correction for those who do not"
 		return n
+	case b.lacksHarm(in):
+		return f.recordHarm(in)
+	case rank[in.Status] < rank[StatusContained] && f.RunProgress != nil:
+		return *f.RunProgress
 	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
@@ -193,9 +208,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && returning == nil:
 		return f.verifyAndRestore(in, lift)
 	case in.Status == StatusContained && in.Kind == Real && returning != nil && returning.Running:
-		n := in.move(StatusResolved)
-		n.Says = "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
-		return n
+		says := "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
+		return newStep("restoration.read", says, words.ShowRestoration.On(returning.Restoration, "--follow"))
 	case lift.Action != nil && in.Kind == Real:
 		return lift
 	case in.Status != StatusResolved:
@@ -218,6 +232,9 @@ func (f *Facts) restored(in *Incident) string {
 	lifted := map[string][]string{}
 	var parts, standing []string
 	for _, c := range f.Corrections {
+		if f.stands(c.With) && c.Stands {
+			continue
+		}
 		if c.Stands {
 			standing = append(standing, c.ID)
 		} else if c.RestoredBy != "" && c.Until.After(in.again) {
@@ -435,7 +452,8 @@ func (f *Facts) close(in *Incident) NextStep {
 		if keepsFilter {
 			filters = append(filters, c.ID)
 		}
-		if c.Stands && c.Kept && in.Kind == Real || keepsFilter {
+		needsOwner := c.Stands && c.Kept && in.Kind == Real
+		if needsOwner && !f.isKept(c.With) || keepsFilter { // A copy gets the owner of its main stop.
 			args = append(args, "--owner", c.ID+"="+cmp.Or(f.LeadName, in.Lead()))
 		}
 	}

@@ -215,7 +215,7 @@ func (x Closed) done(b *Book, in *Incident) bool {
 func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) error {
 	f := facts(in)
 	for c := range x.Owners {
-		if !f.stands(c) {
+		if !f.stands(c) && !slices.Contains(f.KeptStops, c) {
 			return wrong("owners", words.QuoteInput(c)+" is not an active correction of incident "+in.ID+", so it needs no owner.")
 		}
 	}

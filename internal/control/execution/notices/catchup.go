@@ -1,0 +1,39 @@
+package notices
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
+)
+
+// maxDraftWait is the longest that a reader waits for drafts, for example while the disk hangs.
+const maxDraftWait = time.Second
+
+// progress is the size of the ledger when a job began its last finished round. It is zero if the job does not run.
+type progress struct{ atomic.Uint64 }
+
+// isBehind reports whether a running job has yet to look at a ledger of this size.
+func (p *progress) isBehind(size uint64) bool {
+	seen := p.Load()
+	return seen > 0 && seen < size
+}
+
+// AwaitDrafts waits briefly for the drafts and the partners' tasks that earlier commands have caused, so that a next
+// step can name them. The caller holds no lock.
+func (c *Service) AwaitDrafts(ctx context.Context) {
+	size, hasPlan := core.ReadPair(c.Core, func(s *state.State) (uint64, bool) { return s.Size, core.Planned(s) != nil })
+	if !hasPlan {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxDraftWait)
+	defer cancel()
+	for c.noticesDrafted.isBehind(size) || c.partnersAsked.isBehind(size) {
+		if timex.Sleep(ctx, pace/10) != nil {
+			return
+		}
+	}
+}
