@@ -160,9 +160,14 @@ func (in *Installation) CreateKey(org string) string {
 
 // RunCommand runs andon with these arguments as the first administrator. The output includes the error messages.
 func (in *Installation) RunCommand(args ...string) (output string, exitCode int) {
+	return in.RunCommandAs(in.control.OperatorToken, args...)
+}
+
+// RunCommandAs is RunCommand for the operator who has a token.
+func (in *Installation) RunCommandAs(token string, args ...string) (output string, exitCode int) {
 	variables := map[string]string{
 		"ANDON_SERVER": ControlURL,
-		"ANDON_TOKEN":  in.control.OperatorToken,
+		"ANDON_TOKEN":  token,
 		"ANDON_CA":     in.locateCA(),
 	}
 	var printed textBuffer

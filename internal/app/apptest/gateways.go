@@ -64,6 +64,15 @@ func (in *Installation) ReplaceGateway(name string) string {
 	return replacement
 }
 
+// RollOut replaces every gateway, one at a time, with a gateway that reads this andon.yaml.
+func (in *Installation) RollOut(config string) {
+	in.t.Helper()
+	in.failOnError(os.WriteFile(in.configFile, []byte(config), 0o600))
+	for _, name := range in.ListGateways() {
+		in.ReplaceGateway(name)
+	}
+}
+
 // findGateway returns the index of a running gateway, and fails the test if none has this name.
 func (in *Installation) findGateway(name string) int {
 	in.t.Helper()
