@@ -166,7 +166,7 @@ func (c *command) printConfirmed(v *api.Correction) error {
 	} else {
 		c.Printf("The approval rules required no confirmation, but yours is recorded in the correction's history.\n")
 	}
-	if !v.ReviewBy.IsZero() {
+	if !v.ReviewBy.IsZero() && (v.Ratification == nil || v.Ratification.Approvals == 0) { // Then moving the reminder is the only effect.
 		c.Printf("The next reminder to check whether the correction is still needed is %s.\n", words.Until(v.ReviewBy, c.Now()))
 	}
 	return nil

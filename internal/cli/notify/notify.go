@@ -266,7 +266,7 @@ func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) (incide
 	}
 	err = term.Run(c.Command, cmd, ops.Call(ops.ReleaseNotice, id), func(n *api.Notice) error {
 		incident = n.Incident
-		return c.printSent(shown)(n)
+		return c.printApproved(n, shown)
 	})
 	return incident, err
 }

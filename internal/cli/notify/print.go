@@ -15,6 +15,9 @@ import (
 // maxRows is how many deliveries a notice shows as text.
 const maxRows = 50
 
+// maxNamedRecipients is how many recipients the result of an approval names.
+const maxNamedRecipients = 4
+
 // quoted returns a message, indented.
 func quoted(subject, text string) string {
 	return "  | " + strings.ReplaceAll(subject+"\n\n"+text, "\n", "\n  | ") + "\n"
@@ -143,6 +146,32 @@ func (c *command) printSent(shown bool) func(*api.Notice) error {
 		return c.printNotice
 	}
 	return c.printWithText
+}
+
+// printApproved prints who gets a notice that was just approved. It prints the whole notice if that is public, or may not
+// go out as usual. shown means that the operator has read its text.
+func (c *command) printApproved(n *api.Notice, shown bool) error {
+	if n.Public || n.Exercise || n.NeedsMailServer || n.Withdrawn != "" || n.Incident == "" {
+		return c.printSent(shown)(n)
+	}
+	var recipients []string
+	for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {
+		recipients = slicesx.AppendUnique(recipients, d.Recipient())
+	}
+	whom := audience(n.Recipients, n.Audience, false)
+	if len(recipients) > 0 && len(recipients) <= maxNamedRecipients {
+		whom = "to " + words.And(recipients)
+	}
+	if n.Needs > 0 {
+		c.Printf("Approved %s %s: %s\nA second operator must approve this notice before it is sent.\n", n.ID, whom, n.Subject)
+	} else {
+		c.Printf("Sending %s %s: %s\n", n.ID, whom, n.Subject)
+	}
+	c.Printf("%s%s%s", untold(n.Untold), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
+	if !n.NextUpdate.IsZero() {
+		c.PrintHint("You have promised an update by %s. To send it: %s", c.Clock(n.NextUpdate), words.SendNotice.With("--help"))
+	}
+	return nil
 }
 
 func (c *command) printWithText(n *api.Notice) error {
