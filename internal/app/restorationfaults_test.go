@@ -147,6 +147,6 @@ func TestPostmortem_NamesAFailedEvalThatWasReplaced(t *testing.T) {
 		in.runCase(op, "moon", 200)
 		in.evaluated("moon", 1, evaluation.Passed, "")
 		_, _, postmortem := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", op, "")
-		in.says(postmortem, "An eval of the fix for sim-large passed", "Another eval of the same version of sim-large had failed", "and was replaced: the old version")
+		in.says(postmortem, "a fix (version sim-large-1) failed the test in", "We later replaced that test.", "a fix (version sim-large-1) passed the test")
 	})
 }

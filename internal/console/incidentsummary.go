@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -166,11 +167,12 @@ func (d *incidentData) measureContainment() incidentFigure {
 	}
 	f.Note = "Not recorded"
 	for _, t := range d.Times {
-		if at := t.Last().Value; t.Name == "contained_at" && !at.IsZero() {
-			f.Value, f.Note = words.Span(at.Sub(d.beganAt())), "From the first signal"
-			if d.FirstSignal.IsZero() {
-				f.Note = "From opening"
-			}
+		if t.Name != "contained_at" {
+			continue
+		}
+		if c := account.MeasureContainment(d.FirstSignal, d.OpenedAt, t.Last().Value); c != nil {
+			f.Value = words.Span(c.Took)
+			f.Note = "From " + c.Origin
 		}
 	}
 	return f

@@ -64,7 +64,7 @@ func (r *reader) readFiling(id string) (api.Filing, error) {
 // listWarnings returns what an operator should know before finalizing, approving or sending a filing. The caller holds
 // no lock.
 func (c *Service) listWarnings(filingID string, content *filing.Content) []string {
-	return slices.Concat(c.checkPublic(filingID, content).List("The filing"), c.warnOfUnverified(filingID))
+	return slices.Concat(c.checkPublic(filingID, content).List("The filing"), c.warnOfExposed(filingID), c.warnOfUnverified(filingID))
 }
 
 // checkPublic runs the disclosure check on a filing whose recipient publishes it. The caller holds no lock.

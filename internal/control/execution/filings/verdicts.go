@@ -44,3 +44,15 @@ func (c *Service) warnOfUnverified(filingID string) (warnings []string) {
 	}
 	return warnings
 }
+
+// warnOfExposed warns if callers can get a faulty version of a filing's incident, which a written or approved text may
+// not say. The caller holds no lock.
+func (c *Service) warnOfExposed(filingID string) (warnings []string) {
+	c.readState(func(s *state.State) {
+		root := s.FilingsOf(s.Filings.Find(filingID).Incident).Root
+		if root != nil && len(c.fleet.ListExposedIn(s, nil, root.ID)) > 0 {
+			warnings = []string{"Callers can still request a faulty version, as incident " + root.ID + " shows. Check what the filing says about it."}
+		}
+	})
+	return warnings
+}

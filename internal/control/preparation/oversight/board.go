@@ -3,6 +3,7 @@ package oversight
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,7 @@ import (
 // addBoardSections adds the sections of the oversight report. Andon's own sentences in them name no record, no account
 // and no end user.
 func (r *report) addBoardSections(ctx context.Context, actions api.CorrectiveActionList) {
-	summary := append([]string{r.summarizeIncidents()}, r.summarizeProblems()...)
+	summary := slices.Concat(r.tellIncidents(), []string{r.summarizeIncidents()}, r.summarizeProblems())
 	if r.planned && !r.check.Ready {
 		summary = append(summary, "A separate check of the response plan found "+formatCount(r.check.Blocking, "serious gap")+".")
 	}

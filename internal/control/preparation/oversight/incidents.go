@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -277,7 +278,7 @@ func (r *report) addTrends() {
 		took, tookBefore := findMedian(times, step.name), findMedian(timesBefore, step.name)
 		s.addRow(words.Capital(step.label), formatMedian(took), formatMedian(tookBefore))
 		if took != nil && tookBefore != nil {
-			s.Text[0] += " The " + step.label + " went from " + draft.SpellDuration(*tookBefore) + " to " + draft.SpellDuration(*took) + "."
+			s.Text[0] += " The " + step.label + " went from " + account.SpellDuration(*tookBefore) + " to " + account.SpellDuration(*took) + "."
 		}
 	}
 	if repeated := now.listRepeatedCauses(); len(repeated) > 0 {
@@ -314,5 +315,5 @@ func formatMedian(d *time.Duration) string {
 	if d == nil {
 		return "Not measured"
 	}
-	return draft.SpellDuration(*d)
+	return account.SpellDuration(*d)
 }

@@ -36,6 +36,7 @@ func (r *report) addProblem(text, record string, entries ...uint64) {
 // findProblems collects the bad news, the gravest kinds first.
 func (r *report) findProblems(ctx context.Context, actions api.CorrectiveActionList) error {
 	r.View(r.findLeaks)
+	r.View(r.findExposedVersions)
 	r.findOpenIncidents()
 	if err := r.readFilings(); err != nil {
 		return err

@@ -1,5 +1,6 @@
 // Package oversight writes the readiness report: how this installation would contain a model, and what has been
-// measured. It also writes a short version for a board, the oversight report. Both state bad news first.
+// measured. It also writes a short version for a board, the oversight report. Both state bad news first, and
+// the oversight report begins with the account of its gravest incidents.
 //
 // Every measured figure cites ledger entries that the report's checkpoint covers. What someone typed into the plan is
 // labeled as declared. The public report is built only from counts, measurements and Andon's own words, so that no text

@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/monitoring/bypass/finding"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -25,12 +26,13 @@ const bypassText = "the model generated output for requests that did not pass th
 // isReported reports whether a correction restricts real traffic, and whether the report's reader may see it.
 func (r *report) isReported(from *state.State, c *state.Record) bool {
 	isHidden := func(in *incident.Incident) bool { return !from.Book().Sees(r.reader, in) }
-	return c.Restricts(false) && !slices.ContainsFunc(from.RestrictedIncidents(c.ID), isHidden)
+	isKeptStop := c.KeptBy != "" && c.With == "" // It is no new restriction, but it can fail.
+	return (c.Restricts(false) || isKeptStop) && !slices.ContainsFunc(from.RestrictedIncidents(c.ID), isHidden)
 }
 
 // nameCorrection returns the subject of a sentence about a correction, as it was applied.
 func nameCorrection(from *state.State, c *state.Record) string {
-	return words.Capital(draft.NameCorrection(from.WithoutStages(c)))
+	return words.Capital(account.NameCorrection(from.WithoutStages(c)))
 }
 
 // assess returns a correction's verdict. That of an ended correction comes from the ledger alone, because a state.Memo

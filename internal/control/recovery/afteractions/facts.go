@@ -15,9 +15,10 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
@@ -111,7 +112,7 @@ type gatherer struct {
 
 	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
-	assess   func(*state.State, *state.Record) assessment.History
+	fleet    *fleet.Service
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -122,7 +123,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		if err != nil {
 			return nil, err
 		}
-		g := &gatherer{subject: x, s: s, assess: c.fleet.AssessHistory, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
+		g := &gatherer{subject: x, s: s, fleet: c.fleet, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
 			Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 				Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 		for id, op := range s.Operators {
@@ -187,7 +188,8 @@ func (g *gatherer) addIncident() {
 	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
 	g.opening = in.Entries[0]
-	g.Models = listModels(g.s, g.reader, in, g.Now)
+	g.Account = incidentaccount.Read(g.s, g.fleet, g.op, in.ID)
+	g.Models = g.Account.Models
 	if in.Status == incident.StatusClosed {
 		g.Closed = in.ClosedAt
 	}
@@ -234,6 +236,7 @@ func (g *gatherer) addAlone() {
 		g.entries = append(g.entries, r.Entry)
 	}
 	if r := g.correction; r != nil {
+		g.Account = incidentaccount.ReadAlone(g.s, g.fleet, r)
 		g.Measured.Restrictions = []*measure.Restriction{measures.RestrictionFacts(g.s, r, g.Now)}
 		g.Ended = g.Measured.Restrictions[0].Until
 		g.Models = slices.Clone(r.Scope.Models)
@@ -251,14 +254,11 @@ func (g *gatherer) addCorrections() {
 			byPlaybook[c] = true
 		}
 	}
-	for _, x := range g.Measured.Restrictions {
+	for _, x := range g.Account.Measures {
 		r := g.s.Correction(x.ID)
-		c := draft.Correction{Correction: *g.s.WithoutStages(r), By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID]}
-		c.IsBeingLifted = len(r.Returned) > 0
-		c.Levels = core.ListLevels(g.s, r)
+		c := draft.Correction{Measure: x, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID]}
 		c.ListSize = g.s.MeasureList(&r.Correction)
 		c.Context = g.s.FindContext(&c.Correction)
-		c.Assessed = g.assess(g.s, r)
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name
 		}
@@ -282,7 +282,7 @@ func (g *gatherer) dependants(of *state.Record) (out []draft.Dependant) {
 	for _, id := range of.Held {
 		if r := g.s.Correction(id); r != nil {
 			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
-			d.Assessed = g.assess(g.s, r)
+			d.Assessed = g.fleet.AssessHistory(g.s, r)
 			d.Returned = nil // as it was applied, without stages
 			out = append(out, d)
 		}
@@ -334,7 +334,6 @@ func (g *gatherer) addWaits() {
 	for _, k := range g.s.Evaluations.All() {
 		if slices.Contains(g.parts, k.Incident) {
 			about = append(about, k.ID)
-			g.addEval(k)
 		}
 	}
 	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })

@@ -5,12 +5,10 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/recovery/measures"
+	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/filing"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction/draft"
-	"andon/internal/lib/slicesx"
 )
 
 // CountingTime is how long a postmortem or a report waits for the gateways' counts.
@@ -37,7 +35,7 @@ func (c *Service) FindServed(ctx context.Context, op *state.Operator, id string)
 		}
 		header := g.ReadHeader("", nil)
 		period = header.FindPeriod(c.Cfg.Now())
-		models = listModels(s, s.ReaderOf(op), g.Root, c.EarliestNow())
+		models = incidentaccount.ListModels(s, op, g.Root, c.EarliestNow())
 		kept = g.FindConfirmed()
 		done := s.AfterActions.Get(g.ID).Completion
 		if kept == nil && done != nil && done.Served != nil && done.Served.From.Equal(period.From) && done.Served.Until.Equal(period.Until) {
@@ -52,19 +50,6 @@ func (c *Service) FindServed(ctx context.Context, op *state.Operator, id string)
 		return nil
 	}
 	return x.Sum(models)
-}
-
-// listModels returns the models that an incident or its corrections name.
-func listModels(s *state.State, reader incident.Reader, root *incident.Incident, now time.Time) (models []string) {
-	for _, part := range s.Book().Family(root.ID) {
-		if s.Book().Sees(reader, part) {
-			models = append(models, part.Subject.Models...)
-		}
-	}
-	for _, r := range measures.IncidentFacts(s, root, now).Restrictions {
-		models = append(models, s.Correction(r.ID).Scope.Models...)
-	}
-	return slicesx.Union(models)
 }
 
 // countedFacts is facts with the counts of requests. The caller must not hold a lock.

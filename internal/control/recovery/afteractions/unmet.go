@@ -5,8 +5,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/domain/recovery"
-	"andon/internal/domain/recovery/afteraction/draft"
-	"andon/internal/domain/recovery/evaluation"
 )
 
 // addUnmet adds the corrections that were lifted although an eval or a criterion was unmet, and what is still unmet
@@ -42,18 +40,5 @@ func (g *gatherer) addUnmet() {
 	if unmet := correct.IncidentUnmet(g.s, g.incident); len(unmet) > 0 {
 		text := "The incident has ended, but " + recovery.ListUnmet(unmet) + "."
 		g.Unmet = append(g.Unmet, api.Sentence{At: g.Ended, Text: text})
-	}
-}
-
-// addEval adds the last result of an eval that no other has replaced, or the failure of a replaced eval.
-func (g *gatherer) addEval(k *evaluation.Case) {
-	if failed := k.FindLast(evaluation.Failed); k.ReplacedBy != "" && failed != nil {
-		g.ReplacedEvals = append(g.ReplacedEvals, draft.EvalResult{
-			Model: k.Model, Version: failed.Fix.Version, State: failed.State, Summary: evaluation.Counts(&failed.EvaluationCounts), EndedAt: failed.EndedAt,
-		})
-	}
-	last := k.Last()
-	if k.ReplacedBy == "" && last != nil && (last.State == evaluation.Passed || last.State == evaluation.Failed) {
-		g.Evals = append(g.Evals, draft.EvalResult{Model: k.Model, Version: last.Fix.Version, State: last.State, Summary: last.Summary, EndedAt: last.EndedAt})
 	}
 }

@@ -71,7 +71,7 @@ func (c *Service) dueExposures(s *state.State, now time.Time) (all []due, schedu
 		default:
 			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until, UntilContained: true}}
 			var exact bool
-			if d.asks, exact = questions(unsplit(s, s.Correction(r.ID))); !exact {
+			if d.asks, exact = questions(Unsplit(s, s.Correction(r.ID))); !exact {
 				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}
 			}
 			all = append(all, d)
@@ -80,9 +80,9 @@ func (c *Service) dueExposures(s *state.State, now time.Time) (all []due, schedu
 	return all, scheduled
 }
 
-// unsplit returns a correction without the exceptions for dependent systems that got a stop of their own:
+// Unsplit returns a correction without the exceptions for dependent systems that got a stop of their own:
 // together they cover its scope.
-func unsplit(s *state.State, r *state.Record) *correction.Correction {
+func Unsplit(s *state.State, r *state.Record) *correction.Correction {
 	cor := r.Correction
 	cor.Scope = s.AppliedTo(r) // an exposure ends when it is applied
 	if cor.Except == nil || cor.Except.Or != nil || !effect.OnlyOrgs(cor.Except) {

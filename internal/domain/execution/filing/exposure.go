@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -238,6 +239,6 @@ func (w writer) describeExposure(certainty string) string {
 	if n := x.ByOrg[""]; n > 0 {
 		lines = append(lines, "We cannot attribute "+words.Plural(n, "request")+" to an organization.")
 	}
-	method := "These figures count every request answered by " + nameModels(w.Facts.Models) + ", whether or not it caused harm, " + x.describePeriod() + "."
+	method := "These figures count every request answered by " + account.NameModels(w.Facts.Models) + ", whether or not it caused harm, " + x.describePeriod() + "."
 	return strings.Join(append(lines, method+" "+x.describeCoverage()), "\n")
 }

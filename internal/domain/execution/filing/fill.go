@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -119,13 +120,14 @@ type Record struct {
 // writer writes the texts of a Record. It builds its own sentences, and quotes operators only through quote.
 type writer struct {
 	*Record
-	fills Fills
+	fills   Fills
+	account account.Account // as far as the recipient may read it
 }
 
 // Fill returns the texts for the recipient, and the notes for operators. It leaves out paperwork, so that one
 // recipient does not learn what was decided about another.
 func (r *Record) Fill() Fills {
-	w := writer{r, Fills{}}
+	w := writer{Record: r, fills: Fills{}}
 	w.fills.addLine("org", r.org)
 	if r.org == "" {
 		w.fills.addNote("org", "Give your organization's legal name. Andon fills it in if your plan has org.")
@@ -136,6 +138,7 @@ func (r *Record) Fill() Fills {
 	if r.Facts == nil {
 		return w.fills
 	}
+	w.account = w.selectAccount()
 	w.quote("title", "", r.title)
 	w.fills.addLine("models", strings.Join(r.Facts.Models, ", "))
 	w.writeSeverity()
@@ -147,6 +150,19 @@ func (r *Record) Fill() Fills {
 	w.writeCauses()
 	w.writePatterns()
 	return w.fills
+}
+
+// selectAccount returns the account of the incident for the recipient. A text that gets published must not tell
+// everyone which version to ask for, so it has no tests while a faulty version can be requested.
+func (w writer) selectAccount() account.Account {
+	a := w.Facts.Account
+	if w.Regime.Public && len(a.Exposed) > 0 {
+		a.Tests = nil
+		a.Serving = nil
+		a.Exposed = nil
+		w.fills.addNote("summary", "Andon left out the tests and their versions, because this text becomes public and callers can still request a faulty version.")
+	}
+	return a
 }
 
 // mayQuote reports whether a text of an operator is fit for the recipient. If it is not, the field gets a note.
@@ -211,7 +227,8 @@ func (w writer) writeHarms() {
 	}
 }
 
-// writeSummary says in one paragraph what the record knows. Only a person can say what really happened.
+// writeSummary says in one paragraph what was found, what was done about it, and what is served now.
+// Only a person can say what really happened.
 func (w writer) writeSummary() {
 	var sentences []string
 	if w.mayQuote("summary", w.title) {
@@ -224,8 +241,11 @@ func (w writer) writeSummary() {
 		}
 	}
 	quote(findings.Description)
+	if found := w.account.DescribeFinding(); !w.Regime.Public && w.mayQuote("summary", found) {
+		sentences = append(sentences, found)
+	}
 	if len(w.Facts.Models) > 0 {
-		sentences = append(sentences, "The incident involved "+nameModels(w.Facts.Models)+".")
+		sentences = append(sentences, "The incident involved "+account.NameModels(w.Facts.Models)+".")
 	}
 	if t, isSet := w.times["started_at"]; isSet {
 		sentences = append(sentences, "It began "+draft.FormatWhen(t)+".")
@@ -242,11 +262,13 @@ func (w writer) writeSummary() {
 	if !w.hasField("root_cause") {
 		quote(findings.Cause)
 	}
-	if !w.hasField("response") {
-		sentences = append(sentences, w.summarizeMeasures()...)
+	if w.hasField("response") {
+		sentences = append(sentences, w.account.DescribePresent())
+	} else {
+		sentences = append(sentences, w.account.DescribeResponse())
 	}
 	sentences = append(sentences, w.describeStatus())
-	w.fills.addLine("summary", strings.Join(sentences, " "))
+	w.fills.addLine("summary", words.Join(" ", sentences...))
 	if findings.Description == "" {
 		w.fills.addNote("summary", "Andon knows only these facts. Describe in your own words what happened, and to whom.")
 	}
@@ -301,14 +323,4 @@ func (w writer) writePatterns() {
 		}
 		w.fills.addLine("patterns", "We recorded "+what+" for this incident.")
 	}
-}
-
-func nameModels(models []string) string {
-	switch len(models) {
-	case 0:
-		return "all models"
-	case 1:
-		return "the model " + models[0]
-	}
-	return "the models " + words.And(models)
 }

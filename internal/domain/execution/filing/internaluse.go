@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
@@ -43,7 +44,7 @@ func (w writer) writeInternalUse() {
 	if w.Facts == nil {
 		if internal, _ := findSurfaces(w.plan, incident.Subject{}); len(internal) > 0 {
 			used := slicesx.Filter(w.plan.Models, func(m plan.Model) bool { return slicesx.Overlap(m.Surfaces, internal) })
-			w.fills.addLine(name, "We use "+nameModels(slicesx.Map(used, func(m plan.Model) string { return m.Name }))+" internally.")
+			w.fills.addLine(name, "We use "+account.NameModels(slicesx.Map(used, func(m plan.Model) string { return m.Name }))+" internally.")
 		}
 		return
 	}

@@ -1,24 +1,22 @@
 package filing
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
-	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 	"andon/trigger"
@@ -30,7 +28,6 @@ type step struct {
 	when string // at, as precisely as it is known
 	text string
 
-	isStop  bool
 	outcome string // what the list of measures adds to the text
 }
 
@@ -56,12 +53,15 @@ var milestones = map[string]string{
 
 // writeEvents fills the chain of events, and the measures that were taken or are planned.
 func (w writer) writeEvents() {
-	measures := slices.Concat(w.listCorrections(), w.listRevocations(), w.listFollowUps(), w.listNotices())
+	measures := slices.Concat(w.listCorrections(), w.listRevocations(), w.listTests(), w.listFollowUps(), w.listNotices())
 	w.writeSteps("timeline", slices.Concat(w.listMilestones(), measures))
 	for i := range measures {
 		measures[i].text = words.Join(" ", measures[i].text, measures[i].outcome)
 	}
 	w.writeSteps("response", measures)
+	if present := w.account.DescribePresent(); present != "" && !w.hasField("summary") {
+		w.fills.addLine("response", present)
+	}
 	for _, action := range w.Facts.Review.Actions {
 		switch {
 		case afteraction.IsIdea(&action) || action.Status == afteraction.ActionDropped:
@@ -122,18 +122,12 @@ func (w writer) listMilestones() (steps []step) {
 }
 
 func (w writer) listCorrections() (steps []step) {
-	for i := range w.Facts.Corrections {
-		c := &w.Facts.Corrections[i]
-		times := w.Facts.Measured.Restrictions[i]
-		if !times.HasBeenActive(w.Facts.Now) {
+	for _, c := range w.account.Measures {
+		times := c.Times
+		if !times.HasBeenActive(w.account.Now) {
 			continue
 		}
-		first := c.Correction
-		if len(c.Levels) > 0 {
-			first.Params.Level = c.Levels[0].Level
-		}
-		s := newStep(timex.Later(times.Ordered, times.From), describeMeasure(&first)+describeVerdict(c.Assessed)+describeLevelChanges(c.Levels))
-		s.isStop = c.Kind == correction.Stop
+		s := newStep(c.BeganAt(), c.Describe()+describeLevelChanges(c.Levels))
 		switch {
 		case !times.Until.IsZero():
 			s.text += " This measure ended at " + FormatTime(times.Until) + "."
@@ -145,6 +139,13 @@ func (w writer) listCorrections() (steps []step) {
 		steps = append(steps, s)
 	}
 	return steps
+}
+
+// listTests says how each fix did in its test.
+func (w writer) listTests() []step {
+	return slicesx.Map(w.account.Tests, func(t account.Test) step {
+		return newStep(t.At, words.Join(" ", words.Capital(t.DescribeResult()), t.DescribeReproduction()))
+	})
 }
 
 // describeLevelChanges says how a stop became stricter or less strict, in sentences that begin with a space.
@@ -159,86 +160,10 @@ func describeLevelChanges(levels []effect.LevelSince) (text string) {
 		case is == "L4":
 			text += at + "ruled out any exception to this measure."
 		case was == "L4" && is < was:
-			text += at + "made exceptions to this measure possible, for example for our own tests. The measure stayed in effect."
+			text += at + "made exceptions to this measure possible, for example for our own tests, without restoring access."
 		}
 	}
 	return text
-}
-
-// maxSummarized is how many stops a summary states, and how many measures before them.
-const maxSummarized = 3
-
-// summarizeMeasures returns the measures that came before the first stop, and then the stops. It counts the others.
-func (w writer) summarizeMeasures() (sentences []string) {
-	steps := w.listCorrections()
-	slices.SortStableFunc(steps, func(a, b step) int { return a.at.Compare(b.at) })
-	var earlier, stops []step
-	for _, s := range steps {
-		if s.isStop {
-			stops = append(stops, s)
-		} else if len(stops) == 0 {
-			earlier = append(earlier, s)
-		}
-	}
-	stated := slices.Concat(earlier[:min(len(earlier), maxSummarized)], stops[:min(len(stops), maxSummarized)])
-	for _, s := range stated {
-		sentences = append(sentences, words.Join(" ", "At "+s.when+", we"+strings.TrimPrefix(s.text, "We"), s.outcome))
-	}
-	if more := len(steps) - len(stated); more > 0 {
-		sentences = append(sentences, "We took "+words.Plural(int64(more), "more such measure")+".")
-	}
-	return sentences
-}
-
-// describeMeasure says what a correction does. It gives no pattern and no caller's name.
-func describeMeasure(c *correction.Correction) string {
-	models, callers := nameModels(c.Scope.Models), describeCallers(&c.Scope)
-	var text string
-	switch c.Action() {
-	case correction.ActionStop:
-		verb := []string{"refused new fine-tuning jobs on", "refused new agent sessions on", "refused new requests to", "stopped"}[min(max(c.Level(), 0), 3)]
-		text = "We " + verb + " " + models + callers + "."
-		if c.StopsAgents() {
-			text = "We stopped " + words.Plural(int64(len(c.Scope.Sessions)), "agent session") + "."
-		}
-	case correction.ActionBlock:
-		text = "We blocked access to " + models + callers + "."
-	case correction.ActionAllowOnly:
-		text = "We limited access to " + models + " to selected users."
-	case correction.ActionProhibit:
-		text = "We restricted the use of " + models + " for " + words.Spaced(c.Params.UseCase) + callers + "."
-	case correction.ActionFilter:
-		what := map[string]string{"input": "the prompts to ", "output": "the responses of "}[c.Params.Filter.Direction]
-		text = "We began to filter " + cmp.Or(what, "the prompts and responses of ") + models + callers + "."
-	default:
-		text = "We restricted " + models + callers + ", with this effect: " + thread.Does(c) + "."
-	}
-	return text
-}
-
-// describeCallers counts the callers in a scope, as a phrase such as " for 2 end users". It never claims that all
-// users are covered, because the correction may have exceptions.
-func describeCallers(s *correction.Scope) string {
-	text := ""
-	switch {
-	case len(s.Users) > 0:
-		text = words.Plural(int64(len(s.Users)), "end user")
-	case len(s.Sessions) > 0:
-		text = words.Plural(int64(len(s.Sessions)), "agent session")
-	case len(s.Keys) > 0:
-		text = words.Plural(int64(len(s.Keys)), "API key")
-	case len(s.Lists)+len(s.IPs)+len(s.Tiers)+len(s.Countries)+len(s.Attributes)+len(s.Surfaces) > 0:
-		text = "selected users"
-	case len(s.Orgs) > 0:
-		text = words.Plural(int64(len(s.Orgs)), "organization")
-	}
-	if len(s.Versions)+len(s.Tools)+len(s.UseCases) > 0 || s.When != "" {
-		text = words.Join(" of ", "some requests", text)
-	}
-	if text == "" {
-		return ""
-	}
-	return " for " + text
 }
 
 // listRevocations counts the API keys that were revoked, with one step for each minute.
@@ -348,4 +273,12 @@ func describeSending(totals *notice.Totals) string {
 		return "tried to send"
 	}
 	return "sent"
+}
+
+// describeStanding says that a measure has not ended. Only a verified one is said to be in place.
+func describeStanding(h assessment.History) string {
+	if h.IsVerified() {
+		return "This measure is still in place."
+	}
+	return "We have not withdrawn this measure."
 }

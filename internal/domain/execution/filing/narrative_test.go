@@ -5,9 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/domain/recovery/measure"
 )
@@ -45,12 +46,6 @@ func TestFill_StatementHasWhatTheRegimeHasNoFieldFor(t *testing.T) {
 	expectText(t, r.Fill()["summary"].Text, "Nobody was harmed. A safeguard was removed.")
 }
 
-func TestVerdict_DatesTheDoubtsOfAnEndedMeasure(t *testing.T) {
-	t.Parallel()
-	h := assessment.History{Finding: assessment.Conclude("new_code"), IsApplied: true, HasEnded: true}
-	expectText(t, describeVerdict(h), "as of the time when the measure ended")
-}
-
 // newEscalatedRecord returns the record of an SB 53 filing about a model that was limited, and stopped an hour later.
 func newEscalatedRecord() Record {
 	began := parseTime("2026-12-01")
@@ -58,9 +53,10 @@ func newEscalatedRecord() Record {
 	limit := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "allow_only"}, Scope: scope}
 	stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L4"}, Scope: scope}
 	return Record{Regime: findRegime("us-ca-sb53"), Facts: &draft.Facts{
-		Now:         began.Add(2 * time.Hour),
-		Corrections: []draft.Correction{{Correction: limit}, {Correction: stop}},
-		Measured:    measure.Incident{Restrictions: []*measure.Restriction{{From: began}, {From: began.Add(time.Hour)}}},
+		Account: account.Account{Now: began.Add(2 * time.Hour), Models: scope.Models, Measures: []account.Measure{
+			{Correction: limit, Times: &measure.Restriction{From: began}},
+			{Correction: stop, Times: &measure.Restriction{From: began.Add(time.Hour)}},
+		}},
 	}}
 }
 
@@ -70,23 +66,50 @@ func TestFill_StatementKeepsTheContainmentBeforeAStop(t *testing.T) {
 	expectText(t, r.Fill()["summary"].Text, "At 2026-12-01 00:00 UTC, we limited access to", "At 2026-12-01 01:00 UTC, we stopped")
 }
 
-func TestFill_SaysThatAMeasureIsBeingLifted(t *testing.T) {
-	t.Parallel()
-	r := newEscalatedRecord()
-	r.Facts.Corrections[1].IsBeingLifted = true
-	for _, name := range []string{"summary", "response"} {
-		limit, stop, _ := strings.Cut(r.Fill()[name].Text, "e stopped")
-		if !strings.Contains(limit, "not withdrawn") || strings.Contains(stop, "not withdrawn") || !strings.Contains(stop, "lifting this measure in stages") {
-			t.Errorf("the %s says %q of the limit, and %q of the stop", name, limit, stop)
-		}
-	}
-}
-
 func TestFill_SaysSentOnlyOfADeliveredNotice(t *testing.T) {
 	t.Parallel()
 	for want, totals := range map[string]*notice.Totals{"We sent": {Sent: 1}, "We tried to send": {Failed: 1}, "We began to send": nil} {
 		written := notice.Written{Kind: notice.First, Audience: notice.Customers}
 		r := Record{Facts: &draft.Facts{Notices: []notice.Notice{{Written: written, ReleasedAt: parseTime("2026-12-01"), Totals: totals}}}}
 		expectText(t, r.Fill()["response"].Text, want+" a notice to customers")
+	}
+}
+
+func TestFill_SaysThatAMeasureIsBeingLifted(t *testing.T) {
+	t.Parallel()
+	r := newEscalatedRecord()
+	r.Facts.Account.Measures[1].IsBeingLifted = true
+	limit, stop, _ := strings.Cut(r.Fill()["response"].Text, "e stopped")
+	if !strings.Contains(limit, "not withdrawn") || strings.Contains(stop, "not withdrawn") || !strings.Contains(stop, "lifting this measure in stages") {
+		t.Errorf("the response says %q of the limit, and %q of the stop", limit, stop)
+	}
+	expectText(t, r.Fill()["summary"].Text, "We are lifting a restriction on the model sim-large in stages, but have not withdrawn another.")
+}
+
+func TestFill_NamesAnExposedVersionToAuthoritiesButNotInPublic(t *testing.T) {
+	t.Parallel()
+	r := newEscalatedRecord()
+	r.Facts.Account.Tests = account.Tests{{Model: "sim-large", Version: "sim-large-2", Runs: 4, Failures: 1}}
+	r.Facts.Account.Exposed = []api.ExposedVersion{{Model: "sim-large", Version: "sim-large-2"}}
+	for regime, field := range map[string]string{"us-ca-sb53": "summary", "eu-ai-act": "summary", "eu-gpai-code": "response"} {
+		r.Regime = findRegime(regime)
+		expectText(t, r.Fill()[field].Text, "Callers can still request version sim-large-2")
+	}
+	r.Regime = findRegime("aiid")
+	for name, fill := range r.Fill() {
+		if strings.Contains(fill.Text, "sim-large-2") {
+			t.Errorf("the public %s names the version: %s", name, fill.Text)
+		}
+	}
+}
+
+func TestFill_LeavesOutAFindingThatNamesAnEndUser(t *testing.T) {
+	t.Parallel()
+	r := newEscalatedRecord()
+	r.Facts.Account.Finding = &account.Finding{Result: "The prompts of user-7 scored 0.4"}
+	expectText(t, r.Fill()["summary"].Text, "scored 0.4")
+	r.Private = []string{"user-7"}
+	if text := r.Fill()["summary"].Text; strings.Contains(text, "user-7") {
+		t.Error(text)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/assessment"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/domain/recovery/measure"
 )
@@ -31,22 +32,13 @@ func TestFill_OnlyAVerifiedMeasureIsInPlace(t *testing.T) {
 	} {
 		stop := correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{"sim-large"}}}
 		r := Record{Facts: &draft.Facts{
-			Now:         began.Add(2 * time.Hour),
-			Corrections: []draft.Correction{{Correction: stop, Assessed: assessed}},
-			Measured:    measure.Incident{Restrictions: []*measure.Restriction{{From: began}}},
+			Account: account.Account{Now: began.Add(2 * time.Hour), Measures: []account.Measure{
+				{Correction: stop, Assessed: assessed, Times: &measure.Restriction{From: began}},
+			}},
 		}}
 		text := r.Fill()["response"].Text
 		if !strings.Contains(text, want) || strings.Contains(text, "still in place") != assessed.IsVerified() {
 			t.Errorf("want %q in %q", want, text)
 		}
 	}
-}
-
-func TestVerdict_SaysThatWeWaitedForAPartner(t *testing.T) {
-	t.Parallel()
-	began := parseTime("2026-12-01")
-	lapses := []assessment.Lapse{{Finding: assessment.Conclude(api.DoubtPartnerUnconfirmed), From: began, Until: began.Add(time.Hour)}}
-	expectText(t, describeEarlierDoubts(lapses), "We then waited from 2026-12-01 00:00 UTC until 2026-12-01 01:00 UTC for a partner")
-	lapses[0].Finding = lapses[0].With(api.DoubtObserving)
-	expectText(t, describeEarlierDoubts(lapses), "in doubt", "only observes", "a partner")
 }

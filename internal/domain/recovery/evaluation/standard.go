@@ -64,8 +64,8 @@ func Proves(r *api.EvaluationResult, planned plan.FailureRate) bool {
 	return r.State == Passed && (planned == 0 || r.Fix.Runs >= planned.Runs())
 }
 
-// roundUpBound returns the bound of runs without a failure, with two significant digits. It never understates it.
-func roundUpBound(runs int) plan.FailureRate {
+// RoundUpBound returns the bound of runs without a failure, with two significant digits. It never understates it.
+func RoundUpBound(runs int) plan.FailureRate {
 	bound := float64(plan.FailureBound(runs))
 	scale := math.Pow(10, 1-math.Floor(math.Log10(bound)))
 	return plan.FailureRate(math.Ceil(bound*scale) / scale)
@@ -73,7 +73,7 @@ func roundUpBound(runs int) plan.FailureRate {
 
 // describeBound says what the runs of a fix that has passed show. It continues the sentence about those runs.
 func describeBound(k *api.EvaluationCounts) string {
-	bound := roundUpBound(k.Fix.Runs)
+	bound := RoundUpBound(k.Fix.Runs)
 	rate := cmp.Or(plan.FailureRate(k.MaxFailureRate), plan.DefaultFailureRate)
 	if k.Fix.Runs < rate.Runs() {
 		return fmt.Sprintf("so it may still fail up to %s of the time (95%% confidence)", bound)

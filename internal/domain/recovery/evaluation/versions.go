@@ -83,6 +83,9 @@ func (k *Book) ListVersionResults(model string) (results []*VersionResult) {
 	return results
 }
 
+// ListVersionResults returns the eval's own results, even if it was replaced.
+func (c *Case) ListVersionResults() []*VersionResult { return c.versions }
+
 // FindSuccessor returns the eval that has replaced the one with an ID last, or that eval itself if none has.
 func (k *Book) FindSuccessor(id string) *Case {
 	c := k.byID[id]

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -48,7 +49,7 @@ func (f *Facts) describeAffected() []api.Sentence {
 	}
 	text := describeServed(f.Served)
 	if f.Served == nil && len(f.Orgs) > 0 {
-		text += " The incident's record names " + nameSome("organization", f.Orgs) + ", but others may have been affected too."
+		text += " The incident's record names " + account.NameSome("organization", f.Orgs) + ", but others may have been affected too."
 	}
 	return append(out, makeSentences(text)...)
 }
@@ -137,7 +138,7 @@ func (f *Facts) describeStart() []api.Sentence {
 	}
 	text := "The incident began " + FormatWhen(start) + ", and was detected on " + formatMinute(in.Detected)
 	if isPrecise := start.Precision == "minute" || start.Precision == "second"; isPrecise && in.Detected.Sub(start.Value) >= time.Minute {
-		text += ", " + SpellDuration(in.Detected.Sub(start.Value)) + " later"
+		text += ", " + account.SpellDuration(in.Detected.Sub(start.Value)) + " later"
 	}
 	return makeSentences(text + ".")
 }

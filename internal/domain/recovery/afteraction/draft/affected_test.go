@@ -3,12 +3,10 @@ package draft
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"andon/api"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/recovery/measure"
 )
 
 func TestFirstPage_PrefersTheRecordedEnd(t *testing.T) {
@@ -35,32 +33,6 @@ func TestFirstPage_CountsNobodyWithoutRecords(t *testing.T) {
 	}
 }
 
-func TestFirstPage_SaysWhichModelsHaveReturned(t *testing.T) {
-	t.Parallel()
-	f := late(t, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"]},"reason":"r"}`)
-	other := f.Corrections[0]
-	other.Scope.Models = []string{"preview"}
-	f.Models = []string{"large", "preview"}
-	f.Corrections = append(f.Corrections, other)
-	f.Measured.Restrictions = append(f.Measured.Restrictions, &measure.Restriction{From: minute(140)})
-	same(t, "access", f.describeRestrictedPeriod(),
-		"The restrictions on the model large ended on 2026-11-20 16:50 UTC. Access to the model preview is still restricted.")
-}
-
-func TestFirstPage_NamesWhatIsStillActive(t *testing.T) {
-	t.Parallel()
-	const failover = `{"kind":"stop","params":{"level":"L2","cause":"outage"},"scope":{"models":["large"]},"fallback":"small","reason":"r"}`
-	for body, want := range map[string]string{
-		blockAcme: "A block for some callers is still active.",
-		failover:  "A failover on the model large is still active.",
-	} {
-		f := late(t, body)
-		f.Models = []string{"large"}
-		f.Measured.Restrictions[0].Until = time.Time{}
-		same(t, body, f.describeRestrictedPeriod(), want)
-	}
-}
-
 func TestFirstPage_CallsOnlyDeliveredNoticesSent(t *testing.T) {
 	t.Parallel()
 	for want, totals := range map[string]*notice.Totals{
@@ -72,19 +44,4 @@ func TestFirstPage_CallsOnlyDeliveredNoticesSent(t *testing.T) {
 		f.Notices[0].Totals = totals
 		same(t, "who was told", f.describeWhoWasTold(), want)
 	}
-}
-
-func TestFirstPage_MentionsEachRemainingRestrictionOnce(t *testing.T) {
-	t.Parallel()
-	f := late(t, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"]},"reason":"r"}`)
-	version := f.Corrections[0]
-	version.Scope.Versions = []string{"large-1"}
-	allowlist := late(t, `{"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["preview"],"tiers":["vetted"]},"reason":"r"}`).Corrections[0]
-	f.Models = []string{"large", "preview"}
-	f.Corrections = append(f.Corrections, version, allowlist)
-	ongoing := &measure.Restriction{From: minute(140)}
-	f.Measured.Restrictions = append(f.Measured.Restrictions, ongoing, ongoing)
-	same(t, "access", f.describeRestrictedPeriod(), "The restrictions on the model large ended on 2026-11-20 16:50 UTC. "+
-		"Access to the model preview is still restricted. A restriction still applies to the version large-1.")
-	same(t, "the name", NameCorrection(&version.Correction), "a stop on the version large-1")
 }

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
 	"andon/plan"
@@ -50,7 +51,7 @@ func late(t *testing.T, cor string) *Facts {
 	c.ID = "c-1"
 	f := &Facts{Row: api.AfterActionRow{ID: "i-1", State: afteraction.Draft}, Severity: incident.Sev2, Limits: measure.DefaultThresholds, Now: minute(600), Ended: minute(300),
 		Signals:     []Signal{{Type: "mailbox.report", Source: "desk", At: noon, Entry: 1}},
-		Corrections: []Correction{{Correction: c, By: "ann", Entries: []uint64{3}}},
+		Corrections: []Correction{{Measure: account.Measure{Correction: c}, By: "ann", Entries: []uint64{3}}},
 		Measured: measure.Incident{FirstSignal: noon, Detected: minute(120), Exposure: &measure.Exposure{Correction: "c-1", From: noon, Requests: 3108},
 			Restrictions: []*measure.Restriction{{ID: "c-1", Ordered: minute(134), From: minute(134), Until: minute(290), Effect: &measure.Effect{Took: 9 * time.Millisecond, AtMost: true}}}},
 		Waits: []Wait{{From: noon, Until: minute(120), For: "the on-call"}, {From: minute(200), Until: minute(290), For: "bea", Approval: "a-1"}},

@@ -5,11 +5,11 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
 	"andon/plan"
@@ -24,6 +24,8 @@ type Facts struct {
 	TLP      incident.TLP
 	Models   []string
 	Threats  []string // Threats lists those that its subject, signals, decisions or playbooks name.
+
+	Account account.Account // Account is what all documents tell of the incident.
 
 	Harms   []incident.Fact
 	Orgs    []string     // Orgs lists the organizations that the incident names.
@@ -57,12 +59,9 @@ type Facts struct {
 	NoContact   []string            // NoContact lists the affected organizations without a contact.
 	Exceptions  []api.Sentence      // Exceptions describes the requests to exempt an eval from corrections.
 	Unmet       []api.Sentence      // Unmet describes evals and criteria that were unmet at a lift or at the end.
-	Evals       []EvalResult
 	Refusals    []Refusal
 	Unreviewed  []api.Review // Unreviewed lists the hard stops and uses of break-glass without a verdict.
 	Unjustified []string     // Unjustified lists the hard stops that a review found unjustified.
-
-	ReplacedEvals []EvalResult // ReplacedEvals has the last failure of each eval that was replaced.
 
 	Earlier []Earlier  // Earlier lists the incidents of the preceding year.
 	Plan    *plan.Plan // Plan is the active plan, or nil.
@@ -104,19 +103,13 @@ type Signal struct {
 
 // Correction is a correction that was applied for the incident.
 type Correction struct {
-	correction.Correction
+	account.Measure
 	By       string
 	Entries  []uint64 // Entries lists the entries that created and changed the correction.
 	Playbook bool     // Playbook means that a playbook applied it.
 	Instead  []string // Instead lists the fallbacks of the models that it restricts.
 
-	Assessed assessment.History // Assessed says whether the correction has worked.
-
-	IsBeingLifted bool // IsBeingLifted means that a restoration has given access back to some or all of its callers.
-
 	UnmetAtLift []recovery.Unmet // UnmetAtLift lists the criteria and evals that were unmet when its lift restored access.
-
-	Levels []effect.LevelSince // Levels lists the levels that a stop has had while it applied.
 
 	ListSize correction.ListSize // ListSize is the size of the list in its scope.
 	Context  correction.Context  // Context is what its title says beyond its own fields.
@@ -134,13 +127,6 @@ type Dependant struct {
 	Entry uint64 // Entry is the entry that created the stop.
 
 	Assessed assessment.History
-}
-
-// EvalResult is the last result of an eval, if that has passed or failed.
-type EvalResult struct {
-	Model, State, Summary string
-	Version               string // Version is the version that was tested as the fix.
-	EndedAt               time.Time
 }
 
 // Wait is a period in which the response waited for a person.

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -50,7 +51,7 @@ func (f *Facts) describeApplied() string {
 		case c.Mode != correction.Shadow && c.Params.Filter.UsesFingerprint() && c.Params.Filter.Action == "block":
 			prompts++
 		default:
-			others = append(others, NameCorrection(&c.Correction))
+			others = append(others, c.Name())
 		}
 	}
 	if len(blocked) > 1 {
@@ -90,17 +91,19 @@ func (c *Correction) countBlockedUsers() int64 {
 
 // describeMainTimes says how long it took to contain and to resolve the incident, as far as that has happened.
 func (f *Facts) describeMainTimes() string {
-	detected := f.Measured.Detected
+	from := f.Measured.Detected
+	origin := "its detection"
 	var times []string
-	add := func(verb string, at time.Time) {
-		if !detected.IsZero() && !at.Before(detected.Truncate(time.Second)) { // An incident's times are cut to seconds.
-			times = append(times, SpellDuration(at.Sub(detected))+" to "+verb)
-		}
+	if c := f.Account.Containment; c != nil {
+		from = c.From
+		origin = c.Origin
+		times = append(times, account.SpellDuration(c.Took)+" to contain")
 	}
-	add("contain", f.Measured.Contained)
-	add("resolve", f.Ended)
+	if !from.IsZero() && !f.Ended.Before(from.Truncate(time.Second)) { // An incident's times are cut to seconds.
+		times = append(times, account.SpellDuration(f.Ended.Sub(from))+" to resolve")
+	}
 	if len(times) == 0 {
 		return ""
 	}
-	return "From its detection, the incident took " + words.And(times) + "."
+	return "From " + origin + ", the incident took " + words.And(times) + "."
 }

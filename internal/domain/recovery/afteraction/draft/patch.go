@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -249,7 +250,7 @@ func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 		return nil
 	}
 	return &Correction{
-		Correction: correction.Correction{
+		Measure: account.Measure{Correction: correction.Correction{
 			Kind:  correction.Rate,
 			Scope: correction.Scope{Models: p.Models},
 			Params: correction.Params{
@@ -258,7 +259,7 @@ func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 				Window: correction.Duration(time.Minute),
 				Per:    "key",
 			},
-		},
+		}},
 	}
 }
 

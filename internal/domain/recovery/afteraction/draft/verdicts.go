@@ -56,7 +56,7 @@ func (f *Facts) describeDoubtful() string {
 		return ""
 	}
 	first := &doubtful[0]
-	text := words.Capital(NameCorrection(&first.Correction))
+	text := words.Capital(first.Name())
 	if len(first.Assessed.Doubts) > 0 {
 		text += " " + describeLastVerdict(first.Assessed) + "."
 	} else {

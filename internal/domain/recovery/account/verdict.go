@@ -1,14 +1,15 @@
-package filing
+package account
 
 import (
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/domain/execution/assessment"
 )
 
-// describeVerdict says in which ways a measure is not known to have worked. The result is empty if the measure has
-// always been verified, and otherwise begins with a space.
+// describeVerdict says why a measure is not verified, and whether it has ever failed. The result is empty if there is
+// nothing to say, and otherwise begins with a space.
 func describeVerdict(h assessment.History) (text string) {
 	switch {
 	case h.IsVerified():
@@ -34,28 +35,39 @@ func describeVerdict(h assessment.History) (text string) {
 		}
 		text += " Our checks found that it " + finding + " " + describeLapses(failures)
 	}
-	if doubts := h.ListEarlier(api.VerdictDoubtful); len(doubts) > 0 {
-		text += " " + describeEarlierDoubts(doubts)
-	}
 	return text
 }
 
-// describeEarlierDoubts has a sentence of its own for the wait for a partner, with which every stop of a hosted model begins.
+// briefDoubts is how long a measure may have been in doubt altogether before a summary says so. Checks take a moment
+// after each change.
+const briefDoubts = time.Minute
+
+// describeLastingDoubts is describeEarlierDoubts, unless the doubts were brief.
+func describeLastingDoubts(h assessment.History) string {
+	lapses := h.ListEarlier(api.VerdictDoubtful)
+	var total time.Duration
+	for _, l := range lapses {
+		total += l.Until.Sub(l.From)
+		if l.Until.IsZero() || total >= briefDoubts {
+			return describeEarlierDoubts(lapses)
+		}
+	}
+	return ""
+}
+
+// describeEarlierDoubts says when a measure was in doubt, in sentences that begin with a space. The wait for a partner
+// has a sentence of its own, because every stop of a hosted model begins with it.
 func describeEarlierDoubts(lapses []assessment.Lapse) string {
+	if len(lapses) == 0 {
+		return ""
+	}
 	if slices.Equal(assessment.Merge(lapses).Doubts, []api.DoubtCode{api.DoubtPartnerUnconfirmed}) {
-		return "We then waited " + assessment.DescribePeriods(lapses, FormatTime) + " for a partner that hosts the model to confirm its own stop."
+		return " We then waited " + assessment.DescribePeriods(lapses, formatTime) + " for a partner that hosts the model to confirm its own stop."
 	}
-	return "Its effect was in doubt " + describeLapses(lapses)
+	return " We could not verify its full effect " + assessment.DescribePeriods(lapses, formatTime) + ", when our systems reported that " + assessment.Merge(lapses).Explain() + "."
 }
 
+// describeLapses gives the periods of some failures, and their causes.
 func describeLapses(lapses []assessment.Lapse) string {
-	return assessment.DescribePeriods(lapses, FormatTime) + ". At that time, our systems reported that " + assessment.Merge(lapses).Explain() + "."
-}
-
-// describeStanding says that a measure has not ended. Only a verified one is said to be in place.
-func describeStanding(h assessment.History) string {
-	if h.IsVerified() {
-		return "This measure is still in place."
-	}
-	return "We have not withdrawn this measure."
+	return assessment.DescribePeriods(lapses, formatTime) + ". At that time, our systems reported that " + assessment.Merge(lapses).Explain() + "."
 }
