@@ -95,7 +95,7 @@ func TestCustomersArePromisedNothingThatAnotherCorrectionWithholds(t *testing.T)
 
 		in.printed("block", "org=globex,acme", "--reason", "r") // of no incident
 		shows("globex", "the fallback is gone", func(page string) bool { return !strings.Contains(page, offered) })
-		if text := written(); strings.Contains(text, "Fallback model") {
+		if text := written(); strings.Contains(text, "sim-small") {
 			t.Error(text)
 		}
 		in.restoresWithApproval(lead, `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h"}]}`)

@@ -150,7 +150,7 @@ func checkNew(b *api.NewNotice) error {
 			return api.BadField("redact", words.QuoteInput(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
 		}
 	}
-	if err := api.CheckLine("public_reason", b.PublicReason, maxReason); err != nil {
+	if err := api.CheckLine("public_reason", strings.TrimSpace(b.PublicReason), maxReason); err != nil {
 		return err
 	}
 	if b.Org != "" {

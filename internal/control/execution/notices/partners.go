@@ -4,18 +4,17 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/unreached"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -243,15 +242,11 @@ func wordRequest(request dueRequest) (subject, text string) {
 // consists only of corrections has no such version.
 func findFixedVersions(s *state.State, root string) map[string]string {
 	fixed := map[string]string{}
-	passedAt := map[string]time.Time{}
-	for _, eval := range s.Evaluations.All() {
-		if eval.ReplacedBy != "" || s.Book().Root(eval.Incident).ID != root || eval.FailedLast() {
-			continue
-		}
-		passed := eval.FindLast(evaluation.Passed)
-		if passed != nil && passed.Fix.Version != eval.IncidentVersion && passed.EndedAt.After(passedAt[eval.Model]) {
-			fixed[eval.Model] = passed.Fix.Version
-			passedAt[eval.Model] = passed.EndedAt
+	tests := incidentaccount.ReadTests(s, root)
+	for _, test := range tests {
+		fix := tests.FindFix(test.Model)
+		if fix != nil {
+			fixed[test.Model] = fix.Version
 		}
 	}
 	return fixed
@@ -274,7 +269,7 @@ func (d *draft) wordResumption(t *topic, models []string) {
 	}
 	for _, model := range models {
 		if t.FixedVersions[model] == "" && len(t.keptVersions[model]) > 0 {
-			conditions += "Please do not serve version " + strings.Join(t.keptVersions[model], " or ") + " of " + model + ", which we keep stopped.\n\n"
+			conditions += "Please do not serve version " + words.Either(t.keptVersions[model]) + " of " + model + ", which we keep stopped.\n\n"
 		}
 	}
 	text += conditions + "If we have sent you a new version or other conditions, please apply those first."

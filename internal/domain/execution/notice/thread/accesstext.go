@@ -3,7 +3,6 @@ package thread
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/correction"
@@ -47,7 +46,7 @@ func mergeByModel(all []*Restriction, before *notice.Notice) (merged []*Restrict
 // describeOutcome says what happens to the readers' requests, as a clause that can follow "Since 03:01, ".
 func describeOutcome(a notice.Access, fallbacks []string) string {
 	requests := "your requests for " + a.Model
-	fallback := cmp.Or(strings.Join(fallbacks, " or "), "another model")
+	fallback := cmp.Or(words.Either(fallbacks), "another model")
 	switch {
 	case a.IsFull() && a.Capped:
 		return "you can use " + a.Model + " again, with a rate limit"
@@ -122,7 +121,7 @@ func (s *Situation) describeFallbacks(access notice.Access, fallbacks []string) 
 	if differences == "" {
 		return advice
 	}
-	return advice + " How " + strings.Join(fallbacks, " or ") + " differs: " + differences
+	return advice + " How " + words.Either(fallbacks) + " differs: " + differences
 }
 
 // describeReturn returns the sentences about a model whose restrictions in this thread no longer apply to the readers.
@@ -158,7 +157,7 @@ func (s *Situation) describeVersions(access notice.Access) string {
 	case s.Confidential || s.HidesVersions || slices.ContainsFunc(access.Stopped, s.Plan.IsInternal):
 		sentences = append(sentences, "Not every version of "+access.Model+" is available, so check any requests that name a version.")
 	default:
-		sentences = append(sentences, "You still cannot use version "+strings.Join(access.Stopped, " or ")+".")
+		sentences = append(sentences, "You still cannot use version "+words.Either(access.Stopped)+".")
 	}
 	return words.Join(" ", sentences...)
 }
