@@ -3,15 +3,17 @@ package app
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/testx/bubble"
 	"andon/plan"
 )
 
-const oldVersionWarning = "Gateways still offer sim-large-0"
+const oldVersionWarning = "sim-large-0, which caused incident i-1"
 
 // installWithPassedEval returns an installation in which c-1 stops sim-large for i-1, and ev-1 has passed.
 func installWithPassedEval(t *testing.T) *installation {
@@ -41,7 +43,7 @@ func TestIncidentVersion_NoStepSuggestsLiftingItsStop(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := installWithPassedEval(t)
 		in.printed("stop", "sim-large", "--version", "sim-large-0", "--incident", "i-1", "--reason", "faulty")
-		in.says(in.printed("restore", "i-1", "--preview"), "This lifts c-2, which stops sim-large-0")
+		in.says(in.printed("restore", "i-1", "--preview"), "sim-large-0 stays stopped")
 		if preview := in.printed("restore", "c-1", "--preview"); strings.Contains(preview, "does not lift") {
 			t.Error("the preview warns of the stop that must stay:", preview)
 		}
@@ -57,9 +59,9 @@ func TestIncidentVersion_WarnsUntilItIsStopped(t *testing.T) {
 		in := installWithPassedEval(t)
 		in.says(in.printed("lift", "c-1", "--preview"), oldVersionWarning)
 		in.printed("stop", "sim-large", "--version", "sim-large-0", "--org", "initech", "--reason", "only one customer")
-		in.says(in.printed("restore", "c-1", "--preview"), oldVersionWarning, "andon stop sim-large --version sim-large-0 --incident i-1 --reason")
+		in.says(in.printed("restore", "c-1", "--preview"), "sim-large-0 stays stopped, because")
 		in.printed("lift", "c-2", "--reason", "too narrow")
-		in.says(in.printed("restore", "c-1", "--stages", "100%", "--soak", "1s", "--samples", "1", "--reason", "fixed"), oldVersionWarning)
+		in.says(in.printed("restore", "c-1", "--all-versions", "--stages", "100%", "--soak", "1s", "--samples", "1", "--reason", "fixed"), oldVersionWarning)
 
 		in.printed("stop", "sim-large", "--version", "sim-large-0", "--fallback", "none", "--reason", "faulty")
 		if shown := in.printed("restorations", "show", "rs-1"); strings.Contains(shown, oldVersionWarning) {
@@ -98,11 +100,50 @@ func TestIncidentVersion_WarnsOnALift(t *testing.T) {
 func TestIncidentVersion_WarnsApprovers(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		for path, body := range map[string]string{"/corrections/c-1/lift": `{"reason":"fixed"}`, "/restorations": oneLongStage} {
+		for path, body := range map[string]string{"/corrections/c-1/lift": `{"reason":"fixed"}`, "/restorations": `{"all_versions":true,` + oneLongStage[1:]} {
 			in := installWithPassedEval(t)
 			tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 			in.do("POST", in.a.ControlURL()+"/api/v1"+path, tokens["lead-1"], body)
 			in.says(in.printed("approvals", "show", "a-1"), oldVersionWarning)
+		}
+	})
+}
+
+func TestKeptStops_BeginWithTheApproval(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := installWithPassedEval(t)
+		tokens := in.team(func(p *plan.Plan) {
+			p.Authority = nil
+			p.UndoAlone = correction.Duration(10 * time.Minute)
+		}, map[string]string{})
+		browser := in.visitor(in.a.control.LocalLink(firstOperator, false))
+		browser.opens("/restorations/new?correction=c-1").reads("sim-large-0 stays stopped", "Also give back faulty and untested versions")
+		in.do("POST", in.a.ControlURL()+"/api/v1/restorations", tokens["lead-1"], oneLongStage)
+		in.says(in.printed("approvals", "show", "a-1"), "sim-large-0...stays stopped, because it caused incident i-1...stage 1")
+		if status, _, _ := in.do("GET", in.a.ControlURL()+"/api/v1/corrections/c-2", tokens["lead-1"], ""); status != 404 {
+			t.Error("a request that nobody has approved has created a stop")
+		}
+		in.command(tokens["lead-2"], "POST", "/approvals/a-1/approve", `{}`, nil)
+		browser.opens("/restorations/rs-1").reads("Kept stopped", "sim-large-0")
+		if status, _, answer := in.do("POST", in.a.ControlURL()+"/api/v1/corrections/c-2/lift", tokens["lead-2"], `{"reason":"mine"}`); status != 202 {
+			t.Errorf("the approver's lift of the kept stop does not wait for approval: %d %s", status, answer)
+		}
+	})
+}
+
+func TestKeptStops_HaveTheIncidentsMarking(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := installWithPassedEval(t)
+		in.post("/restorations", oneLongStage)
+		tokens := in.team(nil, map[string]string{"outsider": "responder"})
+		in.printed("incidents", "mark", "i-1", "RED", "--operator", "first")
+		for _, path := range []string{"/restorations/rs-1", "/corrections/c-2"} {
+			status, _, answer := in.do("GET", in.a.ControlURL()+"/api/v1"+path, tokens["outsider"], "")
+			if status != 200 || strings.Contains(answer, "i-1") || strings.Contains(answer, "kept_stopped") || strings.Contains(answer, "keeps this part") {
+				t.Errorf("%s: %d %s", path, status, answer)
+			}
 		}
 	})
 }

@@ -63,7 +63,7 @@ func (v *visit) serveNewRestoration() error {
 func (v *visit) serveRestorationForm(incidentID string, ids []string) (err error) {
 	d := &restorationForm{Request: api.NewRestoration{
 		Corrections: ids, Incident: incidentID, Reason: v.r.FormValue("reason"), Seed: v.r.PostFormValue("seed"),
-		Announcement: readAnnouncement(v), Preview: true,
+		Announcement: readAnnouncement(v), Preview: true, AllVersions: v.r.PostFormValue("all_versions") != "",
 	}}
 	form, posted := v.r.PostForm, v.r.Method == http.MethodPost
 	var in *api.Incident
@@ -305,7 +305,7 @@ func (d *restorationForm) ReturnsByName() bool {
 
 // BreakGlassCommand returns the command that starts the restoration without approval.
 func (d *restorationForm) BreakGlassCommand() string {
-	return words.Restore.With(slices.Concat(d.Request.Corrections, []string{"--break-glass"})...).Command()
+	return words.Restore.With(append(d.listArguments(), "--break-glass")...).Command()
 }
 
 // stageTraffic is the traffic that a stage expects.
@@ -368,5 +368,14 @@ func (d *restorationForm) Shell() string {
 	if len(d.Request.Corrections) == 0 {
 		return "andon restore --help"
 	}
-	return words.Command(slices.Concat([]string{"restore"}, d.Request.Corrections, []string{"--preview"})...)
+	return words.Command(slices.Concat([]string{"restore"}, d.listArguments(), []string{"--preview"})...)
+}
+
+// listArguments returns the arguments of "andon restore" that select what the form gives back.
+func (d *restorationForm) listArguments() []string {
+	args := slices.Clone(d.Request.Corrections)
+	if d.Request.AllVersions {
+		args = append(args, "--all-versions")
+	}
+	return args
 }

@@ -144,10 +144,13 @@ func (d *restorationData) RecentHistory() []api.RestorationChange {
 // Headline says for whom access is back.
 func (d *restorationData) Headline() string {
 	subject := "Access is"
-	if len(d.Models) == 1 {
-		subject = d.Models[0] + " is"
-	} else if len(d.Models) > 1 {
-		subject = listNames(d.Models) + " are"
+	models := slices.DeleteFunc(slices.Clone(d.Models), func(model string) bool {
+		return slices.ContainsFunc(d.KeptStopped, func(kept api.KeptStop) bool { return kept.Name() == model })
+	})
+	if len(models) == 1 {
+		subject = models[0] + " is"
+	} else if len(models) > 1 {
+		subject = listNames(models) + " are"
 	}
 	switch {
 	case d.State == "done" && len(d.Others) > 0:
@@ -280,6 +283,8 @@ func (v *visit) showRestoration(id string, d *restorationData) error {
 func staysBeside(r *api.Restoration, c *api.Correction) bool {
 	switch {
 	case !c.CurrentStatus.EnforcedOrSuspended() || slices.Contains(r.Corrections, c.ID) || slices.Contains(r.Corrections, c.With):
+		return false
+	case c.KeptBy != "": // It has its own list.
 		return false
 	case len(c.Scope.Models) > 0:
 		return len(r.Models) == 0 || slices.ContainsFunc(c.Scope.Models, func(m string) bool { return slices.Contains(r.Models, m) })

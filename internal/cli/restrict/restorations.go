@@ -294,6 +294,7 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if !full && v.Live() && v.Step > 0 && len(pending) == 0 {
 		c.Printf("Enforced on %d of %d gateways.\n", v.Effect.Enforcing, v.Effect.Desired)
 	}
+	c.printKeptStops(v)
 	c.printStages(v)
 	if v.Live() {
 		c.printJudgesAndDependents(v)

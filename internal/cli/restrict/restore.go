@@ -37,6 +37,7 @@ func (c *command) restoreCmd() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&stages.incident, "incident", "", "ID of the incident whose signals and evals the gates check (default: the corrections' incident)")
 	cmd.Flags().BoolVar(&stages.follow, "follow", false, followUsage)
+	cmd.Flags().BoolVar(&stages.allVersions, "all-versions", false, "also give back the faulty and untested versions that would stay stopped")
 	stages.add(cmd)
 	addAnnouncementFlags(cmd, &stages.announcement)
 	stages.addFlags(cmd)
@@ -61,6 +62,8 @@ func (c *command) restore(cmd *cobra.Command, args []string, state *earlierState
 	case stages.given() != "" || stages.incident != "":
 		return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.",
 			cmp.Or(stages.given(), "--incident"))
+	case stages.allVersions:
+		return term.Usagef(example, "--all-versions needs the ID of a correction or an incident to restore.")
 	case stages.follow:
 		return term.Usagef(words.ShowRestoration.On("rs-1", "--follow"), "--follow needs the ID of a correction or an incident to restore.")
 	case stages.announcement != api.Announcement{}:
@@ -78,6 +81,9 @@ them. Pass the IDs of corrections, or the ID of an incident to lift all its acti
 Each stage opens when the previous one passes, and the last one lifts the corrections for everyone.
 A restoration needs the same approvals as a lift, once for all stages. No stage opens or passes
 until the incident's evals pass and all criteria for lifting are met.
+
+A version that has failed an eval stays stopped, through a stop of its own. If your plan makes
+criteria binding, so do untested versions and models. Restoring an incident leaves these stops alone.
 
 The stages (at most 12) come from your flags, the playbook or the plan, in that order. By default
 they serve 10%, 50% and 100% of callers for 5m, 10m and 15m, need 20 requests each, and use these

@@ -22,6 +22,7 @@ import (
 // printRestorePreview prints what a restoration would do.
 func (c *command) printRestorePreview(v *api.Restoration) {
 	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", words.And(v.Corrections), words.Plural(int64(len(v.Steps)), "stage"))
+	c.printKeptStops(v)
 	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
 	for i, x := range v.Steps {
 		expected := "unknown"
@@ -51,6 +52,17 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 		c.PrintWarning("Andon would refuse this restoration. %s", term.Prose(t.Problem.Detail))
 	case t.Outcome == "waits":
 		c.Printf("This restoration would need approval from %s (%s).\n", words.Plural(int64(t.Approvals), "other operator"), words.Either(authority.SetOf(t.Approvers...).Names()))
+	}
+}
+
+// printKeptStops prints the versions and models that a restoration does not give back.
+func (c *command) printKeptStops(v *api.Restoration) {
+	for _, kept := range v.KeptStopped {
+		stop := ""
+		if kept.Correction != "" {
+			stop = " (" + kept.Correction + ")"
+		}
+		c.Printf("%s stays stopped%s, because %s.\n", kept.Name(), stop, term.Prose(kept.Reason))
 	}
 }
 
@@ -178,7 +190,7 @@ const maxSuggestedOwners = 4
 
 // suggestKeeping prints the commands that close a restoration's incident instead, unless something else prevents that.
 func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
-	if v.Incident == "" {
+	if v.Incident == "" || len(v.KeptStopped) > 0 { // Whoever tests the versions of a stopped model wants it back.
 		return
 	}
 	in, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetIncident, v.Incident))
@@ -188,7 +200,7 @@ func (c *command) suggestKeeping(ctx context.Context, v *api.Restoration) {
 	}
 	closing := []string{"resolved"}
 	for _, one := range in.Corrections {
-		if !one.Status.Ended() && one.Owner == "" {
+		if !one.Status.Ended() && one.Owner == "" && one.KeptBy == "" {
 			closing = append(closing, "--owner", one.ID+"="+v.RequestedBy)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 	"andon/internal/ops"
 	"andon/plan"
@@ -170,6 +171,7 @@ type staged struct {
 	restoreFlags
 	incident     string
 	follow       bool
+	allVersions  bool
 	announcement api.Announcement
 }
 
@@ -240,11 +242,11 @@ func (c *command) refuseWithoutApprovers(excluded *api.Exclusion) error {
 // draftRestoration turns the arguments and flags into a request. If the flags change single values of the stages, a
 // preview supplies the rest.
 func (c *command) draftRestoration(ctx context.Context, cl *term.Client, ids []string, o *staged) (api.NewRestoration, error) {
-	corrections, err := c.correctionsOf(ctx, cl, ids, o.glass)
+	corrections, err := c.correctionsOf(ctx, cl, ids, o)
 	if err != nil {
 		return api.NewRestoration{}, err
 	}
-	body := api.NewRestoration{Corrections: corrections, Incident: o.incident, Reason: o.reason, Announcement: o.announcement}
+	body := api.NewRestoration{Corrections: corrections, Incident: o.incident, Reason: o.reason, Announcement: o.announcement, AllVersions: o.allVersions}
 	body.Stages, err = o.stages(func() (stage.Stages, error) {
 		preview, err := previewRestoration(ctx, cl, body, o.glass)
 		if err != nil {
@@ -261,14 +263,14 @@ func previewRestoration(ctx context.Context, cl *term.Client, body api.NewRestor
 }
 
 // correctionsOf replaces the IDs of incidents by the corrections that their restoration lifts by default.
-func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []string, breaksGlass bool) (ids []string, err error) {
+func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []string, o *staged) (ids []string, err error) {
 	for _, arg := range args {
 		for id := range strings.SplitSeq(strings.ToLower(arg), ",") {
 			if !strings.HasPrefix(id, "i-") {
 				ids = append(ids, id)
 				continue
 			}
-			own, err := c.listRestorable(ctx, cl, id, breaksGlass)
+			own, err := c.listRestorable(ctx, cl, id, o)
 			if err != nil {
 				return nil, err
 			}
@@ -279,7 +281,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 }
 
 // listRestorable returns the corrections that a restoration of an incident lifts by default.
-func (c *command) listRestorable(ctx context.Context, cl *term.Client, id string, breaksGlass bool) ([]string, error) {
+func (c *command) listRestorable(ctx context.Context, cl *term.Client, id string, o *staged) ([]string, error) {
 	in, err := term.Do(ctx, cl, ops.Call(ops.GetIncident, id))
 	if err != nil {
 		return nil, err
@@ -289,12 +291,25 @@ func (c *command) listRestorable(ctx context.Context, cl *term.Client, id string
 		return nil, err
 	}
 	live := open.Restorations
-	if breaksGlass { // It replaces those that wait for approval.
+	if o.glass { // It replaces those that wait for approval.
 		live = slices.DeleteFunc(live, func(r api.Restoration) bool { return r.State == recovery.Waiting })
 	}
 	own := in.DefaultRestored(live)
 	if len(own) == 0 { // The control plane then names the restoration that has them.
 		own = in.DefaultRestored(nil)
+	}
+	var kept []string
+	for _, stop := range in.Corrections {
+		if stop.KeptBy != "" && !stop.Status.Ended() {
+			kept = append(kept, stop.ID)
+		}
+	}
+	if o.allVersions {
+		own = append(own, kept...)
+	}
+	if len(own) == 0 && len(kept) > 0 {
+		err := fmt.Errorf("there is nothing to restore, because incident %s only keeps faulty or untested versions stopped (%s)", id, words.And(kept))
+		return nil, term.WithHint(err, "To give one of them back, pass the ID of its stop. To give all of them back, add --all-versions.")
 	}
 	if len(own) == 0 {
 		return nil, c.explainNothingToRestore(ctx, id)

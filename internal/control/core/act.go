@@ -224,7 +224,7 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 			}
 			isUnconfirmed := !isOld && r.CreatedBy == op.ID && !r.SeenByOthers() ||
 				r.HasUnconfirmedRaise(op.ID, timex.Later(now.Add(-time.Duration(l.Per)), s.Plan.Limited[l.Name]))
-			if isUnconfirmed && r.With == "" && r.Mode != correction.Shadow && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) {
+			if isUnconfirmed && r.Restricts(false) && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) {
 				n, one = n+1, r.ID
 			}
 		}

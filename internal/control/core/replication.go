@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/domain/recovery"
 	"andon/internal/ops"
 	"andon/ledger"
 )
@@ -44,9 +46,11 @@ func noteWritten(ctx context.Context, entries []ledger.Entry) {
 	if !ok {
 		return
 	}
+	// The stops that a restoration keeps are no reason to answer early, because the command as a whole loosens.
+	restores := slices.ContainsFunc(entries, func(e ledger.Entry) bool { return slices.Contains(recovery.Types, e.Type) })
 	for _, e := range entries {
 		h.wrote.Store(true)
-		if e.Type == entry.TypeCreated || e.Type == entry.TypeAdopted {
+		if e.Type == entry.TypeCreated && !restores || e.Type == entry.TypeAdopted {
 			h.restricted.Store(true)
 		}
 	}

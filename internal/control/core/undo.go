@@ -21,7 +21,8 @@ func (c *Core) MayUndoAlone(s *state.State, op *state.Operator, r *state.Record)
 // UndoAlone returns until when an operator can lift a correction without others, by undo_alone in
 // the plan; zero if they cannot. They must have applied it themselves, nobody else may have
 // ratified or changed it, and nothing may depend on it: no decision, no run of a playbook, no
-// incident that counts as contained, and no correction that it has replaced.
+// incident that counts as contained, and no correction that it has replaced. A stop that a restoration has
+// kept is not the work of the operator who approved that restoration.
 func UndoAlone(s *state.State, op *state.Operator, r *state.Record) time.Time {
 	p := Planned(s)
 	if p == nil || p.UndoAlone == 0 || r.EndRecorded() || r.CreatedBy != op.ID || r.History[0].Action != "created" || r.Replaced || r.With != "" {
@@ -32,7 +33,7 @@ func UndoAlone(s *state.State, op *state.Operator, r *state.Record) time.Time {
 	}) {
 		return time.Time{}
 	}
-	if s.Decision.All.Of(r.ID) != nil || len(r.Runs) > 0 {
+	if r.KeptBy != "" || s.Decision.All.Of(r.ID) != nil || len(r.Runs) > 0 {
 		return time.Time{}
 	}
 	in := s.Book().Root(s.Book().IncidentOf(r.ID))

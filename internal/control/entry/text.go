@@ -133,6 +133,13 @@ func (b ReachedBody) Text() string {
 // correction.
 func (b CreatedBody) Describe(word func(*correction.Correction) correction.Wording) string {
 	c := b.Correction
+	if b.KeptBy != "" {
+		kept := words.Join(" of ", words.And(c.Scope.Versions), words.And(c.Scope.Models))
+		if b.With != "" {
+			return "kept " + kept + " stopped for a dependent system (" + c.ID + ") in restoration " + b.KeptBy
+		}
+		return "kept " + kept + " stopped (" + c.ID + ") in restoration " + b.KeptBy
+	}
 	isShadow := c.Mode == correction.Shadow
 	c.Mode = "" // The sentence names the mode itself.
 	wording := word(&c)

@@ -59,6 +59,9 @@ type Event struct {
 	Unmet    []Unmet  `json:"unmet,omitempty"`    // overridden: what the override covers
 	Announce []string `json:"announce,omitempty"` // requested: what notices say has changed
 
+	AllVersions bool           `json:"all_versions,omitzero"` // requested: it keeps no untested version stopped, and none in Faulty
+	Faulty      []ModelVersion `json:"faulty,omitempty"`      // requested: the faulty versions that it is asked to give back
+
 	Judges []correction.Judge `json:"judges,omitempty"` // requested, watched: all that check its responses
 
 	Whom     string `json:"whom,omitempty"`     // opened: the stage's callers, in words
@@ -72,6 +75,12 @@ type Event struct {
 
 	Processes []Process          `json:"processes,omitempty"` // opened, soaked, paused: those that are new or have changed
 	Mark      *order.StageCounts `json:"mark,omitzero"`       // paused for missing counts: see Count.Mark
+}
+
+// ModelVersion is one version of a model, or the whole model if Version is empty.
+type ModelVersion struct {
+	Model   string `json:"model"`
+	Version string `json:"version"`
 }
 
 // Read parses the body of an entry strictly.
@@ -125,6 +134,9 @@ func (e *Event) Says() string {
 	switch e.Type {
 	case TypeRequested:
 		text = "restoration " + e.ID + " of " + all + " was requested"
+		if e.AllVersions {
+			text += ", including faulty and untested versions"
+		}
 	case TypeAgreed:
 		text = "the stages of restoration " + e.ID + " were approved"
 	case TypeOpened:

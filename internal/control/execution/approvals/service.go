@@ -33,7 +33,7 @@ type Service struct {
 	// AddDocument adds the filing that a request would finalize. It is called without locks.
 	AddDocument func(v *api.PendingAct)
 	// AddStageTraffic adds what the stages of a restoration can expect to its request. It is called without locks.
-	AddStageTraffic func(ctx context.Context, request *state.PendingAct, v *api.PendingAct)
+	AddStageTraffic func(ctx context.Context, op *state.Operator, request *state.PendingAct, v *api.PendingAct)
 }
 
 // New returns the service.

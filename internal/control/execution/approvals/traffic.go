@@ -20,7 +20,7 @@ func (c *Service) addTraffic(ctx context.Context, op *state.Operator, v *api.Pen
 			return *s.Approval(v.ID)
 		})
 		v.Traffic = c.correct.AffectedTraffic(ctx, v.Subjects)
-		c.AddStageTraffic(ctx, &request, v)
+		c.AddStageTraffic(ctx, op, &request, v)
 		return
 	}
 	var ending []string

@@ -75,6 +75,9 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: actuator.Subject(b.Name), Now: string(s.Actuators.Records[b.Name].Desired),
 				Then: string(b.Desired) + "; stops of its models stay active"})
 		case entry.CreatedBody:
+			if b.KeptBy != "" { // The restoration lists what stays stopped.
+				continue
+			}
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction), Correction: &b.Correction})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {
@@ -139,7 +142,9 @@ func Begun(drafts []core.Draft) (out []correction.Correction) {
 	for _, d := range drafts {
 		switch b := d.Body.(type) {
 		case entry.CreatedBody:
-			out = append(out, b.Correction)
+			if b.KeptBy == "" { // A kept stop restricts nobody further.
+				out = append(out, b.Correction)
+			}
 		case entry.RestoredBody:
 			out = slices.Concat(out, b.Reinstate, b.Change)
 		}

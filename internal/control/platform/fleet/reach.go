@@ -68,7 +68,7 @@ func newLookBackStep(v *api.Incident, model string) api.Step {
 // listModelStops returns an incident's active stops that are meant to take a model or a version away from everyone.
 func (c *Service) listModelStops(s *state.State, incidentID string) (stops []*state.Record) {
 	for _, r := range c.Unended(s) {
-		if r.Kind != correction.Stop || !c.IsActiveStop(r, unreached.DoubtLevel) || !r.SelectsOnlyModels() {
+		if r.Kind != correction.Stop || r.KeptBy != "" || !c.IsActiveStop(r, unreached.DoubtLevel) || !r.SelectsOnlyModels() {
 			continue
 		}
 		if in := s.FindIncidentOf(r.ID); in != nil && in.ID == incidentID {

@@ -120,7 +120,7 @@ func suggestStop(s *state.State, r *state.Record, model string) *api.Action {
 
 // addReachDoubts adds a doubt for each derivative that is still served, and for each partner that has not confirmed.
 func (c *Service) addReachDoubts(s *state.State, found *Findings, r *state.Record) {
-	if !c.IsActiveStop(r, unreached.DoubtLevel) {
+	if !c.IsActiveStop(r, unreached.DoubtLevel) || r.KeptBy != "" { // Partners were asked with the original stop.
 		return
 	}
 	for _, d := range c.listServedDerivatives(s, r) {

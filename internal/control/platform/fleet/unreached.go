@@ -14,7 +14,7 @@ import (
 
 // findUnreached returns what an active stop does not reach, or nil for any other correction.
 func (c *Service) findUnreached(s *state.State, r *state.Record) *api.Unreached {
-	if r.Kind != correction.Stop || r.Mode == correction.Shadow || r.With != "" {
+	if r.Kind != correction.Stop || !r.Restricts(false) {
 		return nil
 	}
 	var enabled []unreached.Actuator

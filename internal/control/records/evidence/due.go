@@ -114,7 +114,9 @@ func (ch *changes) addDraft(d core.Draft) {
 			ch.wish, ch.body.By = *p.Evidence, p.By
 		}
 	case entry.CreatedBody:
-		ch.addNew(x.Correction)
+		if x.KeptBy == "" { // The original stop has the evidence.
+			ch.addNew(x.Correction)
+		}
 	case entry.AdoptedBody:
 		ch.addNew(x.Corrections...)
 	case entry.ChangedBody:

@@ -53,7 +53,7 @@ func urgent(d core.Draft) bool {
 		return true
 	case entry.TypeCreated:
 		b, ok := d.Body.(entry.CreatedBody)
-		return ok && b.Correction.Kind == correction.Stop
+		return ok && b.Correction.Kind == correction.Stop && b.KeptBy == "" // A kept stop comes with a command that loosens.
 	}
 	return entry.Erases(d.Kind)
 }

@@ -42,6 +42,9 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, words.Few(r.Corrections, shownNames), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
 		w.Says = fmt.Sprintf("%s %s in %s as %s", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), r.ID)
+		if r.History[0].AllVersions {
+			w.Says += ", including faulty and untested versions"
+		}
 	case next > len(r.Stages.Steps):
 		w.Skips = entry.CheckGates
 		w.Says = fmt.Sprintf("skip the checks of the last stage of restoration %s, and lift %s", r.ID, what)
@@ -125,7 +128,7 @@ func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now t
 			events = append(events, next.Opening(next.Proven+1, in.Versions, ""))
 		}
 		drafts, err := c.drafts(s, r, events, now)
-		return append(c.extensions(s, next, now), drafts...), err
+		return slices.Concat(c.draftKeptStops(s, next), c.extensions(s, next, now), drafts), err
 	})
 }
 
@@ -137,7 +140,7 @@ func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now 
 		}
 		in, found := c.look(s, r)
 		if r.Open {
-			return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
+			return c.draftProgress(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
 		}
 		if in.Other != "" {
 			return nil, refused("The next stage cannot open while restoration "+in.Other+" is testing a stage on the same model, because Andon could not tell which of them caused a problem.",
@@ -147,6 +150,6 @@ func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now 
 		if r.State == recovery.Paused {
 			events = append(events, r.Event(recovery.TypeResumed, "", ""))
 		}
-		return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait; the requester's reason: "+a.Reason)), now)
+		return c.draftProgress(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait; the requester's reason: "+a.Reason)), now)
 	})
 }

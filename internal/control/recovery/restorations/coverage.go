@@ -21,14 +21,15 @@ import (
 // The functions of this file say what a restoration cannot see. Their texts name evals only by ID, because an eval can
 // be need-to-know. The caller holds the core's lock.
 
-// addCoverage adds to the view of a restoration what watches it, and the warnings about what nothing does.
-func (c *Service) addCoverage(s *state.State, r *recovery.Record, v *api.Restoration) {
+// addCoverage adds to the view of a restoration what stays stopped, what watches it, and the warnings about what nothing does.
+func (c *Service) addCoverage(s *state.State, op *state.Operator, r *recovery.Record, v *api.Restoration) {
+	v.KeptStopped = c.viewKept(s, op, r)
 	v.Coverage = &api.RestorationCoverage{CanMatch: correct.CanMatch(s, r, &r.Stages), Judges: recovery.ListEvals(r.Judges)}
 	switch {
 	case r.Live():
-		v.Coverage.UntestedModels = c.listUntestedModels(s, r)
+		v.Coverage.UntestedModels = c.listUntestedModels(s, r, v.KeptStopped)
 		v.Coverage.Dependents = listDependentReturns(s, r)
-		for _, warning := range c.warnOfCoverage(s, r) {
+		for _, warning := range c.warnOfCoverage(s, op, r, v.KeptStopped) {
 			if warning.Code == "untested_model" && r.Agreed && endsOnlyFailovers(s, r) { // An outage needs no eval.
 				continue
 			}
@@ -38,41 +39,42 @@ func (c *Service) addCoverage(s *state.State, r *recovery.Record, v *api.Restora
 		if which := nameUnwatchedStages(s, r); which != "" {
 			v.Warnings = append(v.Warnings, words.Capital(which)+" passed regardless of what the responses said, so this result does not show that the problem is fixed.")
 		}
-		for _, warning := range c.warnOfKnownFaults(s, r) {
+		for _, warning := range c.warnOfKnownFaults(s, op, r, v.KeptStopped) {
 			v.Warnings = append(v.Warnings, warning.Detail)
 		}
 	}
 }
 
 // warnOfCoverage returns the warnings that the requester and the approvers of a restoration both get.
-func (c *Service) warnOfCoverage(s *state.State, r *recovery.Record) (warnings []api.Warning) {
+func (c *Service) warnOfCoverage(s *state.State, op *state.Operator, r *recovery.Record, kept []api.KeptStop) (warnings []api.Warning) {
 	add := func(code string, details ...string) {
 		for _, detail := range details {
 			warnings = append(warnings, api.Warning{Code: code, Detail: detail})
 		}
 	}
-	warnings = c.warnOfKnownFaults(s, r)
+	warnings = c.warnOfKnownFaults(s, op, r, kept)
 	if which := nameUnwatchedStages(s, r); which != "" {
 		add("not_watched", words.Capital(which)+" can pass even if the problem continues, because passing does not depend on what the responses say."+suggestWatcher(s, r))
 	}
 	add("not_watched", c.warnOfIdleJudges(s, r)...)
 	add("not_watched", c.warnOfGatewaysWithoutJudges(r)...)
-	if models := c.listUntestedModels(s, r); len(models) > 0 {
-		add("untested_model", "This restoration gives back access to "+words.And(models)+", which no eval covers.")
+	untested := append(c.listUntestedModels(s, r, kept), c.listUntestedVersions(s, op, r, kept)...)
+	if len(untested) > 0 {
+		add("untested_model", "This restoration gives back access to "+words.And(untested)+", which no eval covers.")
 	}
-	add("untested_model", c.correct.WarnOfUntestedVersions(s, r.Corrections, r.Incident)...)
+	add("untested_model", warnOfEmptyRestoration(s, r, kept)...)
 	add("return_together", warnOfSharedKeys(s, r)...)
 	return warnings
 }
 
 // warnOfKnownFaults warns of the versions that a restoration gives back although they are known to misbehave.
-func (c *Service) warnOfKnownFaults(s *state.State, r *recovery.Record) []api.Warning {
+func (c *Service) warnOfKnownFaults(s *state.State, op *state.Operator, r *recovery.Record, kept []api.KeptStop) []api.Warning {
 	warnings := c.warnOfEarlierMatches(s, r)
 	active, _ := standing(s, r, c.EarliestNow())
 	if !r.Live() && len(active) > 0 { // A revert has undone the restoration.
 		return warnings
 	}
-	return append(warnings, c.correct.WarnOfIncidentVersions(s, r.Corrections, r.Incident)...)
+	return append(warnings, c.warnOfFaultyVersions(s, op, r, kept)...)
 }
 
 // suggestWatcher returns a further sentence on how to watch for the problem. It returns "" if an eval has a suitable
@@ -171,9 +173,18 @@ func (c *Service) warnOfGatewaysWithoutJudges(r *recovery.Record) (warnings []st
 	return warnings
 }
 
-// listUntestedModels returns the models that a restoration gives back and no eval covers, including fine-tunes. A
+// listUntestedModels returns the models that a restoration gives back although no eval covers them.
+func (c *Service) listUntestedModels(s *state.State, r *recovery.Record, kept []api.KeptStop) []string {
+	models := c.fleet.ModelNamesLocked().Catalog
+	return slices.DeleteFunc(c.listModelsWithoutEval(s, r), func(name string) bool {
+		m := models.Model(name)
+		return isListed(kept, name, m.Version) || isListed(kept, m.Base, m.BaseVersion) || c.staysStopped(s, r, name)
+	})
+}
+
+// listModelsWithoutEval returns the models of a restoration's corrections that no eval covers, including fine-tunes. A
 // correction of all models, such as the block of a user, has such models only if its incident has an eval.
-func (c *Service) listUntestedModels(s *state.State, r *recovery.Record) []string {
+func (c *Service) listModelsWithoutEval(s *state.State, r *recovery.Record) []string {
 	evals := correct.ListEvals(s, r.Corrections, r.Incident)
 	named := modelsOf(s, r.Corrections)
 	if named == nil && len(evals) == 0 {
@@ -195,7 +206,7 @@ func (c *Service) listUntestedModels(s *state.State, r *recovery.Record) []strin
 			}
 		}
 	}
-	isUntested := func(model string) bool { return !slices.Contains(tested, model) && !c.staysStopped(s, r, model) }
+	isUntested := func(model string) bool { return !slices.Contains(tested, model) }
 	return slicesx.Filter(slicesx.SortUnique(restored), isUntested)
 }
 

@@ -181,7 +181,7 @@ func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recove
 
 // AddStageTraffic adds to a request to start or resume a restoration what traffic its remaining stages can expect, what
 // they cannot see, and when dependent systems return. The caller holds no lock.
-func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct, v *api.PendingAct) {
+func (c *Service) AddStageTraffic(ctx context.Context, op *state.Operator, request *state.PendingAct, v *api.PendingAct) {
 	a, err := api.Read[agreement](request.What)
 	r := core.Read(c.Core, func(s *state.State) *recovery.Record {
 		return s.Restorations.Get(a.ID)
@@ -189,15 +189,19 @@ func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct
 	if err != nil || r == nil {
 		return
 	}
+	kept := core.Read(c.Core, func(s *state.State) []api.KeptStop { return c.viewKept(s, op, r) })
 	if a.Stages == nil { // It is an advance or an override.
-		c.View(func(s *state.State) { v.Warnings = append(v.Warnings, c.warnOfKnownFaults(s, r)...) })
+		c.View(func(s *state.State) { v.Warnings = append(v.Warnings, c.warnOfKnownFaults(s, op, r, kept)...) })
 		return
+	}
+	if len(v.Changes) > 0 && v.Changes[0].What != api.ChangeNone {
+		v.Changes = append(describeKeptChanges(kept), v.Changes...)
 	}
 	asked := *r
 	asked.Stages = *a.Stages
 	asked.Proven = min(r.Proven, len(a.Stages.Steps)) // More stages may have passed since the request.
 	c.View(func(s *state.State) {
-		v.Warnings = append(v.Warnings, c.warnOfCoverage(s, &asked)...)
+		v.Warnings = append(v.Warnings, c.warnOfCoverage(s, op, &asked, kept)...)
 		for _, system := range listDependentReturns(s, &asked) {
 			v.Changes = append(v.Changes, api.ActChange{What: api.ChangeChanges, Subject: system.Name,
 				Now: "a dependent system with criticality " + system.Criticality, Then: system.Says})

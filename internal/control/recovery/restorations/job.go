@@ -88,9 +88,9 @@ func (c *Service) follow(ctx context.Context, id string) error {
 			events := c.watches[id].Due(r, in, found)
 			c.mu.Unlock()
 			if len(events) == 0 && r.Last(recovery.TypeAgreed) != nil {
-				return c.extensions(s, r, now), nil
+				return append(c.draftKeptStops(s, r), c.extensions(s, r, now)...), nil
 			}
-			return c.drafts(s, r, events, now)
+			return c.draftProgress(s, r, events, now)
 		})
 	}
 	if drafts, err := due(c.Cfg.Now()); err != nil || len(drafts) == 0 {
@@ -118,6 +118,17 @@ func (c *Service) overtaken(s *state.State, r *recovery.Record) *recovery.Event 
 		}
 	}
 	return nil
+}
+
+// draftProgress is drafts for entries that can give access back, which the kept stops must precede. The caller holds
+// the core's lock.
+func (c *Service) draftProgress(s *state.State, r *recovery.Record, events []*recovery.Event, now time.Time) ([]core.Draft, error) {
+	drafts, err := c.drafts(s, r, events, now)
+	loosens := func(e *recovery.Event) bool { return e.Type == recovery.TypeOpened || e.Type == recovery.TypeDone }
+	if err != nil || !slices.ContainsFunc(events, loosens) {
+		return drafts, err
+	}
+	return append(c.draftKeptStops(s, r), drafts...), nil
 }
 
 // drafts checks entries of a restoration, and adds the lifts that follow its last stage.

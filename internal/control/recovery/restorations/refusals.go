@@ -3,6 +3,7 @@ package restorations
 import (
 	"slices"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
@@ -21,6 +22,9 @@ func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []strin
 	for _, k := range c.Unended(s) {
 		refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access
 		if !refuses || slices.Contains(r.Corrections, k.ID) || !k.Status(now).Active() || k.BackTo() >= correction.BackCapped {
+			continue
+		}
+		if k.KeptBy != "" && !c.newKeepPlanner(s, r).isDefault(readTarget(k)) { // It is meant to outlast the restoration.
 			continue
 		}
 		sharesSession := func(id string) bool { return mayShareSession(&k.Correction, &s.Correction(id).Correction) }
@@ -64,9 +68,9 @@ func (c *Service) listObstacles(s *state.State, r *recovery.Record) []string {
 }
 
 // describeModelsStillStopped returns a clause about the models of a restoration that another stop keeps from all callers,
-// or "" if there are none.
-func (c *Service) describeModelsStillStopped(s *state.State, r *recovery.Record) string {
-	stopped := slicesx.Filter(modelsOf(s, r.Corrections), func(model string) bool { return c.staysStopped(s, r, model) })
+// or "" if there are none. It leaves out those that the restoration has kept stopped, which have their own list.
+func (c *Service) describeModelsStillStopped(s *state.State, r *recovery.Record, kept []api.KeptStop) string {
+	stopped := slicesx.Filter(modelsOf(s, r.Corrections), func(model string) bool { return !isListed(kept, model, "") && c.staysStopped(s, r, model) })
 	if len(stopped) == 0 {
 		return ""
 	}

@@ -6,6 +6,8 @@
 // or a criterion for lifting is not met, unless an approved override covers it. A correction does not expire
 // while it is being restored. After a restore from a backup every stage closes, since the lost entries may have had a
 // breach. The judges of the incident's evals check the responses of each stage, and a restoration says so if nothing does.
+//
+// Before a stage opens, each faulty version under the restored stops gets a stop of its own, which outlasts the restoration.
 package restorations
 
 import (

@@ -204,6 +204,9 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	} else if len(of) > 0 {
 		e.Incident = of[0]
 	}
+	e.AllVersions = x.AllVersions
+	c.addReturningVersions(s, e, options.breaksGlass)
+	records = slicesx.Map(e.Corrections, s.Correction)
 	stages := &x.Stages
 	if stages.Steps == nil {
 		set, source, err := wayBack(s, records)

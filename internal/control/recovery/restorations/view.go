@@ -117,7 +117,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) (a
 		in.Unmet = nil // v.Unmet lists them, with their details
 		v.Needs = append(v.Needs, watch.Waits(r, in)...)
 		v.Warnings = c.warnings(s, r)
-		c.addCoverage(s, r, v)
+		c.addCoverage(s, cl.Op, r, v)
 		v.Unmet = c.viewUnmet(s, cl.Op, r)
 		v.Warnings = append(v.Warnings, warnOfExitConditions(s, cl.Op, r)...)
 	})
@@ -140,6 +140,7 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 	v := &api.Restoration{ID: r.ID, State: r.State, Cause: r.Cause, Step: r.Step(), Proven: r.Proven, Needs: []string{}, Gates: []stage.Reading{}, Breach: []stage.Reading{},
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
 		Breaches: r.Breaches, RequestedBy: s.LabelOf(r.History[0].By), RequestedAt: r.History[0].At}
+	v.AllVersions = r.History[0].AllVersions
 	v.Announce = r.Announcements()
 	if !s.HiddenFrom(op, r.Corrections...) {
 		v.Headline = describeSetback(s, r, now)
@@ -248,10 +249,10 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	if r.Live() {
 		v.Warnings = c.warnings(s, r)
 	}
-	c.addCoverage(s, r, v)
+	c.addCoverage(s, op, r, v)
 	switch r.State {
 	case recovery.Done:
-		v.Says += c.describeModelsStillStopped(s, r)
+		v.Says += c.describeModelsStillStopped(s, r, v.KeptStopped)
 		v.Next.Says = "the restoration is done"
 		return v
 	case recovery.Aborted:
