@@ -75,6 +75,8 @@ type ActChange struct {
 
 	Correction *correction.Correction `json:"correction,omitempty"` // all values of the correction after the change; of one that ends, before it
 	Stage      *RestorationStage      `json:"stage,omitempty"`      // the stage of a restoration, as it is requested
+
+	Kept *KeptStop `json:"kept_stopped,omitempty"` // of a restoration: a version or model that it does not give back
 }
 
 // Final reports whether the act cannot be undone, so that each approval needs a reason.

@@ -120,6 +120,6 @@ func warnOfEmptyRestoration(s *state.State, r *recovery.Record, kept []api.KeptS
 // describeKeptChanges returns the lines with which an approval request begins.
 func describeKeptChanges(kept []api.KeptStop) []api.ActChange {
 	return slicesx.Map(kept, func(k api.KeptStop) api.ActChange {
-		return api.ActChange{What: api.ChangeChanges, Subject: k.Name(), Then: "stays stopped, because " + k.Reason}
+		return api.ActChange{What: api.ChangeChanges, Subject: k.Name(), Then: "stays stopped, because " + k.Reason, Kept: &k}
 	})
 }
