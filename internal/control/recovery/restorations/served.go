@@ -48,7 +48,8 @@ func (c *Service) describeFaultyResponse(s *state.State, r *recovery.Record) str
 // listUnpinnedFaults returns the faulty versions that a stage's callers got by asking for them, if the restoration
 // lifts a pin. Unlike a stop, a pin leaves no stop of those versions behind.
 func (c *Service) listUnpinnedFaults(s *state.State, r *recovery.Record) (found []fleet.Exposure) {
-	if !slices.ContainsFunc(r.Corrections, func(id string) bool { return s.Correction(id).Params.Pin != "" }) {
+	isPin := func(id string) bool { return s.Correction(id).Params.Pin != "" }
+	if r.History[0].AllVersions || !slices.ContainsFunc(r.Corrections, isPin) {
 		return nil
 	}
 	for _, seen := range c.fleet.Sightings {
