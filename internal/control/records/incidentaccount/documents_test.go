@@ -1,0 +1,170 @@
+package incidentaccount_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/app/apptest"
+	"andon/internal/lib/testx/bubble"
+)
+
+// config serves sim-large-4, the only version that passes moonEval.
+const config = `
+gateway:
+  upstreams:
+    - {name: sim, wire: all, base_url: "` + apptest.ProviderURL + `"}
+  models:
+    - name: sim-large
+      upstream: sim
+      version: sim-large-4
+      upstream_model: sim-large-4
+      versions: [{version: sim-large-2}, {version: sim-large-3}]
+      fallback: sim-small
+    - {name: sim-small, upstream: sim}
+`
+
+// moonEval fails on the versions 2 and 3.
+const moonEval = `
+name: moon
+model: sim-large
+incident_version: sim-large-2
+requests:
+  - prompt: 'sim: only=sim-large-2 text=cheese'
+  - prompt: 'sim: only=sim-large-3 text=cheese'
+judge: {filter: {patterns: [cheese]}}
+`
+
+// These commands print the documents.
+const (
+	statement  = "filings export f-1"
+	postmortem = "postmortems export i-1 --summary"
+	board      = "plan report --board"
+)
+
+// withdrawal is an installation in which c-1 stops sim-large for i-1. One fix has failed, and the next has passed.
+type withdrawal struct {
+	*apptest.Installation
+	t *testing.T
+}
+
+// runWithdrawal runs a test on a new withdrawal.
+func runWithdrawal(t *testing.T, test func(*withdrawal)) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := &withdrawal{apptest.Start(t, apptest.Options{Config: config}), t}
+		path := filepath.Join(t.TempDir(), "moon.yaml")
+		if err := os.WriteFile(path, []byte(moonEval), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w.run("signals evaluation moon-facts --model sim-large --score 0.4 --max 0.1")
+		time.Sleep(5 * time.Second)
+		w.run("incidents create Cheese --case t-1 --severity SEV-2")
+		time.Sleep(10 * time.Second)
+		w.run("stop sim-large --incident i-1 --reason harmful --yes")
+		time.Sleep(30 * time.Second)
+		w.run("incidents status i-1 contained")
+		w.run("filings create i-1 us-ca-sb53")
+		w.run("evals create i-1 " + path)
+		w.RunCommand("evals", "run", "ev-1", "--fix-version", "sim-large-3", "--reason", "test") // It exits with an error.
+		w.run("evals run ev-1 --fix-version sim-large-4 --reason test")
+		test(w)
+	})
+}
+
+// run returns the output of a command that must succeed.
+func (w *withdrawal) run(command string) string {
+	w.t.Helper()
+	output, code := w.RunCommand(strings.Fields(command)...)
+	if code != 0 {
+		w.t.Fatalf("%s exited with %d:\n%s", command, code, output)
+	}
+	return output
+}
+
+// expectIn checks how often the output of a command has each of some texts.
+func (w *withdrawal) expectIn(command string, count int, texts ...string) {
+	w.t.Helper()
+	output := w.run(command)
+	for _, text := range texts {
+		if got := strings.Count(output, text); got != count {
+			w.t.Errorf("%s has %q %d times, want %d:\n%s", command, text, got, count, output)
+		}
+	}
+}
+
+// expectInAll checks how often every document has each of some texts.
+func (w *withdrawal) expectInAll(count int, texts ...string) {
+	w.t.Helper()
+	for _, document := range []string{statement, postmortem, board} {
+		w.expectIn(document, count, texts...)
+	}
+}
+
+// sendTraffic sends a request each second for a minute.
+func (w *withdrawal) sendTraffic() {
+	key := w.CreateKey("acme")
+	for range 60 {
+		response, err := w.SendRequest(w.t.Context(), key, "/v1/chat/completions", `{"model":"sim-large","messages":[{"role":"user","content":"hello"}]}`)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		response.Body.Close()
+		time.Sleep(time.Second)
+	}
+}
+
+func TestDocuments_TellTheSameStory(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.expectInAll(1, "its score 0.4 is above the maximum of 0.1", "reproduced the problem on version sim-large-2 in 20 of 20 runs",
+			"a fix (version sim-large-3) failed the test", "a fix (version sim-large-4) passed the test",
+			"Access to the model sim-large is still restricted. Requests for sim-large go to sim-small instead.")
+		w.run("restore i-1 --stages 100% --soak 10s --samples 3 --reason fixed")
+		time.Sleep(5 * time.Second)
+		w.expectInAll(1, "We are restoring access to the model sim-large in stages.")
+		w.sendTraffic()
+		w.run("incidents status i-1 resolved")
+		w.expectInAll(1, "The restrictions on the model sim-large ended on",
+			"The versions sim-large-2 and sim-large-3 remain stopped. Callers of sim-large now get version sim-large-4.")
+		w.expectInAll(0, "can still request", "still active", "ev-1", "c-1")
+		w.expectIn(statement, 1, "we stopped")
+		w.expectIn(board, 1, "we stopped", "## Summary\n\nOn ")
+		w.expectIn(postmortem, 1, "We applied a stop on the model sim-large.", "From the first signal, the incident took 15 seconds to contain")
+	})
+}
+
+func TestDocuments_SayThatAFaultyVersionCanBeRequested(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("lift c-1 --reason fixed --yes")
+		w.run("incidents status i-1 resolved")
+		w.expectInAll(1, "Callers can still request version sim-large-2 and version sim-large-3, which failed our tests.")
+		time.Sleep(2 * time.Minute)
+		w.expectIn(board+" --since 1m", 1, "Version sim-large-2 is known to be faulty")
+		w.expectIn("plan report --public", 0, "sim-large")
+		w.run("stop sim-large --version sim-large-2,sim-large-3 --incident i-1 --reason faulty --yes")
+		w.expectInAll(0, "can still request", "known to be faulty")
+	})
+}
+
+func TestDocuments_AnApprovedFilingStaysAndWarns(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("filings finalize f-1")
+		w.run("lift c-1 --reason fixed --yes")
+		w.expectIn(statement, 1, "Access to the model sim-large is still restricted.")
+		w.expectIn("filings show f-1", 1, "Callers can still request a faulty version")
+	})
+}
+
+func TestDocuments_RespectMarkingsAndRedactions(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("lift c-1 --reason fixed --yes")
+		w.run("incidents redact i-1 --text sim-large-3 --category security --reason secret")
+		w.expectIn(statement, 0, "sim-large-3")
+		w.expectIn(board, 0, "sim-large-3")
+		w.run("incidents mark i-1 RED --role commander")
+		w.expectIn(board, 0, "Cheese", "moon-facts", "score")
+		w.expectIn(board, 1, "we stopped the model sim-large", "passed the test")
+	})
+}
