@@ -132,7 +132,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		}
 		closesGap := (i.InForce > 0 || i.Status.Contained()) && i.Step != nil && i.Step.Repairs == "" && i.Step.Again == ""
 		if closesGap && a.Is(words.Stop) { // It stops a derivative or a version, and not the incident's own subject.
-			return newLinkStep("Stop what is still served", "Review the stop", linkToAction(a))
+			return newLinkStep("Stop what is still served", "Review the stop", linkToStopAtLevel(a))
 		}
 		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
 	case words.ListModels, words.Suggest:
@@ -203,6 +203,19 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newViewStep("Continue in", "incident "+a.ID, kinds.Incident.Link(a.ID))
 	}
 	return nextStep{Title: "Continue in a terminal"}
+}
+
+// linkToStopAtLevel is linkToAction for a stop that may name its level.
+func linkToStopAtLevel(stop *api.Action) string {
+	at := slices.Index(stop.Args, "--level")
+	if at < 0 {
+		return linkToAction(stop)
+	}
+	path := linkToAction(stop.Verb.On(stop.ID, slices.Concat(stop.Args[:at], stop.Args[at+2:])...))
+	if path == "" {
+		return ""
+	}
+	return path + "&level=" + url.QueryEscape(stop.Args[at+1])
 }
 
 // translateDoubt returns a link to the page that does the same as a doubt's command, or nil if there is none.

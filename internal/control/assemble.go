@@ -133,7 +133,6 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
 	c.casework.AddSteps = append(c.casework.AddSteps, c.notices.AddSteps, c.filings.AddSteps)
 	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddExposed, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
-	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
 	c.casework.AwaitDrafts = c.notices.AwaitDrafts
 	c.correct.AwaitDrafts = c.notices.AwaitDrafts
 	c.intake.AwaitTriggers = c.triggers.Sync

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
@@ -45,9 +46,14 @@ func Merge(all []api.Correction) []api.Correction {
 // addCopy makes the row of a main stop speak for a copy too.
 func addCopy(row, part *api.Correction) {
 	row.Held = append(row.Held, part.ID)
+	for _, except := range row.Except.Alternatives() {
+		if slicesx.Overlap(except.Orgs, part.Scope.Orgs) { // Otherwise, the main stop has counted these requests too.
+			row.Hits = addHits(row.Hits, part.Hits)
+			break
+		}
+	}
 	row.Except = DropExceptions(row.Except, func(org string) bool { return slices.Contains(part.Scope.Orgs, org) })
 	row.Assessment = mergeAssessments(row.Assessment, part.Assessment)
-	row.Hits = addHits(row.Hits, part.Hits)
 	if part.Effect.Enforcing < row.Effect.Enforcing {
 		row.Effect = part.Effect
 	}
