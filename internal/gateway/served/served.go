@@ -91,7 +91,19 @@ func (s *Sampler) Note(from Source, version string) {
 	select {
 	case s.noted <- v:
 		state.reported.Store(&report{v, time.Now()})
+		s.forgetUnstaged(from)
 	default: // The next sample tries again.
+	}
+}
+
+// forgetUnstaged has the next response outside a stage reported, because the stage's report has superseded its last one.
+func (s *Sampler) forgetUnstaged(from Source) {
+	if from.Stage == "" {
+		return
+	}
+	from.Stage = ""
+	if state, ok := s.sources.Load(from); ok {
+		state.reported.Store(nil)
 	}
 }
 

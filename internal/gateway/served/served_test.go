@@ -32,3 +32,16 @@ func TestSampler(t *testing.T) {
 		}
 	})
 }
+
+func TestSampler_ReportsARepairAfterAStage(t *testing.T) {
+	t.Parallel()
+	s := New()
+	for _, response := range []struct{ stage, version string }{{"", "good"}, {"first", "bad"}, {"", "good"}} {
+		from := Source{Requested: "m", Stage: response.stage}
+		s.Draw(from)
+		s.Note(from, response.version)
+	}
+	if got := s.Report(true, time.Minute); len(got) != 2 || got[1].Version != "good" {
+		t.Errorf("got %v", got)
+	}
+}
