@@ -99,7 +99,8 @@ func (d duties) addressStep(step api.Step, operation *ops.Spec) *api.Step {
 // endExposure returns the step that keeps callers from a faulty version.
 func (d duties) endExposure() *api.Step {
 	for _, exposed := range d.v.Exposed {
-		if exposed.Action != nil {
+		stopsModel := exposed.Route == api.ExposedByDefault // Until the incident is resolved, a filter may contain that version.
+		if exposed.Action != nil && (!stopsModel || d.v.Status == incident.StatusResolved) {
 			says := "keep callers from the faulty version " + exposed.Version
 			otherwise := ", unless you accept that they get it (" + d.v.Step.Action.Command() + ")"
 			return d.addressStep(api.Step{Says: says, TerminalSays: says + otherwise, Action: exposed.Action}, ops.CreateCorrection.Spec)
