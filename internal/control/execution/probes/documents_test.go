@@ -102,7 +102,7 @@ func TestDocuments_SayWhenAStopWasNotVerified(t *testing.T) {
 		in.awaitEntries("effect.verified", 2)
 		in.awaitVerdict(id, api.VerdictVerified)
 		const reason = "reported that not every gateway has confirmed it"
-		in.expectDocument("/filings/f-1", "Its effect was in doubt ", reason, "still in place", "!Check what the filing says")
+		in.expectDocument("/filings/f-1", "We could not verify its full effect ", reason, "still in place", "!Check what the filing says")
 		in.expectDocument("/after-actions/i-1", "The correction is verified. It was not verified ", reason)
 	})
 }

@@ -71,6 +71,8 @@ func TestResponse_TellsOfAWithdrawalAndItsFixes(t *testing.T) {
 	}
 	a.Serving[0].Version = "large-5"
 	expectText(t, a.DescribeServing(), "version large-5, which this incident's tests did not cover")
+	a.Kept[0].Assessed.Finding = assessment.Conclude(api.DoubtSourceBypassed)
+	expectText(t, a.DescribeRestrictions(), "The version large-3 remains stopped. However, a stop on the version large-2 has failed")
 }
 
 func TestRestrictions_MentionEachRemainingOneOnce(t *testing.T) {

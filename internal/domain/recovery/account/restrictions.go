@@ -24,13 +24,24 @@ func (a *Account) DescribeRestrictions() string {
 	var others []Measure
 	for _, m := range active {
 		switch {
-		case stopsWholeVersions(m.joinDependants()) && !m.IsBeingLifted && !m.isIneffective():
+		case stopsWholeVersions(m.joinDependants()) && m.Level() >= 2 && !m.IsBeingLifted && !m.isIneffective():
 			versions = slicesx.Union(versions, m.Scope.Versions)
 		case !slices.ContainsFunc(a.Models, m.Withholds):
 			others = append(others, m)
 		}
 	}
-	return words.Join(" ", a.describeModels(active), describeStillActive(others, len(others) < len(active)), describeStoppedVersions(versions))
+	return words.Join(" ", a.describeModels(active), describeStillActive(others, len(others) < len(active)),
+		describeStoppedVersions(versions), a.describeDoubtfulKept())
+}
+
+// describeDoubtfulKept names the first active kept stop that is in doubt, because no list of measures has its verdict.
+func (a *Account) describeDoubtfulKept() string {
+	for _, m := range a.Kept {
+		if m.Times.Until.IsZero() && len(m.Assessed.Doubts) > 0 {
+			return "However, " + m.Name() + " " + m.Assessed.Describe() + "."
+		}
+	}
+	return ""
 }
 
 // isIneffective reports whether the measure is known not to work, so that no sentence may say that it restricts access.
@@ -84,7 +95,7 @@ func (a *Account) wordModel(model string, active []Measure) wording {
 		return wording{"We are restoring access to ", " in stages."}
 	case len(lasting) < len(withholding):
 		return wording{"We are lifting a restriction on ", " in stages, but have not withdrawn another."}
-	case slices.ContainsFunc(lasting, func(m Measure) bool { return !m.isIneffective() }):
+	case slices.ContainsFunc(lasting, func(m Measure) bool { return len(m.Assessed.Doubts) == 0 }):
 		return wording{"Access to ", " is still restricted."}
 	case len(lasting) > 0:
 		return wording{"We have not withdrawn the restrictions on ", "."}

@@ -63,7 +63,11 @@ func (t *Test) DescribeReproduction() string {
 	if t.IsRestricted || t.Old.Failed == 0 {
 		return ""
 	}
-	return "Our test reproduced the problem on " + NameVersion(t.Model, t.Old.Version) + " in " + countRuns(t.Old.Failed, t.Old.Runs) + "."
+	faulty := t.Model
+	if t.Old.Version != "" {
+		faulty = NameVersion(t.Model, t.Old.Version)
+	}
+	return "Our test reproduced the problem on " + faulty + " in " + countRuns(t.Old.Failed, t.Old.Runs) + "."
 }
 
 // DescribeResult says how the fix did, in sentences of which the first begins in lower case.
