@@ -119,6 +119,7 @@ type EvaluationSetup struct {
 	// separate those of different gateways, and plus signs the equivalent ones of a gateway.
 	Sources    string `json:"sources,omitempty"`
 	OldSources string `json:"old_sources,omitempty"` // the same for the incident's version
+	MovedTo    string `json:"moved_to,omitempty"`    // another version that responses have named since the tested one passed
 }
 
 // EvaluationCount counts the runs on one version.

@@ -19,9 +19,11 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 	"andon/plan"
@@ -218,6 +220,8 @@ func (v *visit) runEval(id string) error {
 		return err
 	}
 	run := api.RunEvaluation{Reason: v.r.PostFormValue("reason"), MaxFailureRate: float64(rate)}
+	run.FixVersion = v.trimmedField("fix_version")
+	run.LowerStop = v.trimmedField("lower_stop") != ""
 	if text := v.trimmedField("calls"); text != "" {
 		run.Calls, err = strconv.Atoi(text)
 		if err != nil {
@@ -311,4 +315,16 @@ func (v *visit) finishEvalForm(form, failure string, err error) error {
 		return err
 	}
 	return v.goTo(summary + "/evals")
+}
+
+// FindSuggestedFix returns the version that an eval's suggested action tests, or "".
+func (*evalsData) FindSuggestedFix(action *api.Action) string {
+	if !action.Is(words.RunEval) {
+		return ""
+	}
+	i := slices.Index(action.Args, "--fix-version")
+	if i < 0 || action.Args[i+1] == incident.AnyVersion {
+		return ""
+	}
+	return action.Args[i+1]
 }

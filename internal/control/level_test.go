@@ -204,22 +204,22 @@ func TestLevel_IsSuggestedForAnEvalThatL4Blocks(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := openIncidentWithEval(t)
-		check := func(want words.Verb) {
+		check := func(lowers bool) {
 			t.Helper()
 			var in api.Incident
 			w.ok(200, "GET", "/incidents/i-1", "", &in)
-			if in.Step == nil || !in.Step.Action.Is(want) {
-				t.Errorf("the next step is %s, want %s", jsonText(in.Step), want)
+			if in.Step == nil || !in.Step.Action.Is(words.RunEval) || slices.Contains(in.Step.Action.Args, "--lower-stop") != lowers {
+				t.Errorf("the next step is %s", jsonText(in.Step))
 			}
 			var eval api.EvaluationView
 			w.ok(200, "GET", "/evaluations/ev-1", "", &eval)
-			if eval.Unblock.Is(words.ChangeLevel) != (want == words.ChangeLevel) {
-				t.Errorf("the eval suggests %s, but the incident suggests %s", jsonText(eval.Unblock), want)
+			if eval.Unblock.Is(words.ChangeLevel) != lowers {
+				t.Errorf("the eval suggests %s, but the incident suggests %s", jsonText(eval.Unblock), jsonText(in.Step))
 			}
 		}
-		check(words.ChangeLevel)
+		check(true)
 		w.ok(200, "POST", levelPath, formatLevel("L3"), nil)
-		check(words.RunEval)
+		check(false)
 	})
 }
 

@@ -127,10 +127,12 @@ func (c *command) runCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run ID", Short: "Run an eval on the faulty model version and on the fix", Args: term.Exactly(1),
 		Long:    runHelp,
-		Example: "  andon evals run ev-1 --reason \"test the fix\"\n  andon evals run ev-1 --max-failure-rate 1% --dollars 20 --reason \"a rare failure\"",
+		Example: "  andon evals run ev-1 --reason \"test the fix\"\n  andon evals run ev-1 --fix-version sim-large-1\n  andon evals run ev-1 --max-failure-rate 1% --dollars 20 --reason \"a rare failure\"",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.runEval(cmd, args[0], o) },
 	}
 	cmd.Flags().StringVar(&o.run.Reason, "reason", "", "reason for the run; required if the eval must be exempted from a correction")
+	cmd.Flags().StringVar(&o.run.FixVersion, "fix-version", "", "model `version` to test as the fix (default: the one that was named last, until callers get another)")
+	cmd.Flags().BoolVar(&o.run.LowerStop, "lower-stop", false, "lower a stop from L4 to L3 under the same approval, so that the eval can run")
 	cmd.Flags().StringVar(&o.rate, "max-failure-rate", "", "acceptable failure `rate` of the fix, such as 1% or 0.01 (default: from the eval's file or the plan, or 5%)")
 	cmd.Flags().IntVar(&o.run.Calls, "calls", 0, "maximum number of requests to send, up to 20000 (default: from the plan, or enough for a run and one rerun)")
 	cmd.Flags().StringVar(&o.duration, "for", "", "how long the eval stays exempt from corrections (default: from the plan, or 1h)")
@@ -175,7 +177,7 @@ func (c *command) followRun(ctx context.Context, request ops.Request[api.Evaluat
 	}
 	printsText := c.Output != "json"
 	if printsText && v.Allowance != nil && len(v.Allowance.Except) > 0 {
-		c.printAllowance(&v)
+		c.printLimits(&v)
 	}
 	id := v.ID
 	meter := progressMeter{printedAt: time.Now()}
@@ -192,7 +194,8 @@ func (c *command) followRun(ctx context.Context, request ops.Request[api.Evaluat
 		}
 	}
 	if printsText {
-		c.printEndedRun(ctx, &v)
+		c.printVerdict(&v)
+		c.printNextStep(ctx, &v)
 	} else if err := c.JSON(raw); err != nil {
 		return err
 	}
@@ -204,13 +207,4 @@ func (c *command) followRun(ctx context.Context, request ops.Request[api.Evaluat
 
 func isRunning(v *api.EvaluationView) bool {
 	return len(v.Results) > 0 && v.Results[0].EndedAt.IsZero()
-}
-
-func (c *command) printEndedRun(ctx context.Context, v *api.EvaluationView) {
-	c.printVerdict(v)
-	if v.Holds == evaluation.Yes {
-		c.Next(ctx, v.Incident)
-	} else {
-		c.PrintNext(words.ShowEval.On(v.ID))
-	}
 }

@@ -50,8 +50,12 @@ are real requests, and your provider charges for them.
 The eval passes only if the old version fails and the fix never does. A run sends every prompt. The
 fix gets enough runs to show, with 95% confidence, that it fails less often than the acceptable rate:
 59 for 5%, and 299 for 1%. If the old version fails k of n runs, the fix gets at least 3n/k. The
-fallback model gets 3n/k runs, but does not affect the result. Four errors or empty responses on one
-version make the result inconclusive. A failure stands until the version or fix.keep changes.
+fallback model gets 3n/k runs, but does not affect the result. Four errors, empty responses or
+cut-off responses make the result inconclusive, and so does one that names another known version.
+
+A result belongs to its version, and a failure stands until fix.keep changes. To test another fix,
+add it to the model's versions in the gateways' configuration, and name it with --fix-version. That
+needs no new approval while the exception's limits last. A pass still counts after you deploy it.
 
 If you, the file or the plan set a rate, and --calls or --dollars is too small for it, the command
 sends nothing and exits with 2. If nobody set a rate, the eval runs as often as those limits allow,
@@ -59,8 +63,10 @@ and states the weaker bound.
 
 If a correction restricts the eval's requests, the run needs an exception, with the usual approvals.
 The exception covers only this eval, within --calls, --for and --dollars. A stop at L4 or above
-allows no exceptions, so first lower it to L3 with "andon corrections level".
+allows no exceptions, so add --lower-stop to lower it to L3 under the same approval.
 
-Afterward, the eval runs again automatically when the model's version, filters or fallback change,
-at most ten times an hour. The command exits with 0 if the eval passes, 1 if it does not, and 3 if
+Afterward, the eval runs again automatically when callers get an untested version, or when the
+upstream, filters or fallback change, at most ten times an hour.
+
+The command exits with 0 if the eval passes, 1 if it does not, and 3 if
 it needs approval. The run continues if you interrupt the command.`

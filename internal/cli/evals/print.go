@@ -17,6 +17,9 @@ import (
 
 func (c *command) printCase(v *api.EvaluationView) {
 	fix := cmp.Or(v.FixVersion, "the version that callers get")
+	if len(v.Results) > 0 {
+		fix = cmp.Or(v.Results[0].FixVersion, fix)
+	}
 	if len(v.Keep) > 0 {
 		fix += " with " + strings.Join(v.Keep, ", ")
 	}
@@ -39,20 +42,25 @@ func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
 		c.PrintNext(words.ShowEval.On(v.ID, "--follow"))
 	case v.Holds == evaluation.Yes:
 		c.Next(ctx, v.Incident)
-	case v.Unblock != nil:
-		c.Printf("A stop at L4 allows no exceptions. Lower it to L3 before you run the eval. Callers stay stopped.\n")
-		c.PrintNext(v.Unblock)
-	case v.Holds == evaluation.No: // Another run would end the same way, and the verdict says what to do.
 	default:
-		step := c.FetchStep(ctx, v.Incident)
-		if step != nil && step.Action.Is(words.AddCorrection) {
-			c.PrintHint("The eval applies only to the corrections of %s. To add one that is missing: %s", v.Incident, step.Action)
-		}
-		if step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
-			c.PrintStep(step, "")
-		} else {
-			c.PrintNextText(suggestRun(v.ID))
-		}
+		c.printAdvice(ctx, v)
+	}
+}
+
+// printAdvice prints the step toward a pass. It prefers the incident's wording of that step, which says who can take it.
+func (c *command) printAdvice(ctx context.Context, v *api.EvaluationView) {
+	step := c.FetchStep(ctx, v.Incident)
+	if step != nil && step.Action.Is(words.AddCorrection) {
+		c.PrintHint("A pass counts only for the corrections of %s. To add one that is missing: %s", v.Incident, step.Action)
+	}
+	action := cmp.Or(v.Action, v.Unblock) // An older control plane has no advice.
+	switch {
+	case step != nil && step.Action.Command() == action.Command():
+		c.PrintStep(step, "")
+	case action != nil:
+		c.PrintStep(&api.Step{Says: v.Advice, Action: action}, "")
+	case v.Holds != evaluation.No:
+		c.PrintNextText(suggestRun(v.ID))
 	}
 }
 
@@ -79,15 +87,22 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 	if u == nil {
 		return
 	}
+	c.printLimits(v)
 	used := words.Plural(int64(u.UsedCalls), "request")
 	if u.UsedDollars > 0 { // The cost of a model without a price is unknown.
 		used += fmt.Sprintf(" and $%.4f", u.UsedDollars)
 	}
-	c.Printf("Eval %s may use %s until %s. So far it has used %s.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
-		u.Until.UTC().Format("2006-01-02 15:04 UTC"), used)
+	c.Printf("So far it has used %s. To stop it: %s\n", used, stopEval.On(v.ID))
+}
+
+// printLimits prints what an eval with an allowance may do.
+func (c *command) printLimits(v *api.EvaluationView) {
+	u := v.Allowance
+	exempt := ""
 	if len(u.Except) > 0 {
-		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: %s\n", strings.Join(u.Except, ", "), stopEval.On(v.ID))
+		exempt = "is exempt from " + strings.Join(u.Except, ", ") + ", and "
 	}
+	c.Printf("Eval %s %smay use %s until %s.\n", v.ID, exempt, evaluation.Bounds(u.Calls, u.Dollars), u.Until.UTC().Format("2006-01-02 15:04 UTC"))
 }
 
 // progressMeter remembers the last line of progress.
@@ -96,10 +111,10 @@ type progressMeter struct {
 	printedAt time.Time
 }
 
-// printProgress prints how far a run is: at most every second on a terminal, and otherwise at most every two seconds
+// printProgress prints how far a run is: at most every second on a terminal, and otherwise at most every 30 seconds
 // on standard error, where it does not disturb a script.
 func (c *command) printProgress(meter *progressMeter, v *api.EvaluationView) {
-	interval := 2 * time.Second
+	interval := 30 * time.Second
 	if c.Terminal {
 		interval = time.Second
 	}
@@ -150,19 +165,16 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		c.Printf("Deploy a fixed model version, and the eval runs again.\n")
 		c.Printf("If callers already have the fix, or the eval is wrong, replace it: create it again with the same name and a --reason, and name the faulty version as its incident version.\n")
 		c.Printf("A correction, such as an instruction, counts as the fix only if the eval's file lists it under fix.keep.\n")
-	} else if v.Holds == evaluation.No {
-		c.Printf("To test another fix, deploy another model version, or create the eval again with another fix.version or fix.keep.\n")
 	}
 	switch {
 	case v.Holds == evaluation.Yes:
 	case len(v.Results) > 0 && v.Why == v.Results[0].Summary:
 		c.PrintWarning("Until eval %s passes, it blocks restorations of incident %s.", v.ID, v.Incident)
 	default:
-		c.PrintWarning("Eval %s does not count as passed: %s.", v.ID, term.Prose(v.Why))
+		c.PrintWarning("Eval %s still blocks restorations: %s.", v.ID, term.Prose(v.Why))
 	}
 }
 
-// describeCost returns a clause with the cost of a run, or "" for no cost, which means that the model has no price.
 // describeUsage says how many requests a result has sent, and what they cost.
 func describeUsage(r *api.EvaluationResult) string {
 	atMost := evaluation.QualifyUsage(r.Summary)

@@ -85,7 +85,7 @@ func (c *Command) printEvalValues(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	c.Printf("  Eval %s tests %s (%s):\n", eval.Name, eval.Model, cmp.Or(eval.FixVersion, "the version that is served"))
+	c.Printf("  Eval %s tests %s:\n", eval.Name, eval.Model)
 	if len(eval.From) > 0 { // Its file is a transcript, which nobody should read by accident.
 		c.Printf("      Replays: %s\n", strings.Join(eval.From, ", "))
 		c.Printf("      To read these recorded requests: %s\n", FetchAttachment.On(eval.Incident, eval.Attachment, "--to", eval.Name+".yaml"))

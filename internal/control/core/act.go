@@ -108,6 +108,10 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 	}
 	if p.Do == evaluation.Act {
 		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
+		for _, id := range asked.Lower {
+			r := s.Correction(id)
+			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+		}
 		for _, id := range asked.Except {
 			qs = append(qs, Question(s, authority.Loosen, &s.Correction(id).Correction, p.Questions[0].Share))
 		}

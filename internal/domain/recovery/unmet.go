@@ -17,6 +17,9 @@ type Unmet struct {
 	Failing   bool   `json:"failing,omitzero"`   // the eval has failed, rather than lacking a result
 	Failures  int    `json:"failures,omitzero"`  // with how many setups of the model the eval has failed so far
 
+	// IsConcealed is set for a need-to-know eval of another incident. Texts then do not say that it has failed.
+	IsConcealed bool `json:"concealed,omitzero"`
+
 	Detail string `json:"-"` // the criterion's text, or the eval's result; only for readers who may see it
 }
 
@@ -40,6 +43,8 @@ func (u Unmet) IsCertain() bool { return u.Failing || !u.IsEval() }
 // String returns a clause such as "eval ev-1 is failing".
 func (u Unmet) String() string {
 	switch {
+	case u.IsConcealed:
+		return "a need-to-know condition is not met"
 	case !u.IsEval():
 		return u.nameCriterion() + " is not met"
 	case u.Failing:

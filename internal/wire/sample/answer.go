@@ -1,6 +1,11 @@
 package sample
 
-import "andon/internal/wire"
+import (
+	"slices"
+	"strings"
+
+	"andon/internal/wire"
+)
 
 // Headers returns the headers that a POST request needs beside its content type and a key.
 func Headers(path string) map[string]string {
@@ -14,6 +19,16 @@ func Headers(path string) map[string]string {
 func Answers(path string) bool {
 	_, rt, ok := match(path)
 	return ok && rt.Op == wire.OpGenerate
+}
+
+// IsCutOff reports whether a response ended because it reached a token limit.
+func IsCutOff(path string, response []byte) bool {
+	var outcome wire.Outcome
+	if w, rt, ok := match(path); ok {
+		w.Outcome(rt, response, &outcome)
+	}
+	reasons := []string{"length", "model_length", "max_tokens", "incomplete", "model_context_window_exceeded"}
+	return slices.Contains(reasons, strings.ToLower(outcome.Status))
 }
 
 // Said is a whole answer, in the same form for all wires.

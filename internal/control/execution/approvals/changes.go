@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
+	"andon/internal/domain/recovery/evaluation"
 )
 
 // maxChanges is how many changes a request for approval lists.
@@ -49,7 +50,7 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 	if len(ids) == 0 {
 		return
 	}
-	if v.Do != core.DoesLevel { // A lower level restricts nobody anew, so warnings about promised notice would mislead.
+	if v.Do != core.DoesLevel && v.Do != evaluation.Act { // A lower level restricts nobody anew, so warnings about promised notice would mislead.
 		v.Warnings = c.preview.InForceWarnings(ids...)
 	}
 	if v.Do == core.DoesRestoration { // It gives access back, so nobody needs notice.

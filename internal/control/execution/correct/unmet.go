@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,7 +14,6 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/plan"
 )
 
 // EvalGate says whether an eval passes once the corrections in lifts have ended: yes, no or unknown, and why.
@@ -21,7 +21,10 @@ type EvalGate func(s *state.State, eval *evaluation.Case, lifts []string) (holds
 
 // recordedGate is the EvalGate for what the ledger stores. Unlike Service.EvalGate, it needs no lock.
 func recordedGate(s *state.State, eval *evaluation.Case, lifts []string) (holds, why string) {
-	return eval.RecordedGate(lifts, s.PlannedFailureRate(eval.Incident))
+	targets := s.ListEvalTargets(eval, s.FindCurrentVersion(eval), lifts)
+	return state.GateTargets(eval, targets, func(version string) (holds, why string) {
+		return eval.RecordedGateFor(version, lifts, s.PlannedFailureRate(eval.Incident))
+	})
 }
 
 // lockingEvalGate is EvalGate for a caller that runs a command and does not hold the core's lock.
@@ -32,8 +35,39 @@ func (c *Service) lockingEvalGate(_ *state.State, eval *evaluation.Case, lifts [
 }
 
 // FindUnmet returns what speaks against ending some corrections: the evals of their incidents that have not passed,
-// and the unmet criteria of the corrections and of the decisions that applied them. The evals of otherIncident count too, if it is not "".
-func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherIncident string) (unmet []recovery.Unmet) {
+// any other eval that has failed on a version which callers would then get by default, and the unmet criteria of the
+// corrections and of the decisions that applied them. The evals of otherIncident count too, if it is not "".
+func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherIncident string) []recovery.Unmet {
+	return addFaults(s, findOwnUnmet(s, gate, corrections, otherIncident), corrections)
+}
+
+// addFaults adds the evals whose failed versions callers would get by default once some stops have ended.
+func addFaults(s *state.State, unmet []recovery.Unmet, ending []string) []recovery.Unmet {
+	for _, result := range s.ListVersionResults("") {
+		eval := s.Evaluations.FindSuccessor(result.Eval)
+		isStopped := slices.ContainsFunc(ending, func(id string) bool {
+			r := s.Correction(id)
+			return r != nil && r.StopsModel(result.Model) && (len(r.Scope.Versions) == 0 || slices.Contains(r.Scope.Versions, result.Version))
+		})
+		if !isStopped || slices.ContainsFunc(unmet, func(u recovery.Unmet) bool { return u.ID == eval.ID }) {
+			continue
+		}
+		isDefault := slices.Contains(s.ListDefaultVersions(result.Model, ending), result.Version)
+		if isDefault && slices.Contains(s.ListFaults(result.Model, result.Version, ending), result) {
+			unmet = append(unmet, recovery.Unmet{
+				ID:          eval.ID,
+				Failing:     true,
+				Failures:    eval.Failures(),
+				IsConcealed: !readsEval(s, incident.Reader{ID: "anyone"}, eval),
+				Detail:      "callers would get " + cmp.Or(result.Version, result.Model) + ", which " + result.Describe(),
+			})
+		}
+	}
+	return unmet
+}
+
+// findOwnUnmet is FindUnmet without the evals of unrelated incidents.
+func findOwnUnmet(s *state.State, gate EvalGate, corrections []string, otherIncident string) (unmet []recovery.Unmet) {
 	for _, eval := range ListEvals(s, corrections, otherIncident) {
 		if holds, why := gate(s, eval, corrections); holds != evaluation.Yes {
 			failing := holds == evaluation.No || eval.FailedLast()
@@ -60,15 +94,20 @@ func IncidentUnmet(s *state.State, in *incident.Incident) []recovery.Unmet {
 			corrections = append(corrections, linked.ID)
 		}
 	}
-	var planned plan.FailureRate // A plan that is applied after access has returned says nothing about that return.
 	isActive := func(id string) bool { return s.Correction(id) != nil && !s.Correction(id).EndRecorded() }
-	if slices.ContainsFunc(corrections, isActive) {
-		planned = s.PlannedFailureRate(in.ID)
+	gate := func(_ *state.State, eval *evaluation.Case, _ []string) (holds, why string) {
+		if slices.ContainsFunc(corrections, isActive) {
+			return recordedGate(s, eval, nil)
+		}
+		// A plan or an untested version that comes after access has returned says nothing about that return.
+		version := s.FindCurrentVersion(eval)
+		wasReplaced := version != eval.FindLastSetup().Version || len(s.ListStayingPins(eval.Model, nil)) > 0
+		if pass := eval.FindLast(evaluation.Passed); pass != nil && wasReplaced && eval.FindResult(version) == nil {
+			version = pass.FixVersion
+		}
+		return eval.RecordedGateFor(version, nil, 0)
 	}
-	liftingNothing := func(_ *state.State, eval *evaluation.Case, _ []string) (holds, why string) {
-		return eval.RecordedGate(nil, planned)
-	}
-	return FindUnmet(s, liftingNothing, corrections, in.ID)
+	return findOwnUnmet(s, gate, corrections, in.ID)
 }
 
 // EvalFile returns the attachment that has an eval's file.
@@ -78,13 +117,18 @@ func EvalFile(s *state.State, eval *evaluation.Case) *incident.Attachment {
 
 // SeesEval reports whether need-to-know markings let an operator see an eval.
 func SeesEval(s *state.State, op *state.Operator, eval *evaluation.Case) bool {
-	in, reader := s.Book().Incident(eval.Incident), s.ReaderOf(op)
+	return readsEval(s, s.ReaderOf(op), eval)
+}
+
+// readsEval is SeesEval for any reader.
+func readsEval(s *state.State, reader incident.Reader, eval *evaluation.Case) bool {
+	in := s.Book().Incident(eval.Incident)
 	return s.Book().Sees(reader, in) && in.Reads(reader, EvalFile(s, eval).Entry)
 }
 
 // ViewUnmet describes an unmet eval or criterion, with the details that an operator may see.
 func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
-	v := api.Unmet{Kind: "criterion", ID: u.ID, Criterion: u.Criterion, Failing: u.Failing, Says: u.String()}
+	v := api.Unmet{Kind: "criterion", ID: u.ID, Criterion: u.Criterion, Failing: u.Failing && !u.IsConcealed, Says: u.String()}
 	if u.IsEval() {
 		v.Kind = "eval"
 		if eval := s.Evaluations.Get(u.ID); op.MayCall(ops.GetEvaluation.Spec) == nil && SeesEval(s, op, eval) {
@@ -93,7 +137,9 @@ func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
 			if blocked != "" && !u.Failing {
 				u.Detail = blocked
 			}
-			v.Says = words.Join(": ", v.Says+" ("+eval.Name+")", u.Detail)
+			u.IsConcealed = false
+			v.Failing = u.Failing
+			v.Says = words.Join(": ", u.String()+" ("+eval.Name+")", u.Detail)
 		}
 	} else if u.IsOfCorrection() {
 		if op.MayCall(ops.GetCorrection.Spec) == nil && !s.HiddenFrom(op, u.ID) {

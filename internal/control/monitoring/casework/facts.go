@@ -17,7 +17,6 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
-	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -95,27 +94,6 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	}
 	f.PostmortemDone = s.AfterActions.Get(in.ID).Completion != nil
 	return f
-}
-
-// addEvalFacts adds whether these incidents have evals, and the first eval that has not passed.
-func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, now time.Time) {
-	for _, eval := range s.Evaluations.All() {
-		if !incidents[eval.Incident] || eval.ReplacedBy != "" {
-			continue
-		}
-		f.HasEval = true
-		planned := s.PlannedFailureRate(eval.Incident)
-		if last := eval.Last(); last == nil || !evaluation.Proves(last, planned) {
-			f.PendingEval = &incident.PendingEval{ID: eval.ID, Running: eval.Open() != nil, Failed: last != nil && last.State == evaluation.Failed}
-			if stop := s.FindStopBlockingEval(eval); stop != nil {
-				f.PendingEval.BlockedBy = stop.ID
-			}
-			if u := eval.Allowance(); u != nil && evaluation.Left(u, eval.LeastCalls(eval.Standard(0, planned)), now) {
-				f.PendingEval.Exempt = u.Except
-			}
-			return
-		}
-	}
 }
 
 // missesCallers says why a correction may restrict nobody; "" if it may match a caller. Such a correction is

@@ -94,6 +94,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 	})
 	for i := range listed.Incidents {
 		c.setAgentStop(cl.Op, &listed.Incidents[i])
+		c.setNextFix(&listed.Incidents[i])
 	}
 	return listed, err
 }

@@ -46,6 +46,7 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 	}
 	setStep(&v.IncidentRow, c.skipEmptySearch(cl.R.Context(), cl.Op, id, v.Step))
 	c.setAgentStop(cl.Op, &v.IncidentRow)
+	c.setNextFix(&v.IncidentRow)
 	if isSevere(v.Severity, v.Kind) && len(v.Corrections) > 0 && v.ClosedAt.IsZero() {
 		c.AwaitDrafts(cl.R.Context())
 	}

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -94,18 +93,11 @@ func before(current string, others []string) (version string) {
 	if len(others) == 1 {
 		return others[0]
 	}
-	shape := func(v string) string { return digits.ReplaceAllString(v, "0") }
-	less := func(a, b string) bool {
-		return slices.CompareFunc(digits.FindAllString(a, -1), digits.FindAllString(b, -1), func(a, b string) int {
-			a, b = strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0")
-			return cmp.Or(len(a)-len(b), strings.Compare(a, b))
-		}) < 0
-	}
 	for _, v := range others {
-		if shape(v) != shape(current) {
+		if !hasSameShape(v, current) {
 			return ""
 		}
-		if less(v, current) && (version == "" || less(version, v)) {
+		if compareNumbers(v, current) < 0 && (version == "" || compareNumbers(version, v) < 0) {
 			version = v
 		}
 	}

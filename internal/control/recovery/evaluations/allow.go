@@ -9,13 +9,17 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/plan"
@@ -63,6 +67,9 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 	if err := cmp.Or(err, api.ReasonFits(x.Reason)); err != nil {
 		return api.EvaluationView{}, err
 	}
+	if detail := field.Name(x.FixVersion, correction.MaxValueBytes); x.FixVersion != "" && detail != "" {
+		return api.EvaluationView{}, api.BadField("fix_version", detail)
+	}
 	var k *evaluation.Case
 	var digest string
 	c.View(func(s *state.State) {
@@ -79,8 +86,8 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 	if err != nil {
 		return api.EvaluationView{}, api.NewProblem("attachment_lost", "Eval "+k.ID+" cannot run, because "+err.Error()+".")
 	}
-	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		w, err := c.want(s, cl.Op, k, f, x)
+	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
+		w, err := core.ReadPair(c.Core, func(s *state.State) (core.Wanted, error) { return c.want(s, cl.Op, k, f, x) })
 		w.Glass = glass
 		return w, err
 	})
@@ -91,31 +98,38 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 	return c.show(cl, k.ID)
 }
 
-// want returns the command that queues a run, with the authority that it needs.
+// want returns the command that queues a run, with the authority that it needs. The caller holds the core's lock.
 func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f *casefile.File, x api.RunEvaluation) (core.Wanted, error) {
+	x.FixVersion = c.chooseFix(s, k, x.FixVersion)
 	b, err := findBudget(s, k, x)
 	if err != nil {
 		return core.Wanted{}, err
 	}
-	p, err := c.prepare(s, k, f)
+	p, err := c.prepare(s, k, f, x.FixVersion)
 	if err != nil {
 		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", "To see which models and versions the gateways serve: andon models")
 	}
-	if failure := k.FindFailure(p.setup); failure != nil {
-		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because this fix has already failed: "+failure.Summary(k.ID)+".",
-			"Deploy another version, or create the eval again with another fix.version or fix.keep.")
+	if failure := k.FindFailure(p.fix, p.setup); failure != nil {
+		problem := api.NewProblem("evaluation_refused", "Eval "+k.ID+" sent nothing, because this fix has already failed: "+failure.Summary(k.ID)+".")
+		step := (&incident.PendingEval{ID: k.ID, FixVersion: incident.AnyVersion}).Suggest().Step
+		c.casework.NameNextFix(s, &step)
+		core.Suggest(problem, step.Action)
+		return core.Wanted{}, problem
 	}
 	if err := b.checkLimits(k, p); err != nil {
 		return core.Wanted{}, err
 	}
 	except, now := c.inTheWay(s, k, p.survey, p.calls, p.gateway), c.Cfg.Now()
-	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason, MaxFailureRate: plan.FailureRate(x.MaxFailureRate)}
+	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason, MaxFailureRate: plan.FailureRate(x.MaxFailureRate), FixVersion: x.FixVersion}
+	if x.LowerStop {
+		asked.Lower = slicesx.Filter(except, func(id string) bool { return s.Correction(id).Level() == 4 })
+	}
 	w := core.Wanted{Do: evaluation.Act, Subject: k.ID, What: asked, Reason: x.Reason, Alone: true}
 	isEnough := func(u *api.EvaluationUse) bool {
 		return evaluation.Left(u, b.reusableFrom, now) && b.hasDollarsIn(u, k, p)
 	}
-	if u := k.Allowance(); u != nil && !b.isOwn && len(except) > 0 && isEnough(u) &&
-		!slices.ContainsFunc(except, func(id string) bool { return !slices.Contains(u.Except, id) }) {
+	if u := k.Allowance(); u != nil && !b.isOwn && len(except) > 0 && len(asked.Lower) == 0 && isEnough(u) &&
+		!slices.ContainsFunc(except, func(id string) bool { return !slices.Contains(s.AddKeptStops(u.Except), id) }) {
 		return w, nil // it was agreed to, and is not used up
 	}
 	if asked.Except, asked.Bounds = except, &b.Evaluations; len(except) == 0 {
@@ -127,19 +141,45 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 		r := s.Correction(id)
 		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
 	}
-	if err := cmp.Or(op.MayCall(ops.LiftCorrection.Spec), exceptable(s, except)); err != nil {
+	if err := cmp.Or(op.MayCall(ops.LiftCorrection.Spec), exceptable(s, asked)); err != nil {
 		return w, err
 	}
 	if strings.TrimSpace(x.Reason) == "" {
 		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
-	w.Says = "exempt eval " + k.ID + " (" + k.Name + ", incident " + k.Incident + ") from " + strings.Join(named, " and ") + ": " + b.describe(k, p)
+	w.Says = "exempt eval " + k.ID + " (" + k.Name + ", incident " + k.Incident + ") from " + words.And(except) + describeFixes(p.fix) + ": " + b.describe(k, p)
+	if len(asked.Lower) > 0 {
+		return addLowering(s, w, asked), op.MayCall(ops.ChangeStopLevel.Spec)
+	}
 	shared := s.Evaluations.Alone(s.Book().Root(k.Incident).ID)
 	w.Alone = b.CommanderAlone && !b.isOwn && (shared == nil || isEnough(shared)) && c.commandsAlone(s, op, k, except, w.Questions)
 	if w.Alone {
 		asked.Alone = s.Book().Root(k.Incident).ID
 	}
 	return w, nil
+}
+
+// describeFixes tells an approver that the exception is not limited to the first version that is tested.
+func describeFixes(first string) string {
+	if first == "" {
+		return ""
+	}
+	return " to test " + first + " and later fixes"
+}
+
+// addLowering makes a command also need what lowering its stops would need by itself.
+func addLowering(s *state.State, w core.Wanted, asked *evaluation.Asked) core.Wanted {
+	asked.AskedAt = s.Size - 1
+	w.Alone = false
+	w.Says = "lower " + words.And(asked.Lower) + " to L3 while callers stay stopped, and " + w.Says
+	for _, id := range asked.Lower {
+		r := s.Correction(id)
+		w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+		if r.LegalOrder != "" {
+			w.Says += "; check that the legal order " + r.LegalOrder + " allows L3"
+		}
+	}
+	return w
 }
 
 // commandsAlone reports whether an operator commands the case's incident, and has a role that may loosen the
@@ -150,15 +190,15 @@ func (c *Service) commandsAlone(s *state.State, op *state.Operator, k *evaluatio
 	return err == nil && in.Lead() == op.ID && op.Enrolled() == nil && !slices.ContainsFunc(except, func(id string) bool { return !c.belongs(s, id, k) })
 }
 
-// exceptable returns an error if one of the corrections allows no exception.
-func exceptable(s *state.State, ids []string) error {
-	for _, id := range ids {
+// exceptable returns an error if one of the corrections of a run allows no exception, and is not lowered with it.
+func exceptable(s *state.State, asked *evaluation.Asked) error {
+	for _, id := range asked.Except {
 		if err := s.InCustody(id, "changed"); err != nil {
 			return err
 		}
-		if r := s.Correction(id); r.Level() >= 4 {
+		if r := s.Correction(id); r.Level() >= 4 && !slices.Contains(asked.Lower, id) {
 			p := api.NewProblem("evaluation_refused", "The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+
-				", which allows no exceptions. Lower it to L3 first, which keeps its callers stopped.")
+				", which allows no exceptions. Lower it to L3 first, or add --lower-stop to do both under one approval. Its callers stay stopped.")
 			core.Suggest(p, words.LowerForEval(id))
 			return p
 		}
@@ -169,17 +209,25 @@ func exceptable(s *state.State, ids []string) error {
 // doRun is the action evaluation.Act. The time of an allowance counts from here, which may be its approval.
 func (c *Service) doRun(s *state.State, _ *state.Operator, x evaluation.Asked, now time.Time) ([]core.Draft, error) {
 	k := s.Evaluations.Get(x.ID)
-	if err := cmp.Or(mayRun(s, k), exceptable(s, x.Except)); err != nil {
+	if err := cmp.Or(mayRun(s, k), exceptable(s, &x)); err != nil {
 		return nil, err
 	}
-	b := evaluation.Requested{Ref: k.Ref(), Reason: x.Reason, MaxFailureRate: x.MaxFailureRate}
+	var drafts []core.Draft
+	for _, id := range x.Lower {
+		lowered, err := c.correct.DraftLowerForEval(s, id, x.Reason, x.AskedAt, now)
+		if err != nil {
+			return nil, err
+		}
+		drafts = append(drafts, lowered...)
+	}
+	b := evaluation.Requested{Ref: k.Ref(), Reason: x.Reason, MaxFailureRate: x.MaxFailureRate, FixVersion: x.FixVersion}
 	if x.Bounds != nil {
 		b.For, b.Allowance = x.Bounds.For, &api.EvaluationAllowance{Except: x.Except, Calls: x.Bounds.Calls, Dollars: x.Bounds.Dollars, Until: now.Add(time.Duration(x.Bounds.For)), Alone: x.Alone}
 		if u := s.Evaluations.Alone(x.Alone); u != nil {
 			b.Allowance.Calls, b.Allowance.Dollars, b.Allowance.Until = u.Calls, u.Dollars, u.Until
 		}
 	}
-	return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
+	return append(drafts, core.Draft{Kind: evaluation.TypeRequested, Body: b}), nil
 }
 
 func (c *Service) stopEvaluation(cl *core.Call) (api.EvaluationView, error) {

@@ -23,6 +23,7 @@ type budget struct {
 	isOwn    bool // the operator has changed one of the plan's limits
 	// reusableFrom is how many requests an earlier allowance must have left to serve for this run.
 	reusableFrom int
+	fixVersion   string // that the run names, or ""
 }
 
 // checkRate refuses a rate that is out of range, or looser than the plan's for an incident. A rate of 0 is not set.
@@ -51,6 +52,7 @@ func findBudget(s *state.State, k *evaluation.Case, x api.RunEvaluation) (budget
 	b := budget{
 		Evaluations: plan.DefaultEvaluations,
 		standard:    k.Standard(asked, s.PlannedFailureRate(k.Incident)),
+		fixVersion:  x.FixVersion,
 		isOwn:       x.Calls != 0 || x.For != 0 || x.Dollars != nil,
 	}
 	if p := core.Planned(s); p != nil && p.Evaluations != nil {
@@ -59,10 +61,10 @@ func findBudget(s *state.State, k *evaluation.Case, x api.RunEvaluation) (budget
 	b.Calls = cmp.Or(x.Calls, b.Calls)
 	b.For = cmp.Or(x.For, b.For)
 	b.Dollars = *cmp.Or(x.Dollars, &b.Dollars)
-	b.reusableFrom = k.LeastCalls(b.standard)
+	b.reusableFrom = k.LeastCallsOf(b.standard, x.FixVersion)
 	if b.Calls == 0 { // Without a limit, the remainder of an earlier allowance is no reason for a weaker bound.
 		b.Calls = k.DefaultCalls(b.standard)
-		b.reusableFrom = k.LeastCalls(evaluation.Standard{Rate: b.standard.Rate, IsRequired: true})
+		b.reusableFrom = k.LeastCallsOf(evaluation.Standard{Rate: b.standard.Rate, IsRequired: true}, x.FixVersion)
 	}
 	if field, detail := b.Fault(); field != "" {
 		return budget{}, api.BadField(field, detail)
@@ -84,7 +86,7 @@ func (b budget) leastDollars(k *evaluation.Case, p prepared) float64 {
 	if !b.standard.IsRequired {
 		return 0
 	}
-	return perRun * float64(k.LeastCalls(b.standard)/k.Requests)
+	return perRun * float64(k.LeastCallsOf(b.standard, b.fixVersion)/k.Requests)
 }
 
 // hasDollarsIn reports whether an allowance has enough money left for the run.

@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -31,7 +32,8 @@ type replacement struct {
 func (c *Service) allowReplacement(cl *core.Call, id, reason string) error {
 	if strings.TrimSpace(reason) == "" {
 		p := api.BadField("reason", "A reason is required, because this replaces eval "+id+", which has the same name and has failed.")
-		p.Hint = "Give a reason for the replacement, or give the new eval a different name to keep both."
+		p.Hint = "Give a reason, or give the new eval a different name to keep both. To test another version, you need no new eval: " +
+			words.RunEval.On(id, "--fix-version", incident.AnyVersion).Command()
 		return p
 	}
 	if err := api.ReasonFits(reason); err != nil {
@@ -55,13 +57,18 @@ func (c *Service) allowReplacement(cl *core.Call, id, reason string) error {
 	})
 }
 
-// listGated returns the corrections whose restoration waits for an eval, or would: those of its incident, and those
-// that are being restored with them or for the incident.
+// listGated returns the corrections whose restoration waits for an eval, or would: those of its incident, the stops
+// of its model, and those that are being restored with them or for the incident.
 func (c *Service) listGated(s *state.State, k *evaluation.Case) (ids []string) {
 	root := s.Book().Root(k.Incident)
 	for _, part := range s.Book().Family(root.ID) {
 		for _, linked := range part.Corrections {
 			ids = append(ids, linked.ID)
+		}
+	}
+	for _, r := range s.Unended {
+		if r.StopsModel(k.Model) {
+			ids = append(ids, r.ID)
 		}
 	}
 	for _, r := range s.Restorations.Live() {

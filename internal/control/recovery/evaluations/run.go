@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -17,6 +18,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/domain/recovery/evaluation/runner"
+	"andon/internal/lib/timex"
 	"andon/internal/wire/sample"
 	"andon/signaltype"
 )
@@ -30,8 +32,8 @@ type prepared struct {
 }
 
 // prepare needs the core's lock.
-func (c *Service) prepare(s *state.State, k *evaluation.Case, f *casefile.File) (p prepared, err error) {
-	if p.survey, err = c.survey(s, k); err != nil {
+func (c *Service) prepare(s *state.State, k *evaluation.Case, f *casefile.File, fix string) (p prepared, err error) {
+	if p.survey, err = c.survey(s, k, fix); err != nil {
 		return p, err
 	}
 	if p.gateway, err = c.gatewayFor(s, k, p.survey, f.Judge.Detector); err != nil {
@@ -69,15 +71,15 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	var prompts *promptBuilder
 	var failure *evaluation.Failure
 	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		p, err := c.prepare(s, k, f)
+		p, err := core.ReadPair(c.Core, func(s *state.State) (prepared, error) { return c.prepare(s, k, f, k.Open().FixVersion) })
 		if err = errors.Join(c.over(s, k), err); err != nil {
 			return nil, err
 		}
 		job, gateway = jobOf(k, f, p), p.gateway.Gateway
 		prompts = p.prompts
 		job.Standard = k.Standard(k.AskedRate, s.PlannedFailureRate(k.Incident))
-		failure = k.FindFailure(p.setup)
-		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup}}}, nil
+		failure = k.FindFailure(p.fix, p.setup)
+		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup, IsPinned: p.isPinned}}}, nil
 	})
 	if err != nil {
 		return unknown(err)
@@ -86,12 +88,15 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		counts := api.EvaluationCounts{Old: failure.Old, Reused: true, Fix: failure.Fix, MaxFailureRate: float64(job.Standard.Rate)}
 		return evaluation.Finished{State: evaluation.Failed, Why: "that was in an earlier run, and " + evaluation.FailureStands, EvaluationCounts: counts}
 	}
+	c.awaitPolicy(ctx, gateway, job.Except)
 	route, err := c.probes.Route(ctx, gateway)
 	if err != nil {
 		return unknown(errors.New("cannot send requests through gateway " + gateway + ": " + err.Error()))
 	}
 	send := func(ctx context.Context, x call.Call) (*http.Response, error) {
+		x.Evaluation = new(*x.Evaluation) // Concurrent requests share the original.
 		err := core.Read(c.Core, func(s *state.State) error {
+			x.Evaluation.Except = s.AddKeptStops(x.Evaluation.Except)
 			return c.over(s, k)
 		})
 		if err != nil { // nothing is signed after the allowance has ended
@@ -112,6 +117,22 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	return job.Run(ctx)
 }
 
+// awaitPolicy waits until a gateway has the latest change of some corrections, because it ignores an exception from a stop
+// that it still has at L4. After policyLag, the run goes ahead and reports what refuses it.
+func (c *Service) awaitPolicy(ctx context.Context, gateway string, ids []string) {
+	isBehind := func(s *state.State) bool {
+		p := c.fleet.Points[gateway]
+		return p != nil && slices.ContainsFunc(ids, func(id string) bool { return s.Correction(id).Revision > p.Revision })
+	}
+	ctx, cancel := context.WithTimeout(ctx, policyLag)
+	defer cancel()
+	for core.Read(c.Core, isBehind) {
+		if timex.Sleep(ctx, pace/10) != nil {
+			return
+		}
+	}
+}
+
 // recordFixFailed writes a failure before its run ends. If it cannot, the run's result still has the failure.
 func (c *Service) recordFixFailed(b evaluation.FixFailed) {
 	_, err := c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
@@ -127,13 +148,16 @@ func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 	u := k.Allowance()
 	j := &runner.Job{File: f, Calls: p.calls, OldServed: p.setup.OldServed, Except: u.Except, Keep: p.keep,
 		Old:       api.EvaluationCount{Model: k.Model, Version: k.IncidentVersion},
-		Fix:       api.EvaluationCount{Model: k.Model, Version: k.Candidate(p.setup.Version)},
+		Fix:       api.EvaluationCount{Model: k.Model, Version: p.fix},
 		Fallback:  api.EvaluationCount{Model: p.setup.Fallback, Version: p.setup.FallbackVersion},
 		MostCalls: u.Calls - u.UsedCalls, MostDollars: u.Dollars - u.UsedDollars, Priced: u.Dollars > 0}
-	j.AwaitsDeployment = j.Fix.Version != p.setup.Version
+	j.Names = p.names
+	j.Clamps = p.clamps
+	j.EarlierPass = k.FindEarlierPass(p.fix)
+	j.FixIsObserved = p.isObserved
 	// If the fix is only a correction, it must get the same requests that reproduced the incident.
-	j.FixIsCurrent = j.Fix.Version == p.model.Current && j.Fix.Version != j.Old.Version
-	if k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {
+	j.FixIsCurrent = j.Fix.Version == p.model.Current && j.Fix.Version != j.Old.Version && !p.isObserved
+	if k.ReusesBaseline(k.Open().FixVersion) || k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {
 		j.Old = k.Baseline
 	}
 	return j

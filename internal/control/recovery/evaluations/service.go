@@ -20,6 +20,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
@@ -30,6 +31,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	correct     *correct.Service
 	fleet       *fleet.Service
 	probes      *probes.Service
 	casework    *casework.Service
@@ -43,8 +45,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, casework *casework.Service, transcripts *transcripts.Service) *Service {
-	return &Service{Core: c, fleet: fleet, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, probes *probes.Service, casework *casework.Service, transcripts *transcripts.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
 }
 
 // Module returns the package's routes, its actions and its jobs.

@@ -89,6 +89,12 @@ type survey struct {
 	keep     map[string]bool // the fix's corrections that are active, and whether each is a filter
 	policy   *correction.Policy
 	now      correction.Span
+
+	fix        string // the version to test
+	isPinned   bool   // a pin gives callers the fix
+	isObserved bool   // that pin uses the provider's own name
+	names      evaluation.Names
+	clamps     []string // the corrections in keep that limit the output
 }
 
 // decide decides a request of order.EvalOrg for a version of the case's model.
@@ -99,7 +105,8 @@ func (w *survey) decide(q correction.Request, version, surface string) (v correc
 	return v
 }
 
-func (c *Service) survey(s *state.State, k *evaluation.Case) (w *survey, err error) {
+// survey finds out what a case meets if it tests a version as the fix, or its Candidate for "".
+func (c *Service) survey(s *state.State, k *evaluation.Case, fix string) (w *survey, err error) {
 	now := c.Cfg.Now()
 	w = &survey{keep: map[string]bool{}, now: correction.At(now)}
 	if w.model, err = c.served(k.Model); err != nil {
@@ -115,9 +122,13 @@ func (c *Service) survey(s *state.State, k *evaluation.Case) (w *survey, err err
 		if r := s.Correction(id); r.Status(now).EnforcedOrSuspended() {
 			w.keep[id], filters = r.Params.Filter != nil, append(filters, id)
 			w.setup.Version = cmp.Or(r.Params.Pin, w.setup.Version)
+			if r.Params.Clamp["output_tokens"] > 0 {
+				w.clamps = append(w.clamps, id)
+			}
 		}
 	}
-	v := w.decide(correction.Request{Generates: true, Temperature: -1}, w.setup.Version, "")
+	w.fix = cmp.Or(fix, k.Candidate(w.setup.Version))
+	v := w.decide(correction.Request{Generates: true, Temperature: -1}, w.fix, "")
 	for _, r := range v.Filters {
 		filters = append(filters, r.Correction.ID)
 	}
@@ -129,12 +140,57 @@ func (c *Service) survey(s *state.State, k *evaluation.Case) (w *survey, err err
 		w.setup.FallbackVersion = w.fallback.Current
 	}
 	w.setup.OldServed = slices.ContainsFunc(c.fleet.Live(), func(p *fleet.Point) bool { return has(p, k.Model, k.IncidentVersion) })
+	c.surveyVersions(s, k, w)
 	return w, nil
+}
+
+// surveyVersions adds which versions are known, where the fix is served, and whether its responses have changed.
+func (c *Service) surveyVersions(s *state.State, k *evaluation.Case, w *survey) {
+	w.names = evaluation.Names{Model: w.model, Known: []string{w.fix, k.IncidentVersion}}
+	var reports []order.ModelNames
+	for _, p := range c.fleet.Live() {
+		reports = append(reports, slicesx.Filter(p.Names(), func(m order.ModelNames) bool { return m.Name == k.Model })...)
+		w.names.Known = append(w.names.Known, p.Versions[k.Model]...)
+	}
+	for _, result := range s.ListVersionResults(k.Model) {
+		w.names.Known = append(w.names.Known, result.Version)
+	}
+	for _, pin := range s.ListStayingPins(k.Model, nil) {
+		if pin.Params.Pin == w.fix {
+			w.isPinned = true
+			w.isObserved = w.isObserved || pin.Params.Observed
+		}
+	}
+	w.setup.Sources = evaluation.JoinSources(reports, w.fix)
+	w.setup.OldSources = evaluation.JoinSources(reports, k.IncidentVersion)
+	pass := k.FindPass(w.fix)
+	seen := c.fleet.FindServed(k.Model, w.fix)
+	if pass != nil && seen != nil && seen.At.After(pass.EndedAt) && w.names.Contradicts(pass, seen.Name) {
+		w.setup.MovedTo = seen.Name
+	}
+}
+
+// chooseFix returns the version that an operator's run names: the given one, or else that of a pin which will give all
+// callers another version than the current one. It returns "" for the case's Candidate.
+func (c *Service) chooseFix(s *state.State, k *evaluation.Case, given string) string {
+	if given != "" {
+		scope := correction.Scope{Models: []string{k.Model}}
+		if meant := c.fleet.ModelNamesLocked().VersionMeant(&scope, &scope, given); len(meant) == 1 {
+			return meant[0].Version
+		}
+		return given
+	}
+	current := s.FindCurrentVersion(k)
+	target := s.ListEvalTargets(k, current, nil)[0]
+	if target.Pin != "" && target.Version != k.IncidentVersion && k.Candidate(current) == current && k.FixVersion != current {
+		return target.Version
+	}
+	return ""
 }
 
 // gatewayFor returns the gateway that runs a case: of those that can, one with the newest order.
 func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
-	fix, least := k.Candidate(w.setup.Version), uint64(0)
+	var least uint64
 	for id := range w.keep { // without these the fix would fail, and a failure stands
 		least = max(least, s.Correction(id).Revision)
 	}
@@ -143,7 +199,9 @@ func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, dete
 		what string
 		met  func(*fleet.Point) bool
 	}{
-		{" serves " + cmp.Or(fix, k.Model), func(p *fleet.Point) bool { return has(p, k.Model, fix) }},
+		{" serves " + cmp.Or(w.fix, k.Model), func(p *fleet.Point) bool {
+			return has(p, k.Model, w.fix) || w.isObserved && slices.Contains(p.Models, k.Model)
+		}},
 		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
 		{" that serves these model versions is new enough to run evals", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
 		{" that could run the eval has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || p.HasDetector(detector) }},
@@ -167,7 +225,7 @@ func (c *Service) inTheWay(s *state.State, k *evaluation.Case, w *survey, calls 
 	}
 	for _, call := range calls {
 		q, _ := sample.Read(call.Path, call.Body)
-		for _, version := range []string{k.IncidentVersion, k.Candidate(w.setup.Version)} {
+		for _, version := range []string{k.IncidentVersion, w.fix} {
 			v := w.decide(q, version, surface)
 			for _, r := range slices.Concat(v.Refused, v.Pins) {
 				ids = append(ids, r.Correction.ID)

@@ -9,8 +9,10 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -80,15 +82,39 @@ func (c *Service) GateOf(s *state.State, k *evaluation.Case, lifts []string) (ho
 	if why := retired(s, k); why != "" {
 		return evaluation.Unknown, why
 	}
-	w, err := c.survey(s, k)
+	w, err := c.survey(s, k, "")
 	if err != nil {
 		return evaluation.Unknown, err.Error()
 	}
-	holds, why = k.Gate(w.setup, lifts, s.PlannedFailureRate(k.Incident))
+	holds, why = state.GateTargets(k, s.ListEvalTargets(k, w.setup.Version, lifts), func(version string) (holds, why string) {
+		return c.gateVersion(s, k, version, lifts)
+	})
 	if blocked, _ := correct.ExplainBlockedEval(s, k); blocked != "" && holds == evaluation.Unknown && !k.FailedLast() {
 		why = blocked
 	}
 	return holds, why
+}
+
+// gateVersion says whether a case passes for the callers who get a version.
+func (c *Service) gateVersion(s *state.State, k *evaluation.Case, version string, lifts []string) (holds, why string) {
+	w, err := c.survey(s, k, version)
+	if err != nil {
+		return evaluation.Unknown, err.Error()
+	}
+	w.setup.Version = version
+	return k.Gate(w.setup, lifts, s.PlannedFailureRate(k.Incident))
+}
+
+// advise returns the step toward a pass for the first version that callers will get and that has none.
+func (c *Service) advise(s *state.State, k *evaluation.Case) (step words.Step) {
+	for _, target := range s.ListEvalTargets(k, s.FindCurrentVersion(k), nil) {
+		if holds, _ := c.gateVersion(s, k, target.Version, nil); holds != evaluation.Yes {
+			step = casework.DescribePendingEval(s, k, target, c.Cfg.Now()).Suggest().Step
+			c.casework.NameNextFix(s, &step)
+			break
+		}
+	}
+	return step
 }
 
 // view returns a case with at most so many results. The caller holds the core's lock.
@@ -97,6 +123,10 @@ func (c *Service) view(s *state.State, k *evaluation.Case, results int) api.Eval
 	v.Holds, v.Why = c.GateOf(s, k, nil)
 	if retired(s, k) == "" {
 		_, v.Unblock = correct.ExplainBlockedEval(s, k)
+	}
+	if retired(s, k) == "" && v.Holds != evaluation.Yes && k.Open() == nil {
+		step := c.advise(s, k)
+		v.Advice, v.Action = step.Says, step.Action
 	}
 	rate := k.Standard(0, s.PlannedFailureRate(k.Incident)).Rate
 	v.AcceptableRate = float64(rate)

@@ -16,6 +16,7 @@ const (
 	pace      = 500 * time.Millisecond // of the job
 	settles   = 2 * time.Second        // for which a changed setup has to stay before the case runs again
 	rest      = 10 * time.Second       // after the ledger has refused an entry
+	policyLag = 10 * time.Second       // for which a run waits until a gateway knows that its stop was lowered
 	maxActive = 4                      // runs at once
 )
 
@@ -69,7 +70,7 @@ func (c *Service) work(ctx context.Context) {
 // due returns the entry that runs a case again, or nil, and its setup. The caller holds the core's lock.
 func (c *Service) due(s *state.State, k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
 	if k.Allowance() != nil && retired(s, k) == "" && s.FindStopBlockingEval(k) == nil {
-		if w, err := c.survey(s, k); err == nil {
+		if w, err := c.survey(s, k, ""); err == nil {
 			return k.Rerun(w.setup, s.PlannedFailureRate(k.Incident), now), w.setup
 		}
 	}
@@ -92,8 +93,9 @@ func (c *Service) rerun(ctx context.Context, changes map[string]change) error {
 		case !known || was.setup != setup:
 			changes[k.ID] = change{setup, time.Now()}
 		case time.Since(was.since) >= settles:
-			_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-				if b, _ := c.due(s, k, now); b != nil {
+			_, err := c.Execute(ctx, core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
+				c.View(func(s *state.State) { b, _ = c.due(s, k, now) })
+				if b != nil {
 					return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
 				}
 				return nil, nil

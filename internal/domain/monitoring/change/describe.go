@@ -172,3 +172,6 @@ const LiftReason = "the change was reverted"
 func OffersRollback(v *api.ChangeDetail) bool {
 	return v.CannotRollBack == "" && (v.Rollback == "" || v.KeysLeft > 0) && !v.GoneBack && v.Undoes == ""
 }
+
+// CleanVersion returns the model name in a provider's response in the form in which Andon stores and compares it.
+func CleanVersion(name string) string { return cleanName(name) }

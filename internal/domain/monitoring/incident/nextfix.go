@@ -7,14 +7,58 @@ import (
 	"andon/internal/lib/words"
 )
 
-// PendingEval is an eval of an incident whose latest run has not passed.
+// AnyVersion stands in a suggested command for a version that the operator must fill in.
+const AnyVersion = "VERSION"
+
+// PendingEval is an eval of an incident that has not passed for a version that callers will get.
 type PendingEval struct {
 	ID      string
+	Model   string
 	Running bool
 	Failed  bool
 	Exempt  []string // corrections that its next run is already exempt from
 
-	BlockedBy string // a stop at L4 that keeps it from running; "": none
+	BlockedBy   string // a stop at L4 that keeps it from running; "": none
+	FixVersion  string // the version that its next run should name, if any
+	Pin         string // the pin that gives callers FixVersion, if any
+	IsMisrouted bool   // the provider responded with another version than FixVersion
+	Undeployed  string // a version that has passed, but that callers do not get yet
+}
+
+// Suggest returns the next step toward a pass.
+func (e *PendingEval) Suggest() NextStep {
+	says := ""
+	switch {
+	case e.Running:
+		return newStep("evaluation.read", "eval "+e.ID+" is still testing the fix", words.ShowEval.On(e.ID, "--follow"))
+	case e.Undeployed != "":
+		says = "deploy " + e.Undeployed + ", which has passed: make it the version of " + e.Model + " in the gateways' configuration, and reload them"
+		return newStep("evaluation.read", says, words.ShowEval.On(e.ID))
+	case e.Pin != "" && e.Failed:
+		n := newStep("correction.lift", "pin "+e.Pin+" would give callers the faulty version "+e.FixVersion, words.Lift.On(e.Pin, "--reason", "TEXT"))
+		n.Lifts = []string{e.Pin}
+		return n
+	case e.Pin != "":
+		says = "pin " + e.Pin + " gives callers " + e.FixVersion + ", so test that version or lift the pin"
+	case e.IsMisrouted:
+		says = "the provider responded with another version, so first check the upstream_model of " + cmp.Or(e.FixVersion, e.Model)
+	case e.Failed && e.FixVersion != "":
+		says = "eval " + e.ID + " failed, so test another version that is in the gateways' configuration"
+	case e.Failed:
+		says = "eval " + e.ID + " failed, so run it again after you have changed the fix"
+	}
+	var args, lowered []string
+	if e.BlockedBy != "" {
+		says = words.Join(", and ", says, "lower stop "+e.BlockedBy+" to L3 for the eval, while callers stay stopped")
+		args = []string{"--lower-stop"}
+		lowered = []string{e.BlockedBy} // It needs the roles of a lift.
+	}
+	if e.FixVersion != "" {
+		args = append(args, "--fix-version", e.FixVersion)
+	}
+	n := newStep("evaluation.run", says, words.RunEval.On(e.ID, append(args, "--reason", "test the fix")...))
+	n.Lifts = lowered
+	return n
 }
 
 // ListRelated returns the step that saves the callers who are related to an incident as a named list.
@@ -83,19 +127,10 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 		n = newStep("evaluation.add", "when you have a fix, test it with an eval: a file of prompts that showed the problem", words.CreateEval.On(in.ID, "FILE"))
 	case eval == nil:
 		n.Lifts = active
-	case eval.Running:
-		n = newStep("evaluation.read", "eval "+eval.ID+" is still testing the fix", words.ShowEval.On(eval.ID, "--follow"))
-	case eval.BlockedBy != "":
-		says := "lower stop " + eval.BlockedBy + " to L3, so that eval " + eval.ID + " can run while callers stay stopped"
-		n = newStep("correction.level", says, words.LowerForEval(eval.BlockedBy))
-		n.Lifts = []string{eval.BlockedBy} // It needs the roles of a lift.
 	default:
-		n = newStep("evaluation.run", "", words.RunEval.On(eval.ID, "--reason", "test the fix"))
-		if slices.ContainsFunc(active, func(id string) bool { return !slices.Contains(eval.Exempt, id) }) {
+		n = eval.Suggest()
+		if n.Action.Is(words.RunEval) && slices.ContainsFunc(active, func(id string) bool { return !slices.Contains(eval.Exempt, id) }) {
 			n.Exempts = active
-		}
-		if eval.Failed {
-			n.Says = "eval " + eval.ID + " failed, so run it again after you have changed the fix"
 		}
 	}
 	if n.Action.Is(words.Restore) && f.restored(in) == "" && !f.suitStages(active) {

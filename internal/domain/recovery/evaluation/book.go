@@ -5,7 +5,7 @@
 //   - No entry has a prompt, an answer or the rule of a judge. The case file is an attachment of the incident. Only
 //     a restoration copies a judge's filter into its own entries, because gateways need it.
 //   - No entry changes an order. An exception exists only in the signed statement of each call.
-//   - A gate holds only for the setup that was tested, and only if the runs were enough for the plan's failure rate.
+//   - A gate holds only for the version and setup that were tested, and only if the runs were enough for the plan's failure rate.
 //   - The failure of a fix stands until its version or its kept corrections change, however often the case is run
 //     or added again.
 //
@@ -13,6 +13,7 @@
 package evaluation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -54,7 +55,10 @@ type Case struct {
 	except []string
 	budget *api.EvaluationUse // nil: no allowance. It may be shared, so its Except does not count
 	spends *api.EvaluationUse // the budget of the open result
-	failed map[api.EvaluationSetup]string
+	failed map[failedSetup]string
+
+	chosenFix   string // the version that the file or an operator last named as the fix
+	chosenWhile string // the version that callers got at that time
 
 	failures map[testedFix]*Failure // shared by all cases
 	versions []*VersionResult
@@ -131,7 +135,7 @@ func (k *Book) Add(e ledger.Entry, b Added) (apply func(), err error) {
 		if before != nil {
 			before.ReplacedBy, before.budget = b.ID, nil
 		}
-		c := &Case{Added: b, By: e.Actor, At: e.At.UTC(), failed: map[api.EvaluationSetup]string{}, failures: k.failures}
+		c := &Case{Added: b, By: e.Actor, At: e.At.UTC(), failed: map[failedSetup]string{}, failures: k.failures, chosenFix: b.FixVersion, chosenWhile: b.Served}
 		k.list, k.byID[b.ID] = append(k.list, c), c
 	}, nil
 }
@@ -156,6 +160,7 @@ func (k *Book) Request(e ledger.Entry, b Requested) (apply func(), err error) {
 			c.AskedRate = b.MaxFailureRate
 		}
 		r := &api.EvaluationResult{Number: 1, State: Queued, Summary: "the run has not started yet", By: e.Actor, Reason: b.Reason, Automatic: b.Automatic, AskedAt: e.At.UTC()}
+		r.FixVersion = b.FixVersion
 		if last := c.Last(); last != nil {
 			r.Number = last.Number + 1
 		}
@@ -172,6 +177,11 @@ func (k *Book) Start(_ ledger.Entry, b Started) (apply func(), err error) {
 	return func() {
 		r := c.Open()
 		r.State, r.Summary, r.Gateway, r.Setup = Running, "running", b.Gateway, b.Setup
+		if r.FixVersion != "" && !b.IsPinned {
+			c.chosenFix = r.FixVersion
+			c.chosenWhile = b.Setup.Version
+		}
+		r.FixVersion = cmp.Or(r.FixVersion, c.Candidate(b.Setup.Version))
 	}, nil
 }
 
@@ -189,7 +199,7 @@ func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 			c.recordVersion(PassedAsFix, b.Fix, e.At)
 		}
 		if b.State == Passed && b.MaxFailureRate == 0 { // Release 0.4 let a pass with another setup end a failure.
-			delete(c.failures, c.testedFix(r.Setup))
+			delete(c.failures, c.testedFix(r.FixVersion, r.Setup))
 			c.versions = slices.DeleteFunc(c.versions, func(v *VersionResult) bool { return v.Outcome == FailedAsFix && v.Version == b.Fix.Version })
 		}
 		r.State, r.Summary, r.EndedAt, r.EvaluationCounts = b.State, b.Summary(), e.At.UTC(), b.EvaluationCounts
@@ -200,7 +210,7 @@ func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 			c.Baseline = b.Old
 		}
 		if b.State == Failed {
-			c.failed[r.Setup] = r.Summary
+			c.failed[newFailedSetup(cmp.Or(b.Fix.FailedAs, r.FixVersion), r.Setup)] = r.Summary
 		}
 	}, nil
 }

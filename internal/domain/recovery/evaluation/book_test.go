@@ -15,6 +15,7 @@ import (
 var (
 	begin = time.Date(2026, 11, 26, 9, 0, 0, 0, time.UTC)
 	v1    = api.EvaluationSetup{Version: "v1", OldServed: true}
+	v3    = api.EvaluationSetup{Version: "v3", OldServed: true}
 	v2    = api.EvaluationSetup{Version: "v2", OldServed: true}
 )
 
@@ -85,7 +86,7 @@ func TestAGateHoldsOnlyForWhatWasTested(t *testing.T) {
 	w.gate(c, v1, evaluation.Yes, "6 of 20", "c-1")
 	w.gate(c, v1, evaluation.Unknown, "c-2 as part of the fix", "c-1", "c-2")
 	w.gate(c, v2, evaluation.Unknown, "version changed from v1 to v2")
-	w.gate(c, api.EvaluationSetup{Version: "v1"}, evaluation.Unknown, "no longer served")
+	w.gate(c, api.EvaluationSetup{Version: "v1"}, evaluation.Yes, "6 of 20") // The old version was removed.
 	w.gate(c, api.EvaluationSetup{Version: "v1", OldServed: true, Filters: "c-3"}, evaluation.Unknown, "filters changed")
 	w.gate(c, api.EvaluationSetup{Version: "v1", OldServed: true, Fallback: "small"}, evaluation.Unknown, "fallback model changed")
 
@@ -121,15 +122,15 @@ func TestRerunsStayWithinTheBoundsAndRenewNoException(t *testing.T) {
 		t.Fatalf("%+v", b)
 	}
 	w.run(c, *b, v2, evaluation.Passed)
-	if b := c.Rerun(v1, 0, begin); b != nil {
+	if b := c.Rerun(v3, 0, begin); b != nil {
 		t.Fatalf("with 5 calls left: %+v", b)
 	}
 	later := begin.Add(time.Hour)
-	if b = c.Rerun(v1, 0, later); b == nil || b.Allowance.Except != nil || b.Allowance.Calls != 65 || b.Allowance.Dollars != 5 || !b.Allowance.Until.Equal(later.Add(time.Hour)) {
+	if b = c.Rerun(v3, 0, later); b == nil || b.Allowance.Except != nil || b.Allowance.Calls != 65 || b.Allowance.Dollars != 5 || !b.Allowance.Until.Equal(later.Add(time.Hour)) {
 		t.Fatalf("after the hour: %+v", b)
 	}
 	w.must(w.Stop(w.at, evaluation.Stopped{Ref: c.Ref()}))
-	if c.Rerun(v1, 0, later) != nil {
+	if c.Rerun(v3, 0, later) != nil {
 		t.Error("a stopped case is due")
 	}
 }

@@ -82,11 +82,15 @@ type Requested struct {
 	For       correction.Duration      `json:"for,omitzero"`        // how long such an allowance lasts when it is renewed
 
 	MaxFailureRate plan.FailureRate `json:"max_failure_rate,omitzero"` // that the operator has asked for
+	FixVersion     string           `json:"fix_version,omitempty"`     // missing: the case's Candidate
 }
 
 // Text describes the entry.
 func (b Requested) Text() string {
 	text := "a run of eval " + b.ID + " was requested"
+	if b.FixVersion != "" {
+		text += " on version " + b.FixVersion
+	}
 	if a := b.Allowance; a != nil {
 		text += ", for " + Bounds(a.Calls, a.Dollars) + " until " + a.Until.UTC().Format(time.RFC3339)
 		if len(a.Except) > 0 {
@@ -119,6 +123,8 @@ type Started struct {
 	Ref
 	Gateway string              `json:"gateway"`
 	Setup   api.EvaluationSetup `json:"setup"`
+
+	IsPinned bool `json:"pinned,omitzero"` // a pin gives callers the tested version, so it does not become the Candidate
 }
 
 // Text describes the entry.
@@ -141,10 +147,13 @@ func (b Finished) Summary() string {
 		text = Counts(&api.EvaluationCounts{Old: b.Old, Fix: b.Fix}) + ", " + describeBound(&b.EvaluationCounts)
 		text = words.Join("; ", text, Counts(&api.EvaluationCounts{Fallback: b.Fallback}))
 	}
-	if text != "" && b.Why != "" {
-		text += "; "
+	if b.Fix.CutOff > 0 {
+		text = words.Join("; ", text, words.Plural(int64(b.Fix.CutOff), "cut-off response")+" did not count")
 	}
-	return text + b.Why
+	if b.Fix.OtherVersion > 0 {
+		text = words.Join("; ", text, words.Plural(int64(b.Fix.OtherVersion), "response")+" named another version")
+	}
+	return words.Join("; ", text, b.Why)
 }
 
 // Text describes the entry.
@@ -208,4 +217,8 @@ type Asked struct {
 	Alone  string            `json:"alone,omitempty"`  // as in api.EvaluationAllowance
 
 	MaxFailureRate plan.FailureRate `json:"max_failure_rate,omitzero"`
+	FixVersion     string           `json:"fix_version,omitempty"`
+
+	Lower   []string `json:"lower,omitempty"`   // the stops in Except that go from L4 to L3
+	AskedAt uint64   `json:"asked_at,omitzero"` // with Lower: the ledger's last entry at that time
 }

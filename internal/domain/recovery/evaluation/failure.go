@@ -2,7 +2,6 @@ package evaluation
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -36,15 +35,36 @@ type testedFix struct {
 	keep     string // the IDs of fix.keep that are active
 }
 
-func (c *Case) testedFix(setup api.EvaluationSetup) testedFix {
-	inactive := func(id string) bool { return !slices.Contains(c.Keep, id) }
-	keep := slices.DeleteFunc(strings.Split(setup.Filters, ", "), inactive)
-	return testedFix{c.Incident, cmp.Or(c.Test, c.ID), c.Candidate(setup.Version), strings.Join(keep, ", ")}
+func (c *Case) testedFix(version string, setup api.EvaluationSetup) testedFix {
+	return testedFix{c.Incident, c.testID(), version, strings.Join(c.listActiveKeep(setup), ", ")}
 }
 
-// FindFailure returns the failure of the fix that the case would test with a setup, or nil. It may be that of
-// another case of the incident with the same requests and judge.
-func (c *Case) FindFailure(setup api.EvaluationSetup) *Failure { return c.failures[c.testedFix(setup)] }
+// failedSetup is a version together with the setup in which it has failed. Overrides count these.
+type failedSetup struct {
+	version string
+	setup   api.EvaluationSetup
+}
+
+// newFailedSetup leaves out where the version is served, because a failure follows it to any upstream.
+func newFailedSetup(version string, setup api.EvaluationSetup) failedSetup {
+	setup.Sources, setup.OldSources, setup.MovedTo = "", "", ""
+	return failedSetup{version, setup}
+}
+
+// FindFailure returns the failure of a version as the fix in a setup, or nil. It may be that of another case of the
+// incident with the same requests and judge.
+func (c *Case) FindFailure(version string, setup api.EvaluationSetup) *Failure {
+	return c.failures[c.testedFix(version, setup)]
+}
+
+// explainFailure returns the summary of a version's failure that stands in a setup, and whether there is one.
+func (c *Case) explainFailure(version string, setup api.EvaluationSetup) (summary string, hasFailed bool) {
+	summary, hasFailed = c.failed[newFailedSetup(version, setup)]
+	if failure := c.FindFailure(version, setup); failure != nil && !hasFailed {
+		return failure.Summary(c.ID), true
+	}
+	return summary, hasFailed
+}
 
 // recordFailure keeps the failures that the open result's counts have.
 func (c *Case) recordFailure(counts *api.EvaluationCounts, at time.Time) {
@@ -54,7 +74,7 @@ func (c *Case) recordFailure(counts *api.EvaluationCounts, at time.Time) {
 	if counts.Fix.Failed > 0 {
 		c.recordVersion(FailedAsFix, counts.Fix, at)
 	}
-	fix := c.testedFix(c.Open().Setup)
+	fix := c.testedFix(cmp.Or(counts.Fix.FailedAs, c.Open().FixVersion), c.Open().Setup)
 	if counts.Fix.Failed > 0 && c.failures[fix] == nil {
 		c.failures[fix] = &Failure{Eval: c.ID, Old: counts.Old, Fix: counts.Fix}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -18,49 +17,79 @@ const (
 	No  = "no"
 )
 
-// Candidate returns the version that is tested as the fix while callers get served: the one that the case
-// names, until another version is served.
+// Candidate returns the version that is tested as the fix while callers get served: the one that the file or an
+// operator named last, until another version is served.
 func (c *Case) Candidate(served string) string {
-	if c.FixVersion != "" && served == c.Served {
-		return c.FixVersion
+	if c.chosenFix != "" && served == c.chosenWhile {
+		return c.chosenFix
 	}
 	return served
 }
 
-// ended returns the newest result that is no longer open, or nil.
-func (c *Case) ended() *api.EvaluationResult {
+// findEnded returns the newest matching result that is no longer open, or nil.
+func (c *Case) findEnded(matches func(*api.EvaluationResult) bool) *api.EvaluationResult {
 	for _, r := range slices.Backward(c.Results) {
-		if r != c.Open() {
+		if r != c.Open() && matches(r) {
 			return r
 		}
 	}
 	return nil
 }
 
-// Gate says whether the case passes with the setup that callers get now, also after the corrections in
+// hasStarted reports whether a run got as far as to choose its gateway and version.
+func hasStarted(r *api.EvaluationResult) bool { return r.Gateway != "" }
+
+// FindResult returns the newest ended run that has tested a version as the fix, or nil.
+func (c *Case) FindResult(version string) *api.EvaluationResult {
+	return c.findEnded(func(r *api.EvaluationResult) bool { return hasStarted(r) && r.FixVersion == version })
+}
+
+// FindPass returns the result of FindResult if it has passed, and otherwise nil.
+func (c *Case) FindPass(version string) *api.EvaluationResult {
+	if r := c.FindResult(version); r != nil && r.State == Passed {
+		return r
+	}
+	return nil
+}
+
+// FindEarlierPass returns the newest run in which a version has passed, even if later ones have not, or nil.
+func (c *Case) FindEarlierPass(version string) *api.EvaluationResult {
+	return c.findEnded(func(r *api.EvaluationResult) bool { return r.State == Passed && r.FixVersion == version })
+}
+
+// Gate says whether the case passes for the version and setup that callers get, also after the corrections in
 // lifts have ended. planned is the failure rate that the plan demands, or 0.
 func (c *Case) Gate(now api.EvaluationSetup, lifts []string, planned plan.FailureRate) (holds, why string) {
-	if summary, failed := c.failed[now]; failed {
+	candidate := c.Candidate(now.Version)
+	awaitsFix := candidate != now.Version && c.FindPass(now.Version) == nil
+	if summary, hasFailed := c.explainFailure(candidate, now); hasFailed && awaitsFix {
 		return No, summary
 	}
-	if failure := c.FindFailure(now); failure != nil {
-		return No, failure.Summary(c.ID)
+	if awaitsFix && c.FindPass(candidate) != nil {
+		return Unknown, "the eval passed on version " + candidate + ", but callers get " + now.Version
 	}
-	r := c.ended()
+	if summary, hasFailed := c.explainFailure(now.Version, now); hasFailed {
+		return No, summary
+	}
+	r := cmp.Or(c.FindResult(now.Version), c.findEnded(func(*api.EvaluationResult) bool { return true }))
 	switch {
 	case r == nil && c.Open() != nil:
 		return Unknown, "the eval's first run has not finished"
 	case r == nil:
 		return Unknown, "the eval has not run yet (to run it: andon evals run " + c.ID + ")"
-	case r.Gateway != "" && r.Setup != now:
-		return Unknown, "the eval's last result is out of date, because " + Change(r.Setup, now)
+	case !hasStarted(r), awaitsFix && r.FixVersion == candidate:
+		return Unknown, r.Summary
+	}
+	switch change := describeChange(r, now.Version, now); {
+	case change != "":
+		return Unknown, "the eval's last result is out of date, because " + change
+	case r.State == Failed:
+		return No, r.Summary
 	case r.State != Passed:
 		return Unknown, r.Summary
 	case !Proves(r, planned):
 		return Unknown, fmt.Sprintf("the eval's last pass had %d runs of the fix, but the plan demands a failure rate below %s, which needs a new pass with %d runs",
 			r.Fix.Runs, planned, planned.Runs())
-	case r.Fix.Version != now.Version:
-		return Unknown, "the eval passed on version " + r.Fix.Version + ", but callers get " + now.Version
 	}
 	for _, id := range c.Keep {
 		if slices.Contains(lifts, id) {
@@ -70,47 +99,29 @@ func (c *Case) Gate(now api.EvaluationSetup, lifts []string, planned plan.Failur
 	return Yes, r.Summary
 }
 
-// Change words how two setups differ.
-func Change(was, is api.EvaluationSetup) string {
-	var parts []string
-	differs := func(what, a, b string) {
-		if a != b {
-			parts = append(parts, what+" changed from "+cmp.Or(a, "none")+" to "+cmp.Or(b, "none"))
-		}
-	}
-	differs("the model version", was.Version, is.Version)
-	differs("the filters", was.Filters, is.Filters)
-	differs("the fallback model", cmp.Or(was.FallbackVersion, was.Fallback), cmp.Or(is.FallbackVersion, is.Fallback))
-	switch {
-	case was.OldServed && !is.OldServed:
-		parts = append(parts, "the old version is no longer served")
-	case !was.OldServed && is.OldServed:
-		parts = append(parts, "the old version is served again")
-	}
-	return cmp.Or(strings.Join(parts, ", and "), "the fallback model changed")
-}
-
 // automaticPerHour bounds the ledger entries that a setup causes if it changes back and forth.
 const automaticPerHour = 10
 
-// Rerun returns the entry that runs the case again because its setup has changed; nil if none is due.
+// Rerun returns the entry that runs the case again because the setup of its Candidate has changed; nil if none is due.
 // While the allowance lasts, the run draws on what is left of it, or waits for its end. Afterwards it gets
 // the same bounds anew, without any exception.
 func (c *Case) Rerun(setup api.EvaluationSetup, planned plan.FailureRate, now time.Time) *Requested {
-	var tested *api.EvaluationResult
+	version := c.Candidate(setup.Version)
+	tested := cmp.Or(c.FindResult(version), c.findEnded(hasStarted))
 	recent := 0
 	for _, r := range c.Results {
-		if r.Gateway != "" {
-			tested = r
-		}
 		if r.Automatic && now.Sub(r.AskedAt) < time.Hour {
 			recent++
 		}
 	}
-	if c.budget == nil || c.Open() != nil || tested == nil || tested.Setup == setup || recent >= automaticPerHour {
+	if c.budget == nil || c.Open() != nil || tested == nil || recent >= automaticPerHour {
 		return nil
 	}
-	b := &Requested{Ref: c.Ref(), Automatic: true, Reason: Change(tested.Setup, setup)}
+	b := &Requested{Ref: c.Ref(), Automatic: true, Reason: describeChange(tested, version, setup)}
+	hasTestedPin := tested.FixVersion != version && tested.Setup.Version == setup.Version
+	if b.Reason == "" || hasTestedPin {
+		return nil
+	}
 	runs := c.Runs
 	if c.Baseline.Failed > 0 {
 		runs = c.Standard(c.AskedRate, planned).LeastRuns(c.Baseline.Failed, c.Baseline.Runs)

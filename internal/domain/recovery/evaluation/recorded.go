@@ -7,16 +7,36 @@ import (
 	"andon/plan"
 )
 
-// RecordedGate is Gate for the setup that the case was last tested with. It depends on the ledger alone, so it does
-// not notice that gateways now serve something else.
-func (c *Case) RecordedGate(lifts []string, planned plan.FailureRate) (holds, why string) {
-	var tested api.EvaluationSetup
-	for _, r := range c.Results {
-		if r.Gateway != "" && r != c.Open() {
-			tested = r.Setup
-		}
+// FindLastSetup returns the setup of the newest run that has sent requests and ended.
+func (c *Case) FindLastSetup() api.EvaluationSetup {
+	if r := c.findEnded(hasStarted); r != nil {
+		return r.Setup
 	}
-	return c.Gate(tested, lifts, planned)
+	return api.EvaluationSetup{Version: c.Served}
+}
+
+// findRecordedSetup returns the setup with which a version was last tested, as if callers got that version.
+func (c *Case) findRecordedSetup(version string) api.EvaluationSetup {
+	setup := c.FindLastSetup()
+	if r := c.FindResult(version); r != nil {
+		setup = r.Setup
+	}
+	setup.Version = version
+	setup.MovedTo = ""
+	return setup
+}
+
+// RecordedGateFor is Gate for a version, with the setup that it was last tested with. It depends on the ledger alone,
+// so it does not notice that the setup has changed since.
+func (c *Case) RecordedGateFor(version string, lifts []string, planned plan.FailureRate) (holds, why string) {
+	return c.Gate(c.findRecordedSetup(version), lifts, planned)
+}
+
+// HasFailed reports whether a failure of a version stands in the setup that it was last tested with.
+func (c *Case) HasFailed(version string) bool {
+	_, hasFailed := c.explainFailure(version, c.findRecordedSetup(version))
+	last := c.FindResult(version)
+	return hasFailed || last != nil && last.State == Failed && last.Fix.FailedAs == ""
 }
 
 // FindLast returns the newest result with a state, or nil.

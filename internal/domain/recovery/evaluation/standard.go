@@ -51,6 +51,20 @@ func (s Standard) LeastRuns(k, n int) int {
 // LeastCalls returns the calls of the shortest run that an operator can ask for and that passes.
 func (c *Case) LeastCalls(s Standard) int { return (c.Runs + s.LeastRuns(c.Runs, c.Runs)) * c.Requests }
 
+// ReusesBaseline reports whether a run that an operator asks for leaves out the old version. It does if it names the fix,
+// and the old version has already reproduced the incident.
+func (c *Case) ReusesBaseline(fixVersion string) bool {
+	return fixVersion != "" && c.Baseline.Failed > 0
+}
+
+// LeastCallsOf is LeastCalls for a run that may name the fix's version.
+func (c *Case) LeastCallsOf(s Standard, fixVersion string) int {
+	if c.ReusesBaseline(fixVersion) {
+		return s.LeastRuns(c.Baseline.Failed, c.Baseline.Runs) * c.Requests
+	}
+	return c.LeastCalls(s)
+}
+
 // DefaultCalls returns the request limit that applies if nobody has set one. Up to plan.MaxEvalCalls, it covers a run
 // and one automatic rerun with their repeated errors, even if the old version fails only once.
 func (c *Case) DefaultCalls(s Standard) int {

@@ -32,7 +32,7 @@ type goal struct {
 func exactly(runs int) goal { return goal{runs: runs, least: runs} }
 
 // planFix fixes the number of runs before the first of them is sent. Unless the rate is required, the runs beyond
-// 3n/k get only what the fallback, and the rerun after the fix is deployed, leave of the budget.
+// 3n/k get only what the fallback leaves of the budget.
 func (t *trial) planFix() goal {
 	k := &t.EvaluationCounts
 	g := goal{
@@ -46,11 +46,8 @@ func (t *trial) planFix() goal {
 		fallbackRuns = evaluation.Needed(k.Old.Failed, k.Old.Runs)
 	}
 	left := (t.MostCalls - k.Calls) / len(t.Job.Calls)
-	if t.AwaitsDeployment && left/2 >= g.least {
-		left /= 2
-	}
 	g.runs = max(g.least, min(g.runs, left-fallbackRuns))
-	if t.AwaitsDeployment || fallbackRuns > 0 {
+	if fallbackRuns > 0 {
 		g.spareDollars = (k.Dollars + t.MostDollars) / 2
 	}
 	return g

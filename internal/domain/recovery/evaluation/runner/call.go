@@ -14,6 +14,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/execution/probe/call"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -29,6 +31,7 @@ type version struct {
 	as       order.Evaluation
 	expected string // the version that must respond, or "" if it is unknown
 	fix      bool
+	isTested bool // It is the fix itself, and not its fallback.
 	price    call.Price
 }
 
@@ -39,12 +42,17 @@ type outcome struct {
 	failed  bool
 	request string // id of the call that failed
 	err     error  // why it has no verdict
+
+	servedAs             []string // the names that responses gave the requested version
+	failedAs             string   // the other version that the bad response named
+	cutOff, otherVersion int      // responses
 }
 
-// restricted is the error for a call that Andon has refused or changed. Another call would fare the same.
+// restricted is the error for a call that Andon has refused or changed, or that reached another version. Another call would fare the same.
 type restricted struct{ error }
 
 func (v *version) run(ctx context.Context) (o outcome) {
+	var doubt error // The run goes on despite it, because a later response may still fail.
 	for i, r := range v.Calls {
 		a, err := v.send(ctx, call.Call{Path: r.Path, Header: r.Header, Body: r.Body})
 		o.calls++
@@ -56,12 +64,55 @@ func (v *version) run(ctx context.Context) (o outcome) {
 		if o.err = err; err == nil {
 			o.failed, o.err = v.judge(ctx, i, a)
 		}
+		if o.err == nil && a.status == http.StatusOK {
+			doubt = cmp.Or(v.checkVersion(&o, r.Path, a), doubt, v.checkWhole(&o, r.Path, a))
+		}
 		if o.failed || o.err != nil {
 			o.request = fmt.Sprintf("%.64s", a.header.Get("Andon-Request-Id"))
 			break
 		}
 	}
+	if !o.failed {
+		o.err = cmp.Or(doubt, o.err)
+	}
 	return o
+}
+
+// checkVersion notes which version a judged response names. It returns an error if a fix's response names another one.
+func (v *version) checkVersion(o *outcome, path string, a answer) error {
+	name := change.CleanVersion(sample.ReadModel(path, a.body))
+	isOfModel := v.as.Model == v.Fix.Model && a.header.Get("Andon-Fallback-From") == ""
+	if !isOfModel || !v.Names.IsVersion(name) {
+		return nil
+	}
+	named := v.Names.FindVersion(name)
+	if named == "" && o.failed && v.isTested && v.EarlierPass != nil && v.Names.Contradicts(v.EarlierPass, name) {
+		named = name // The provider's alias has moved, which is no fault of the version that passed.
+	}
+	if named == "" || named == v.expected {
+		o.servedAs = append(o.servedAs, name)
+		return nil
+	}
+	if o.failed {
+		o.failedAs = named
+	}
+	if !v.isTested {
+		return nil
+	}
+	o.otherVersion++
+	return restricted{errors.New(explainOtherVersion(named))}
+}
+
+// checkWhole returns an error if a response of the fix was cut off before it could show the fault.
+func (v *version) checkWhole(o *outcome, path string, a answer) error {
+	if !v.isTested || o.failed || !sample.IsCutOff(path, a.body) || sample.ReadAnswer(path, a.body).Refused {
+		return nil
+	}
+	if slicesx.Overlap(call.IDs(a.header["Andon-Corrections"]), v.Clamps) {
+		return nil
+	}
+	o.cutOff++
+	return errCutOff
 }
 
 type answer struct {

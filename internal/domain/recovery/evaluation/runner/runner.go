@@ -3,7 +3,8 @@
 //
 // Guarantees:
 //   - A run counts only if the version that was asked for has answered and the judge has given a verdict.
-//     Errors, refusals by other corrections and empty answers never count as passed.
+//     Errors, refusals by other corrections and empty answers never count as passed. Neither does a response of the
+//     fix that was cut off or names another known version, but it still fails if it is bad.
 //   - The number of runs is fixed before the fix gets its first call, and any failure fails the fix.
 //   - No call is sent unless what is left of the bounds covers the most that its tokens can cost.
 //   - Results and their texts quote no request and no answer.
@@ -41,9 +42,13 @@ type Job struct {
 	Old, Fix, Fallback api.EvaluationCount // what is called. Fallback may be zero; an Old with runs is reused
 	OldServed          bool
 
-	Standard         evaluation.Standard
-	FixIsCurrent     bool // the model's name stands for the fix, so the fix is requested by that name, as callers do
-	AwaitsDeployment bool // callers do not get the fix yet, so the case will run again when they do
+	Standard      evaluation.Standard
+	FixIsCurrent  bool // the model's name stands for the fix, so the fix is requested by that name, as callers do
+	FixIsObserved bool // the fix is a version of the provider that only a pin names
+
+	Names       evaluation.Names
+	EarlierPass *api.EvaluationResult // of the fix's version, or nil
+	Clamps      []string              // the corrections in Keep that cut off callers' responses too
 
 	Except []string        // the corrections of the exception; those in Keep apply to the fix all the same
 	Keep   map[string]bool // the fix's corrections that are in force, and whether each is a filter
@@ -106,6 +111,8 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 	}
 	t.count(ctx, &k.Fix, g)
 	switch {
+	case k.Fix.FailedAs != "":
+		return evaluation.Failed, explainOtherVersion(k.Fix.FailedAs)
 	case k.Fix.Failed > 0:
 		return evaluation.Failed, evaluation.FailureStands
 	case k.Fix.Why != "":
@@ -115,6 +122,8 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 	case k.Fix.Runs < t.Standard.Rate.Runs():
 		k.Needed = k.Fix.Runs
 		return evaluation.Passed, fmt.Sprintf("the eval's budget did not cover the %d runs that show a failure rate below %s", t.Standard.Rate.Runs(), t.Standard.Rate)
+	case k.Fix.CutOff > 0:
+		return evaluation.Passed, "a larger max_tokens in the eval file gives whole responses"
 	}
 	return evaluation.Passed, ""
 }
@@ -133,7 +142,9 @@ func (t *trial) count(ctx context.Context, n *api.EvaluationCount, g goal) {
 func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, g goal) error {
 	k := &t.EvaluationCounts
 	v := &version{Job: t.Job, fix: g.isFix, expected: n.Version, as: order.Evaluation{Model: n.Model, Version: n.Version}}
-	if n == &k.Fix && t.FixIsCurrent { // At the provider, the model's name may still lead to the old version.
+	v.isTested = n == &k.Fix
+	v.as.Observed = v.isTested && t.FixIsObserved
+	if v.isTested && t.FixIsCurrent { // At the provider, the model's name may still lead to the old version.
 		v.as.Version = ""
 	}
 	for _, id := range t.Except {
@@ -160,20 +171,13 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, g goal) erro
 		all.Wait()
 		for _, o := range outcomes {
 			k.Calls, k.Dollars = k.Calls+o.calls, k.Dollars+o.dollars
-			switch {
-			case o.err == nil:
-				n.Runs++
-			case errors.As(o.err, new(restricted)):
-				err = o.err
-			default:
-				if errs++; errs > evaluation.MaxErrors {
-					err = o.err
-				}
+			addOutcome(n, o)
+			if o.err == nil {
+				continue
 			}
-			if o.failed {
-				if n.Failed++; len(n.Requests) < keptRequests {
-					n.Requests = append(n.Requests, o.request)
-				}
+			errs++
+			if errs > evaluation.MaxErrors || errors.As(o.err, new(restricted)) {
+				err = o.err
 			}
 		}
 		if t.Progress(*k); err != nil {

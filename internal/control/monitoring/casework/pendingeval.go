@@ -1,0 +1,102 @@
+package casework
+
+import (
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/words"
+)
+
+// addEvalFacts adds whether these incidents have evals, and the first eval that has not passed.
+func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, now time.Time) {
+	for _, eval := range s.Evaluations.All() {
+		if incidents[eval.Incident] && eval.ReplacedBy == "" && f.PendingEval == nil {
+			f.HasEval = true
+			f.PendingEval = findPendingEval(s, eval, now)
+		}
+	}
+}
+
+// findPendingEval says what an eval lacks according to the ledger. It returns nil if the eval has passed for every
+// version that callers will get.
+func findPendingEval(s *state.State, eval *evaluation.Case, now time.Time) *incident.PendingEval {
+	for _, target := range s.ListEvalTargets(eval, s.FindCurrentVersion(eval), nil) {
+		if eval.Open() != nil || !hasPassed(s, eval, target.Version) {
+			return DescribePendingEval(s, eval, target, now)
+		}
+	}
+	return nil
+}
+
+// hasPassed reports whether a version has passed an eval according to the ledger.
+func hasPassed(s *state.State, eval *evaluation.Case, version string) bool {
+	holds, _ := eval.RecordedGateFor(version, nil, s.PlannedFailureRate(eval.Incident))
+	return holds == evaluation.Yes
+}
+
+// DescribePendingEval says what keeps an eval from passing for a version that callers will get.
+func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.EvalTarget, now time.Time) *incident.PendingEval {
+	pending := &incident.PendingEval{ID: eval.ID, Model: eval.Model, Running: eval.Open() != nil, Pin: target.Pin}
+	candidate := eval.Candidate(target.Version)
+	last := eval.FindResult(candidate)
+	switch {
+	case target.Pin != "":
+		pending.FixVersion = target.Version
+		pending.Failed = eval.HasFailed(target.Version) || s.FindFault(eval.Model, target.Version, nil) != nil
+	case candidate != target.Version && eval.FindPass(target.Version) != nil: // That pass is out of date.
+		pending.FixVersion = target.Version
+	case candidate != target.Version && hasPassed(s, eval, candidate):
+		pending.Undeployed = candidate
+	case eval.HasFailed(candidate):
+		pending.Failed = true
+		for _, result := range s.ListVersionResults(eval.Model) {
+			if result.Version != target.Version && hasPassed(s, eval, result.Version) {
+				pending.Undeployed = result.Version
+			}
+		}
+		if eval.IncidentVersion != "" {
+			pending.FixVersion = incident.AnyVersion
+		}
+	case last != nil && last.Fix.OtherVersion > 0:
+		pending.FixVersion = candidate
+		pending.IsMisrouted = true
+	}
+	if stop := s.FindStopBlockingEval(eval); stop != nil {
+		pending.BlockedBy = stop.ID
+	}
+	calls := eval.LeastCallsOf(eval.Standard(0, s.PlannedFailureRate(eval.Incident)), pending.FixVersion)
+	if u := eval.Allowance(); u != nil && evaluation.Left(u, calls, now) {
+		pending.Exempt = u.Except
+	}
+	return pending
+}
+
+// setNextFix is NameNextFix for the step of an incident. The caller holds no lock.
+func (c *Service) setNextFix(v *api.IncidentRow) {
+	if v.Step != nil && v.Step.Action.Is(words.RunEval) {
+		c.View(func(s *state.State) { c.NameNextFix(s, v.Step) })
+		setStep(v, v.Step)
+	}
+}
+
+// NameNextFix replaces the placeholder in a step that tests another fix by the newest untested version that gateways
+// offer, if that is newer than the incident's. The caller holds the core's lock.
+func (c *Service) NameNextFix(s *state.State, step *words.Step) {
+	if !step.Action.Is(words.RunEval) {
+		return
+	}
+	eval := s.Evaluations.Get(step.Action.ID)
+	at := slices.Index(step.Action.Args, incident.AnyVersion)
+	if at < 0 {
+		return
+	}
+	for _, version := range c.fleet.ListNewerVersions(eval.Model, eval.IncidentVersion) {
+		if eval.FindPass(version) == nil && !eval.HasFailed(version) && s.FindFault(eval.Model, version, nil) == nil {
+			step.Action.Args[at] = version
+		}
+	}
+}
