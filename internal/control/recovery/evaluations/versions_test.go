@@ -1,6 +1,7 @@
 package evaluations_test
 
 import (
+	"github.com/go-json-experiment/json/jsontext"
 	"strings"
 	"testing"
 	"time"
@@ -131,5 +132,21 @@ func TestReplace_NeedsTheApprovalsOfAnUnlinkedStop(t *testing.T) {
 		w.runAs(lead, 0, stopModel)
 		lenient := w.writeFile(strings.Replace(evalFile, "bad", "worse", 1))
 		w.runAs(lead, 3, "evals create i-1 "+lenient+" --reason wrong", "blocks the restoration of c-1")
+	})
+}
+
+func TestRestore_AcceptsAVersionOnlyWithTheFilterThatFixesIt(t *testing.T) {
+	runWorld(t, faulty, func(w *world) {
+		w.run(0, stopModel)
+		filter := `{"kind":"capability","scope":{"models":["big"]},"reason":"fix",
+			"params":{"filter":{"direction":"output","detector":"patterns","patterns":["bad"],"action":"block"}}}`
+		w.failOnError(w.Operator.Do(w.t.Context(), "POST", "/corrections", nil, jsontext.Value(filter), nil))
+		time.Sleep(time.Minute)
+		w.run(0, "evals create i-1 "+w.writeFile(evalFile+"fix: {keep: [c-2]}\n"))
+		w.run(0, "evals run ev-2 --reason test")
+		if strings.Contains(w.run(0, "restore c-1 --preview"), "failing") {
+			w.t.Error("big-1 is faulty although the filter stays")
+		}
+		w.run(0, "restore c-1 c-2 --preview", "callers would get big-1")
 	})
 }
