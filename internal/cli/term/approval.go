@@ -68,6 +68,9 @@ func (c *Command) printActHeading(a *Act) {
 // printActImpact prints the traffic that a request affects, its results and its warnings.
 func (c *Command) printActImpact(a *Act) {
 	for _, t := range a.Traffic {
+		if t.Stage > 0 { // A stage with too little traffic has a warning.
+			continue
+		}
 		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
 			c.Printf("  Traffic: %s\n", Prose(t.Says))
 		}
