@@ -103,6 +103,80 @@ func TestBinding_OwnCriteriaPostponeTheExpiry(t *testing.T) {
 	})
 }
 
+// requireBindingCriteria makes criteria binding, and requires them for stops at L3 and above.
+func requireBindingCriteria(p *plan.Plan) {
+	p.RestorationCriteria = &plan.RestorationCriteria{Binding: true, RequiredFor: []string{"L3+"}}
+	p.Dependants[0].HoldDown = true
+}
+
+func TestBinding_MissingCriteriaPostponeTheExpiry(t *testing.T) {
+	t.Parallel()
+	const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r","for":"1h"}`
+	for name, apply := range map[string]func(*world){
+		"under the plan": func(w *world) {
+			w.rules(actsAlone, requireBindingCriteria)
+			w.create(stop)
+		},
+		"before the plan": func(w *world) {
+			w.create(stop)
+			w.rules(actsAlone, requireBindingCriteria)
+			w.c.recordOnce(w.t.Context())
+		},
+		"raised to the level": func(w *world) {
+			w.rules(actsAlone, requireBindingCriteria)
+			w.create(strings.Replace(stop, "L3", "L2", 1))
+			w.ok(200, "POST", "/corrections/c-1/level", `{"level":"L3","reason":"r"}`, nil)
+			w.c.recordOnce(w.t.Context())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Run(t, func(t *testing.T) {
+				w := newWorldAt(t, time.Now(), nil)
+				apply(w)
+				w.expectNoExpirySent()
+				w.clock.advance(2 * time.Hour)
+				w.restart()
+				w.c.recordOnce(t.Context())
+				w.expectNoExpirySent()
+				if v := w.get("c-1"); v.State != "active" || !v.NeedsCriteria || v.PostponedExpiry.IsZero() {
+					t.Fatalf("after its expiry, the stop is %s", jsonText(v))
+				}
+				w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
+				w.ok(200, "POST", "/corrections/c-1/criteria/mark", `{"criterion":1,"evidence":"deployed"}`, nil)
+				w.c.recordOnce(t.Context())
+				w.clock.advance(time.Minute)
+				for _, id := range append(w.get("c-1").Held, "c-1") {
+					if state := w.get(id).State; state != "expired" {
+						t.Errorf("with its criterion met, %s is %s", id, state)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestBinding_WhatExpiresWithoutCriteria(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.rules(actsAlone, func(p *plan.Plan) {
+			p.RestorationCriteria = &plan.RestorationCriteria{Binding: true, RequiredFor: []string{"stop"}}
+			addPinningPlaybook(t, p)
+		})
+		w.create(`{"kind":"stop","params":{"level":"L2","cause":"outage"},"scope":{"models":["sim-large"]},"fallback":"sim-small","reason":"r","for":"1h"}`)
+		w.ok(201, "POST", "/playbooks/pinning/stop-gap", `{"reason":"r"}`, nil)
+		earlier := w.get("c-3").Correction // This is how release 0.5 stored a stop.
+		earlier.ID = "c-4"
+		w.writeEntry(entry.TypeCreated, entry.CreatedBody{Correction: earlier})
+		w.c.recordOnce(t.Context())
+		for _, id := range []string{"c-1", "c-3", "c-4"} {
+			if v := w.get(id); v.ExpiresAt.IsZero() || !v.NeedsCriteria {
+				t.Errorf("%s should expire although it lacks criteria: %s", id, jsonText(v))
+			}
+		}
+	})
+}
+
 func TestBinding_ExpiryWaitsForARestoration(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {

@@ -112,12 +112,13 @@ func TestCriteria_NewPinDoesNotLiftTheOldOne(t *testing.T) {
 			w.ok(201, "POST", "/corrections?unknown_version=accept", body, nil)
 		}
 		pin("v1")
-		pin("v2")
+		pin("v1")
 		if state := w.get("c-1").State; state != "active" {
 			t.Fatalf("the pin without criteria is %s", state)
 		}
 		w.ok(200, "POST", "/corrections/c-1/criteria", `{"criteria":["the fix is live"]}`, nil)
-		pin("v3")
+		w.bad(409, "criteria_required", "POST", "/corrections", pinTo("v2", "", ""))
+		pin("v1")
 		if w.get("c-1").State != "lifted" || w.get("c-2").State != "active" {
 			t.Error("a new pin should replace only the pin that has criteria")
 		}

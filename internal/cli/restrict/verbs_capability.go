@@ -365,7 +365,10 @@ one if the names differ only in their numbers.
 
 A pin permanently replaces an earlier pin with the same scope. If pins with different scopes match
 a request, the newest pin applies. Fine-tunes keep their own version. A pin does not override a
-stop.`,
+stop.
+
+If another pin keeps VERSION from any of the same callers, your pin needs the approvals and
+restoration criteria of a lift of that pin.`,
 		example: `  andon pin sim-large previous --reason "the new weights are worse"
   andon pin sim-large sim-large-0 --reason "the new weights are worse"`,
 		params: func(args *[]string, _ time.Time) (term.Params, error) {

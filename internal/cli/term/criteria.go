@@ -21,7 +21,9 @@ func (c *Command) DescribeCriteria(v *api.Correction) (lines []string) {
 
 // SuggestCriteria says how to record restoration criteria, if the plan requires them and a correction has none.
 func (c *Command) SuggestCriteria(v *api.Correction) {
-	if v.NeedsCriteria {
+	if !v.PostponedExpiry.IsZero() && (v.NeedsCriteria || len(v.Criteria) == 0 && !v.HeldByCriteria && v.CurrentStatus.Scheduled()) {
+		c.Printf("Correction %s does not expire until its restoration criteria are recorded and met. To record them: %s\n", v.ID, words.AddCriteria(v.ID))
+	} else if v.NeedsCriteria {
 		c.Printf("Your plan requires restoration criteria before %s can be lifted. To record them: %s\n", v.ID, words.AddCriteria(v.ID))
 	}
 }

@@ -97,7 +97,8 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Correction(id)
 		switch {
 		case r == nil:
-		case p.Do == "lift", p.Do == DoesLevel, p.Do == "replace_limit", p.Do == DoesRestoration, p.Do == evaluation.ReplaceAct:
+		case p.Do == "lift", p.Do == DoesLevel, p.Do == DoesPin, p.Do == "replace_limit", p.Do == DoesRestoration, p.Do == evaluation.ReplaceAct,
+			p.Do == "share" && id != p.Subject: // The other subjects are the pins that a larger share undoes.
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
@@ -249,6 +250,9 @@ const DoesRestoration = "restoration"
 
 // DoesLevel is the name of the action that lowers the level of a stop once it is approved.
 const DoesLevel = "level"
+
+// DoesPin is the name of the action that applies a pin which undoes other pins, once it is approved.
+const DoesPin = "pin"
 
 // How many requests for approval may be open, in total and per operator. The second keeps
 // one operator from using up the first.

@@ -20,6 +20,8 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "lift " + Few(all) + b.describeOverride()
 	case "replace_limit":
 		return "raise or loosen " + correction(b.Subject)
+	case "pin":
+		return "override " + correction(b.Subject) + " with a pin to another version"
 	case "except":
 		return "exempt some callers from " + correction(b.Subject) + b.describeOverride()
 	case "evaluate":

@@ -55,6 +55,7 @@ type CreatedBody struct {
 
 	Criteria        []api.RestorationCriterion `json:"criteria,omitempty"`        // the binding exit conditions of its playbook run
 	PostponedExpiry time.Time                  `json:"postponed_expiry,omitzero"` // its expiry, which applies once its criteria are met
+	ExpiryCanWait   bool                       `json:"expiry_can_wait,omitzero"`  // missing criteria postpone its expiry too, if a plan requires binding ones
 
 	KeptBy   string `json:"kept_by,omitempty"`   // the restoration that keeps a version or a model stopped with it
 	KeptFrom string `json:"kept_from,omitempty"` // with kept_by: the stop of which it continues a part

@@ -24,6 +24,12 @@ func (s *State) IsHeldByCriteria(r *Record) bool {
 	return s.HasBindingCriteria(r) && len(s.ListUnmetCriteria(r)) > 0
 }
 
+// ExpiryAwaitsCriteria reports whether a correction does not expire because binding criteria are required and missing.
+// That is never so for a failover, a temporary containment, or a correction that an earlier release applied.
+func (s *State) ExpiryAwaitsCriteria(r *Record) bool {
+	return r.expiryCanWait && s.HasBindingCriteria(r) && s.lacksRequiredCriteria(r)
+}
+
 // ListCriteriaOwners returns the corrections whose criteria count for r. Binding criteria of a stop also count for
 // the stops that were applied with it. Theirs count for it too, because its lift ends them.
 func (s *State) ListCriteriaOwners(r *Record) []*Record {
@@ -77,7 +83,9 @@ func (r *Record) moveExpiry(b *entry.ChangedBody) (expires, postponed time.Time)
 	return b.ExpiresAt, time.Time{}
 }
 
+// indexCriteria lists a correction if criteria can postpone its expiry, or have done so.
 func (s *State) indexCriteria(r *Record) {
-	isListed := !r.EndRecorded() && !r.PlannedExpiry().IsZero() && s.hasCriteria(r)
+	isListed := !r.EndRecorded() && !r.PlannedExpiry().IsZero() &&
+		(s.hasCriteria(r) || !r.PostponedExpiry.IsZero() || s.ExpiryAwaitsCriteria(r))
 	s.Open[OpenCriteria].Set(r.ID, isListed, time.Time{})
 }

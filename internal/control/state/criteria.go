@@ -62,11 +62,16 @@ func foldCriterionMarked(s *State, e ledger.Entry, b entry.CriterionMarkBody, _ 
 // The current plan can require them, and so can the plan under which it was applied. A correction that restricts
 // nobody needs none, and neither does a stop that a restoration has kept.
 func (s *State) LacksCriteria(r *Record, now time.Time) bool {
+	return s.lacksRequiredCriteria(r) && r.Status(now).EnforcedOrSuspended()
+}
+
+// lacksRequiredCriteria is LacksCriteria, whether or not the correction has started.
+func (s *State) lacksRequiredCriteria(r *Record) bool {
 	requires := func(c *correction.Correction) bool {
 		return s.Plan.Current.RequiresCriteria(c) || !r.EndRecorded() && s.PlanOf(r).RequiresCriteria(c)
 	}
 	isRequired := requires(&r.Correction) || requires(r.AtHighestLevel())
-	if !isRequired || r.KeptBy != "" || !r.Status(now).EnforcedOrSuspended() || !s.restrictsRealCallers(&r.Correction) {
+	if !isRequired || r.KeptBy != "" || !s.restrictsRealCallers(&r.Correction) {
 		return false
 	}
 	if lead := s.Correction(r.With); lead != nil && s.hasCriteria(lead) {

@@ -27,7 +27,7 @@ const (
 	OpenRun                 // playbook runs, including paused ones
 	OpenCase                // custody cases that are open or sealed
 	OpenLook                // corrections in force that have to be reviewed
-	OpenCriteria            // active corrections that have criteria, and an expiry that these can postpone
+	OpenCriteria            // active corrections that have or need criteria, and an expiry that these can postpone
 	openKinds
 )
 

@@ -113,6 +113,9 @@ func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(
 		s.Plan.Served = b.Served
 		paged.Set(&s.Plan.byVersion, uint64(b.Version), &p)
 		s.Plan.threats = append(s.Plan.threats, p.Threats)
+		for _, r := range s.Unended {
+			s.indexCriteria(r)
+		}
 	}, nil
 }
 

@@ -64,6 +64,7 @@ type Record struct {
 	// PostponedExpiry is the expiry that binding criteria have taken out of the correction. Gateways expire a
 	// correction by their own clocks, so they must not get it while a criterion is unmet.
 	PostponedExpiry time.Time
+	expiryCanWait   bool // see ExpiryAwaitsCriteria
 
 	Drifts []VersionDrift // of a freeze; replaced, never changed
 
@@ -111,6 +112,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 		s.summarize(made)
 		made.Criteria = b.Criteria
 		made.PostponedExpiry = b.PostponedExpiry
+		made.expiryCanWait = b.ExpiryCanWait
 		s.indexCriteria(made)
 		s.indexRollback(made)
 		for _, id := range b.Held {

@@ -43,7 +43,9 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 	models := c.fleet.Catalog()
 	rule := core.Ask(s, core.Question(s, authority.Tighten, &cor, how.Share))
 	for _, r := range recent {
-		switch is := preview.WithDependants(s, r, now); {
+		is := preview.WithDependants(s, r, now)
+		is.ExpiresAt = r.PlannedExpiry()
+		switch {
 		case !core.UndoAlone(s, s.Operators[r.CreatedBy], r).IsZero(): // the other operator could end it without asking this one
 		case r.Ratification.Pending() && fleet.Lapses(s, r) && (rule.Approvals == 0 || rule.Then != authority.Lapse): // the new one would stay
 		case how.unheld && len(r.Held) > 0: // dependent systems have their fallbacks

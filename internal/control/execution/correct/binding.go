@@ -11,8 +11,8 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// Gateways expire a correction by their own clocks, even without a control plane. While a binding criterion is unmet,
-// they therefore get the correction without its expiry. They get the expiry back once all criteria are met.
+// Gateways expire a correction by their own clocks, even without a control plane. While a binding criterion is unmet or
+// missing, they therefore get the correction without its expiry. They get the expiry back once all criteria are met.
 
 // draftExpiries ends the corrections that have expired, and postpones or resumes the expiries that depend on criteria.
 func (c *Service) draftExpiries(s *state.State, early time.Time) []core.Draft {
@@ -25,7 +25,7 @@ func (c *Service) draftExpiries(s *state.State, early time.Time) []core.Draft {
 				continue
 			}
 			seen[r.ID] = true
-			if s.IsHeldByCriteria(r) {
+			if s.IsHeldByCriteria(r) || s.ExpiryAwaitsCriteria(r) {
 				drafts = append(drafts, draftPostponement(s, r, early)...)
 			} else {
 				drafts = append(drafts, draftResumption(s, r, early)...)
@@ -40,7 +40,7 @@ func draftPostponement(s *state.State, r *state.Record, early time.Time) []core.
 	if r.Status(early).Ended() || !s.CanPostponeExpiry(&r.Correction) {
 		return nil
 	}
-	change := entry.ChangedBody{ID: r.ID, Reason: "a binding criterion is not met", Postponed: true, ReviewBy: findReminder(&r.Correction)}
+	change := entry.ChangedBody{ID: r.ID, Reason: "a binding criterion is missing or not met", Postponed: true, ReviewBy: findReminder(&r.Correction)}
 	return []core.Draft{{Kind: entry.TypeExtended, Body: change}}
 }
 
@@ -93,6 +93,20 @@ func PostponeNewExpiries(s *state.State, drafts []core.Draft) {
 		created.Correction.ReviewBy = findReminder(&created.Correction)
 		created.Correction.ExpiresAt = time.Time{}
 		drafts[i].Body = created
+	}
+}
+
+// bindExpiries changes the drafts of a new correction, so that it does not expire while it lacks binding criteria that
+// this plan or a later one requires.
+func bindExpiries(s *state.State, next *correction.Correction, drafts []core.Draft) {
+	for i, d := range drafts {
+		if created, ok := d.Body.(entry.CreatedBody); ok && s.CanPostponeExpiry(&created.Correction) {
+			created.ExpiryCanWait = true
+			drafts[i].Body = created
+		}
+	}
+	if core.Planned(s).RequiresCriteria(next) {
+		PostponeNewExpiries(s, drafts)
 	}
 }
 

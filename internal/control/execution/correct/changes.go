@@ -78,6 +78,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			if b.KeptBy != "" { // The restoration lists what stays stopped.
 				continue
 			}
+			out = append(out, c.describeUndoing(s, &b, unmet)...)
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction), Correction: &b.Correction})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {

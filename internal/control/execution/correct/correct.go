@@ -87,7 +87,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 			made = Made{ID: r.ID, Already: &w}
 			return nil, nil
 		}
-		made.ID, drafts, err = c.DraftRuled(s, op, cor, how, now)
+		made.ID, drafts, approval, err = c.DraftOrAsk(s, op, cor, how, now)
 		if err == nil && how.origin != nil {
 			origin, err := how.origin(s, made.ID)
 			return append(drafts, origin), err
@@ -117,15 +117,24 @@ type Created struct {
 
 	IsRollback bool // package rollback has made and tested it
 
+	Undoes []string // the pins that it may undo, because the command gets the approvals of their lift
+
+	isContainment bool // it is part of a playbook's temporary containment
+
 	direct        bool // the command can be repeated with acceptOlder, so an operator can be asked
 	acceptOlder   bool // older gateways and endpoints may enforce a much stricter substitute
 	fingerprinted bool // completeLike has run
 }
 
-// DraftCreate drafts a validated correction of a playbook as part of a command. acceptsSubstitute says whether
-// gateways may enforce a much stricter substitute. before is how many corrections the command has already drafted.
-func (c *Service) DraftCreate(s *state.State, op *state.Operator, cor correction.Correction, acceptsSubstitute bool, before int, now time.Time) (id string, drafts []core.Draft, err error) {
-	return c.DraftRuled(s, op, cor, Created{direct: true, acceptOlder: acceptsSubstitute, Before: before}, now)
+// DraftCreate drafts the validated correction of a playbook's step as part of a command. acceptsSubstitute says whether
+// gateways may enforce a much stricter substitute.
+func (c *Service) DraftCreate(s *state.State, op *state.Operator, cor correction.Correction, acceptsSubstitute bool, now time.Time) (id string, drafts []core.Draft, err error) {
+	return c.DraftRuled(s, op, cor, Created{direct: true, acceptOlder: acceptsSubstitute}, now)
+}
+
+// DraftContainment is DraftCreate for a temporary containment. before is how many corrections the command has already drafted.
+func (c *Service) DraftContainment(s *state.State, op *state.Operator, cor correction.Correction, acceptsSubstitute bool, before int, now time.Time) (id string, drafts []core.Draft, err error) {
+	return c.DraftRuled(s, op, cor, Created{direct: true, acceptOlder: acceptsSubstitute, Before: before, isContainment: true}, now)
 }
 
 // checkSubstitutes returns an error if a gateway would enforce a substitute that nobody has accepted. A decision or a
@@ -202,10 +211,10 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	if next.UsesPseudonyms() {
 		next.PseudonymKey = cmp.Or(next.PseudonymKey, c.fleet.PseudonymKey())
 	}
-	replaces, err := c.preview.ReplacedPins(s, op, &next, now)
-	if err != nil {
+	if err := c.checkUndoing(s, op, &next, how.Undoes); err != nil {
 		return "", nil, err
 	}
+	replaces := c.listReplacedPins(s, op, &next, how.Undoes, now)
 	if how.insteadOf != "" {
 		replaces = []string{how.insteadOf}
 	}
@@ -217,6 +226,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		made.Held = append(made.Held, callers.CorrectionID(s, how.Before+1+i))
 	}
 	drafts = append(drafts, core.Draft{Kind: entry.TypeCreated, Body: made})
+	if !how.isContainment && !next.IsFailover() {
+		bindExpiries(s, &next, drafts)
+	}
 	if b := preview.LearnLinks(s, &state.Record{Correction: next}); b != nil {
 		drafts = append(drafts, core.Draft{Kind: entry.TypeLinked, Body: *b})
 	}
@@ -421,11 +433,14 @@ func waitsToLift(s *state.State, r *state.Record) error {
 	return nil
 }
 
-// NotYetLifted removes lifts that a command has already drafted.
+// NotYetLifted removes lifts that a command has already drafted, and those of corrections that it replaces.
 func NotYetLifted(drafts, more []core.Draft) []core.Draft {
 	return slices.DeleteFunc(more, func(d core.Draft) bool {
 		b, ok := d.Body.(entry.ChangedBody)
 		return ok && d.Kind == entry.TypeLifted && slices.ContainsFunc(drafts, func(o core.Draft) bool {
+			if created, ok := o.Body.(entry.CreatedBody); ok {
+				return slices.Contains(created.Replaces, b.ID)
+			}
 			x, ok := o.Body.(entry.ChangedBody)
 			return ok && o.Kind == entry.TypeLifted && x.ID == b.ID
 		})

@@ -56,6 +56,11 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 				return nil, err
 			}
 		}
+		if b.ExpiresAt.After(r.PlannedExpiry()) {
+			if err := c.checkUndoing(s, op, changedTo(r, &b), nil); err != nil {
+				return nil, err
+			}
+		}
 		if b.ReviewBy.IsZero() && !r.ReviewBy.IsZero() && !r.ReviewBy.After(now) {
 			b.ReviewBy = now.Add(state.DefaultReview) // it was overdue and is being reviewed now
 		} else if b.ReviewBy.IsZero() && r.ReviewBy.IsZero() {

@@ -67,6 +67,7 @@ func (c *Service) doReplace(s *state.State, op *state.Operator, b replaceWhat, n
 // loosensLimit reports whether a replacement may ever allow what the old limit would refuse.
 func (c *Service) loosensLimit(old *state.Record, made *entry.CreatedBody, now time.Time) bool {
 	next := made.Correction
+	next.ExpiresAt = cmp.Or(next.ExpiresAt, made.PostponedExpiry)
 	raised := next.Params.Maximum() > old.Params.Maximum()
 	next.Params = old.Params
 	lapses := made.Ratification != nil && made.Ratification.Then == authority.Lapse

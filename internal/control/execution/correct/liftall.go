@@ -103,7 +103,7 @@ func (c *Service) byApproval(s *state.State, op *state.Operator, ids []string) (
 		case slices.Contains(ids[:i], id), fleet.Leads(s, r) != r && slices.Contains(ids, r.With): // it is lifted with the other
 			continue
 		}
-		if a := core.Ask(s, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())); a.Approvals == 0 && core.MayBy(s, &a, op) || c.MayUndoAlone(s, op, r) {
+		if c.mayLiftAlone(s, op, r) {
 			free = append(free, r)
 		} else {
 			asks = append(asks, r)

@@ -85,7 +85,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 				v.Warnings = append(without(v.Warnings, "duplicate"), alreadyWarning(s, r, now))
 				return nil, nil
 			}
-			_, drafts, err = c.DraftRuled(s, cl.Op, raw, how, now)
+			_, drafts, approval, err = c.DraftOrAsk(s, cl.Op, raw, how, now)
 			return drafts, err
 		})
 		if err == nil && approval != "" {

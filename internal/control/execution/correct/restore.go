@@ -337,15 +337,19 @@ func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restore
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
 			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("There is nothing to revert, because no correction has changed since revision %d.", b.Revision)+left)
 		}
+		undone := ListUndoneByRevert(c.fleet.Catalog(), s, &b, c.EarliestNow())
+		if len(undone) > 0 {
+			left = "; this overrides " + entry.Few(undone) + "." + left
+		}
 		return core.Wanted{
-			Questions: RestoreQuestions(s, &b),
+			Questions: append(ListLiftQuestions(s, undone...), RestoreQuestions(s, &b)...),
 			Do:        "restore",
 			Subject:   "state",
 			Says:      restoreSays(s, &b) + left,
 			What:      b,
 			Reason:    ask.Reason,
 			Glass:     glass,
-			Tightens:  len(b.Lift)+len(b.Change) == 0 && !slices.ContainsFunc(b.Reinstate, isInstruction),
+			Tightens:  len(b.Lift)+len(b.Change)+len(undone) == 0 && !slices.ContainsFunc(b.Reinstate, isInstruction),
 		}, nil
 	})
 	if err != nil {
@@ -371,11 +375,7 @@ func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restore
 // it loosens anything, only those that loosen need approval. So does bringing back an instruction,
 // which may have ended because nobody confirmed it.
 func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Question {
-	var out []authority.Question
-	for _, id := range b.Lift {
-		r := s.Correction(id)
-		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
-	}
+	out := ListLiftQuestions(s, b.Lift...)
 	for i := range b.Change { // it may loosen, since the earlier version may expire sooner
 		r := s.Correction(b.Change[i].ID) // the current version is given up
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), core.Question(s, authority.Loosen, &b.Change[i], nil))

@@ -70,6 +70,7 @@ func (c *Service) Module() core.Module {
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{
 			"replace_limit": core.TypedAction(c.doReplace),
+			core.DoesPin:    core.TypedAction(c.draftRequestedPin),
 			"lift":          core.TypedAction(c.doLift),
 			"share":         core.TypedAction(c.doShare),
 			core.DoesLevel:  core.TypedAction(c.draftLevelChange),

@@ -48,18 +48,32 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 		was := preview.SharedOf(&r.Correction)
 		w := core.Wanted{Do: "share", Subject: id, What: preview.ShareWhat{ID: id, Was: was, NewShare: x, Traffic: traffic}, Reason: x.Reason, Glass: glass,
 			Says: fmt.Sprintf("change the share of %[3]s from %.6[2]g%% to %.6[1]g%% (%[4]s)", 100*x.Share, 100*was, id, preview.SaysAlone(s, r, c.EarliestNow()))}
-		if w.Tightens = x.Share > was; w.Tightens {
-			w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
-		} else {
-			w.Question = core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())
-			w.Says += probeWords(s, id) + ungatedWords(s, id)
+		if x.Share > was {
+			return c.completeIncrease(s, op, r, w, traffic)
 		}
+		w.Question = core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())
+		w.Says += probeWords(s, id) + ungatedWords(s, id)
 		return w, nil
 	})
 	if err == nil && !core.Trying(ctx) {
 		c.MeasureShare(id)
 	}
 	return err
+}
+
+// completeIncrease adds what a larger share needs to a command. It applies at once, unless the correction undoes others.
+func (c *Service) completeIncrease(s *state.State, op *state.Operator, r *state.Record, w core.Wanted, traffic *float64) (core.Wanted, error) {
+	w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
+	err := c.checkUndoing(s, op, &r.Correction, nil)
+	refusal := findApprovable(err)
+	if refusal == nil {
+		w.Tightens = true
+		return w, err
+	}
+	w.Questions = append(ListLiftQuestions(s, refusal.undone...), w.Question)
+	w.Subjects = append([]string{r.ID}, refusal.undone...)
+	w.Says += describeUndone(s, refusal.undone)
+	return w, nil
 }
 
 func (c *Service) doShare(s *state.State, _ *state.Operator, b preview.ShareWhat, now time.Time) ([]core.Draft, error) {

@@ -79,6 +79,7 @@ type optionSeen struct {
 	cors   []correction.Correction // corrections that it applies, validated and with their final values
 	shares []*float64
 	back   *entry.RestoredBody
+	undone []string // the pins that it undoes
 }
 
 // asOption returns a correction of an option as it would be applied at a time.
@@ -178,6 +179,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		}
 	}
 	c.View(func(s *state.State) {
+		seen.undone = listUndone(c.fleet.ModelNamesLocked().Catalog, s, o, seen.cors, seen.back, c.EarliestNow())
 		v.Takes = takes(s, m.d, o, &seen)
 	})
 	return v
@@ -285,7 +287,7 @@ func reachOf(p *api.Preview) incident.Reach {
 
 // choiceQuestions returns the questions to the authority rules for an option: to decide it,
 // and each thing that it loosens.
-func choiceQuestions(s *state.State, d *incident.DecisionOpened, o *incident.Option, back *entry.RestoredBody) []authority.Question {
+func choiceQuestions(s *state.State, d *incident.DecisionOpened, o *incident.Option, back *entry.RestoredBody, undone []string) []authority.Question {
 	out := []authority.Question{{Act: authority.Decide, Severity: core.SeverityOfIncident(s, d.Incident)}}
 	for _, id := range o.Lift {
 		if r := s.Correction(id); r != nil {
@@ -295,14 +297,14 @@ func choiceQuestions(s *state.State, d *incident.DecisionOpened, o *incident.Opt
 	if back != nil {
 		out = append(out, correct.RestoreQuestions(s, back)...)
 	}
-	return out
+	return append(out, correct.ListLiftQuestions(s, undone...)...)
 }
 
 // takes returns which approvals an option needs now. What only tightens takes effect at
 // once.
 func takes(s *state.State, d *incident.DecisionOpened, o *incident.Option, seen *optionSeen) incident.Takes {
-	before := core.Ask(s, choiceQuestions(s, d, o, seen.back)...)
-	if o.Tightens() && !o.Loosens() {
+	before := core.Ask(s, choiceQuestions(s, d, o, seen.back, seen.undone)...)
+	if o.Tightens() && !o.Loosens() && len(seen.undone) == 0 {
 		before.Approvals = 0
 	}
 	var after []authority.Answer

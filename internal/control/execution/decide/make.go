@@ -38,7 +38,8 @@ type choice struct {
 	Made   incident.DecisionMadeBody `json:"made"`
 	Shares []*float64                `json:"shares,omitempty"` // of traffic that each correction affects, if that decides who may apply it
 	Back   *entry.RestoredBody       `json:"restore,omitempty"`
-	Roles  []string                  `json:"roles"` // of the operator who decided; it is carried out with no others
+	Undoes []string                  `json:"undoes,omitempty"` // the pins for whose lift it gets the approvals
+	Roles  []string                  `json:"roles"`            // of the operator who decided; it is carried out with no others
 }
 
 func (c *Service) doDecide(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
@@ -100,17 +101,21 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 		}
 	}
 	var drafts []core.Draft
-	seen := optionSeen{back: b.Back}
+	seen := optionSeen{back: b.Back, undone: b.Undoes}
 	for i := range o.Apply {
 		cor := asOption(s, &d.DecisionOpened, o, o.Apply[i], now)
 		if cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() {
 			cor.ReviewBy = made.ReviewBy
 		}
-		how := correct.Created{Before: callers.CreatedIn(drafts), Glass: made.Glass}
+		how := correct.Created{Before: callers.CreatedIn(drafts), Glass: made.Glass, Undoes: b.Undoes}
 		if i < len(b.Shares) {
 			how.Share = b.Shares[i]
 		}
 		_, more, err := c.correct.DraftRuled(s, op, cor, how, now)
+		if correct.IsUndoRefused(err) && stopsAtOnce(o) {
+			made.LeftOut = append(made.LeftOut, "A pin was left out, so that it does not delay a stop. "+api.AsProblem(err).Detail)
+			continue
+		}
 		if err != nil {
 			return nil, underField(err, fmt.Sprintf("%sapply[%d].", field, i))
 		}
@@ -290,12 +295,14 @@ func (c *Service) wantedChoice(s *state.State, op *state.Operator, id string, o 
 		}
 		w.Back = &back
 	}
+	pins := c.listCheckedPins(s, &d.DecisionOpened, o, c.Cfg.Now().UTC().Round(0))
+	w.Undoes = listUndone(c.fleet.Catalog(), s, o, pins, w.Back, c.EarliestNow())
 	says, reason := "decide "+id+": "+o.Title, w.Made.Rationale
 	if restricted(s, d) { // more operators can see approvals than this decision
 		says, reason = "decide "+id, "see "+id
 	}
-	return core.Wanted{Questions: choiceQuestions(s, &d.DecisionOpened, o, w.Back), Do: casework.DoesDecide, Subject: id, Says: says, What: w, Reason: reason,
-		Glass: w.Made.Glass, Tightens: o.Tightens() && !o.Loosens()}, nil
+	return core.Wanted{Questions: choiceQuestions(s, &d.DecisionOpened, o, w.Back, w.Undoes), Do: casework.DoesDecide, Subject: id, Says: says, What: w, Reason: reason,
+		Glass: w.Made.Glass, Tightens: o.Tightens() && !o.Loosens() && len(w.Undoes) == 0}, nil
 }
 
 // TakeDefaults carries out the defaults of decisions that were not made in time. If the

@@ -56,6 +56,7 @@ func (c *Service) viewDecision(s *state.State, d *incident.Decision) api.Decisio
 		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()),
 			State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow())})
 	}
+	v.Notes = append(v.Notes, m.LeftOut...)
 	if m.Auto {
 		return v
 	}

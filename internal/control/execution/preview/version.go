@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
@@ -45,38 +44,6 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 		}
 		return nil
 	})
-}
-
-// ReplacedPins returns the pins in force with the same scope as a new one, which replaces
-// them. Operators who may not lift them may not replace them either.
-func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correction.Correction, now time.Time) (ids []string, err error) {
-	if next.Params.Pin == "" || next.Mode == correction.Shadow || next.StartsAt.After(now) {
-		return nil, nil
-	}
-	for _, r := range s.Unended {
-		if r.Params.Pin == "" || !r.Status(c.EarliestNow()).EnforcedOrSuspended() || !fleet.SamePlace(&r.Correction, next) {
-			continue
-		}
-		a, err := core.Require(s, op, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
-		if err != nil {
-			return nil, err
-		}
-		if a.Approvals > 0 {
-			p := api.NewProblem("approval_needed", fmt.Sprintf("Correction %s already pins the model to version %s. Replacing that pin needs approval from %s.", r.ID, r.Params.Pin, words.Plural(int64(a.Approvals), "other operator")))
-			p.Hint = "To request approval, run: andon lift " + r.ID
-			return nil, p
-		}
-		if r.Params.Pin != next.Params.Pin { // The newer pin would apply, even if this one stayed.
-			if err := core.RequireMetCriteria(s, r.ID, c.EarliestNow(), ""); err != nil {
-				return nil, err
-			}
-		}
-		if s.LacksCriteria(r, c.EarliestNow()) || s.IsHeldByCriteria(r) {
-			continue // It stays beside the new pin, which must not wait for criteria.
-		}
-		ids = append(ids, r.ID)
-	}
-	return ids, nil
 }
 
 // besidePins warns about what happens to calls that two pins apply to.

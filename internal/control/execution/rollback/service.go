@@ -169,25 +169,31 @@ func (c *Service) propose(cl *core.Call, request api.NewRollback) (*proposal, er
 	return p, c.proposeInstructions(cl, p)
 }
 
-// applyProposal creates the corrections in one command, and returns their IDs.
+// applyProposal creates the corrections in one command, and returns their IDs. If a pin needs approvals, the error is
+// a *core.PendingError.
 func (c *Service) applyProposal(ctx context.Context, op *state.Operator, p *proposal) (ids []string, err error) {
 	corrections := slicesx.Map(p.Steps, p.buildCorrection)
 	shares := slicesx.Map(corrections, func(cor correction.Correction) *float64 { return c.correct.ShareFirst(ctx, op, &cor, false) })
+	approval := ""
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		ids = nil
 		for i, cor := range corrections {
 			if id := c.findActiveRollback(s, p.trace.ID, cor.Scope.Keys...); id != "" { // Another operator was faster.
 				return nil, refuseRepeat(p.trace.ID, id)
 			}
-			id, more, err := c.correct.DraftRuled(s, op, cor, correct.Created{IsRollback: true, Before: i, Share: shares[i]}, now)
+			id, more, request, err := c.correct.DraftOrAsk(s, op, cor, correct.Created{IsRollback: true, Before: i, Share: shares[i]}, now)
 			if err != nil {
 				return nil, explainSubstitute(err)
 			}
+			approval = request
 			ids = append(ids, id)
 			drafts = append(drafts, more...)
 		}
 		return drafts, nil
 	})
+	if err == nil && approval != "" {
+		return nil, &core.PendingError{ID: approval}
+	}
 	return ids, err
 }
 

@@ -155,8 +155,8 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 			cor := list[i].Correction
 			Within(s, o.Incident, &cor)
 			cor.ExpiresAt = gap.ExpiresAt
-			_, more, err := c.correct.DraftCreate(s, op, cor, spec.AcceptOlder || pb.AcceptSubstitutes, len(gap.Corrections), now)
-			if asksToAccept(err) && hasStop(list) {
+			_, more, err := c.correct.DraftContainment(s, op, cor, spec.AcceptOlder || pb.AcceptSubstitutes, len(gap.Corrections), now)
+			if yieldsToStop(err) && hasStop(list) {
 				gap.LeftOut = append(gap.LeftOut, describeLeftOut(&cor, err))
 				continue
 			}

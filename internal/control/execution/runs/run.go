@@ -255,7 +255,10 @@ func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *st
 	if step.For > 0 {
 		cor.ExpiresAt = now.Add(time.Duration(step.For))
 	}
-	id, drafts, err := c.correct.DraftCreate(s, op, cor, acceptsSubstitute || r.Playbook.AcceptSubstitutes, 0, now)
+	id, drafts, err := c.correct.DraftCreate(s, op, cor, acceptsSubstitute || r.Playbook.AcceptSubstitutes, now)
+	if correct.IsUndoRefused(err) && api.AsProblem(err).Action == nil {
+		api.AsProblem(err).Hint += " To go on with the playbook, skip this step."
+	}
 	if err != nil {
 		return "", nil, err
 	}
@@ -432,7 +435,7 @@ func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Opera
 			return nil, err
 		}
 		_, step := r.Step(name)
-		isSkipped := asksToAccept(err) && delaysStop(r.Playbook, name)
+		isSkipped := yieldsToStop(err) && delaysStop(r.Playbook, name)
 		note := why.Error()
 		if isSkipped {
 			note = describeLeftOut(step.Correction, err)

@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/playbook"
 )
@@ -18,7 +19,12 @@ func asksToAccept(err error) bool {
 	return err != nil && api.AsProblem(err).Code == fleet.SubstituteCode
 }
 
-// describeLeftOut returns the sentences about a correction that was not applied because of that question.
+// yieldsToStop reports whether a correction that fails with err is left out if it would delay a stop.
+func yieldsToStop(err error) bool {
+	return asksToAccept(err) || correct.IsUndoRefused(err)
+}
+
+// describeLeftOut returns the sentences about a correction that has yielded to a stop.
 func describeLeftOut(cor *correction.Correction, question error) string {
 	return "The " + string(cor.Action()) + " correction was left out, so that it does not delay a stop. " + api.AsProblem(question).Detail
 }

@@ -218,8 +218,9 @@ type DecisionMadeBody struct {
 	Glass       bool         `json:"break_glass,omitzero"`
 	Applied     []string     `json:"applied,omitempty"`
 	Lifted      []string     `json:"lifted,omitempty"`
-	Seen        []Comparison `json:"compared"`    // comparison of all options
-	SeenIn      uint64       `json:"compared_in"` // number of the entry with the comparison that the operator saw
+	LeftOut     []string     `json:"left_out,omitempty"` // sentences about each pin that would have delayed a stop
+	Seen        []Comparison `json:"compared"`           // comparison of all options
+	SeenIn      uint64       `json:"compared_in"`        // number of the entry with the comparison that the operator saw
 }
 
 // Type returns the entry's type.
