@@ -36,5 +36,5 @@ func (c *Command) PrintApproved(a *Act) {
 
 // hasCaveat reports whether a change does more or less than the request's title says.
 func hasCaveat(change api.ActChange) bool {
-	return change.What == api.ChangeNone || change.Kept != nil || len(change.Still) > 0 || len(change.Unmet) > 0 || change.Loosens != "" || change.Kept != nil
+	return change.What == api.ChangeNone || change.Kept != nil || len(change.Still) > 0 || len(change.Unmet) > 0 || change.Loosens != ""
 }
