@@ -17,7 +17,7 @@ var (
 )
 
 // sample has the seeds that make test plays.
-var sample = []uint64{1, 2, 3, 4}
+var sample = []uint64{1, 4, 9, 10}
 
 const (
 	model            = "globex-3"
