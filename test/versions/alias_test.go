@@ -44,6 +44,7 @@ func TestAlias_FaultyVersionClosesTheStage(t *testing.T) {
 
 func TestAlias_OtherVersionRestartsTheStage(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *fixture) {
+		f.run("evals", "stop", "ev-1") // Otherwise it tests the other version by itself.
 		f.restore("c-1")
 		f.sendTraffic(40 * time.Second)
 		movedAt := time.Now()
@@ -53,6 +54,9 @@ func TestAlias_OtherVersionRestartsTheStage(t *testing.T) {
 		}
 		f.sendTraffic(soakAndMore)
 		f.expectRestoration(recovery.Running) // No eval has seen big-3.
+		f.run("evals", "run", "ev-1", "--reason", "the alias has moved")
+		f.sendTraffic(soakAndMore)
+		f.expectRestoration(recovery.Done)
 	})
 }
 
@@ -116,4 +120,20 @@ func TestUnpinnedFaultyVersion_ClosesTheStageUnlessAskedFor(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRestart_TellsRepeatedReportsFromNewOnes(t *testing.T) {
+	runAfterEval(t, func(t *testing.T, f *fixture) {
+		f.restore("c-1", "--soak", "1h")
+		f.sendTraffic(3 * time.Second)
+		f.RestartControl() // Gateways still repeat that they got big-1 before the stop.
+		f.sendTraffic(15 * time.Second)
+		f.expectRestoration(recovery.Running)
+		f.expectRoutes()
+
+		f.RestartControl()
+		f.moveAlias("big-1")
+		f.sendTraffic(10 * time.Second)
+		f.expectRestoration(recovery.Tightened)
+	})
 }

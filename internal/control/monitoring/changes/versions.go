@@ -3,6 +3,7 @@ package changes
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
@@ -26,7 +28,8 @@ type versions struct {
 	Served   change.Served `json:"served"`
 	Signaled uint64        `json:"signaled"` // the changes in this many ledger entries have their signals
 
-	Sightings change.Sightings `json:"sightings,omitempty"` // a copy of the fleet's
+	Sightings change.Sightings    `json:"sightings,omitempty"` // a copy of the fleet's
+	Reports   fleet.ServedReports `json:"reports,omitempty"`   // Sightings includes them, but gateways still repeat them.
 
 	copied     uint64    // the fleet's SightingChanges when Sightings was copied
 	checked    time.Time // faulty responses before this time have their cases
@@ -48,10 +51,11 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 	if v.Served == nil {
 		data, err := c.Cfg.Store.Read(versionsFile)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			c.restoreSightings(v) // An unreadable file must not keep a faulty response from closing a stage.
 			return err
 		}
 		if json.Unmarshal(data, v) != nil || v.Served == nil { // A missing or damaged file is learned again.
-			*v = versions{Served: change.Served{}}
+			*v = versions{Served: change.Served{}, checked: v.checked}
 		}
 		c.restoreSightings(v)
 	}
@@ -66,18 +70,13 @@ func (c *Service) checkVersions(ctx context.Context, v *versions) error {
 	return err
 }
 
-// restoreSightings puts the saved sightings before those that gateways have reported since the control plane started.
+// restoreSightings gives the fleet the saved sightings.
 func (c *Service) restoreSightings(v *versions) {
 	c.Update(func(*state.State) {
-		recent := c.fleet.Sightings
-		v.checked = c.Cfg.Now()
-		if len(recent) > 0 {
-			v.checked = recent[0].At
+		if v.checked.IsZero() {
+			v.checked = c.Cfg.Now()
 		}
-		c.fleet.Sightings = slices.Clone(v.Sightings)
-		for _, seen := range recent {
-			c.fleet.Sightings.Put(seen)
-		}
+		c.fleet.RestoreSightings(v.Sightings, v.Reports)
 	})
 }
 
@@ -92,7 +91,9 @@ func (c *Service) recordServed(ctx context.Context, v *versions) error {
 			}
 		}
 		frozenSince = findFreezes(s, reports, now)
-		if v.copied != c.fleet.SightingChanges {
+		taken := c.fleet.ListReportsToSave()
+		if v.copied != c.fleet.SightingChanges || !maps.EqualFunc(v.Reports, taken, slices.Equal) {
+			v.Reports = taken
 			v.Sightings = slices.Clone(c.fleet.Sightings)
 			v.copied = c.fleet.SightingChanges
 			v.unsaved = true

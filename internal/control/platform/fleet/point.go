@@ -108,6 +108,7 @@ type Point struct {
 	Diverged      bool                  // it has another hash for its revision than this ledger
 	foreign       bool                  // it enforces an order that is not from this ledger
 	Served        []order.ServedVersion // reported
+	takenReports  []order.ServedVersion // Service.Sightings includes these reports.
 	PromptChanges []change.Record       // reported
 	Output        *order.OutputTotals   // reported, and never changed in place; nil: the gateway is too old
 

@@ -10,6 +10,7 @@ import (
 func TestTakeServed_FindsTheVersionForAnOlderGateway(t *testing.T) {
 	t.Parallel()
 	c := &Service{}
+	c.RestoreSightings(nil, nil)
 	p := &Point{}
 	p.names = []order.ModelNames{{Name: "big", Current: "big-2", Versions: map[string]string{"big-1": "big-1"}}}
 	p.Versions = map[string][]string{"big": {"big-2", "big-1"}}

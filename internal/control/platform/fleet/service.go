@@ -46,9 +46,10 @@ type Service struct {
 	lapses     lapseTable // of session filters
 
 	// Sightings has the versions that providers have named, and SightingChanges counts how often one has changed. The
-	// core's lock guards both. Package changes saves the sightings.
-	Sightings       change.Sightings
-	SightingChanges uint64
+	// core's lock guards them. Package changes saves the sightings.
+	Sightings            change.Sightings
+	SightingChanges      uint64
+	hasRestoredSightings bool
 
 	// Results has the sums of what callers got. Package detection adds to them.
 	Results sums.Sums
