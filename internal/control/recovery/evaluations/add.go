@@ -126,8 +126,8 @@ func (c *Service) addEvaluation(cl *core.Call, x api.NewEvaluation) (api.Evaluat
 	} else if err != nil {
 		return api.EvaluationView{}, err
 	}
-	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (_ []core.Draft, err error) {
-		added, err = c.draftCase(s, cl.Op, &x, f, file, now)
+	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, func(_ *state.State, now time.Time) (_ []core.Draft, err error) {
+		c.View(func(s *state.State) { added, err = c.draftCase(s, cl.Op, &x, f, file, now) })
 		if err == nil && added.replacesFailed != "" {
 			return nil, refused("Eval "+added.replacesFailed+" was not replaced, because it has just failed again.", "Check its result, and try again.")
 		}
@@ -151,7 +151,8 @@ type newCase struct {
 	replacesFailed string // the ID of a failed case, whose replacement must be allowed before the drafts are valid
 }
 
-// draftCase drafts the entries that add a case; none if the incident has the same file as a case already.
+// draftCase drafts the entries that add a case; none if the incident has the same file as a case already. The caller
+// holds the core's lock, because heartbeats change what gateways have reported.
 func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvaluation, f *caseSource, file incident.Attached, now time.Time) (newCase, error) {
 	in, err := correct.Seen(s, op, x.Incident)
 	if err != nil {

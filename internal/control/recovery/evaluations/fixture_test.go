@@ -8,17 +8,20 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 	"andon/plan"
-	"github.com/go-json-experiment/json/jsontext"
-	"testing/fstest"
 )
+
+// providerHost is the provider's name on the network in memory.
+const providerHost = "own-provider"
 
 // evalFile is an eval whose judge cannot watch a stage.
 const evalFile = `name: heron
@@ -31,10 +34,9 @@ judge: {cel: answer == "bad"}
 // world is an installation with the model big, the incident i-1 and its eval ev-1. Versions big-1 to big-3 are faulty.
 type world struct {
 	*apptest.Installation
-	t           *testing.T
-	providerURL string
-	alias       atomic.Value // the version that the provider serves for the name big
-	requests    atomic.Int64
+	t        *testing.T
+	alias    atomic.Value // the version that the provider serves for the name big
+	requests atomic.Int64
 }
 
 // runWorld runs a test in a world whose model has these further settings.
@@ -43,14 +45,21 @@ func runWorld(t *testing.T, settings string, test func(*world)) {
 	bubble.Run(t, func(t *testing.T) {
 		w := &world{t: t}
 		w.alias.Store("big-4")
-		provider := bubble.NewServer(t, http.HandlerFunc(w.respond))
-		t.Cleanup(provider.Close)
-		w.providerURL = provider.URL
+		w.startProvider()
 		w.Installation = apptest.Start(t, apptest.Options{Config: w.formatConfig(settings)})
 		w.run(0, "incidents create trouble --model big --severity SEV-3")
 		w.run(0, "evals create i-1 "+w.writeFile(evalFile))
 		test(w)
 	})
+}
+
+// startProvider runs the provider until the test ends.
+func (w *world) startProvider() {
+	listener, err := bubble.Hosts(w.t).Host(providerHost).Listen(w.t.Context(), ":80")
+	w.failOnError(err)
+	server := &http.Server{Handler: http.HandlerFunc(w.respond)}
+	go server.Serve(listener)
+	w.t.Cleanup(func() { server.Close() })
 }
 
 // respond is the provider.
@@ -76,7 +85,7 @@ func (w *world) respond(out http.ResponseWriter, r *http.Request) {
 }
 
 func (w *world) formatConfig(settings string) string {
-	return fmt.Sprintf("gateway:\n  upstreams: [{name: own, wire: openai, base_url: %q}]\n  models: [{name: big, upstream: own, %s}]\n", w.providerURL, settings)
+	return fmt.Sprintf("gateway:\n  upstreams: [{name: own, wire: openai, base_url: %q}]\n  models: [{name: big, upstream: own, %s}]\n", "http://"+providerHost, settings)
 }
 
 func (w *world) writeFile(text string) string {
