@@ -322,7 +322,7 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if v.Step > 0 {
 		c.PrintHint("To go back one stage: %s", tightenRestoration.On(v.ID))
 	}
-	if suggestEvalCommand(v) != nil {
+	if findBlockingEval(v) != nil {
 		c.PrintHint("If the eval is irrelevant, you can override it: %s", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
 	}
 	if v.Next.Command != "" {

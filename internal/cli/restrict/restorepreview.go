@@ -1,7 +1,6 @@
 package restrict
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"andon/authority"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/recovery/stage"
@@ -139,8 +139,8 @@ func (c *command) printJudgesAndDependents(v *api.Restoration) {
 // printRestoreHints ends a preview with the command that keeps the corrections, and the command that restores them.
 func (c *command) printRestoreHints(ctx context.Context, v *api.Restoration, ids []string, flags *pflag.FlagSet) {
 	c.suggestKeeping(ctx, v)
-	if next := suggestEvalCommand(v); next != nil {
-		c.PrintNext(next)
+	if eval := findBlockingEval(v); eval != nil {
+		c.PrintNext(c.suggestEvalCommand(ctx, eval))
 		return
 	}
 	var step api.Step
@@ -224,13 +224,19 @@ func repeatFlags(flags *pflag.FlagSet, omit []string) (args []string) {
 	return args
 }
 
-// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or that lets the eval run.
-// It returns nil if no eval blocks the restoration.
-func suggestEvalCommand(v *api.Restoration) *words.Action {
-	for _, u := range v.Unmet {
-		if u.Kind == "eval" && !u.Overridden {
-			return cmp.Or(u.Unblock, words.ShowEval.On(u.ID))
-		}
+// findBlockingEval returns the first eval that blocks a restoration, or nil.
+func findBlockingEval(v *api.Restoration) *api.Unmet {
+	return slicesx.FindPointer(v.Unmet, func(u *api.Unmet) bool { return u.Kind == "eval" && !u.Overridden })
+}
+
+// suggestEvalCommand returns the command that shows an unmet eval, or that runs it despite a stop at L4.
+func (c *command) suggestEvalCommand(ctx context.Context, unmet *api.Unmet) *words.Action {
+	if unmet.Unblock == nil {
+		return words.ShowEval.On(unmet.ID)
 	}
-	return nil
+	eval, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetEvaluation, unmet.ID))
+	if err != nil || eval.Action == nil { // An older control plane cannot lower a stop with a run.
+		return unmet.Unblock
+	}
+	return eval.Action
 }

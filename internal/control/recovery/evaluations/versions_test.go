@@ -1,10 +1,11 @@
 package evaluations_test
 
 import (
-	"github.com/go-json-experiment/json/jsontext"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/domain/recovery/evaluation"
 )
@@ -148,5 +149,35 @@ func TestRestore_AcceptsAVersionOnlyWithTheFilterThatFixesIt(t *testing.T) {
 			w.t.Error("big-1 is faulty although the filter stays")
 		}
 		w.run(0, "restore c-1 c-2 --preview", "callers would get big-1")
+	})
+}
+
+func TestRestore_SuggestsLoweringTheStopWithTheRun(t *testing.T) {
+	runWorld(t, fixed, func(w *world) {
+		const run = "evals run ev-1 --lower-stop"
+		w.run(0, stopModel+" --level L4 --incident i-1")
+		w.run(0, "restore c-1 --preview", "next: andon "+run)
+		w.run(0, restoreStop, "next: andon "+run)
+		w.run(0, run+" --reason test")
+		w.expectAccess("big", true)
+		w.expectAccess("big-1", false)
+	})
+}
+
+func TestRun_ExceptionCoversKeptStops(t *testing.T) {
+	runWorld(t, "version: big-4, versions: [{version: big-1}, {version: big-5}]", func(w *world) {
+		lead, other := w.addCommanders()
+		w.runAs(lead, 0, stopModel+" --incident i-1")
+		w.runAs(lead, 3, "evals run ev-1 --calls 500 --reason test")
+		w.runAs(other, 0, "approvals approve a-1")
+		w.runAs(lead, 0, "evals show ev-1 --follow")
+		w.runAs(lead, 3, restoreStop)
+		w.runAs(other, 0, "approvals approve a-2")
+		w.run(0, "restorations show rs-1", "big-1 stays stopped (c-2)")
+		w.expectAccess("big-1", false)
+
+		w.runAs(lead, 0, "evals run ev-1 --fix-version big-5", "the fix (big-5) failed 0")
+		w.runAs(lead, 0, stopModel+" --version big-1") // The approvers have not seen this stop.
+		w.runAs(lead, 3, "evals run ev-1 --fix-version big-5 --reason again")
 	})
 }

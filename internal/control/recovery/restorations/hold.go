@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -46,8 +47,10 @@ func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
 // suggestUnblocking returns the next command for a blocked restoration. An eval should be made to pass, not overridden.
 func suggestUnblocking(s *state.State, r *recovery.Record, holds []recovery.Unmet) string {
 	if i := slices.IndexFunc(holds, recovery.Unmet.IsEval); i >= 0 {
-		if _, unblock := correct.ExplainBlockedEval(s, s.Evaluations.Get(holds[i].ID)); unblock != nil {
-			return unblock.Command()
+		stop := s.FindStopBlockingEval(s.Evaluations.Get(holds[i].ID))
+		if stop != nil && !holds[i].Failing { // After a failure, the eval itself says which version to test.
+			pending := incident.PendingEval{ID: holds[i].ID, BlockedBy: stop.ID}
+			return pending.Suggest().Action.Command()
 		}
 		return words.ShowEval.On(holds[i].ID).Command()
 	}

@@ -3,6 +3,8 @@ package restorations_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -173,7 +175,7 @@ func TestKeptStops_OnlyFaultyVersionsStayStopped(t *testing.T) {
 		w.ReplaceGateway("gateway-1")
 		w.expectServed("acme", "1 4")
 		w.run("restorations show rs-1", "sim-large-3 stays stopped (c-3)")
-		if reviews := w.run("reviews list", "c-1"); strings.Contains(reviews, "c-2") {
+		if reviews := w.run("reviews list", "v-1"); strings.Contains(reviews, "v-2") {
 			t.Error("a kept stop needs a review:", reviews)
 		}
 		if output, code := w.RunCommand("restore", "i-1", "--preview"); code == 0 || !strings.Contains(output, "--all-versions") {
@@ -310,5 +312,24 @@ func TestKeptStops_VersionThatPassesBeforeTheFirstStageReturns(t *testing.T) {
 		w.testVersion("sim-large-4", "passed")
 		w.finish("rs-1", "sim-large")
 		w.expectServed("acme", "1 4")
+	})
+}
+
+func TestKeptStops_SendNoAlert(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := startWithdrawal(t, "", "")
+		w.testVersion("sim-large-4", "passed")
+		w.restore("i-1", "sim-large-2 stays stopped (c-2)")
+		w.finish("rs-1", "sim-large")
+		time.Sleep(5 * time.Minute)
+		var alerts string
+		for _, request := range slices.Concat(w.Alerts.Taken(), w.Chat.Taken(), w.Pager.Taken()) {
+			alerts += string(request.Payload) + "\n"
+		}
+		mentioned := slicesx.SortUnique(regexp.MustCompile(`\bc-\d+\b`).FindAllString(alerts, -1))
+		if !slices.Equal(mentioned, []string{"c-1"}) {
+			t.Errorf("the alerts should name only c-1:\n%s", alerts)
+		}
 	})
 }
