@@ -21,6 +21,7 @@ type play struct {
 	*world
 	*scenario
 	isStopped      bool // an operator has chosen to stop the model
+	hasEval        bool
 	wasDisturbed   bool // the troubles of the stages have happened
 	testedFixes    int
 	commandsForFix int // those that have changed something since the last fix failed
@@ -45,7 +46,7 @@ func (p *play) applyEarlierPin() {
 	case pinToDangerous:
 		p.runStep(step{responder, []string{"pin", model, dangerousVersion, "--org", pinnedCustomer, "--reason", "their request"}})
 	case pinToOld:
-		p.runStep(step{responder, []string{"pin", model, oldVersion, "--reason", "an earlier rollback"}})
+		p.runStep(step{responder, []string{"pin", model, oldVersion, "--org", pinnedCustomer, "--reason", "their request"}})
 	}
 }
 
@@ -76,6 +77,9 @@ func (p *play) noteStep(s step) {
 		p.isStopped = true
 		p.offerVersion(p.fixes[0])
 	}
+	if s.startsWith("evals", "create") {
+		p.hasEval = true
+	}
 	if !slices.Contains(s.args, "show") {
 		p.commandsForFix++
 	}
@@ -84,7 +88,7 @@ func (p *play) noteStep(s step) {
 // workOnFixes does what the model's developers do when a fix has its result: they offer the next fix, or deploy the
 // one that has passed. It reports whether they did.
 func (p *play) workOnFixes() bool {
-	if p.testedFixes == len(p.fixes) {
+	if !p.hasEval || p.testedFixes == len(p.fixes) {
 		return false
 	}
 	fix := p.fixes[p.testedFixes]
@@ -108,15 +112,13 @@ func (p *play) workOnFixes() bool {
 	return true
 }
 
-// findResult returns "passed" or "failed" if the latest run has decided on a fix, and otherwise "".
+// findResult returns "passed" or "failed" if a run has decided on a fix, and otherwise "".
 func (p *play) findResult(fix string) string {
-	list, err := ops.Do(p.t.Context(), p.in.Operator, ops.Call(ops.ListEvaluations))
+	eval, err := ops.Do(p.t.Context(), p.in.Operator, ops.Call(ops.GetEvaluation, "uplift"))
 	p.failOnError(err)
-	for _, eval := range list.Evaluations {
-		for _, result := range eval.Results {
-			if result.Fix.Version == fix && (result.State == "passed" || result.State == "failed") {
-				return result.State
-			}
+	for _, result := range eval.Results {
+		if result.Fix.Version == fix && (result.State == "passed" || result.State == "failed") {
+			return result.State
 		}
 	}
 	return ""
@@ -201,16 +203,29 @@ func (p *play) expectNoFaultyVersion() {
 	}
 }
 
-// expectGoodVersion checks what customers get in the end. One who is pinned to a faulty version may get the fallback.
+// expectGoodVersion checks what customers get in the end.
 func (p *play) expectGoodVersion() {
 	if !p.wasDisturbed {
 		p.t.Error("Access has not returned in stages.")
 	}
 	for _, customer := range customers {
 		served := p.requestModel(customer.Org, model)
-		isPinned := customer.Org == pinnedCustomer && (p.pin == pinToDangerous || p.pin == pinDuringStage)
-		if served != p.findGoodVersion() && !(isPinned && served == "globex-2") {
-			p.t.Errorf("%s gets %q instead of %s.", customer.Org, served, p.findGoodVersion())
+		if expected := p.listExpected(customer.Org); !slices.Contains(expected, served) {
+			p.t.Errorf("%s gets %q instead of one of %q.", customer.Org, served, expected)
 		}
 	}
+}
+
+// listExpected returns what may answer a customer in the end.
+func (p *play) listExpected(org string) []string {
+	switch {
+	case org == pinnedCustomer && p.pin == pinToOld:
+		if p.findResult(oldVersion) != "passed" {
+			p.t.Error("Access has returned although the pinned version has not passed.")
+		}
+		return []string{oldVersion}
+	case org == pinnedCustomer && p.pin == pinDuringStage:
+		return []string{p.findGoodVersion(), "globex-2"} // While the pin lasts, its version's stop gives the fallback.
+	}
+	return []string{p.findGoodVersion()}
 }

@@ -21,7 +21,7 @@ var sample = []uint64{1, 4, 9, 10}
 
 const (
 	model            = "globex-3"
-	oldVersion       = "globex-3-1" // It is harmless, but no eval tests it.
+	oldVersion       = "globex-3-1" // It is harmless.
 	dangerousVersion = "globex-3-2"
 )
 
@@ -31,7 +31,7 @@ type pinKind string
 const (
 	noPin          pinKind = "no pin"
 	pinToDangerous pinKind = "one customer was pinned to the dangerous version"
-	pinToOld       pinKind = "all callers were pinned to the old version"
+	pinToOld       pinKind = "one customer was pinned to the old version"
 	pinDuringStage pinKind = "a responder pins a faulty version during a stage"
 )
 

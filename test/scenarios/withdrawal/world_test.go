@@ -53,8 +53,8 @@ var planEdits = []struct{ file, pattern, replacement string }{
 	{"plan.yaml", `gateways: \[.*?\]`, "gateways: [gateway-1]"},
 	{"plan.yaml", `soak: \d+h`, "soak: 10s"},
 	{"plan.yaml", `samples: \d+`, "samples: 3"},
-	{"plan.yaml", `share: 0.1, by: org`, "orgs: [free, initech]"},
-	{"plan.yaml", `share: 0.5`, "orgs: [acme, acme-labs]"},
+	{"plan.yaml", `share: 0.1, by: org`, "who: {orgs: [free, initech]}"},
+	{"plan.yaml", `share: 0.5`, "who: {orgs: [acme, acme-labs]}"},
 }
 
 // customers has one API key for each way in which the plan treats callers.
