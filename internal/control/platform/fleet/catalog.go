@@ -75,3 +75,13 @@ func addReported(e *effect.Entry, m *order.ModelNames, channels []effect.Channel
 		e.Versions[version] = version // Gateways do not report the upstream's name, and any other than the model's will do.
 	}
 }
+
+// chooseCurrentVersion returns the version that a model's name stands for. That is the one in the control plane's
+// configuration, unless every gateway reports another.
+func chooseCurrentVersion(configured string, reports []*order.ModelNames) string {
+	mayAgree := func(m *order.ModelNames) bool { return m.Current == configured || m.Current == "" }
+	if configured == "" || slices.ContainsFunc(reports, mayAgree) {
+		return configured
+	}
+	return reports[0].Current
+}

@@ -89,6 +89,9 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 		}
 	}
 	for _, m := range c.Cfg.Models {
+		if reports := n.reported[m.Name]; len(reports) > 0 { // Gateways can be updated without the control plane's own file.
+			m.Version = chooseCurrentVersion(m.Version, reports)
+		}
 		names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
 		told := n.Models[m.Name]
 		if m.SameAs = told.SameAs; m.SameAs != "" && m.Version == "" { // Gateways find a seller's version in its model ID.

@@ -15,7 +15,6 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
-	"andon/order"
 )
 
 // The functions of this file decide what a restoration keeps stopped. The caller holds the core's lock.
@@ -208,11 +207,16 @@ func (p *keepPlanner) hasPassed(target recovery.ModelVersion) bool {
 
 // isCurrent reports whether some gateway serves a version to callers who name only the model.
 func (p *keepPlanner) isCurrent(target recovery.ModelVersion) bool {
-	isTarget := func(m order.ModelNames) bool { return m.Name == target.Model && m.Current == target.Version }
+	var reported []string
 	for _, gateway := range p.fleet.Live() {
-		if slices.ContainsFunc(gateway.Names(), isTarget) {
-			return true
+		for _, m := range gateway.Names() {
+			if m.Name == target.Model && m.Current != "" {
+				reported = append(reported, m.Current)
+			}
 		}
+	}
+	if len(reported) > 0 { // The catalog may still have the version of a gateway that has left.
+		return slices.Contains(reported, target.Version)
 	}
 	m := p.models.Model(target.Model)
 	return m.Version == target.Version || m.BaseVersion == target.Version
