@@ -58,7 +58,11 @@ func (c *command) printAdvice(ctx context.Context, v *api.EvaluationView) {
 	case step != nil && step.Action.Command() == action.Command():
 		c.PrintStep(step, "")
 	case action != nil:
-		c.PrintStep(&api.Step{Says: v.Advice, Action: action}, "")
+		advice := &api.Step{Says: v.Advice, Action: action}
+		if len(action.Roles) > 0 {
+			advice.Who = words.Any(action.Roles)
+		}
+		c.PrintStep(advice, "")
 	case v.Holds != evaluation.No:
 		c.PrintNextText(suggestRun(v.ID))
 	}

@@ -13,7 +13,7 @@ const (
 	incidentID     = "i-1"
 	pinnedCustomer = "free"
 	maxCommands    = 120              // including those that only wait for a stage; more mean that the steps go in a circle
-	reactionTime   = 10 * time.Second // after the alias has moved
+	reactionTime   = 10 * time.Second // for Andon to notice a deployment or a moved alias
 )
 
 // play is a scenario in progress.

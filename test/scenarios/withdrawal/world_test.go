@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/internal/app/apptest"
@@ -138,6 +139,7 @@ func (w *world) deployVersion(version string) {
 	w.deployed = version
 	w.provider.moveAlias(version)
 	w.in.RollOut(w.formatConfig())
+	time.Sleep(reactionTime)
 }
 
 func (w *world) enrollOperators() {

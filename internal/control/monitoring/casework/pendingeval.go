@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -75,6 +76,18 @@ func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.Eva
 	return pending
 }
 
+// AdviseOnEval returns the step toward a version's pass, with who can take it. The caller holds the core's lock.
+func (c *Service) AdviseOnEval(s *state.State, op *state.Operator, eval *evaluation.Case, target state.EvalTarget) *api.Step {
+	pending := DescribePendingEval(s, eval, target, c.Cfg.Now())
+	next := pending.Suggest()
+	if allowance := eval.Allowance(); allowance != nil && pending.Exempt == nil && next.Action.Is(words.RunEval) {
+		next.Exempts = slicesx.Filter(allowance.Except, func(id string) bool { return !s.Correction(id).EndRecorded() })
+	}
+	step := stepFor(s, op, next)
+	c.NameNextFix(s, step)
+	return step
+}
+
 // setNextFix is NameNextFix for the step of an incident. The caller holds no lock.
 func (c *Service) setNextFix(v *api.IncidentRow) {
 	if v.Step != nil && v.Step.Action.Is(words.RunEval) {
@@ -83,20 +96,26 @@ func (c *Service) setNextFix(v *api.IncidentRow) {
 	}
 }
 
-// NameNextFix replaces the placeholder in a step that tests another fix by the newest untested version that gateways
-// offer, if that is newer than the incident's. The caller holds the core's lock.
+// NameNextFix completes a step that runs an eval without a fix to test. It names the newest untested version that
+// gateways offer, if that is newer than the incident's. The caller holds the core's lock.
 func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 	if !step.Action.Is(words.RunEval) {
 		return
 	}
 	eval := s.Evaluations.Get(step.Action.ID)
-	at := slices.Index(step.Action.Args, incident.AnyVersion)
-	if at < 0 {
-		return
-	}
+	fix := ""
 	for _, version := range c.fleet.ListNewerVersions(eval.Model, eval.IncidentVersion) {
 		if eval.FindPass(version) == nil && !eval.HasFailed(version) && s.FindFault(eval.Model, version, nil) == nil {
-			step.Action.Args[at] = version
+			fix = version
 		}
+	}
+	args := step.Action.Args
+	lacksFix := eval.Candidate(s.FindCurrentVersion(eval)) == eval.IncidentVersion && len(eval.Keep) == 0
+	switch {
+	case fix == "":
+	case slices.Contains(args, incident.AnyVersion):
+		args[slices.Index(args, incident.AnyVersion)] = fix
+	case lacksFix && !slices.Contains(args, "--fix-version"):
+		step.Action.Args = slices.Insert(args, slices.Index(args, "--reason"), "--fix-version", fix)
 	}
 }

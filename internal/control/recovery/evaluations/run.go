@@ -154,6 +154,7 @@ func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 	j.Names = p.names
 	j.Clamps = p.clamps
 	j.EarlierPass = k.FindEarlierPass(p.fix)
+	j.PassBehindAlias = k.FindPassBehindAlias(p.fix, p.setup)
 	j.FixIsObserved = p.isObserved
 	// If the fix is only a correction, it must get the same requests that reproduced the incident.
 	j.FixIsCurrent = j.Fix.Version == p.model.Current && j.Fix.Version != j.Old.Version && !p.isObserved

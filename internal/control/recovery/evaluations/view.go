@@ -9,7 +9,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/words"
@@ -106,26 +105,24 @@ func (c *Service) gateVersion(s *state.State, k *evaluation.Case, version string
 }
 
 // advise returns the step toward a pass for the first version that callers will get and that has none.
-func (c *Service) advise(s *state.State, k *evaluation.Case) (step words.Step) {
+func (c *Service) advise(s *state.State, op *state.Operator, k *evaluation.Case) (step words.Step) {
 	for _, target := range s.ListEvalTargets(k, s.FindCurrentVersion(k), nil) {
 		if holds, _ := c.gateVersion(s, k, target.Version, nil); holds != evaluation.Yes {
-			step = casework.DescribePendingEval(s, k, target, c.Cfg.Now()).Suggest().Step
-			c.casework.NameNextFix(s, &step)
-			break
+			return *c.casework.AdviseOnEval(s, op, k, target)
 		}
 	}
 	return step
 }
 
 // view returns a case with at most so many results. The caller holds the core's lock.
-func (c *Service) view(s *state.State, k *evaluation.Case, results int) api.EvaluationView {
+func (c *Service) view(s *state.State, op *state.Operator, k *evaluation.Case, results int) api.EvaluationView {
 	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, Replaces: k.Replaces, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
 	v.Holds, v.Why = c.GateOf(s, k, nil)
 	if retired(s, k) == "" {
 		_, v.Unblock = correct.ExplainBlockedEval(s, k)
 	}
 	if retired(s, k) == "" && v.Holds != evaluation.Yes && k.Open() == nil {
-		step := c.advise(s, k)
+		step := c.advise(s, op, k)
 		v.Advice, v.Action = step.Says, step.Action
 	}
 	rate := k.Standard(0, s.PlannedFailureRate(k.Incident)).Rate
@@ -149,7 +146,7 @@ func (c *Service) show(cl *core.Call, name string) (api.EvaluationView, error) {
 		if err != nil {
 			return api.EvaluationView{}, err
 		}
-		return c.view(s, k, len(k.Results)), nil
+		return c.view(s, cl.Op, k, len(k.Results)), nil
 	})
 }
 
@@ -173,7 +170,7 @@ func (c *Service) listEvaluations(cl *core.Call) (api.EvaluationList, error) {
 				list.Next = list.Evaluations[len(list.Evaluations)-1].ID
 				break
 			}
-			list.Evaluations = append(list.Evaluations, c.view(s, k, 1))
+			list.Evaluations = append(list.Evaluations, c.view(s, cl.Op, k, 1))
 		}
 	})
 	return list, nil

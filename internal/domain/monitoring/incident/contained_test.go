@@ -21,6 +21,7 @@ func TestNext_ADeclaredUseContainsNothing(t *testing.T) {
 	if f.Since(in).IsZero() {
 		t.Error("an operator cannot mark the incident as contained")
 	}
+	in.Harm = make([]Fact, 1) // Otherwise recording it comes first.
 	stopped := begun.Add(time.Minute)
 	f.Corrections = append(f.Corrections, Held{ID: "c-3", Since: stopped, Stands: true})
 	if n := f.Next(new(Book), in); !n.Action.Is(words.SetStatus) || !f.Since(in).Equal(stopped) {

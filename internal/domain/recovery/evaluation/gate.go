@@ -126,6 +126,9 @@ func (c *Case) Rerun(setup api.EvaluationSetup, planned plan.FailureRate, now ti
 	if c.Baseline.Failed > 0 {
 		runs = c.Standard(c.AskedRate, planned).LeastRuns(c.Baseline.Failed, c.Baseline.Runs)
 	}
+	if pass := c.FindPassBehindAlias(version, setup); pass != nil {
+		runs = Needed(pass.Old.Failed, pass.Old.Runs)
+	}
 	if !now.Before(c.budget.Until) {
 		b.Allowance, b.For = &api.EvaluationAllowance{Calls: c.budget.Calls, Dollars: c.budget.Dollars, Until: now.Add(c.Lasts)}, correction.Duration(c.Lasts)
 	} else if !Left(c.budget, runs*c.Requests, now) {

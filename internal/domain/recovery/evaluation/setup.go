@@ -79,6 +79,21 @@ func describeChange(r *api.EvaluationResult, version string, now api.EvaluationS
 	return strings.Join(parts, ", and ")
 }
 
+// FindPassBehindAlias returns a version's pass if its only doubt is that gateways request the version by the name that
+// reproduced the incident, and the provider's responses tell the two versions apart. Otherwise it returns nil.
+func (c *Case) FindPassBehindAlias(version string, now api.EvaluationSetup) *api.EvaluationResult {
+	pass := c.FindPass(version)
+	if pass == nil || len(pass.Fix.ServedAs) == 0 || slicesx.Overlap(pass.Fix.ServedAs, pass.Old.ServedAs) {
+		return nil
+	}
+	withoutAlias := *pass
+	withoutAlias.Setup.OldSources = ""
+	if describeChange(pass, version, now) == "" || describeChange(&withoutAlias, version, now) != "" {
+		return nil
+	}
+	return pass
+}
+
 // Names interprets the model names in a provider's responses. The zero value knows no versions.
 type Names struct {
 	Model order.ModelNames

@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"andon/api"
 	"andon/internal/domain/execution/probe/call"
@@ -49,6 +50,9 @@ type Job struct {
 	Names       evaluation.Names
 	EarlierPass *api.EvaluationResult // of the fix's version, or nil
 	Clamps      []string              // the corrections in Keep that cut off callers' responses too
+
+	// PassBehindAlias still counts if a few runs show that the provider responds with the version that has passed.
+	PassBehindAlias *api.EvaluationResult
 
 	Except []string        // the corrections of the exception; those in Keep apply to the fix all the same
 	Keep   map[string]bool // the fix's corrections that are in force, and whether each is a filter
@@ -109,7 +113,12 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 	if k.Fix.Version == k.Old.Version && len(t.Keep) == 0 { // more runs could only pass by chance
 		return evaluation.Failed, "there is no fix to test, because callers still get the version that caused the incident"
 	}
-	t.count(ctx, &k.Fix, g)
+	if t.confirmPass(ctx, g) {
+		return evaluation.Passed, "those runs were before the deployment, and the provider now responds with the same version"
+	}
+	if k.Fix.Why == "" {
+		t.count(ctx, &k.Fix, g)
+	}
 	switch {
 	case k.Fix.FailedAs != "":
 		return evaluation.Failed, explainOtherVersion(k.Fix.FailedAs)
@@ -126,6 +135,27 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 		return evaluation.Passed, "a larger max_tokens in the eval file gives whole responses"
 	}
 	return evaluation.Passed, ""
+}
+
+// confirmPass reports whether PassBehindAlias still counts, and then takes its counts. Otherwise the runs that it has
+// made count toward the full goal.
+func (t *trial) confirmPass(ctx context.Context, full goal) bool {
+	k := &t.EvaluationCounts
+	pass := t.PassBehindAlias
+	if pass == nil || pass.Fix.Runs < full.least {
+		return false
+	}
+	g := exactly(evaluation.Needed(k.Old.Failed, k.Old.Runs))
+	g.isFix = true
+	t.count(ctx, &k.Fix, g)
+	isNew := func(name string) bool { return !slices.Contains(pass.Fix.ServedAs, name) }
+	isSameVersion := len(k.Fix.ServedAs) > 0 && k.Fix.OtherVersion == 0 && !slices.ContainsFunc(k.Fix.ServedAs, isNew)
+	if k.Fix.Failed > 0 || k.Fix.Why != "" || !isSameVersion {
+		return false
+	}
+	k.Fix = pass.Fix
+	k.Needed = pass.Needed
+	return true
 }
 
 // count runs a version until it has reached a goal, and sets n.Why if it cannot.
