@@ -179,6 +179,8 @@ type RestorationNext struct {
 	At      time.Time `json:"at,omitzero"`       // the open stage passes then at the earliest
 	Command string    `json:"command,omitempty"` // what an operator has to run; missing: it goes on by itself, or has ended
 	Roles   []string  `json:"roles,omitempty"`   // that can resume it, while it is paused or tightened
+
+	Who string `json:"who,omitempty"` // who must resume it, if that is the next step and you cannot
 }
 
 // RestorationChange is an entry in the history of a restoration.

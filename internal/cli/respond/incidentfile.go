@@ -204,8 +204,8 @@ func (c *command) closeIncident(cmd *cobra.Command, id, reason string, o closeOp
 	}
 	return term.Run(c.Command, cmd, ops.Send(ops.CloseIncident, closed, id), func(v *api.Incident) error {
 		for _, r := range runs {
-			if r.StopGap == nil && v.Status == incident.StatusClosed { // A temporary containment still has to be decided.
-				unfinished := term.Dash(strings.Join(r.Open, "; "))
+			if r.StopGap == nil && len(r.Open) > 0 && v.Status == incident.StatusClosed { // A temporary containment still has to be decided.
+				unfinished := strings.Join(r.Open, "; ")
 				c.PrintWarning("Closing the incident aborted run %s of playbook %s. Unfinished: %s.", r.ID, r.Playbook, unfinished)
 			}
 		}

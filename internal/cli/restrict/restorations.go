@@ -325,9 +325,12 @@ func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full
 	if findBlockingEval(v) != nil {
 		c.PrintHint("If the eval is irrelevant, you can override it: %s", words.Command("restorations", "override", v.ID, "--reason", "TEXT"))
 	}
-	if v.Next.Command != "" {
+	switch {
+	case v.Next.Who != "":
+		c.PrintStep(&api.Step{Who: v.Next.Who, Action: resumeRestoration.On(v.ID)}, "")
+	case v.Next.Command != "":
 		c.PrintNextText(term.TextOf(term.Prose(v.Next.Command)))
-	} else {
+	default:
 		c.PrintNext(words.ShowRestoration.On(v.ID, "--follow"))
 	}
 }

@@ -80,7 +80,10 @@ func (c *command) printAwaitedTraffic(v *api.Restoration) {
 	}
 }
 
-var advanceRestoration = words.NewVerb("restoration.advance", "restorations", "advance")
+var (
+	advanceRestoration = words.NewVerb("restoration.advance", "restorations", "advance")
+	resumeRestoration  = words.NewVerb("restoration.resume", "restorations", "resume")
+)
 
 // refetchRestoration returns a restoration after a pause.
 func (c *command) refetchRestoration(ctx context.Context, id string) (api.Restoration, error) {

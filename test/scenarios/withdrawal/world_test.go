@@ -52,7 +52,7 @@ var planEdits = []struct{ file, pattern, replacement string }{
 	{"people.yaml", `https://[a-z.-]+\.example`, "http://" + contactsAddress},
 	{"people.yaml", `kind: email, address: ([a-z-]+)@[a-z.-]+`, `kind: webhook, address: "http://` + contactsAddress + `/$1"`},
 	{"plan.yaml", `gateways: \[.*?\]`, "gateways: [gateway-1]"},
-	{"plan.yaml", `soak: \d+h`, "soak: 10s"},
+	{"plan.yaml", `soak: \d+h`, "soak: 6s"},
 	{"plan.yaml", `samples: \d+`, "samples: 3"},
 	{"plan.yaml", `share: 0.1, by: org`, "who: {orgs: [free, initech]}"},
 	{"plan.yaml", `share: 0.5`, "who: {orgs: [acme, acme-labs]}"},

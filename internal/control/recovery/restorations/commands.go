@@ -174,6 +174,15 @@ func (c *Service) resumeRestoration(cl *core.Call, x api.ResumeRestoration) (api
 	})
 }
 
+// resumeCommand returns the command that resumes a restoration.
+func resumeCommand(r *recovery.Record) string { return words.Command("restorations", "resume", r.ID) }
+
+// mayResume reports whether an operator can resume a restoration, or ask for the approvals to do so.
+func mayResume(s *state.State, op *state.Operator, r *recovery.Record) bool {
+	answer := core.Ask(s, loosening(s, r)...)
+	return op.MayCall(ops.ResumeRestoration.Spec) == nil && core.MayBy(s, &answer, op)
+}
+
 // unpause returns the entry that ends a pause. It needs the role for a lift, but no approval: the stages have that.
 func (c *Service) unpause(s *state.State, op *state.Operator, r *recovery.Record, reason string) (*recovery.Event, error) {
 	if !r.Agreed {

@@ -286,6 +286,9 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	if r.State == recovery.Paused || r.State == recovery.Tightened {
 		v.Next.Roles = (authority.SetOf(core.Ask(s, loosening(s, r)...).Roles...) & (ops.FindPermission("restoration.resume").Holders())).Names()
 	}
+	if v.Next.Command == resumeCommand(r) && !mayResume(s, op, r) {
+		v.Next.Who = words.Any(v.Next.Roles)
+	}
 	v.Needs = append(v.Needs, found.Waits...)
 	for _, g := range found.Gates {
 		if g.Holds != stage.Yes {
@@ -326,8 +329,11 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approvals approve "+act
 	case act != "" && (!r.Agreed || r.Held()):
 		n.Says, n.Command = then+" once approval request "+act+" is approved", "andon approvals approve "+act
+	case r.Cause == recovery.ByBreach && slices.ContainsFunc(in.Unmet, recovery.Unmet.IsEval):
+		n.Says = "no stage opens until the evals pass and an operator resumes the restoration"
+		n.Command = suggestUnblocking(s, r, in.Unmet)
 	case r.State == recovery.Tightened || r.Held():
-		n.Says, n.Command = "no stage opens until an operator resumes the restoration", "andon restorations resume "+r.ID
+		n.Says, n.Command = "no stage opens until an operator resumes the restoration", resumeCommand(r)
 	case len(in.Unmet) > 0:
 		n.Says = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them"
 		n.Command = suggestUnblocking(s, r, in.Unmet)
