@@ -131,7 +131,10 @@ func (f *frontierSite) expectAuthorityUntold() {
 var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	`\(SEV-1[^)]*\)|=[a-z]+-\d`, // The lead depends on who is on call at this hour.
 	`\bn-\d+`,
-	`needs confirmation from .* To confirm`, // This changes once Andon has measured the affected traffic.
+	forecastFigures,
+	`[\d.]+% of traffic|customer-\d+`,
+	`failed [1-9] of [1-9] runs|test in [1-9] of [1-9] runs|sent 2\d requests .*`, // Several runs are under way when the first one fails.
+	`needs confirmation from .* To confirm`,                                       // This changes once Andon has measured the affected traffic.
 }, "|"))
 
 func TestGuide_WithdrawADangerousModel(t *testing.T) {
@@ -147,19 +150,20 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	}
 	f.followGuide(guideWalk{
 		page:        withdrawalPage,
-		maxCommands: 38,
+		maxCommands: 39,
 		prepare:     f.prepareCommand,
 		present:     f.noteSuggestedNotices,
 		varying:     frontierVarying,
 		ownFlags:    []string{"--soak", "--samples", "--what-changed", "--fix-version", "--follow", "--preview"},
-		unhinted:    []string{"andon incidents mark", "andon incidents time", "andon filings", "andon postmortems", "andon plan report"},
+		unhinted:    []string{"andon incidents mark", "andon config reload", "andon incidents time", "andon filings", "andon postmortems", "andon plan report"},
 		unverified: map[string]string{
 			"andon playbooks runs decide r-2": "andon incidents task",    // The derivative and the partner are real gaps.
 			"andon approvals approve a-2":     "andon restorations show", // Each short stage needs new probes.
 		},
 		before: map[string]func(){
-			"andon playbooks runs decide r-1": func() { f.expectServedBy("globex-2", "free", "hospital-network") },
-			"andon playbooks runs done":       func() { f.awaitOutput("andon playbooks runs show r-2", "'evaluate again' --note") },
+			"andon incidents severity":        func() { f.expectServedBy("globex-2", "free", "hospital-network") },
+			"andon playbooks runs decide r-1": func() { f.awaitOutput("andon incidents show i-1 -o json", `"k-3"`) }, // The filings have their tasks.
+			"andon restorations show":         func() { f.mustRun("andon restorations show rs-1 --follow") },
 			"andon incidents task":            f.expectWithdrawn,
 			"andon config reload":             func() { f.mustRun("cp fixed.yaml andon.yaml") },
 			"andon restore":                   f.expectWithdrawn, // Neither the lower level nor the evals have let a caller in.

@@ -7,7 +7,9 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -34,6 +36,9 @@ func (c *command) sendAnswer(ctx context.Context, id string, how answer, reason,
 	switch {
 	case c.Output == "json":
 		err = c.JSON(raw)
+	case a.State == "carried" && a.Do == evaluation.Act: // The result comes next, even if the run has already ended.
+		c.PrintApproved(a)
+		c.PrintNext(words.ShowEval.On(a.Subject, "--follow"))
 	case how.verb == approve.verb:
 		c.PrintApproved(a)
 		c.Next(ctx, a.Incidents...)

@@ -274,7 +274,7 @@ func (c *command) approveNotice(cmd *cobra.Command, id string, yes bool) (incide
 // confirmDraft shows a draft with its recipients, and reports whether the operator wants to send it.
 func (c *command) confirmDraft(n *api.Notice) bool {
 	c.Eprintf("%s\n%s\n", term.Lines(quoted(n.Subject, n.Text)), audience(n.Recipients, n.Audience, n.Public))
-	c.Eprintf("%s%s%s%s", describeWarnings(n.Warnings, n.Public), untold(n.Untold), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
+	c.Eprintf("%s%s%s%s", describeWarnings(n.Warnings, n.Public), untold(n.Untold, namesInNotice), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
 	return c.Confirm(question(n.Questions))
 }
 

@@ -48,13 +48,23 @@ func totals(n *api.Notice) string {
 	return strings.Join(parts, ", ")
 }
 
+// How many organizations without a contact are named beside a notice's text, and in the result of a command.
+const (
+	namesInNotice = 20
+	namesInResult = 3
+)
+
 // untold returns a warning about the affected organizations that have no contact.
-func untold(u *api.UntoldOrgs) term.Text {
+func untold(u *api.UntoldOrgs, maxNames int) term.Text {
 	if u == nil {
 		return term.Text{}
 	}
+	names := strings.Join(u.Names[:min(len(u.Names), maxNames)], ", ")
+	if others := u.Count - min(len(u.Names), maxNames); others > 0 {
+		names += fmt.Sprintf(" and %d more", others)
+	}
 	return term.Textf("%s Andon cannot notify %s (%s of traffic), because it has no contact for: %s.\nTo add one: %s\n", term.Warning,
-		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")), suggestContact(u.Names[0]))
+		words.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(names), suggestContact(u.Names[0]))
 }
 
 // describeAudienceGap returns the warning that affected customers may be missing from a notice.
@@ -136,7 +146,7 @@ func describePreview(p *api.NoticePreview) term.Text {
 	if p.Needs > 1 {
 		approval = term.Textf("A second operator must approve this notice before it is sent.\n")
 	}
-	return term.Textf("%s\n%s%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public), untold(p.Untold),
+	return term.Textf("%s\n%s%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public), untold(p.Untold, namesInNotice),
 		describeAudienceGap(p.AudienceGap), troubles(p.Trouble), approval)
 }
 
@@ -167,7 +177,7 @@ func (c *command) printApproved(n *api.Notice, shown bool) error {
 	} else {
 		c.Printf("Sending %s %s: %s\n", n.ID, whom, n.Subject)
 	}
-	c.Printf("%s%s%s", untold(n.Untold), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
+	c.Printf("%s%s%s", untold(n.Untold, namesInResult), describeAudienceGap(n.AudienceGap), troubles(n.Deliveries))
 	if !n.NextUpdate.IsZero() {
 		c.PrintHint("You have promised an update by %s. To send it: %s", c.Clock(n.NextUpdate), words.SendNotice.With("--help"))
 	}
@@ -190,7 +200,7 @@ func (c *command) printNotice(n *api.Notice) error {
 	if len(n.ReleasedBy) > 0 {
 		c.Printf(", approved by %s", words.And(slicesx.Map(n.ReleasedBy, api.LabelInSentences)))
 	}
-	c.Printf("\n%s%s", untold(n.Untold), describeAudienceGap(n.AudienceGap))
+	c.Printf("\n%s%s", untold(n.Untold, namesInNotice), describeAudienceGap(n.AudienceGap))
 	if len(n.Deliveries) > 0 {
 		rows := [][]string{{"CONTACT", "CHANNEL", "STATE", "SINCE", "PHONE", "NOTE"}}
 		for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {

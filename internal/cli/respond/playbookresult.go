@@ -4,17 +4,21 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/playbook"
 )
 
 // printAdvancedRun prints the result of a command that can apply corrections. The warnings of steps behind a later
 // decision appear when that decision is due.
 func (c *command) printAdvancedRun(r *api.Run) error {
+	*r = *c.awaitSnapshot(r) // The command then waits for the corrections that follow the snapshot.
 	c.printRunProgress(r)
 	c.printRunCorrections(r, c.Now())
 	shown := r.Warnings
@@ -29,6 +33,33 @@ func (c *command) printAdvancedRun(r *api.Run) error {
 	}
 	c.printRunTasks(r)
 	return nil
+}
+
+// How long a command waits for a run's snapshot, and how often it checks.
+const (
+	snapshotPatience = 10 * time.Second
+	snapshotInterval = 100 * time.Millisecond
+)
+
+// awaitSnapshot returns a run after the snapshot that it is taking, because only then is its next step known. It does
+// not wait if there is a correction or a task to report.
+func (c *command) awaitSnapshot(r *api.Run) *api.Run {
+	isTakingSnapshot := func(s api.RunStepState) bool {
+		return s.Kind == playbook.KindEvidence && s.State == playbook.Ready && s.Held == ""
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), snapshotPatience)
+	defer cancel()
+	for r.State == playbook.Running && len(r.Corrections)+len(r.Pending) == 0 && slices.ContainsFunc(r.Steps, isTakingSnapshot) {
+		if timex.Sleep(ctx, snapshotInterval) != nil {
+			break
+		}
+		latest, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetRun, r.ID))
+		if err != nil {
+			break // The command itself has succeeded.
+		}
+		r = &latest
+	}
+	return r
 }
 
 // printUpdatedRun prints the result of a command that applies nothing, and so repeats no correction or warning.
@@ -89,10 +120,26 @@ func (c *command) printRunTasks(r *api.Run) {
 		c.printPending(r.Pending, r)
 		return
 	}
-	c.printPending(slicesx.Filter(r.Pending, func(p api.RunPending) bool {
-		return describeRunStep(p.Do, p.Run, p.Step, choicesOf(r, &p)).Plain() != term.TextOf(next.Action).Plain()
-	}), r)
+	c.printPending(slicesx.Filter(r.Pending, func(p api.RunPending) bool { return !isCompletedBy(p, next.Action) }), r)
+	for _, p := range r.Pending {
+		if isCompletedBy(p, next.Action) && !p.Due.IsZero() {
+			c.Printf("The next step is due %s.\n", words.Until(p.Due, c.Now()))
+		}
+	}
 	c.PrintStep(next, "")
+}
+
+// isCompletedBy reports whether an action says all there is to say about a task of a run. That is not so for an overdue
+// task, or for the decision about a temporary containment, of whose choices an action names only one.
+func isCompletedBy(task api.RunPending, action *words.Action) bool {
+	if !action.Is(words.AdvanceRun) || task.Late || task.Do == "decide" && task.Step == "" {
+		return false
+	}
+	start := []string{task.Do, task.Run}
+	if task.Step != "" {
+		start = append(start, task.Step)
+	}
+	return len(action.Args) >= len(start) && slices.Equal(action.Args[:len(start)], start)
 }
 
 // awaitsLaterDecision reports whether a run applies no further correction before a decision that is not due yet.

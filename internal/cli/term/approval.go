@@ -262,12 +262,15 @@ func (c *Command) printNextWhileWaiting(a *Act) {
 	c.PrintNext(again)
 }
 
+// maxNamedCorrections is how many corrections the line about a policy revision names.
+const maxNamedCorrections = 5
+
 // printExecuted prints where an approved and executed command is enforced, and how long that took.
 func (c *Command) printExecuted(a *Act) {
 	if a.Revision == 0 {
 		return
 	}
-	if len(a.Corrections) > 0 {
+	if len(a.Corrections) > 0 && len(a.Corrections) <= maxNamedCorrections {
 		c.Printf("  Policy revision %d changed %s.\n", a.Revision, strings.Join(a.Corrections, ", "))
 	} else {
 		c.Printf("  The change is in policy revision %d.\n", a.Revision) // of a list, for example

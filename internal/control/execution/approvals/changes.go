@@ -1,6 +1,7 @@
 package approvals
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/slicesx"
 )
 
 // maxChanges is how many changes a request for approval lists.
@@ -58,7 +60,11 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 	}
 	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) error {
 		_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-			v.Results = correct.Results(c.fleet.ModelNames(), k, s, ids, c.EarliestNow())
+			shown := ids
+			if v.Do == core.DoesRestoration || v.Do == evaluation.Act {
+				shown = listMainCorrections(s, ids)
+			}
+			v.Results = correct.Results(c.fleet.ModelNames(), k, s, shown, c.EarliestNow())
 			return nil, nil
 		})
 		return err
@@ -66,6 +72,16 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 	if err != nil { // the command was carried out all the same
 		v.Results = []api.ActChange{{What: api.ChangeNone, Then: "The change was applied, but its result cannot be shown. " + api.AsProblem(err).Detail}}
 	}
+}
+
+// listMainCorrections sorts corrections by age, and leaves out the dependent systems' copies of the stops among them.
+func listMainCorrections(s *state.State, ids []string) []string {
+	main := slicesx.Filter(ids, func(id string) bool {
+		r := s.Correction(id)
+		return r != nil && !slices.Contains(ids, r.With)
+	})
+	slices.SortFunc(main, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	return main
 }
 
 // changes returns what a request would do if it were approved now, before and after, and the corrections

@@ -3,6 +3,7 @@ package correct
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -10,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -37,7 +39,7 @@ func (c *Service) WithoutStages(ids []string) (all []correction.Correction) {
 // AffectedTraffic asks the gateways how many recorded requests each of some corrections applies to. The caller
 // holds no lock.
 func (c *Service) AffectedTraffic(ctx context.Context, ids []string) (traffic []api.AffectedTraffic) {
-	all := c.WithoutStages(ids)
+	all := c.WithoutStages(core.Read(c.Core, func(s *state.State) []string { return omitCoveredCopies(s, ids) }))
 	if all = all[:min(len(all), maxMeasured)]; len(all) == 0 {
 		return nil
 	}
@@ -46,6 +48,18 @@ func (c *Service) AffectedTraffic(ctx context.Context, ids []string) (traffic []
 		traffic = append(traffic, describeTraffic(all[i].ID, &previews[i]))
 	}
 	return traffic
+}
+
+// omitCoveredCopies leaves out the stops of dependent systems whose requests are counted with their main stop.
+func omitCoveredCopies(s *state.State, ids []string) []string {
+	return slicesx.Filter(ids, func(id string) bool {
+		own := s.Correction(id)
+		if own == nil || !slices.Contains(ids, own.With) {
+			return true
+		}
+		main := s.Correction(own.With)
+		return main.EndRecorded() || !preview.OverlapsDependent(&main.Correction, &own.Correction)
+	})
 }
 
 // CountRecorded previews each correction alone. A preview has no counts if the gateways did not answer in time.

@@ -236,5 +236,8 @@ func (d duties) selectSignoffs(ids []string, findSignoff func(id string) state.S
 	if len(own) > 0 {
 		return own, ""
 	}
-	return others, words.Either(able[:min(len(able), maxNamedOperators)])
+	if len(able) > maxNamedOperators {
+		able = append(able[:maxNamedOperators:maxNamedOperators], "another eligible operator")
+	}
+	return others, words.Either(able)
 }
