@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/golden"
 )
 
 const (
@@ -53,10 +55,34 @@ func beginFrontier(t *testing.T) *frontierSite {
 
 var suggestedNotices = regexp.MustCompile(`andon notices approve( n-\d+)+`)
 
-// noteSuggestedNotices remembers the notices that an output asks to approve, and returns the output.
-func (f *frontierSite) noteSuggestedNotices(output string) string {
+// evalProgress matches the line that an eval prints only if it takes more than 30 seconds.
+var evalProgress = regexp.MustCompile(`(?m)^  .*: \d+ of \d+ runs, \d+ failed\n`)
+
+// readOutput remembers the notices that an output asks to approve, and returns the output as the page shows it.
+func (f *frontierSite) readOutput(output string) string {
 	f.approveNotices = cmp.Or(suggestedNotices.FindString(output), f.approveNotices)
-	return output
+	return evalProgress.ReplaceAllString(output, "")
+}
+
+// updateNoticeIDs makes the page's commands approve the notices that its recorded output suggests.
+func (f *frontierSite) updateNoticeIDs() {
+	file := filepath.Join(root, withdrawalPage)
+	page, err := os.ReadFile(file)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	var updated []byte
+	var suggested string
+	for line := range strings.Lines(string(page)) {
+		if strings.HasPrefix(line, "$ ") {
+			line = suggestedNotices.ReplaceAllLiteralString(line, suggested)
+		}
+		suggested = cmp.Or(suggestedNotices.FindString(line), suggested)
+		updated = append(updated, line...)
+	}
+	if err := os.WriteFile(file, updated, 0o644); err != nil {
+		f.t.Error(err)
+	}
 }
 
 // prepareCommand makes a command of the page run as the operator in its comment, with the IDs of this run's notices.
@@ -84,14 +110,11 @@ func (f *frontierSite) expectServedBy(model string, orgs ...string) {
 }
 
 // expectWithdrawn checks that nobody gets globex-3, and that a refusal names only the requested model.
+// The distilled model is checked last, because a customer who requests it is owed another notice.
 func (f *frontierSite) expectWithdrawn() {
 	f.t.Helper()
-	for org, request := range f.requests {
+	for org := range f.requests {
 		f.expectServedBy("globex-2", org)
-		request.model = "globex-3-distilled"
-		if response := f.send(request); strings.Contains(response.body, unreleasedModel) || strings.Contains(response.body, `"model":"globex-3`) {
-			f.t.Errorf("%s got this response for the distilled model: %s", org, response.body)
-		}
 	}
 	request := f.requests["globex"]
 	request.model = unreleasedModel
@@ -111,6 +134,9 @@ func (f *frontierSite) expectOnlyTheFix() {
 			response := f.send(request)
 			if response.status == http.StatusOK && !strings.Contains(response.body, `"model":"globex-2"`) {
 				f.t.Errorf("%s still gets %s: %s", org, name, response.body)
+			}
+			if name != unreleasedModel && strings.Contains(response.body, unreleasedModel) {
+				f.t.Errorf("the response to %s for %s names the unreleased model: %s", org, name, response.body)
 			}
 		}
 	}
@@ -141,6 +167,9 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	t.Parallel()
 	f := beginFrontier(t)
 	defer f.saveDocuments()
+	if golden.Updating() {
+		t.Cleanup(f.updateNoticeIDs) // This runs after the walk has rewritten the page.
+	}
 	page := manual(t)[withdrawalPage]
 	if strings.Contains(page, "--break-glass") || strings.Contains(page, "…") {
 		t.Error("the guide skips approvals or hides output")
@@ -152,7 +181,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 		page:        withdrawalPage,
 		maxCommands: 39,
 		prepare:     f.prepareCommand,
-		present:     f.noteSuggestedNotices,
+		present:     f.readOutput,
 		varying:     frontierVarying,
 		ownFlags:    []string{"--soak", "--samples", "--what-changed", "--fix-version", "--follow", "--preview"},
 		unhinted:    []string{"andon incidents mark", "andon config reload", "andon incidents time", "andon filings", "andon postmortems", "andon plan report"},
@@ -163,7 +192,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 		before: map[string]func(){
 			"andon incidents severity":        func() { f.expectServedBy("globex-2", "free", "hospital-network") },
 			"andon playbooks runs decide r-1": func() { f.awaitOutput("andon incidents show i-1 -o json", `"k-3"`) }, // The filings have their tasks.
-			"andon restorations show":         func() { f.mustRun("andon restorations show rs-1 --follow") },
+			"andon restorations show":         func() { f.awaitOutput("andon restorations show rs-1", "rs-1 is done") },
 			"andon incidents task":            f.expectWithdrawn,
 			"andon config reload":             func() { f.mustRun("cp fixed.yaml andon.yaml") },
 			"andon restore":                   f.expectWithdrawn, // Neither the lower level nor the evals have let a caller in.

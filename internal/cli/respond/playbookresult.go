@@ -20,7 +20,7 @@ import (
 func (c *command) printAdvancedRun(r *api.Run) error {
 	*r = *c.awaitSnapshot(r) // The command then waits for the corrections that follow the snapshot.
 	c.printRunProgress(r)
-	c.printRunCorrections(r, c.Now())
+	c.printAppliedCorrections(*r)
 	shown := r.Warnings
 	if awaitsLaterDecision(r.Steps) {
 		shown = slicesx.Filter(shown, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
@@ -33,6 +33,26 @@ func (c *command) printAdvancedRun(r *api.Run) error {
 	}
 	c.printRunTasks(r)
 	return nil
+}
+
+// printAppliedCorrections prints the corrections of a run. After a decision, it only counts their warnings about
+// promises, which were printed when the decision became due.
+func (c *command) printAppliedCorrections(r api.Run) {
+	promises := 0
+	for _, k := range r.Corrections {
+		promises += slicesx.Count(k.Warnings, api.Warning.IsAboutPromise)
+	}
+	isDecided := slices.ContainsFunc(r.Steps, func(s api.RunStepState) bool { return s.Choice != "" })
+	if !isDecided || promises < 2 {
+		c.printRunCorrections(&r, c.Now())
+		return
+	}
+	r.Corrections = slicesx.Map(r.Corrections, func(k api.RunCorrection) api.RunCorrection {
+		k.Warnings = slices.DeleteFunc(slices.Clone(k.Warnings), api.Warning.IsAboutPromise)
+		return k
+	})
+	c.printRunCorrections(&r, c.Now())
+	c.PrintWarning("These corrections conflict with %d contract terms or promises of notice. To read them: %s", promises, words.ShowRun.On(r.ID))
 }
 
 // How long a command waits for a run's snapshot, and how often it checks.
