@@ -60,3 +60,15 @@ func listKeptVersions(s *state.State) map[string][]string {
 	}
 	return kept
 }
+
+// groupKeptStops returns the active kept stops among some corrections, by the stop from which they were kept.
+func groupKeptStops(s *state.State, ids []string) map[string][]string {
+	kept := map[string][]string{}
+	for _, id := range ids {
+		r := s.Correction(id)
+		if r != nil && r.KeptBy != "" && r.With == "" && !r.EndRecorded() {
+			kept[r.KeptFrom] = append(kept[r.KeptFrom], id)
+		}
+	}
+	return kept
+}

@@ -261,6 +261,9 @@ func (d *draft) same(n *notice.Notice, about ...[]*thread.Restriction) bool {
 	if slices.ContainsFunc(n.Models, func(model string) bool { return !slices.Contains(d.Models, model) }) {
 		return false // It names a model that its recipients do not use.
 	}
+	if d.Kind == notice.Last && d.Needs == 0 {
+		return false // The restoration has ended, so the last message no longer waits for an operator.
+	}
 	return n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero() &&
 		thread.SaysTheSame(&n.Written, &d.Written, slices.Concat(about...))
 }

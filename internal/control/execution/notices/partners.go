@@ -9,12 +9,12 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/unreached"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -240,9 +240,8 @@ func wordRequest(request dueRequest) (subject, text string) {
 
 // findFixedVersions returns, by model, the version on which an eval of an incident has passed most recently. A fix that
 // consists only of corrections has no such version.
-func findFixedVersions(s *state.State, root string) map[string]string {
+func findFixedVersions(tests account.Tests) map[string]string {
 	fixed := map[string]string{}
-	tests := incidentaccount.ReadTests(s, root)
 	for _, test := range tests {
 		fix := tests.FindFix(test.Model)
 		if fix != nil {

@@ -219,7 +219,7 @@ func (l *toldList) suggestNotice(row *api.ToldRow, to []string) {
 
 func (l *toldList) listDependents() (rows []api.ToldRow) {
 	for _, d := range l.Plan.DependantsOf(nil, nil) {
-		hits := l.ListAffecting(thread.Party{Orgs: d.Orgs, Models: d.Models})
+		hits := l.ListAffecting(thread.Party{Audience: notice.Dependants, Orgs: d.Orgs, Models: d.Models}, l.told)
 		messages := l.listMessagesTo(d.Contacts)
 		if len(hits) == 0 && !slices.ContainsFunc(messages, func(m addressed) bool { return m.notice.Released() }) {
 			continue
@@ -265,7 +265,7 @@ func (l *toldList) listCustomers() (rows []api.ToldRow) {
 	restricted := map[string]bool{}
 	for _, p := range l.Affected(notice.Customers) {
 		for _, org := range p.Orgs {
-			restricted[org] = restricted[org] || len(l.ListAffecting(thread.Party{Orgs: []string{org}, Models: p.Models})) > 0
+			restricted[org] = restricted[org] || len(l.ListAffecting(thread.Party{Audience: p.Audience, Orgs: []string{org}, Models: p.Models}, l.told)) > 0
 		}
 	}
 	for _, org := range l.untoldOrgs {

@@ -13,12 +13,14 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
@@ -153,12 +155,15 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		t.facts = readIncidentFacts(s.Book(), in)
-		t.FixedVersions = findFixedVersions(s, in.ID)
+		tests := incidentaccount.ReadTests(s, in.ID)
+		t.FixedVersions = findFixedVersions(tests)
+		t.HidesTests = slices.ContainsFunc(tests, func(test account.Test) bool { return test.IsRestricted })
 		t.NeedToKnow = s.RestrictedIncidents(in.ID) != nil
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
 		}
 	}
+	keptAs := groupKeptStops(s, own)
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
 	for _, id := range byNumber(all) {
 		r := s.Correction(id)
@@ -169,6 +174,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		} else if restricts(r, t.Exercise) {
 			x := restriction(s, r, !slices.Contains(own, id))
 			x.Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
+			x.KeptAs = keptAs[id]
 			x.Unapplied = !t.Exercise && !c.fleet.IsApplied(s, r)
 			t.Restrictions = append(t.Restrictions, x)
 			t.namedOrgs = slicesx.AppendUnique(t.namedOrgs, listNamedOrgs(s, r, in)...)

@@ -146,6 +146,9 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	f.Reason = cmp.Or(d.reason, f.Reason)
 	f = f.Without(redact...)
+	if d.Audience == notice.Staff && slices.Contains(redact, "What") {
+		f.Changes = nil // They include the new restrictions.
+	}
 	if slices.Contains(redact, "Model") {
 		d.Models = nil // Webhooks list the models beside the text.
 	}

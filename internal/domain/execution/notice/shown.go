@@ -18,7 +18,8 @@ type Shown struct {
 	Promise string    `json:"promise,omitempty"` // the line that promises the next update
 	Facts   string    `json:"facts,omitempty"`   // a digest of the restrictions that does not depend on any wording
 
-	// Customers get an update only if one of these changes. Other audiences, and releases up to 0.5, have neither.
+	// Customers get an update only if one of these changes. Staff have only Rest. Other audiences, and releases up to
+	// 0.5, have neither.
 	Access []Access `json:"access,omitempty"` // to each model that is stopped or has an allowlist
 	Rest   string   `json:"rest,omitempty"`   // a digest of the other restrictions and the end
 

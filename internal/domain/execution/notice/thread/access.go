@@ -101,9 +101,12 @@ func (s *Situation) listChangedAccess(before *notice.Notice, about []*Restrictio
 }
 
 // hasNothingElseToSay reports whether an update would name no further model, and repeat the rest of an earlier message.
-func hasNothingElseToSay(before *notice.Notice, about []*Restriction) bool {
+func hasNothingElseToSay(before *notice.Notice, audience string, about []*Restriction) bool {
 	if before == nil || before.Shown == nil || before.Shown.Rest == "" {
 		return false
+	}
+	if audience == notice.Staff {
+		return before.Shown.Rest == digestForStaff(about)
 	}
 	isNew := func(a notice.Access) bool { return findModel(before.Shown.Access, a.Model) == nil }
 	return !slices.ContainsFunc(collectAccess(about), isNew) && before.Shown.Rest == digestRest(about)
@@ -166,4 +169,17 @@ func (s *Situation) hasAppliedUntold(r *Restriction, p Party, latest *notice.Not
 		return false
 	}
 	return r.Changed.After(latest.WrittenAt) && slices.ContainsFunc(p.Orgs, r.Reaches) && !s.exempts(r, &p)
+}
+
+// areSuspended reports whether stages have given the readers of narrowed restrictions all their access back.
+func areSuspended(all []*Restriction) bool {
+	isLimited := func(a notice.Access) bool { return !a.IsFull() || a.Capped }
+	return !slices.ContainsFunc(all, func(r *Restriction) bool {
+		return len(r.Returned) == 0 || r.access == nil || slices.ContainsFunc(r.access, isLimited)
+	})
+}
+
+// mayResume reports whether a last message is written while one of its restrictions is only suspended.
+func mayResume(about []*Restriction) bool {
+	return slices.ContainsFunc(about, func(r *Restriction) bool { return r.mayResume })
 }

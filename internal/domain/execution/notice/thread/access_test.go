@@ -53,6 +53,12 @@ func (s *accessStory) openStage(stage correction.Clause) {
 
 // send releases what is due, and returns the texts by contact.
 func (s *accessStory) send() map[string]string {
+	s.forecast()
+	return s.texts()
+}
+
+// forecast gives the evaluator the present corrections.
+func (s *accessStory) forecast() {
 	snapshot := effect.Snapshot{Active: s.outside, Models: effect.Catalog{
 		"large": {Name: "large", Base: "large", Version: "large-2", Versions: []string{"large-1"}},
 		"small": {Name: "small", Base: "small"},
@@ -67,7 +73,6 @@ func (s *accessStory) send() map[string]string {
 	for org, tier := range map[string]string{"acme": "", "globex": "paid", "initech": "vetted"} {
 		s.Forecaster.AddKey(&order.Key{ID: "k-" + org, Org: org, Tier: tier})
 	}
-	return s.texts()
 }
 
 // expect checks that exactly these contacts get a message, and that its first paragraph has a text.
@@ -101,7 +106,7 @@ func TestAccess_CustomersHearOnlyOfTheirOwnChanges(t *testing.T) {
 	s.openStage(correction.Clause{Scope: correction.Scope{Surfaces: []string{"inside"}}})
 	s.expect("")
 	s.openStage(correction.Clause{Scope: correction.Scope{Tiers: []string{"vetted"}}})
-	s.expect("you can use large again", "initech-desk")
+	s.expect("You can use large again.", "initech-desk")
 	s.openStage(correction.Clause{Scope: correction.Scope{All: true}, Share: 0.1})
 	got = s.expect("may be answered by either large or small", "acme-desk", "globex-desk")
 	s.counts(got["acme-desk"], map[string]int{"your requests for large": 1, "selected callers": 0})
@@ -111,7 +116,7 @@ func TestAccess_CustomersHearOnlyOfTheirOwnChanges(t *testing.T) {
 	stop.Announce = []string{"We have retrained it."}
 	s.lift(allowlist)
 	s.lift(stop)
-	got = s.expect("You can use large again.", allDesks...)
+	got = s.expect("You can use large again.", "acme-desk", "globex-desk")
 	s.counts(got["acme-desk"], map[string]int{"We had": 1, "retrained": 1, Clock(allowlist.AppliedAt): 1, Clock(stop.Changed): 1})
 }
 
@@ -158,12 +163,36 @@ func TestAccess_LostFallbackAndClosedStageAreNews(t *testing.T) {
 	stop := s.stopLarge()
 	s.send()
 	s.openStage(correction.Clause{Scope: correction.Scope{Orgs: []string{"acme"}}})
-	s.expect("you can use large again", "acme-desk")
+	s.expect("You can use large again.", "acme-desk")
 	stop.Returned = nil
 	stop.Withdrawn = true
+	stop.Changed = s.now()
 	s.expect("have had to restrict it again", "acme-desk")
 	s.stopOutside(correction.Scope{Models: []string{"small"}})
 	s.expect("your requests for large are refused", allDesks...)
+}
+
+func TestAccess_AStagesLastMessageNeedsAnOperator(t *testing.T) {
+	s := newAccessStory(t)
+	stop := s.stopLarge()
+	s.send()
+	s.openStage(correction.Clause{Scope: correction.Scope{Orgs: []string{"acme"}}})
+	s.forecast()
+	s.due("last customers [c-1] needs 1 acme-desk")
+	s.lift(stop)
+	s.forecast()
+	s.due("last customers [c-1] needs 0 initech-desk", "last dependants [c-1] needs 0 globex-desk")
+}
+
+func TestAccess_AnEvalsOwnMarkingHidesItsResults(t *testing.T) {
+	s := newAccessStory(t)
+	s.HidesTests = true
+	s.FixedVersions = map[string]string{"large": "large-2"}
+	stop := s.stopLarge()
+	s.send()
+	s.stopOutside(correction.Scope{Models: []string{"large"}, Versions: []string{"large-1"}})
+	s.lift(stop)
+	s.counts(s.send()["acme-desk"], map[string]int{"Not every version": 1, "test": 0, "large-1": 0})
 }
 
 func TestAccess_OtherModelsConcernOnlyTheirUsers(t *testing.T) {

@@ -97,12 +97,16 @@ func (s *Situation) describeModel(r *Restriction, before *notice.Notice) string 
 	isReturning := slices.ContainsFunc(r.parts, func(part *Restriction) bool { return len(part.Returned) > 0 })
 	t := telling{Restriction: r, own: true}
 	switch {
+	case access.Served && isReturning && !access.IsFull():
+		sentences = append(sentences, "We are restoring access in stages.")
 	case access.Served && isReturning:
 		sentences = append(sentences, s.describeVersions(access), "We are restoring access in stages, and may restrict it again.")
 	case access.IsFull():
 		sentences = append(sentences, s.describeVersions(access))
 	case r.Withdrawn && earlier != nil && earlier.Served:
 		sentences = append(sentences, "We had begun to restore your access, and have had to restrict it again.")
+	case r.Withdrawn && earlier == nil:
+		sentences = append(sentences, "We had begun to restore access in stages, and have had to restrict it again.")
 	case r.Action() == correction.ActionAllowOnly && !access.Served:
 		sentences = append(sentences, "We have "+t.describeDeed()+", and you are not among them.")
 	default:
@@ -137,6 +141,9 @@ func (s *Situation) describeReturn(access notice.Access, fallbacks []string) str
 func (s *Situation) describeEndedModel(r *Restriction) string {
 	access := r.access[0]
 	text := s.describeReturn(access, r.nameFallbacks(access))
+	if mayResume(r.parts) {
+		return text + " We are restoring access in stages, and will write again only if we have to reverse that."
+	}
 	return text + " We had " + telling{Restriction: r, own: true}.describeDeed() + ". That restriction has ended for you."
 }
 
@@ -144,9 +151,10 @@ func (s *Situation) describeEndedModel(r *Restriction) string {
 // tests and its faulty versions to itself.
 func (s *Situation) describeVersions(access notice.Access) string {
 	var sentences []string
+	isSecret := s.Confidential || s.HidesTests
 	if len(access.Versions) == 1 && access.Versions[0] != "" && !s.Plan.IsInternal(access.Versions[0]) {
 		version := access.Versions[0]
-		if s.FixedVersions[access.Model] == version && !s.Confidential {
+		if s.FixedVersions[access.Model] == version && !isSecret {
 			sentences = append(sentences, "Its version is "+version+", which has passed our test for the problem.")
 		} else if len(access.Stopped) > 0 {
 			sentences = append(sentences, "Its version is "+version+".")
@@ -154,7 +162,7 @@ func (s *Situation) describeVersions(access notice.Access) string {
 	}
 	switch {
 	case len(access.Stopped) == 0:
-	case s.Confidential || s.HidesVersions || slices.ContainsFunc(access.Stopped, s.Plan.IsInternal):
+	case isSecret || s.HidesVersions || slices.ContainsFunc(access.Stopped, s.Plan.IsInternal):
 		sentences = append(sentences, "Not every version of "+access.Model+" is available, so check any requests that name a version.")
 	default:
 		sentences = append(sentences, "You still cannot use version "+words.Either(access.Stopped)+".")

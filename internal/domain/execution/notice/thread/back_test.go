@@ -43,7 +43,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	}
 	s.counts(all["ann"], map[string]int{"selected callers (stage 1)": 1})
 
-	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 2 { // and ann; nothing changes for the others
+	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 1 { // nothing changes for the others
 		t.Errorf("%q", all)
 	}
 	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, saysChanged: 1})
@@ -160,6 +160,9 @@ func TestALiftedStopIsNotSaidToEndOneThatIsRestoredInStages(t *testing.T) {
 	s.lift(lifted)
 	stays.Returned, stays.Changed = []correction.Clause{{Scope: correction.Scope{Orgs: []string{"acme"}}}}, s.now()
 	all := s.texts()
-	s.counts(all["initech-desk"], map[string]int{"no longer applies": 1, "but another restriction": 1})
+	if text := all["initech-desk"]; text != "" {
+		t.Error("nothing has changed for initech:", text)
+	}
+	s.counts(all["ann"], map[string]int{"No longer applies": 1, "but another restriction": 1})
 	s.counts(all["acme-desk"], map[string]int{"You have access again.": 1, "but another restriction": 0})
 }

@@ -111,9 +111,9 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		case inSentences:
 			out = append(out, describeEndedItem(audience, x, about))
 		case slices.ContainsFunc(about, x.of[0].resembles):
-			out = append(out, "No longer applies: "+x.text+" (but another restriction of this kind does)")
+			out = append(out, "No longer applies: "+x.text+" (but another restriction of this kind does)"+describeKept(audience, x.of[0]))
 		default:
-			out = append(out, "No longer applies: "+x.text)
+			out = append(out, "No longer applies: "+x.text+describeKept(audience, x.of[0]))
 		}
 	}
 	for _, text := range listChangedTerms(about, f, &earlier) {

@@ -125,9 +125,13 @@ func TestNoUpdateRepeatsTheMessageBefore(t *testing.T) {
 	large.ExpiresAt, large.Changed = s.now().Add(time.Hour), s.now() // the other has no end
 	s.due("update dependants [c-1] needs 0 globex-desk")             // it hears only of this one
 	large.PublicReason = "a fault"
-	s.counts(s.texts()["acme-desk"], map[string]int{"a fault": 1})
+	all := s.texts()
+	s.counts(all["ann"], map[string]int{"a fault": 1})
+	if text := all["acme-desk"]; text != "" {
+		t.Error("a new reason changes nobody's access:", text)
+	}
 	small.ExpiresAt, small.Changed = large.ExpiresAt, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"The end time has changed": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"The end time has changed": 1, "a fault": 1})
 }
 
 func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {

@@ -126,7 +126,9 @@ func Due(s *Situation, told Told) []Message {
 		if s.Quiet || open[p.Contact] || staffKnows && p.Audience == notice.Staff {
 			continue
 		}
-		if hits, over := s.hits(&p, nil), latest[p.Contact]; len(hits) > 0 && (over == nil || changedSince(hits, over)) {
+		hits := s.ListAffecting(p, told)
+		over := latest[p.Contact]
+		if len(hits) > 0 && (over == nil || changedSince(hits, over)) {
 			d.add(notice.First, p, s.Offered(hits, p), nil, false)
 		}
 	}
@@ -179,11 +181,11 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	case len(hits) == 0 && !d.Closed && d.awaitsGateway(&p, len(known) > 0):
 		return false // A last message would be wrong as soon as a gateway applies that restriction.
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
-		about := slicesx.Filter(d.Restrictions, func(r *Restriction) bool { return slices.Contains(known, r.ID) || d.hasAppliedUntold(r, p, before) })
 		reader := p
 		if len(p.Orgs) == 0 && planned != nil && IsCaller(p.Audience) { // an operator named it
 			reader = *planned
 		}
+		about := d.listExperienced(p, known, before)
 		about = slices.DeleteFunc(about, func(r *Restriction) bool { return r.isAboutOthers(reader) }) // an operator wrote to several orgs at once
 		d.add(notice.Last, p, d.AsApplied(about, reader), nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
 	case len(hits) > 0 && p.Audience == notice.Public:
@@ -195,8 +197,8 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	case len(hits) == 0 || !p.Follows:
 		return false
 	case len(d.listChangedAccess(before, hits)) > 0 && (h.situation != "" || changedSince(d.Restrictions, h)):
-		d.addUpdate(p, hits, before)
-	case hasNothingElseToSay(before, hits) || d.digest(hits) == h.situation || d.repeats(h.Notice, p.Audience, hits):
+		d.addChange(p, planned, known, hits, before)
+	case hasNothingElseToSay(before, p.Audience, hits) || d.digest(hits) == h.situation || d.repeats(h.Notice, p.Audience, hits):
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
@@ -204,13 +206,29 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		d.digest(d.Offered(d.hits(&p, nil), p)) == h.situation:
 		return false // The first notice is still current. Restrictions that affected none of their requests wait for the next update.
 	default:
-		d.addUpdate(p, hits, before)
+		d.addChange(p, planned, known, hits, before)
 	}
 	return true
 }
 
-// addUpdate adds an update that is compared with an earlier message, which may be nil.
-func (d *drafts) addUpdate(p Party, hits []*Restriction, before *notice.Notice) {
+// listExperienced returns the restrictions that a party has heard of, or has met without a message of their own.
+func (d *drafts) listExperienced(p Party, known []string, before *notice.Notice) []*Restriction {
+	return slicesx.Filter(d.Restrictions, func(r *Restriction) bool { return slices.Contains(known, r.ID) || d.hasAppliedUntold(r, p, before) })
+}
+
+// addChange adds an update that is compared with an earlier message, which may be nil. If a stage has restored all of a
+// customer's access, it adds the last message instead, provided that a new thread would begin if the stage closed.
+func (d *drafts) addChange(p Party, planned *Party, known []string, hits []*Restriction, before *notice.Notice) {
+	if areSuspended(hits) && !d.Quiet && planned != nil && len(d.hits(planned, nil)) > 0 {
+		about := slicesx.Filter(d.listExperienced(p, known, before), func(r *Restriction) bool { return r.Ended && !r.isAboutOthers(p) })
+		for _, r := range hits {
+			suspended := *r
+			suspended.mayResume = true
+			about = append(about, &suspended)
+		}
+		d.add(notice.Last, p, d.AsApplied(about, p), nil, false)
+		return
+	}
 	if before != nil && before.Situation == "" && d.omits(before, hits) { // an operator wrote to several orgs at once
 		before = nil
 	}
@@ -273,6 +291,9 @@ func (d *drafts) digest(all []*Restriction) string {
 func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice, unlisted bool) {
 	about = d.Narrow(about, d.told, p)
 	digest := d.digest(about)
+	if mayResume(about) { // If an operator discards this draft, the end of the restoration still sends a last message.
+		digest += "-staged"
+	}
 	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted) + DescribeNames(about)
 	for i := 0; kind == notice.Last && i < len(about); i++ {
 		key += "\n" + Times(about[i].applied()) + fmt.Sprint(about[i].continues)
@@ -293,7 +314,7 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 			m.Needs = 2
 		case p.Audience == notice.Public:
 			m.Needs = 1
-		case kind == notice.Last, p.Audience == notice.Staff:
+		case kind == notice.Last && !mayResume(about), p.Audience == notice.Staff:
 		case p.Audience == notice.Customers:
 			m.Needs, m.Timed = 1, d.AutoRelease && !d.Confidential
 		case d.Confidential:

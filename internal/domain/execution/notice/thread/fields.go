@@ -32,6 +32,17 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		f.What = slicesx.Map(f.What, trimPeriod)
 		f.Changes = slicesx.Map(f.Changes, trimPeriod)
 	}
+	if kind != notice.Update || before == nil || s.Plan.Template(audience, kind) != nil {
+		return f
+	}
+	changed := slicesx.Map(s.listChangedAccess(before, about), func(a notice.Access) string { return a.Model })
+	if audience == notice.Staff {
+		s.leadWithChanges(&f, about, before)
+		changed = slicesx.Filter(before.Models, func(model string) bool { return !s.Plan.IsInternal(model) })
+	}
+	if len(f.Model) > 0 { // The subject also names the models that have come back.
+		f.Model = slicesx.AppendUnique(changed, f.Model...)
+	}
 	return f
 }
 
@@ -96,7 +107,7 @@ func (s *Situation) fillFields(audience, kind string, about []*Restriction, befo
 		if mark == markChanged && !inSentences {
 			f.Changes = append(f.Changes, x.was(earlier)...)
 		}
-		f.What = append(f.What, text)
+		f.What = append(f.What, text+describeKept(audience, x.of[0]))
 	}
 	if apart && builtin {
 		f.Since, f.Until = "", ""

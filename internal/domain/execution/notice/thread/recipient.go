@@ -5,7 +5,8 @@
 // It guarantees:
 //
 //   - A contact that got a message gets a last one when the restrictions that affect it have ended,
-//     whatever the plan says by then, and not before.
+//     whatever the plan says by then. Only a customer whom a stage has fully restored gets it before.
+//   - Staff hear when a restoration begins, is set back or ends, but not of each stage.
 //   - A customer gets an update only if the outcome of its requests, or the announced end, has changed.
 //   - A message that is due describes only the restrictions that affect its recipients. It names no
 //     caller, no pattern of a filter, and no reason except the public one.

@@ -23,6 +23,8 @@ func Show(audience string, about []*Restriction, f *notice.Fields, text string) 
 	if IsCaller(audience) {
 		shown.Access = collectAccess(listed)
 		shown.Rest = digestRest(listed)
+	} else if audience == notice.Staff {
+		shown.Rest = digestForStaff(listed)
 	}
 	all := items(audience, listed)
 	lines := slicesx.Map(all, func(x item) string { return x.text })

@@ -35,6 +35,7 @@ type Situation struct {
 
 	Forecaster    *Forecaster       // nil: every restriction gets its own sentences
 	FixedVersions map[string]string // by model: the version on which an eval has passed
+	HidesTests    bool              // an eval has a need-to-know list of its own, so customers read nothing of its results
 	HidesVersions bool              // another incident stops versions, so messages name no stopped version
 
 	Exercise     bool
@@ -73,6 +74,7 @@ type Restriction struct {
 	counts     ownCounts
 
 	Withdrawn bool     // a restoration has taken back access that it had given
+	KeptAs    []string // the active stops that its restoration has left behind
 	Announce  []string // what its lift, or its restoration, says has changed
 
 	Reaches func(org string) bool // whether it can affect the org
@@ -84,6 +86,7 @@ type Restriction struct {
 
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
+	mayResume       bool // a stage has ended it for the readers of a last message, and can still close
 	continues       bool // a stop of another thread still refuses the readers who hear of its end
 	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
 
@@ -169,8 +172,15 @@ func (s *Situation) coversUsedModels(own, main *Restriction, p *Party) bool {
 	})
 }
 
-// ListAffecting returns the active restrictions that affect a party, whatever it has been told.
-func (s *Situation) ListAffecting(p Party) []*Restriction { return s.hits(&p, nil) }
+// ListAffecting returns the active restrictions that affect a party, or none if a stage has restored all its access.
+// told only shows which models the party uses.
+func (s *Situation) ListAffecting(p Party, told Told) []*Restriction {
+	hits := s.hits(&p, nil)
+	if slices.ContainsFunc(hits, (*Restriction).hasStages) && areSuspended(s.Narrow(hits, told, p)) {
+		return nil
+	}
+	return hits
+}
 
 // awaitsGateway reports whether a restriction will affect a party once a gateway applies it.
 func (s *Situation) awaitsGateway(p *Party, inThread bool) bool {

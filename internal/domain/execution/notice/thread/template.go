@@ -44,6 +44,18 @@ Any other restrictions still apply.{{else}}The incident is over, and its restric
 {{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
+// changesFirst is an update to staff, in which What has only the restrictions that have not changed.
+const changesFirst = `Changes since our last message:{{range .Changes}}
+- {{.}}{{end}}
+
+` + whatChanged + `{{with .What}}These restrictions still apply:{{range .}}
+- {{.}}{{end}}
+
+{{end}}Until: {{with .Until}}{{.}}{{else}}` + noEnd + `{{end}}
+{{with .Reason}}Reason: {{.}}
+{{end}}{{with .Instead}}Fallback model: {{.}}.{{with $.Differences}} {{.}}{{end}}
+{{end}}`
+
 // The parts of the templates for audiences that read sentences.
 const (
 	paragraphs       = "{{range .What}}{{.}}\n\n{{end}}"
@@ -68,6 +80,8 @@ func Builtin(audience, kind string) plan.Template {
 		t.Text = greeting + chooseSentences(kind, "", next+appeal, "The matter that we wrote to you about no longer affects you.")
 	case audience == notice.Public:
 		t.Text = chooseSentences(kind, "This is an update to our earlier message.", next, "The incident is over, and its restrictions have ended.")
+	case audience == notice.Staff && kind == notice.Update:
+		t.Text = "{{if .Changes}}" + changesFirst + next + "{{else}}" + chooseList(kind) + "{{end}}"
 	case audience == notice.Staff:
 		t.Text = chooseList(kind)
 	case (audience == notice.Authorities || audience == notice.Peers) && kind != notice.Last:
