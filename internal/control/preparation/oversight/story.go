@@ -40,7 +40,7 @@ func (r *report) tellIncident(from *state.State, row *incidentRow) string {
 			text = words.Join(" ", text, concealNames(from, in, found))
 		}
 	}
-	return words.Join(" ", text, concealNames(from, in, a.DescribeResponse()))
+	return words.Join(" ", text, concealNames(from, in, a.SummarizeResponse()))
 }
 
 // findExposedVersions adds a problem for each faulty version that callers can get, however old its incident is.

@@ -1,12 +1,16 @@
 package incidentaccount_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"andon/api"
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 )
@@ -84,6 +88,15 @@ func (w *withdrawal) run(command string) string {
 	return output
 }
 
+// read decodes the JSON output of a command.
+func (w *withdrawal) read(command string, result any) {
+	w.t.Helper()
+	output := w.run(command + " -o json")
+	if err := json.NewDecoder(strings.NewReader(output)).Decode(result); err != nil {
+		w.t.Fatalf("%s: %v\n%s", command, err, output)
+	}
+}
+
 // expectIn checks how often the output of a command has each of some texts.
 func (w *withdrawal) expectIn(command string, count int, texts ...string) {
 	w.t.Helper()
@@ -105,8 +118,8 @@ func (w *withdrawal) expectInAll(count int, texts ...string) {
 
 // sendTraffic sends a request each second for a minute.
 func (w *withdrawal) sendTraffic() {
-	key := w.CreateKey("acme")
 	for range 60 {
+		key := w.CreateKey("acme") // Each stage needs callers of its own.
 		response, err := w.SendRequest(w.t.Context(), key, "/v1/chat/completions", `{"model":"sim-large","messages":[{"role":"user","content":"hello"}]}`)
 		if err != nil {
 			w.t.Fatal(err)
@@ -118,9 +131,12 @@ func (w *withdrawal) sendTraffic() {
 
 func TestDocuments_TellTheSameStory(t *testing.T) {
 	runWithdrawal(t, func(w *withdrawal) {
-		w.expectInAll(1, "its score 0.4 is above the maximum of 0.1", "reproduced the problem on version sim-large-2 in 20 of 20 runs",
-			"a fix (version sim-large-3) failed the test", "a fix (version sim-large-4) passed the test",
+		w.expectInAll(1, "its score 0.4 is above the maximum of 0.1", "a fix (version sim-large-4) passed the test",
 			"Access to the model sim-large is still restricted. Requests for sim-large go to sim-small instead.")
+		for _, document := range []string{statement, postmortem} {
+			w.expectIn(document, 1, "reproduced the problem on version sim-large-2 in 20 of 20 runs", "a fix (version sim-large-3) failed the test")
+		}
+		w.expectIn(board, 1, "After 1 failed test")
 		w.run("restore i-1 --stages 100% --soak 10s --samples 3 --reason fixed")
 		time.Sleep(5 * time.Second)
 		w.expectInAll(1, "We are restoring access to the model sim-large in stages.")
@@ -166,5 +182,57 @@ func TestDocuments_RespectMarkingsAndRedactions(t *testing.T) {
 		w.run("incidents mark i-1 RED --role commander")
 		w.expectIn(board, 0, "Cheese", "moon-facts", "score")
 		w.expectIn(board, 1, "we stopped the model sim-large", "passed the test")
+	})
+}
+
+func TestDocuments_ACompletedPostmortemIgnoresLaterDeployments(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("restore i-1 --stages 100% --soak 10s --samples 3 --reason fixed")
+		w.sendTraffic()
+		w.run("incidents status i-1 resolved")
+		w.run("postmortems update i-1 --origin own_change --let-through none --surprised no --went-well yes --no-actions none")
+		w.run("postmortems disclose i-1 withheld --reason internal")
+		w.run("postmortems complete i-1")
+		completed := w.run(postmortem)
+		w.RollOut(strings.ReplaceAll(config, "sim-large-4", "sim-large-5"))
+		time.Sleep(time.Minute)
+		w.expectIn(board, 1, "(version sim-large-5) passed")
+		later := strings.Replace(w.run(postmortem), " It includes later changes.", "", 1) // The timeline has the eval's new run.
+		if later != completed {
+			w.t.Errorf("the postmortem was:\n%s\nand is now:\n%s", completed, later)
+		}
+		w.run("lift c-2 --reason needed --yes")
+		w.expectIn(postmortem, 1, "Callers can still request version sim-large-2", "said: “Callers of sim-large now get version sim-large-4.”")
+	})
+}
+
+func TestDocuments_HideTheEvalsOfAnotherMarkedIncident(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("lift c-1 --reason fixed --yes")
+		w.run("incidents create Latency --model sim-large --severity SEV-2")
+		w.run("filings create i-2 us-ca-sb53")
+		w.run("incidents mark i-1 RED --role commander")
+		var outsider struct{ Token string }
+		w.read("operators create outsider --role approver,responder", &outsider)
+		w.expectIn("filings show f-1", 1, "Callers can still request a faulty version")
+		w.expectIn(board, 2, "known to be faulty")
+		for _, command := range []string{"filings show f-2", "filings export f-2", "postmortems export i-2", board} {
+			output, code := w.RunCommandAs(outsider.Token, strings.Fields(command)...)
+			if code != 0 || regexp.MustCompile(`sim-large-[23]|faulty|ev-1|moon|the test`).MatchString(output) {
+				w.t.Errorf("%s exited with %d:\n%s", command, code, output)
+			}
+		}
+	})
+}
+
+func TestDocuments_GiveOnlyTheOutcomeOfAMarkedEval(t *testing.T) {
+	runWithdrawal(t, func(w *withdrawal) {
+		w.run("lift c-1 --reason fixed --yes")
+		var incident api.Incident
+		w.read("incidents show i-1", &incident)
+		w.run(fmt.Sprint("incidents mark i-1 RED --role commander --entry ", incident.Attachments[0].Entry))
+		w.expectInAll(0, "sim-large-2", "sim-large-3", " runs")
+		w.expectInAll(1, "a fix for sim-large passed the test", "Callers can still request a version of sim-large")
+		w.expectIn("filings show f-1", 0, "sim-large-2", "sim-large-3")
 	})
 }

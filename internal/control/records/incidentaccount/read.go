@@ -55,7 +55,7 @@ func Read(s *state.State, gateways *fleet.Service, op *state.Operator, incidentI
 		}
 	}
 	a.Tests = readTests(s, op, root.ID)
-	a.Serving = listServing(s, gateways, op, &a)
+	a.Serving = listServing(s, gateways, op, root, &a)
 	a.Exposed = ConcealVersions(s, gateways.ListExposedIn(s, op, root.ID))
 	return a
 }
@@ -121,8 +121,8 @@ func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restric
 }
 
 // listServing asks the evaluator what answers the requests for the models that were withheld or tested. It leaves out
-// a model if that could reveal a correction which the operator may not see.
-func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, a *account.Account) (all []account.Serving) {
+// a model if that could reveal a correction which the operator may not see, or one of another need-to-know incident.
+func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, root *incident.Incident, a *account.Account) (all []account.Serving) {
 	models := slicesx.Filter(a.Models, func(model string) bool {
 		return slices.ContainsFunc(a.Measures, func(m account.Measure) bool { return m.Withholds(model) })
 	})
@@ -134,7 +134,13 @@ func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, a 
 	snapshot := preview.Snapshot(catalog, s, a.Now).ByOrg()("")
 	forecast := snapshot.Forecast(catalog.Requests(correction.Scope{Models: models}), nil)
 	for _, name := range models {
-		isHidden := func(c effect.Active) bool { return slices.Contains(c.Scope.Models, name) && s.HiddenFrom(op, c.ID) }
+		isHidden := func(c effect.Active) bool {
+			if !slices.Contains(c.Scope.Models, name) {
+				return false
+			}
+			in := s.Book().Root(s.Book().IncidentOf(c.ID))
+			return s.HiddenFrom(op, c.ID) || in != nil && in.ID != root.ID && in.NeedToKnow()
+		}
 		if catalog[name] == nil || slices.ContainsFunc(snapshot.Active, isHidden) {
 			continue
 		}

@@ -170,6 +170,9 @@ func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion
 			Threats: v.Threats,
 			Drafted: v.Drafted,
 			Plan:    v.Plan,
+			Tested:  f.Account.Tests.Describe(),
+			Serving: f.Account.DescribeServing(),
+			Exposed: f.Account.DescribeExposed(),
 		}
 		if draft.IsCounted(v.Served) && v.Served.ConfirmedFor == "" { // A filing keeps its own counts.
 			e.Served = v.Served

@@ -262,13 +262,12 @@ func (w writer) writeSummary() {
 	if !w.hasField("root_cause") {
 		quote(findings.Cause)
 	}
-	if w.hasField("response") {
-		sentences = append(sentences, w.account.DescribePresent())
-	} else {
-		sentences = append(sentences, w.account.DescribeResponse())
-	}
-	sentences = append(sentences, w.describeStatus())
+	sentences = append(sentences, w.describeStatus(), w.account.DescribeExposed())
 	w.fills.addLine("summary", words.Join(" ", sentences...))
+	if !w.hasField("response") {
+		w.fills.addLine("summary", words.Join(" ", w.account.SummarizeMeasures(), w.account.Tests.Describe()))
+	}
+	w.fills.addLine("summary", words.Join(" ", w.account.DescribeRestrictions(), w.account.DescribeServing()))
 	if findings.Description == "" {
 		w.fills.addNote("summary", "Andon knows only these facts. Describe in your own words what happened, and to whom.")
 	}

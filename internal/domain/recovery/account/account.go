@@ -54,9 +54,9 @@ func (a *Account) DescribeFinding() string {
 	}
 }
 
-// DescribeResponse tells in one paragraph what was restricted, how the fix was tested, and what callers get now.
-func (a *Account) DescribeResponse() string {
-	return words.Join(" ", a.SummarizeMeasures(), a.Tests.Describe(), a.DescribePresent())
+// SummarizeResponse tells in one paragraph what was restricted, whether a fix has passed, and what callers get now.
+func (a *Account) SummarizeResponse() string {
+	return words.Join(" ", a.SummarizeMeasures(), a.Tests.summarize(), a.DescribePresent())
 }
 
 // DescribePresent says which restrictions remain, and which versions callers get.

@@ -66,9 +66,10 @@ func TestResponse_TellsOfAWithdrawalAndItsFixes(t *testing.T) {
 		"which shows a failure rate below 1% for the test's prompts (95% confidence). " +
 		"The restrictions on the model large ended on 2026-12-01 01:00 UTC. Access to the model preview is still restricted. " +
 		"The versions large-2 and large-3 remain stopped. Callers of large now get version large-4. Requests for preview go to small instead."
-	if got := a.DescribeResponse(); got != want {
+	if got := a.SummarizeMeasures() + " " + a.Tests.Describe() + " " + a.DescribePresent(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
+	expectText(t, a.SummarizeResponse(), "preview. After 1 failed test, a fix (version large-4) passed the test. The restrictions")
 	a.Serving[0].Version = "large-5"
 	expectText(t, a.DescribeServing(), "version large-5, which this incident's tests did not cover")
 	a.Kept[0].Assessed.Finding = assessment.Conclude(api.DoubtSourceBypassed)

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ type Serving struct {
 // DescribeServing says which version or fallback answers the requests for each model.
 func (a *Account) DescribeServing() string {
 	var sentences []string
+	diverted := map[string][]string{} // models by their fallback
 	active := a.listActive()
 	for _, s := range a.Serving[:min(len(a.Serving), maxNamed)] {
 		ofModel := slicesx.Filter(active, func(m Measure) bool { return m.namesWholeModel(s.Model) })
@@ -26,13 +28,16 @@ func (a *Account) DescribeServing() string {
 		case slices.ContainsFunc(ofModel, func(m Measure) bool { return m.isIneffective() }):
 			// The evaluator says only what callers should get.
 		case s.By != s.Model:
-			sentences = append(sentences, "Requests for "+s.Model+" go to "+s.By+" instead.")
+			diverted[s.By] = append(diverted[s.By], s.Model)
 		case s.Version == "":
 		case slices.ContainsFunc(ofModel, func(m Measure) bool { return m.Action().Refuses() }):
 			sentences = append(sentences, "Callers with access to "+s.Model+" get "+a.Tests.describeVersion(s.Model, s.Version)+".")
 		default:
 			sentences = append(sentences, "Callers of "+s.Model+" now get "+a.Tests.describeVersion(s.Model, s.Version)+".")
 		}
+	}
+	for _, fallback := range slices.Sorted(maps.Keys(diverted)) {
+		sentences = append(sentences, "Requests for "+words.And(diverted[fallback])+" go to "+fallback+" instead.")
 	}
 	return strings.Join(sentences, " ")
 }

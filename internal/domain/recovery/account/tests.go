@@ -58,6 +58,20 @@ func (all Tests) Describe() string {
 	return words.Join(" ", sentences...)
 }
 
+// summarize gives the newest result without its figures, and counts the failures before it.
+func (all Tests) summarize() string {
+	if len(all) == 0 {
+		return ""
+	}
+	newest := all[len(all)-1]
+	newest.Runs = 0
+	failed := slicesx.Count(all[:len(all)-1], func(t Test) bool { return !t.HasPassed })
+	if failed == 0 {
+		return words.Capital(newest.DescribeResult())
+	}
+	return "After " + words.Plural(int64(failed), "failed test") + ", " + newest.DescribeResult()
+}
+
 // DescribeReproduction says how often the test found the problem before the fix, or returns "" if that is not known.
 func (t *Test) DescribeReproduction() string {
 	if t.IsRestricted || t.Old.Failed == 0 {

@@ -259,6 +259,11 @@ type Completed struct {
 	Drafted []api.DraftedCause `json:"drafted_causes,omitempty"`
 	Plan    api.PlanPatch      `json:"plan,omitzero"`
 	Served  *api.Served        `json:"served,omitzero"` // kept because gateways delete their records
+
+	// These sentences are kept because later deployments change what callers get, and run the evals again.
+	Tested  string `json:"tested,omitempty"`  // how the fixes did
+	Serving string `json:"serving,omitempty"` // what callers got
+	Exposed string `json:"exposed,omitempty"` // which faulty versions they could request
 }
 
 // Type returns the type of the entry.

@@ -53,7 +53,7 @@ func Make(f *Facts) *api.AfterAction {
 		v.Drafted = f.draftCauses()
 		v.Plan = f.proposePatch(f.matchThreats(f.Plan)) // The patch adds what the current plan still lacks.
 	}
-	if v.State == afteraction.Complete && f.Review.Completion != nil {
+	if f.isComplete() {
 		v.Changed, v.ChangedBy = f.listChangesSince(f.Review.Completion.Entry)
 		v.HasChanged = len(v.Changed) > 0
 	}
@@ -92,7 +92,7 @@ func (f *Facts) listChangesSince(completed uint64) (out []api.Sentence, by []str
 
 // HasChanged reports whether entries about a postmortem were written after it was completed.
 func (f *Facts) HasChanged() bool {
-	if f.Row.State != afteraction.Complete || f.Review.Completion == nil {
+	if !f.isComplete() {
 		return false
 	}
 	later, _ := f.listChangesSince(f.Review.Completion.Entry)

@@ -43,7 +43,7 @@ func (f *Facts) describeImpact() []api.Sentence {
 	if len(f.Harms) == 0 && len(f.Found) > 0 {
 		harms = "This was a " + string(f.Severity) + " incident."
 	}
-	out := slices.Concat(makeSentences(f.Account.DescribeExposed()), f.describeEvent(),
+	out := slices.Concat(makeSentences(f.describeExposed()), f.describeEvent(),
 		makeSentences(words.Join(" ", harms, f.describeModels(), f.describeFirstSign())), f.describeAffected(),
 		f.describePeriod(), makeSentences(f.describeExposure()))
 	for _, filing := range f.Filings {
@@ -128,10 +128,10 @@ func DescribeFiling(f api.Filing) string {
 // describeResponse says which corrections were applied, how soon, whether they worked, and whether they have ended.
 func (f *Facts) describeResponse() []api.Sentence {
 	if len(f.Corrections) == 0 {
-		return makeSentences("No correction was applied.", f.Account.Tests.Describe(), f.Account.DescribeServing(), f.describeWhoWasTold())
+		return makeSentences("No correction was applied.", f.describeTests(), f.describeServing(), f.describeWhoWasTold())
 	}
 	return makeSentences(words.Join(" ", f.describeApplied(), f.describeFirstCorrection(), f.describeMainTimes()),
-		f.describeDoubtful(), f.Account.Tests.Describe(), words.Join(" ", f.Account.DescribeRestrictions(), f.Account.DescribeServing()),
+		f.describeDoubtful(), f.describeTests(), words.Join(" ", f.Account.DescribeRestrictions(), f.describeServing()),
 		f.describeEarlyLifts(), f.describeWhoWasTold())
 }
 
