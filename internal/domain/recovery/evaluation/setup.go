@@ -10,6 +10,9 @@ import (
 	"andon/order"
 )
 
+// sourceChanged is why a result is out of date once gateways send its version's requests elsewhere.
+const sourceChanged = "the version's upstream or upstream_model changed"
+
 // JoinSources returns api.EvaluationSetup.Sources for a version, from the gateways' reports of its model.
 func JoinSources(reports []order.ModelNames, version string) string {
 	var gateways []string
@@ -42,7 +45,7 @@ func explainOtherSource(tested, now api.EvaluationSetup) string {
 			return "gateways still request the provider's name that reproduced the incident"
 		}
 		if !slicesx.Overlap(ids, fix) {
-			return "the version's upstream or upstream_model changed"
+			return sourceChanged
 		}
 	}
 	return ""
@@ -61,6 +64,8 @@ func describeChange(r *api.EvaluationResult, version string, now api.EvaluationS
 		compare("the model version", r.FixVersion, version)
 	} else if why := explainOtherSource(was, now); why != "" {
 		parts = append(parts, why)
+	} else if r.State != Passed && r.Fix.OtherVersion > 0 && was.Sources != now.Sources && now.Sources != "" { // Its requests were misrouted.
+		parts = append(parts, sourceChanged)
 	} else if r.State == Unknown { // The deployment may have removed what kept the run from a verdict.
 		compare("the model version", was.Version, now.Version)
 	}
