@@ -77,7 +77,9 @@ func TestPass_DoesNotCoverAnAliasThatStillServesTheIncident(t *testing.T) {
 		w.run(0, stopModel+" --incident i-1")
 		w.run(0, "evals run ev-1 --fix-version big-4 --reason test")
 		w.deploy(fixed)
-		w.run(0, restoreStop, "the provider responded with version big-1")
+		if strings.Contains(w.run(0, restoreStop, "the provider responded with version big-1"), "andon stop") {
+			w.t.Error("a restoration that waits for the eval suggests a stop")
+		}
 		w.expectAccess("big", false)
 		w.deploy(fixed + ", upstream_model: big-4")
 		w.expectAccess("big", true)

@@ -333,3 +333,16 @@ func TestKeptStops_SendNoAlert(t *testing.T) {
 		}
 	})
 }
+
+func TestKeptStops_StopOfAKeptModelIsNoObstacle(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := startWithdrawal(t, bindingPlan, "sim-preview")
+		w.run("stop sim-preview --level L4 --reason unreleased --yes")
+		if preview := w.run("restore c-1 --preview", "sim-preview stays stopped"); strings.Contains(preview, "does not lift") {
+			t.Error("a model that stays stopped is said to hold up the stages:", preview)
+		}
+		w.run("stop sim-large --org acme --reason abuse --yes")
+		w.run("restore c-1 --preview", "does not lift")
+	})
+}

@@ -65,8 +65,8 @@ func (p *keepPlanner) explainKept(op *state.Operator, target recovery.ModelVersi
 func (c *Service) warnOfFaultyVersions(s *state.State, op *state.Operator, r *recovery.Record, kept []api.KeptStop) (warnings []api.Warning) {
 	models := modelsOf(s, r.Corrections)
 	for _, exposed := range c.fleet.ListExposed(s, op, r.Corrections) {
-		isDefault := exposed.Route == api.ExposedByDefault || exposed.Route == api.ExposedByPin
-		if isDefault && r.Live() && slices.ContainsFunc(c.findHolds(s, r), recovery.Unmet.IsEval) { // The restoration waits instead.
+		isUnasked := exposed.Route == api.ExposedByDefault || exposed.Route == api.ExposedByPin || exposed.Route == api.ExposedByProvider
+		if isUnasked && r.Live() && slices.ContainsFunc(c.findHolds(s, r), recovery.Unmet.IsEval) { // The restoration waits instead.
 			continue
 		}
 		if overlap(models, []string{exposed.Model}) && !isListed(kept, exposed.Model, exposed.Version) {

@@ -61,8 +61,16 @@ func omitSingleCallers(s *state.State, r *recovery.Record, ids []string) []strin
 // listObstacles returns the other corrections that may keep requests from counting toward a stage.
 func (c *Service) listObstacles(s *state.State, r *recovery.Record) []string {
 	evals := correct.ListEvals(s, r.Corrections, r.Incident)
+	returning := modelsOf(s, r.Corrections)
+	for _, kept := range c.newKeepPlanner(s, r).listKept() {
+		returning = slicesx.Filter(returning, func(model string) bool { return kept.ModelVersion != recovery.ModelVersion{Model: model} })
+	}
+	keepsModel := len(returning) < len(modelsOf(s, r.Corrections))
 	return slices.DeleteFunc(omitSingleCallers(s, r, c.otherRefusals(s, r)), func(id string) bool {
 		stop := &s.Correction(id).Correction
+		if keepsModel && !overlap(stop.Scope.Models, returning) { // It restricts only models that stay stopped anyway.
+			return true
+		}
 		return slices.ContainsFunc(evals, func(eval *evaluation.Case) bool { return eval.IsReplacedVersionStop(stop) })
 	})
 }
