@@ -10,6 +10,9 @@ type Unmet struct {
 	Overridden bool   `json:"overridden,omitzero"` // an override covers it, so it does not hold the restoration
 	Says       string `json:"says"`                // the same as text, with the details that you may see
 
+	// Incident is the incident of an eval, if you may read the eval.
+	Incident string `json:"incident,omitempty"`
+
 	// Unblock lowers a stop at L4 that keeps the eval from running. It is missing if there is no such stop.
 	Unblock *Action `json:"unblock,omitempty"`
 }

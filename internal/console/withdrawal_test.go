@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	"andon/playbook"
 	stages "andon/recovery/stage"
 )
@@ -110,9 +111,10 @@ func TestRestoreForm_LinksToCriteriaAndSeparatesWarnings(t *testing.T) {
 	a["/corrections/c-38"] = silentFleet().Corrections[0]
 	a["/restorations"] = api.Restoration{Corrections: []string{"c-38"}, Command: &api.Trial{}, Warnings: []string{idle, untested}, Needs: []string{"probes must pass"},
 		Steps: []api.RestorationStage{{Stage: stage, Expected: new(int64(0)), NoTraffic: true}},
-		Unmet: []api.Unmet{{ID: "c-3", Criterion: 1}, {ID: "d-1", Criterion: 2}, {ID: "ev-1"}}}
+		Unmet: []api.Unmet{{ID: "c-3", Criterion: 1}, {ID: "d-1", Criterion: 2}, {ID: "ev-1", Incident: "i-9", Unblock: words.LowerForEval("c-38")}}}
 	page := a.markup(t, "/restorations/new?correction=c-38")
 	says(t, page, `href="/corrections/c-3/criteria"`, `href="/decisions/d-1"`, "Criterion 1 of c-3 must be met.", "Eval ev-1 must pass.")
+	says(t, page, `href="/incidents/i-9/evals">Lower c-38 to L3 and run`)
 	before, under, _ := strings.Cut(page, "may not get the traffic")
 	says(t, before, untested)
 	says(t, under, idle)

@@ -138,6 +138,7 @@ func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
 				u.Detail = blocked
 			}
 			u.IsConcealed = false
+			v.Incident = s.Book().Root(eval.Incident).ID
 			v.Failing = u.Failing
 			v.Says = words.Join(": ", u.String()+" ("+eval.Name+")", u.Detail)
 		}
