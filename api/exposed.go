@@ -17,7 +17,7 @@ type ExposedVersion struct {
 	Reason   string  `json:"reason"`            // why it is faulty, such as "failed eval ev-1"
 	Route    string  `json:"route" enum:"default,pin,fallback,name,provider,exception"`
 	Says     string  `json:"says"`             // which version callers can get, and how
-	Action   *Action `json:"action,omitempty"` // the stop that ends this
+	Action   *Action `json:"action,omitempty"` // the stop that ends this, or first the reopening of a marked incident
 	Eval     string  `json:"eval"`
 	Incident string  `json:"incident"`
 }

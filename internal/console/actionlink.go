@@ -108,6 +108,8 @@ func linkToAction(a *api.Action) string {
 	switch {
 	case a.Is(words.ShowTraffic) && slices.Contains(a.Args, "--sources"):
 		return "/sources"
+	case a.Is(words.ReopenIncident):
+		return kinds.Incident.Link(a.ID) + "/details?edit=reopen#edit-reopen"
 	case !ok:
 		return ""
 	case listPages[a.Verb] != "":

@@ -68,3 +68,21 @@ func TestExposed_RespectsMarkings(t *testing.T) {
 		}
 	})
 }
+
+func TestExposed_StopGetsTheMarkingOfAClosedIncident(t *testing.T) {
+	runAfterEval(t, func(t *testing.T, f *fixture) {
+		f.run("incidents", "mark", "i-1", "RED", "--operator", "op-1")
+		f.run("lift", "c-1", "--reason", "fixed", "--yes")
+		f.run("incidents", "status", "i-1", "resolved")
+		f.run("incidents", "close", "i-1", "resolved")
+		reopened := f.run(f.expectRoutes(api.ExposedByName)[0].Action.ListWords()...)
+		stop := f.expectRoutes(api.ExposedByName)[0].Action
+		if !strings.Contains(reopened, stop.Command()) {
+			t.Error("the reopened incident does not lead to the stop")
+		}
+		f.follow(stop)
+		if read(f, ops.Call(ops.GetCorrection, "c-2")).Incident != "i-1" || f.gets("big-1", "big-1") {
+			t.Error("big-1 should be stopped as a part of i-1")
+		}
+	})
+}

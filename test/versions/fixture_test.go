@@ -13,7 +13,6 @@ import (
 	"andon/internal/app/apptest"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/testx/bubble"
-	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -83,7 +82,7 @@ func (f *fixture) run(args ...string) string {
 // follow runs a suggested stop.
 func (f *fixture) follow(stop *api.Action) {
 	f.t.Helper()
-	f.run(slices.Concat(words.Commands[stop.Verb], stop.Args, []string{"--yes"})...)
+	f.run(append(stop.ListWords(), "--yes")...)
 }
 
 // gets reports whether a customer who asks for a model gets a version.

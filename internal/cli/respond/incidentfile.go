@@ -209,7 +209,7 @@ func (c *command) closeIncident(cmd *cobra.Command, id, reason string, o closeOp
 				c.PrintWarning("Closing the incident aborted run %s of playbook %s. Unfinished: %s.", r.ID, r.Playbook, unfinished)
 			}
 		}
-		c.printIncidentChange(v, term.TextOf(reopenIncident.On(v.ID)))
+		c.printIncidentChange(v, term.TextOf(words.ReopenIncident.On(v.ID)))
 		return nil
 	})
 }

@@ -104,7 +104,7 @@ Lowering the severity requires a reason, and does not reduce the approvals that 
 		args:    []string{"into"}, op: ops.MergeIncident.Spec, flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some operators lose access to the incident", yes: true}},
 		long: "Merge two incidents that have the same cause. To separate them again, reopen the first incident.\nThe second incident then keeps the severity that the merge gave it.",
 		undo: func(id string, _ []incident.Status) *words.Action {
-			return reopenIncident.On(id)
+			return words.ReopenIncident.On(id)
 		}},
 	{use: "reopen ID", short: "Reopen a closed incident, or undo a merge",
 		example: `  andon incidents reopen i-7 --reason "it happened again"`,

@@ -12,7 +12,6 @@ var (
 	reopenCase        = words.NewVerb("case.reopen", "cases", "reopen")
 	showTimeline      = words.NewVerb("incident.show_timeline", "incidents", "timeline")
 	mergeIncident     = words.NewVerb("incident.merge", "incidents", "merge")
-	reopenIncident    = words.NewVerb("incident.reopen", "incidents", "reopen")
 	getEvidence       = words.NewVerb("evidence.get", "incidents", "evidence", "get")
 	verifyEvidence    = words.NewVerb("evidence.verify", "incidents", "evidence", "verify")
 	createDecision    = words.NewVerb("decision.create", "incidents", "decisions", "create")

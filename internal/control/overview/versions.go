@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
@@ -17,9 +18,14 @@ func (m *maker) listFaultyVersions() (items []api.WaitingItem, _ error) {
 		item.Chore = v.Route == api.ExposedByException
 		item.Late = !item.Chore
 		if v.Action != nil {
-			item.Route = ops.CreateCorrection.Spec.RequestLine()
-			item.Yours = m.may(ops.CreateCorrection.Spec)
-			m.waitsFor(&item, nil, ops.CreateCorrection.Spec.Permission.Roles)
+			operation := ops.CreateCorrection.Spec
+			item.Route = operation.RequestLine()
+			if v.Action.Is(words.ReopenIncident) {
+				operation = ops.ReopenIncident.Spec
+				item.Route = operation.RequestLine(v.Incident)
+			}
+			item.Yours = m.may(operation)
+			m.waitsFor(&item, nil, operation.Permission.Roles)
 		}
 		// Stopping the default version stops the model, and an open incident's own step may be milder.
 		if item.Late && v.Route != api.ExposedByDefault {

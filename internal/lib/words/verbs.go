@@ -71,6 +71,7 @@ var (
 	AddCorrection    = NewVerb("incident.add_correction", "incidents", "update")
 	CompleteTask     = NewVerb("incident.complete_task", "incidents", "task")
 	DetachFile       = NewVerb("incident.detach", "incidents", "detach")
+	ReopenIncident   = NewVerb("incident.reopen", "incidents", "reopen")
 	CloseIncident    = NewVerb("incident.close", "incidents", "close")
 	ShowDecision     = NewVerb("decision.show", "incidents", "decisions", "show")
 	ShowCase         = NewVerb("case.show", "cases", "show")

@@ -73,7 +73,7 @@ func (d duties) chooseStep() *api.Step {
 	own := d.v.Step.Action
 	changesStatus := own.Is(words.SetStatus, words.CloseIncident)
 	var steps []*api.Step
-	if changesStatus && d.v.Status.Contained() {
+	if changesStatus && (d.v.Status.Contained() || d.v.Status == incident.StatusReopened) {
 		steps = append(steps, d.endExposure())
 	}
 	switch {

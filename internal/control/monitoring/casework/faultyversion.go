@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // suggestFaultyVersionStop returns the step of a case about a provider that responds with a faulty version. It returns
@@ -19,7 +20,11 @@ func (c *Service) suggestFaultyVersionStop(s *state.State, op *state.Operator, k
 	}
 	for _, v := range c.fleet.ListExposed(s, op, nil) {
 		if v.Route == api.ExposedByProvider && v.Action != nil && slices.Contains(signal.Subject.Models, v.Model) {
-			return addressStep(s, op, api.Step{Says: "stop the requests that get the faulty version", Action: v.Action})
+			says := "stop the requests that get the faulty version"
+			if v.Action.Is(words.ReopenIncident) {
+				says = "reopen " + v.Incident + ", so that a stop of the faulty version gets its marking"
+			}
+			return addressStep(s, op, api.Step{Says: says, Action: v.Action})
 		}
 	}
 	return nil

@@ -78,7 +78,12 @@ func (e *Exposure) View(s *state.State) api.ExposedVersion {
 		Eval:     e.Fault.Eval,
 		Incident: in.ID,
 	}
-	if !e.IsExempt {
+	switch {
+	case e.IsExempt:
+	case in.Status == incident.StatusClosed && in.Marking != nil: // A closed incident takes no corrections.
+		v.Says += " Reopen " + in.ID + " before you stop it, so that the stop gets the incident's marking."
+		v.Action = words.ReopenIncident.On(in.ID, "--reason", "callers can get a faulty version")
+	default:
 		v.Action = e.suggestStop(in)
 	}
 	return v
