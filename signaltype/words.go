@@ -24,6 +24,7 @@ var nouns = map[string]noun{
 	TrafficBypassed:    {"a bypass of the gateways", "bypasses of the gateways"},
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
+	ModelFaultyVersion: {"a response from a faulty version", "responses from a faulty version"},
 	SessionRunaway:     {"a runaway agent session", "runaway agent sessions"},
 	SessionDangerous:   {"a destructive tool call", "destructive tool calls"},
 	SessionLoop:        {"a loop of an agent", "loops of agents"},

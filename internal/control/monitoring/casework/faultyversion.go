@@ -6,15 +6,15 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
+	"andon/signaltype"
 )
 
 // suggestFaultyVersionStop returns the step of a case about a provider that responds with a faulty version. It returns
 // nil for other cases, and once callers no longer get that version.
 func (c *Service) suggestFaultyVersionStop(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
-	signal := findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.By == core.System && x.Type == defaultcase.FaultyVersion })
+	signal := findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.By == core.System && x.Type == signaltype.ModelFaultyVersion })
 	if signal == nil {
 		return nil
 	}

@@ -12,10 +12,10 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/signaltype"
 )
 
 // reportFaultyResponses opens a case for each faulty version with which a provider has responded since the last call.
@@ -63,7 +63,7 @@ func describeFaultyResponse(s *state.State, e *fleet.Exposure) incident.SignalSp
 	}
 	seen := e.Sighting
 	return incident.SignalSpec{
-		Type:     defaultcase.FaultyVersion,
+		Type:     signaltype.ModelFaultyVersion,
 		Source:   "provider",
 		Severity: incident.Sev2,
 		Title:    words.Clip("Model "+seen.Model+" responds with the faulty version "+e.Version, incident.MaxName-len("…")),

@@ -18,9 +18,6 @@ import (
 	"andon/signaltype"
 )
 
-// FaultyVersion is the type of the signal about a provider that responds with a version that has failed an eval.
-const FaultyVersion = "model.faulty_version"
-
 // Covers reports whether signals of a type and source open a case by default.
 func Covers(kind, source string) bool {
 	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
