@@ -158,6 +158,8 @@ var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	`\(SEV-1[^)]*\)|=[a-z]+-\d`, // The lead depends on who is on call at this hour.
 	`\bn-\d+`,
 	forecastFigures,
+	// The filing has one sentence for both stops, unless a minute has ended between them.
+	`we stopped the models globex-3(, globex-3-distilled and globex-4-preview| and globex-4-preview\. At [^,]+, we stopped the model globex-3-distilled)`,
 	`[\d.]+% of traffic|customer-\d+`,
 	`failed [1-9] of [1-9] runs|test in [1-9] of [1-9] runs|sent 2\d requests .*`, // Several runs are under way when the first one fails.
 	`needs confirmation from .* To confirm`,                                       // This changes once Andon has measured the affected traffic.

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -26,6 +27,25 @@ func TestAwaitsLaterDecision(t *testing.T) {
 		"a temporary containment":             {nil, false},
 	} {
 		if got := awaitsLaterDecision(tc.steps); got != tc.want {
+			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
+	}
+}
+
+func TestIsCompletedBy(t *testing.T) {
+	choose := words.AdvanceRun.With("decide", "r-1", "ask", "CHOICE", "--confirm")
+	for name, tc := range map[string]struct {
+		task   api.RunPending
+		action *words.Action
+		want   bool
+	}{
+		"the same decision":       {api.RunPending{Do: "decide", Run: "r-1", Step: "ask"}, choose, true},
+		"another step":            {api.RunPending{Do: "decide", Run: "r-1", Step: "ask again"}, choose, false},
+		"another run":             {api.RunPending{Do: "decide", Run: "r-2", Step: "ask"}, choose, false},
+		"an overdue decision":     {api.RunPending{Do: "decide", Run: "r-1", Step: "ask", Late: true}, choose, false},
+		"a temporary containment": {api.RunPending{Do: "decide", Run: "r-1"}, words.AdvanceRun.With("decide", "r-1", "replace"), false},
+	} {
+		if got := isCompletedBy(tc.task, tc.action); got != tc.want {
 			t.Errorf("%s: got %t, want %t", name, got, tc.want)
 		}
 	}
