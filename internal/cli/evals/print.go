@@ -17,7 +17,7 @@ import (
 
 func (c *command) printCase(v *api.EvaluationView) {
 	fix := cmp.Or(v.FixVersion, "the version that callers get")
-	if len(v.Results) > 0 {
+	if len(v.Results) > 0 && v.Results[0].FixVersion != v.IncidentVersion {
 		fix = cmp.Or(v.Results[0].FixVersion, fix)
 	}
 	if len(v.Keep) > 0 {
