@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/recovery/account"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -64,7 +65,7 @@ func (d *incidentData) Summary(now time.Time) string {
 
 func (d *incidentData) summarizeCorrections() string {
 	active, verified := 0, 0
-	for _, c := range d.Corrections {
+	for _, c := range stoprows.MergeInIncident(d.Corrections) {
 		if c.Status.Active() {
 			active++
 			if c.Assessment.IsVerified() {
