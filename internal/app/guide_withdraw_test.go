@@ -153,6 +153,13 @@ func (f *frontierSite) expectAuthorityUntold() {
 	}
 }
 
+// awaitDrafts waits for what Andon drafts a few seconds after the containment: the filings' tasks, and the notice to
+// customers whom only their traffic shows to be affected.
+func (f *frontierSite) awaitDrafts() {
+	f.awaitOutput("andon incidents show i-1 -o json", `"k-3"`)
+	f.awaitOutput("andon incidents show i-1 | grep free-users", " n-")
+}
+
 // frontierVarying matches what differs between runs of the guide.
 var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	`\(SEV-1[^)]*\)|=[a-z]+-\d`, // The lead depends on who is on call at this hour.
@@ -160,7 +167,7 @@ var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	forecastFigures,
 	// The filing has one sentence for both stops, unless a minute has ended between them.
 	`we stopped the models globex-3(, globex-3-distilled and globex-4-preview| and globex-4-preview\. At [^,]+, we stopped the model globex-3-distilled)`,
-	`[\d.]+% of traffic|customer-\d+`,
+	`[\d.]+% of traffic|customer-\d+|\d+ affected organizations|and \d+ more`,
 	`failed [1-9] of [1-9] runs|test in [1-9] of [1-9] runs|sent 2\d requests .*`, // Several runs are under way when the first one fails.
 	`needs confirmation from .* To confirm`,                                       // This changes once Andon has measured the affected traffic.
 }, "|"))
@@ -181,7 +188,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	}
 	f.followGuide(guideWalk{
 		page:        withdrawalPage,
-		maxCommands: 39,
+		maxCommands: 40,
 		prepare:     f.prepareCommand,
 		present:     f.readOutput,
 		varying:     frontierVarying,
@@ -193,7 +200,7 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 		},
 		before: map[string]func(){
 			"andon incidents severity":        func() { f.expectServedBy("globex-2", "free", "hospital-network") },
-			"andon playbooks runs decide r-1": func() { f.awaitOutput("andon incidents show i-1 -o json", `"k-3"`) }, // The filings have their tasks.
+			"andon playbooks runs decide r-1": f.awaitDrafts,
 			"andon restorations show":         func() { f.awaitOutput("andon restorations show rs-1", "rs-1 is done") },
 			"andon incidents task":            f.expectWithdrawn,
 			"andon config reload":             func() { f.mustRun("cp fixed.yaml andon.yaml") },

@@ -11,7 +11,7 @@ import (
 )
 
 // maxDraftWait is the longest that a reader waits for drafts, for example while the disk hangs.
-const maxDraftWait = time.Second
+const maxDraftWait = 3 * time.Second
 
 // progress is the size of the ledger when a job began its last finished round. It is zero if the job does not run.
 type progress struct{ atomic.Uint64 }

@@ -120,11 +120,15 @@ func suggestChoice(r *playbook.Run, decision *playbook.Step) *incident.NextStep 
 	return n
 }
 
-// suggestTask returns the step that completes a task which holds up later steps of a run, or nil.
+// suggestTask returns the step that completes a task, or awaits a snapshot, which holds up later steps of a run, or nil.
 func suggestTask(r *playbook.Run) *incident.NextStep {
 	for _, later := range r.Steps {
 		for _, name := range r.Before(later.Name) {
 			progress, planned := r.Step(name)
+			if progress.State == playbook.Ready && planned.Evidence != nil {
+				wait := words.Step{Says: "playbook run " + r.ID + " is still taking a snapshot", Action: words.ShowRun.On(r.ID)}
+				return &incident.NextStep{Step: wait, Permission: "run.read"}
+			}
 			if progress.State == playbook.Ready && planned.Task != nil {
 				says := "playbook run " + r.ID + " is waiting for the result of the task " + quoteInStep(planned.Task.Do)
 				return newRunStep(r, "done", says, name, "--note", "TEXT")
