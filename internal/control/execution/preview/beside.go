@@ -25,6 +25,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	var out []api.Warning
 	c.View(func(s *state.State) {
 		out = append(allowOnlyTwice(s, cor, id, models, now), besidePins(s, cor, now)...)
+		out = append(out, warnOfFaultyPin(s, cor)...)
 		out = append(out, warnOfLowerSpendLimit(s, cor, now)...)
 	})
 	own := *cor

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -60,6 +61,26 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 		out = append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: says})
 	}
 	return out
+}
+
+// warnOfFaultyPin warns of a pin to a faulty version. It gives the eval's result only if no marking hides that.
+func warnOfFaultyPin(s *state.State, cor *correction.Correction) (warnings []api.Warning) {
+	if cor.Params.Pin == "" {
+		return nil
+	}
+	for _, model := range cor.Scope.Models {
+		exposure := fleet.Exposure{Fault: s.FindFault(model, cor.Params.Pin, nil)}
+		if exposure.Fault == nil {
+			continue
+		}
+		reason := "is not cleared for use"
+		if exposure.IsVisibleTo(s, incident.Reader{ID: "anyone"}) {
+			reason = exposure.Fault.Describe()
+		}
+		detail := "The pinned version " + cor.Params.Pin + " " + reason + ". Unless these callers must get it, pin another version."
+		warnings = append(warnings, api.Warning{Code: "untested_model", Field: "params.pin", Detail: detail})
+	}
+	return warnings
 }
 
 // ReplacedWarnings describes what a new pin, failover or spend limit has replaced. The caller must not hold mu.

@@ -23,6 +23,8 @@ type Exposure struct {
 	Offer    effect.Offer
 	IsExempt bool             // Only callers with an exception or on an allowlist get it.
 	Sighting *change.Sighting // It is set if the provider responds with it to requests for another version.
+
+	IsRequestable bool // Ordinary callers can ask for it, whichever way Offer describes.
 }
 
 // ListReachable returns the versions of a model that some caller can get once some corrections have ended, sorted.
@@ -142,6 +144,7 @@ func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending 
 		}
 		if ordinary := snapshot.Models.SelectOffers(listOrdinary(), model, version); len(ordinary) > 0 {
 			e.Offer = ordinary[0]
+			e.IsRequestable = slices.ContainsFunc(ordinary, func(o effect.Offer) bool { return o.Asked.Version == e.Version })
 			open = append(open, e)
 		} else {
 			e.Offer = offers[0]

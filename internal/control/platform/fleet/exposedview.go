@@ -78,6 +78,9 @@ func (e *Exposure) View(s *state.State) api.ExposedVersion {
 		Eval:     e.Fault.Eval,
 		Incident: in.ID,
 	}
+	if e.IsRequestable && (v.Route == api.ExposedByPin || v.Route == api.ExposedByFallback) {
+		v.Says += " Callers can also request it by name."
+	}
 	switch {
 	case e.IsExempt:
 	case in.Status == incident.StatusClosed && in.Marking != nil: // A closed incident takes no corrections.

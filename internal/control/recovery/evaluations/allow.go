@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
@@ -101,6 +102,10 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 // want returns the command that queues a run, with the authority that it needs. The caller holds the core's lock.
 func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f *casefile.File, x api.RunEvaluation) (core.Wanted, error) {
 	x.FixVersion = c.chooseFix(s, k, x.FixVersion)
+	if x.FixVersion != "" && x.FixVersion == k.IncidentVersion && len(k.Keep) == 0 {
+		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because "+x.FixVersion+" is the version that caused the incident.",
+			fleet.DescribeVersions(c.fleet.Live(), k.Model))
+	}
 	b, err := findBudget(s, k, x)
 	if err != nil {
 		return core.Wanted{}, err

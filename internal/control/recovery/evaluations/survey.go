@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -199,7 +200,7 @@ func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, dete
 		what string
 		met  func(*fleet.Point) bool
 	}{
-		{" serves " + cmp.Or(w.fix, k.Model), func(p *fleet.Point) bool {
+		{" serves " + words.Join(" as a version of ", w.fix, k.Model), func(p *fleet.Point) bool {
 			return has(p, k.Model, w.fix) || w.isObserved && slices.Contains(p.Models, k.Model)
 		}},
 		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
