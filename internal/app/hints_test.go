@@ -111,8 +111,8 @@ func TestHints_ReportToPostmortem(t *testing.T) {
 			"requests related i-1 --make-list related ",
 			"block --list related org=initech --incident i-1", "block --list related org=initech --incident i-1",
 			"incidents status i-1 contained", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
-			"incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
-		if len(out) > 15 {
+			"stop sim-large --version sim-large-0", "incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
+		if len(out) > 16 {
 			t.Errorf("the incident took %d commands", len(out))
 		}
 		in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")

@@ -120,7 +120,7 @@ func TestKeptStops_BeginWithTheApproval(t *testing.T) {
 		browser := in.visitor(in.a.control.LocalLink(firstOperator, false))
 		browser.opens("/restorations/new?correction=c-1").reads("sim-large-0 stays stopped", "Also give back faulty and untested versions")
 		in.do("POST", in.a.ControlURL()+"/api/v1/restorations", tokens["lead-1"], oneLongStage)
-		in.says(in.printed("approvals", "show", "a-1"), "sim-large-0...stays stopped, because it caused incident i-1...stage 1")
+		in.says(in.printed("approvals", "show", "a-1"), "sim-large-0 stays stopped, because it caused incident i-1")
 		if status, _, _ := in.do("GET", in.a.ControlURL()+"/api/v1/corrections/c-2", tokens["lead-1"], ""); status != 404 {
 			t.Error("a request that nobody has approved has created a stop")
 		}

@@ -159,7 +159,7 @@ func (w *walk) step() {
 }
 
 // follow runs the printed next steps until one begins with a text, or none is left. In the end
-// the incident is closed, and nothing of it is in force.
+// the incident is closed, and at most the stop of its faulty version is active.
 func (w *walk) follow(until string) {
 	w.t.Helper()
 	for w.next != "" {
@@ -170,7 +170,10 @@ func (w *walk) follow(until string) {
 	}
 	var v api.Incident
 	w.fleet.do("GET", "/incidents/"+w.id, "", &v)
-	if v.Status != "closed" || v.InForce != 0 {
+	isLeftOver := func(c api.IncidentCorrection) bool {
+		return c.Status.EnforcedOrSuspended() && !strings.HasPrefix(c.Says, "Version sim-large-0 ")
+	}
+	if v.Status != "closed" || slices.ContainsFunc(v.Corrections, isLeftOver) {
 		w.t.Errorf("%s is %s with %d corrections in force", v.ID, v.Status, v.InForce)
 	}
 }
@@ -213,7 +216,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 		bubble.Case(t, "act first, document later", func(t *testing.T) {
 			w, observed := walker(t, f, "alma"), time.Now().UTC().Format(time.RFC3339)
 			w.do("stop", "sim-large", "--reason", "odd answers")
-			w.do("lift", "c-2", "--reason", "the prompt is fixed")
+			w.do("lift", "c-3", "--reason", "the prompt is fixed")
 			w.do(append(report, "--observed", observed)...)
 			w.follow("")
 			var v api.Incident

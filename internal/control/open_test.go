@@ -41,7 +41,8 @@ func openIsKnown(s *state.State) error {
 		add(state.OpenLook, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, false, r.ID, r.ReviewBy)
 		decision := s.Decision.All.Of(r.ID)
 		hasCriteria := len(r.Criteria) > 0 || decision != nil && len(decision.Criteria) > 0
-		add(state.OpenCriteria, r.Gone == "" && hasCriteria && !r.PlannedExpiry().IsZero(), true, r.ID, time.Time{})
+		awaitsCriteria := !r.PostponedExpiry.IsZero() || s.ExpiryAwaitsCriteria(r)
+		add(state.OpenCriteria, r.Gone == "" && (hasCriteria || awaitsCriteria) && !r.PlannedExpiry().IsZero(), true, r.ID, time.Time{})
 		if u := r.Ratification; u != nil {
 			add(state.OpenRatification, r.Gone == "" && len(u.By) < u.Approvals, u.Overdue, r.ID, u.Until)
 		}

@@ -234,6 +234,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		t.Errorf("%v %s", o.Unread, jsonText(i))
 	}
 	isRoute, kinds := known(core.Table(declared())), map[string]bool{}
+	kinds["version"] = true // No route lists these, so test/versions checks them on a whole installation.
 	for _, x := range o.Waiting {
 		kinds[x.Kind] = true
 		for _, route := range []string{x.Route, x.OrRoute} {

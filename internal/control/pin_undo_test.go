@@ -35,6 +35,7 @@ func addPinningPlaybook(t *testing.T, p *plan.Plan) {
 		`"steps":[{"name":"pin","correction":` + pin + `},{"name":"stop","correction":` + stop + `}],"exit":["the fix is live"]}`
 	var pinning playbook.Playbook
 	must(t, json.Unmarshal([]byte(text), &pinning))
+	p.Models[0].Versions = append(p.Models[0].Versions, "v1", "v2")
 	pinning.Owner = p.Teams[0].Name
 	p.Playbooks = append(p.Playbooks, pinning)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"andon/api"
+	"andon/api/client"
 	"andon/internal/lib/slicesx"
 )
 
@@ -18,7 +18,7 @@ func (c *Command) ChangeEach(ctx context.Context, ids []string, change func(id s
 	var firstRefusal error
 	for _, id := range slicesx.AppendUnique([]string(nil), ids...) {
 		incident, err := change(id)
-		var refusal *api.Problem
+		var refusal *client.Problem
 		switch {
 		case err == nil:
 			incidents = append(incidents, incident)

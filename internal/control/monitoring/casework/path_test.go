@@ -41,7 +41,7 @@ judge: {filter: {patterns: [heron]}}
 
 var (
 	nextLine  = regexp.MustCompile(`(?m)^next: andon (.*)`)
-	whoLine   = regexp.MustCompile(`must be taken by (?:an? )?([a-z]+)(-\d)?`)
+	whoLine   = regexp.MustCompile(`must be taken by (?:an? |first, )?([a-z]+)(-\d)?`)
 	shellWord = regexp.MustCompile(`'[^']*'|\S+`)
 )
 
