@@ -85,7 +85,7 @@ var allowedSearches = map[string][]string{
 		"internal/control/execution/notices/replace.go draftReplacement",
 		"internal/control/execution/notices/send.go filled",
 		"internal/control/state/event.go Tell",
-		"internal/domain/execution/notice/thread/text.go fillFields",
+		"internal/domain/execution/notice/thread/fields.go fillFields",
 		"internal/domain/execution/statuspage/render.go withoutPromise",
 		"internal/domain/recovery/afteraction/draft/sentences.go formatSentence",
 	},

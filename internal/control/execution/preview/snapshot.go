@@ -9,7 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/execution/stoprows"
+	"andon/internal/domain/effect/stopparts"
 )
 
 // Snapshot returns the enforced corrections, for the evaluator. It points into the state, so the caller must
@@ -70,8 +70,7 @@ func WithDependants(s *state.State, r *state.Record, now time.Time) correction.C
 			return one != nil && slices.Contains(one.Scope.Orgs, org) && restrictsAsMuch(one, r, now)
 		})
 	}
-	cor.Except = stoprows.DropExceptions(cor.Except, stopped)
-	return cor
+	return stopparts.Join(cor, stopped)
 }
 
 // restrictsAsMuch reports whether the stop of a dependent system restricts its organizations as much as the

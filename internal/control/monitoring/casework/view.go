@@ -10,7 +10,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/stoprows"
+	"andon/internal/domain/effect/stopparts"
 	"andon/internal/domain/monitoring/incident"
 	"andon/playbook"
 )
@@ -169,7 +169,7 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 			x.State = rec.StateAt(early)
 			x.Status = rec.Status(early)
 			main := s.Correction(rec.With)
-			if main != nil && main.Status(early).Phase == x.Status.Phase && stoprows.ActsAlike(&rec.Correction, &main.Correction) {
+			if main != nil && main.Status(early).Phase == x.Status.Phase && stopparts.ActsAlike(&rec.Correction, &main.Correction) {
 				x.PartOf = main.ID
 			}
 			c.fleet.AddAssessment(s, &x, rec)

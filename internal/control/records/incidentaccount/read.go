@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
@@ -110,13 +111,18 @@ func findFinding(s *state.State, op *state.Operator, parts []*incident.Incident)
 // readMeasure returns the measure that has these times.
 func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restriction) account.Measure {
 	r := s.Correction(times.ID)
+	phase := r.Status(s.Last).Phase
+	var dependentOrgs []string
+	for _, id := range r.Held {
+		dependentOrgs = append(dependentOrgs, s.Correction(id).Scope.Orgs...)
+	}
 	return account.Measure{
-		Correction:       *s.WithoutStages(r),
-		Times:            times,
-		Levels:           core.ListLevels(s, r),
-		Assessed:         gateways.AssessHistory(s, r),
-		IsBeingLifted:    len(r.Returned) > 0,
-		CoversDependants: len(r.Held) > 0 && measures.Unsplit(s, r).Except == nil,
+		Correction:    *s.WithoutStages(r),
+		Times:         times,
+		Levels:        core.ListLevels(s, r),
+		Assessed:      gateways.AssessHistory(s, r),
+		IsBeingLifted: phase == api.PhasePartlyRestored || phase == api.PhaseSuspended,
+		DependentOrgs: dependentOrgs,
 	}
 }
 

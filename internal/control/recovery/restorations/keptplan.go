@@ -2,7 +2,6 @@ package restorations
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/effect/stopparts"
 	"andon/internal/domain/execution/unreached"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/evaluation"
@@ -287,11 +287,7 @@ func (p *keepPlanner) findKeepingStop(stop *state.Record, target recovery.ModelV
 func (p *keepPlanner) hasCallersOf(wider, narrower *state.Record) bool {
 	wide := preview.WithDependants(p.s, wider, p.now)
 	narrow := preview.WithDependants(p.s, narrower, p.now)
-	if preview.SharedOf(&wide) < 1 || wide.Except != nil && !reflect.DeepEqual(wide.Except, narrow.Except) {
-		return false
-	}
-	const models = correction.DimModels | correction.DimVersions
-	return wide.SelectsOnlyModels() || reflect.DeepEqual(wide.Scope.Without(models), narrow.Scope.Without(models))
+	return stopparts.HasCallersOf(&wide, &narrow)
 }
 
 // isMainKeptStop reports whether a restoration created a stop, and it is not the copy for a dependent system.

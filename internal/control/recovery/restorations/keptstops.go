@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect/stopparts"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 )
@@ -61,17 +62,9 @@ func (p *keepPlanner) draftStop(kept keptVersion, before int) (drafts []core.Dra
 // narrowStop returns the part of a stop that covers one version or model. It has no expiry and no reminder, because
 // time does not repair a version. Its reason names no result, because the eval can have a stricter marking.
 func (p *keepPlanner) narrowStop(from *state.Record, target recovery.ModelVersion) *correction.Correction {
-	stop := &correction.Correction{
-		Kind: correction.Stop, Params: from.Params, Mode: from.Mode, Scope: from.Scope, Except: from.Except,
-		Fallback: from.Fallback, Quiet: from.Quiet, PublicReason: from.PublicReason, Ticket: from.Ticket,
-		PseudonymKey: from.PseudonymKey, AppliedAt: p.now,
-		Reason: "restoration " + p.r.ID + " keeps this part of " + from.ID + " stopped",
-	}
-	stop.Scope.All = false
-	stop.Scope.Models = []string{target.Model}
-	if target.Version != "" {
-		stop.Scope.Versions = []string{target.Version}
-	}
+	stop := stopparts.Narrow(&from.Correction, target.Model, target.Version)
+	stop.AppliedAt = p.now
+	stop.Reason = "restoration " + p.r.ID + " keeps this part of " + from.ID + " stopped"
 	return stop
 }
 

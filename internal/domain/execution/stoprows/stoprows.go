@@ -8,18 +8,10 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/correction"
-	"andon/internal/domain/effect"
-	"andon/internal/lib/slicesx"
+	"andon/internal/domain/effect/stopparts"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
-
-// ActsAlike reports whether a copy has the same terms as its main stop. To share a row, both must also be in the
-// same phase.
-func ActsAlike(part, main *correction.Correction) bool {
-	return part.Except == nil && part.Level() == main.Level() && part.Share == main.Share && part.ExpiresAt.Equal(main.ExpiresAt)
-}
 
 // Merge returns one row for each decision. In a row, Held lists only the copies that the row includes.
 func Merge(all []api.Correction) []api.Correction {
@@ -34,7 +26,7 @@ func Merge(all []api.Correction) []api.Correction {
 		row.Held = nil
 		for _, id := range all[i].Held {
 			part := byID[id]
-			if part != nil && part.CurrentStatus.Phase == row.CurrentStatus.Phase && ActsAlike(&part.Correction, &row.Correction) {
+			if part != nil && part.CurrentStatus.Phase == row.CurrentStatus.Phase && stopparts.ActsAlike(&part.Correction, &row.Correction) {
 				addCopy(row, part)
 				merged[id] = true
 			}
@@ -46,28 +38,14 @@ func Merge(all []api.Correction) []api.Correction {
 // addCopy makes the row of a main stop speak for a copy too.
 func addCopy(row, part *api.Correction) {
 	row.Held = append(row.Held, part.ID)
-	for _, except := range row.Except.Alternatives() {
-		if slicesx.Overlap(except.Orgs, part.Scope.Orgs) { // Otherwise, the main stop has counted these requests too.
-			row.Hits = addHits(row.Hits, part.Hits)
-			break
-		}
+	if stopparts.LeavesToCopy(&row.Correction, &part.Correction) { // Otherwise, the main stop has counted these requests too.
+		row.Hits = addHits(row.Hits, part.Hits)
 	}
-	row.Except = DropExceptions(row.Except, func(org string) bool { return slices.Contains(part.Scope.Orgs, org) })
+	row.Correction = stopparts.Join(row.Correction, func(org string) bool { return slices.Contains(part.Scope.Orgs, org) })
 	row.Assessment = mergeAssessments(row.Assessment, part.Assessment)
 	if part.Effect.Enforcing < row.Effect.Enforcing {
 		row.Effect = part.Effect
 	}
-}
-
-// DropExceptions returns a main stop's exceptions without the organizations that its copies stop.
-func DropExceptions(exceptions *correction.Scope, isStopped func(org string) bool) *correction.Scope {
-	return exceptions.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
-		if !effect.OnlyOrgs(&except) {
-			return except, true
-		}
-		except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), isStopped)
-		return except, len(except.Orgs) > 0
-	})
 }
 
 // IncidentRow is a correction of an incident, with the IDs of the copies that it includes.

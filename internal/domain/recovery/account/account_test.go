@@ -88,7 +88,7 @@ func TestRestrictions_MentionEachRemainingOneOnce(t *testing.T) {
 	partial := newStop("large", "large-1")
 	partial.Except = &correction.Scope{Orgs: []string{"acme"}}
 	withDependant := partial
-	withDependant.CoversDependants = true
+	withDependant.DependentOrgs = withDependant.Correction.Except.Orgs
 	const partlyBack = "The restrictions on the model large ended on 2026-12-01 01:00 UTC. Access to the model preview is still restricted."
 	for _, c := range []struct {
 		measures []Measure

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/effect/stopparts"
 	"andon/internal/domain/execution/assessment"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/recovery/measure"
@@ -25,8 +26,8 @@ type Measure struct {
 	Levels   []effect.LevelSince // the levels that a stop has had while it applied
 	Assessed assessment.History  // whether it has worked
 
-	IsBeingLifted    bool // A restoration has given access back to some or all of its callers.
-	CoversDependants bool // Its only exceptions are dependent systems that got stops of their own.
+	IsBeingLifted bool     // A restoration has given access back to some or all of its callers.
+	DependentOrgs []string // They got stops of their own with it.
 }
 
 // BeganAt returns when the measure first applied.
@@ -37,11 +38,7 @@ func (m *Measure) Name() string { return NameCorrection(m.joinDependants()) }
 
 // joinDependants returns a copy of the correction as it acts together with the stops of its dependent systems.
 func (m *Measure) joinDependants() *correction.Correction {
-	whole := m.Correction
-	if m.CoversDependants {
-		whole.Except = nil
-	}
-	return &whole
+	return new(stopparts.Join(m.Correction, func(org string) bool { return slices.Contains(m.DependentOrgs, org) }))
 }
 
 // Withholds reports whether the measure keeps callers in general from a model. A filter, a rollback, a failover and a
