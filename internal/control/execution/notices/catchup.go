@@ -13,13 +13,14 @@ import (
 // maxDraftWait is the longest that a reader waits for drafts, for example while the disk hangs.
 const maxDraftWait = 3 * time.Second
 
-// progress is the size of the ledger when a job began its last finished round. It is zero if the job does not run.
+// progress is a position, such as the ledger's size, at which a job began its last finished round.
+// It is zero if the job does not run.
 type progress struct{ atomic.Uint64 }
 
-// isBehind reports whether a running job has yet to look at a ledger of this size.
-func (p *progress) isBehind(size uint64) bool {
+// isBehind reports whether a running job has yet to reach a position.
+func (p *progress) isBehind(position uint64) bool {
 	seen := p.Load()
-	return seen > 0 && seen < size
+	return seen > 0 && seen < position
 }
 
 // AwaitDrafts waits briefly for the drafts and the partners' tasks that earlier commands have caused, so that a next
@@ -31,7 +32,8 @@ func (c *Service) AwaitDrafts(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxDraftWait)
 	defer cancel()
-	for c.noticesDrafted.isBehind(size) || c.partnersAsked.isBehind(size) {
+	reader := c.draftReaders.Add(1) // A draft also waits for a gateway to enforce its correction, which adds no entry.
+	for c.noticesDrafted.isBehind(reader+1) || c.partnersAsked.isBehind(size) {
 		if timex.Sleep(ctx, pace/10) != nil {
 			return
 		}

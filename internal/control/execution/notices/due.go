@@ -56,16 +56,17 @@ func (c *Service) run(ctx context.Context) {
 	}
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
-	var seen [2]uint64
+	var seen [3]uint64
 	var looked time.Time
 	for {
+		readers := c.draftReaders.Load()
 		size := core.Read(c.Core, func(s *state.State) uint64 {
 			return s.Size
 		})
-		if version := [2]uint64{size, uint64(c.records.current())}; version != seen || time.Since(looked) >= idlePace {
+		if version := [3]uint64{size, uint64(c.records.current()), readers}; version != seen || time.Since(looked) >= idlePace {
 			seen, looked = version, time.Now()
 			err := c.round(ctx)
-			c.noticesDrafted.Store(size)
+			c.noticesDrafted.Store(readers + 1)
 			if err != nil && ctx.Err() == nil && time.Since(c.watch.failed) > retryPace {
 				c.watch.failed = looked
 				c.Log.Warn("cannot write a notice to the audit log and will retry", "error", err)

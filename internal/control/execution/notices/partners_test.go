@@ -374,6 +374,7 @@ func TestTold_UrgentDraftsAreTheNextSteps(t *testing.T) {
 			w.do(200, "POST /notices/"+id+"/release", "", nil)
 		}
 		w.do(200, "POST /incidents/i-1/severity", `{"harm":[{"harm":"hazard","status":"known"}]}`, nil)
+		w.do(200, "POST /notices/"+w.held("customers").ID+"/release", "", nil)
 		if v := w.readIncident(); !v.Step.Action.Is(words.CreateEval) {
 			t.Errorf("after the notices, the next step is %s", v.NextStep)
 		}

@@ -56,6 +56,8 @@ type Service struct {
 	settling  syncx.LongMutex // keeps a bounce and the totals of its notice apart; taken before writing
 	queuing   syncx.LongMutex // guards queued; taken after writing
 	queued    map[string]bool // notices in the outbox, and whether they were abandoned
+
+	draftReaders atomic.Uint64 // how many readers have asked for a round; noticesDrafted is the first one still to serve
 }
 
 // New returns the service.
