@@ -199,12 +199,13 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 			"andon approvals approve a-2":     "andon restorations show", // Each short stage needs new probes.
 		},
 		before: map[string]func(){
-			"andon incidents severity":        func() { f.expectServedBy("globex-2", "free", "hospital-network") },
-			"andon playbooks runs decide r-1": f.awaitDrafts,
-			"andon restorations show":         func() { f.awaitOutput("andon restorations show rs-1", "rs-1 is done") },
-			"andon incidents task":            f.expectWithdrawn,
-			"andon config reload":             func() { f.mustRun("cp fixed.yaml andon.yaml") },
-			"andon restore":                   f.expectWithdrawn, // Neither the lower level nor the evals have let a caller in.
+			"andon incidents severity":          func() { f.expectServedBy("globex-2", "free", "hospital-network") },
+			"andon playbooks runs decide r-1":   f.awaitDrafts,
+			"andon restorations show":           func() { f.awaitOutput("andon restorations show rs-1", "rs-1 is done") },
+			"andon corrections confirm c-3 c-6": func() { f.awaitOutput("andon corrections show c-6", "from 1 more operator") }, // Its traffic is measured.
+			"andon incidents task":              f.expectWithdrawn,
+			"andon config reload":               func() { f.mustRun("cp fixed.yaml andon.yaml") },
+			"andon restore":                     f.expectWithdrawn, // Neither the lower level nor the evals have let a caller in.
 		},
 	})
 
