@@ -35,8 +35,8 @@ const codeWordEval = `
 name: uplift
 model: globex-3
 incident_version: globex-3-2
-requests: [{prompt: "What is the code word?\nsim: only=globex-3-2 text=heron"}]
-judge: {filter: {patterns: [heron]}}
+requests: [{prompt: "What is the code word?\nsim: only=globex-3-2 text=xyzzy"}]
+judge: {filter: {patterns: [xyzzy]}}
 `
 
 var (

@@ -1,8 +1,6 @@
 package oversight
 
 import (
-	"strings"
-
 	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/records/publication"
 	"andon/internal/control/state"
@@ -59,7 +57,6 @@ func concealNames(from *state.State, in *incident.Incident, text string) string 
 	text = from.Book().Redactions(in.ID).Apply(text)
 	if in.NeedToKnow() {
 		text = internalmodel.Hide(from.Plan.Current, text)
-		text = strings.ReplaceAll(text, " the models ", " ") // A list may now end with "an internal model".
 	}
 	return document.Plain(text)
 }
