@@ -169,6 +169,7 @@ func TestNextSteps_LeadFromTheReportToThePostmortem(t *testing.T) {
 		if strings.Count(w.output, "reported under") != 1 || strings.Contains(w.output, "imminent") {
 			t.Errorf("want one line about deadlines:\n%s", w.output)
 		}
+		w.runCommand("playbooks runs done r-2 'tell the authority' --note TEXT") // No mail server has delivered that notice.
 		w.followUntil("playbooks runs met r-2 1")
 		w.runCommand(strings.Replace(w.followUntil("restore"), "--preview", "--stages 100% --soak 5s --samples 1 --reason TEXT", 1))
 		if closing := w.followUntil("incidents close"); strings.Count(closing, "--owner") != 2 {
