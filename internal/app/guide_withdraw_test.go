@@ -61,6 +61,7 @@ var evalProgress = regexp.MustCompile(`(?m)^  .*: \d+ of \d+ runs, \d+ failed\n`
 // readOutput remembers the notices that an output asks to approve, and returns the output as the page shows it.
 func (f *frontierSite) readOutput(output string) string {
 	f.approveNotices = cmp.Or(suggestedNotices.FindString(output), f.approveNotices)
+	output = strings.ReplaceAll(output, "| \n", "|\n") // The page has no trailing spaces.
 	return evalProgress.ReplaceAllString(output, "")
 }
 
