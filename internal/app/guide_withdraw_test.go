@@ -166,6 +166,7 @@ var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	`\(SEV-1[^)]*\)|=[a-z]+-\d`, // The lead depends on who is on call at this hour.
 	`\bn-\d+`,
 	forecastFigures,
+	`returns fully in stage \d`, // Each restoration draws the callers of its stages anew.
 	// The filing has one sentence for both stops, unless a minute has ended between them.
 	`we stopped the models globex-3(, globex-3-distilled and globex-4-preview| and globex-4-preview\. At [^,]+, we stopped the model globex-3-distilled)`,
 	`[\d.]+% of traffic|customer-\d+|\d+ affected organizations|and \d+ more`,
