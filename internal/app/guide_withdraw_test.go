@@ -169,9 +169,9 @@ var frontierVarying = regexp.MustCompile(strings.Join([]string{
 	`returns fully in stage \d`, // Each restoration draws the callers of its stages anew.
 	// The filing has one sentence for both stops, unless a minute has ended between them.
 	`we stopped the models globex-3(, globex-3-distilled and globex-4-preview| and globex-4-preview\. At [^,]+, we stopped the model globex-3-distilled)`,
-	`[\d.]+% of traffic|customer-\d+|\d+ affected organizations|and \d+ more`,
-	`failed [1-9] of [1-9] runs|test in [1-9] of [1-9] runs|sent 2\d requests .*`, // Several runs are under way when the first one fails.
-	`needs confirmation from .* To confirm`,                                       // This changes once Andon has measured the affected traffic.
+	`[\d.]+% of traffic|\d+ affected organizations|no contact for: .*|--org \S+ --email`, // These follow the traffic.
+	`failed [1-9] of [1-9] runs|test in [1-9] of [1-9] runs|sent 2\d requests .*`,        // Several runs are under way when the first one fails.
+	`needs confirmation from .* To confirm`, // This changes once Andon has measured the affected traffic.
 }, "|"))
 
 func TestGuide_WithdrawADangerousModel(t *testing.T) {
