@@ -126,7 +126,7 @@ func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restric
 	}
 }
 
-// listServing asks the evaluator what answers the requests for the models that were withheld or tested. It leaves out
+// listServing asks the evaluator which models serve the requests for the models that were withheld or tested. It leaves out
 // a model if that could reveal a correction which the operator may not see, or one of another need-to-know incident.
 func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, root *incident.Incident, a *account.Account) (all []account.Serving) {
 	models := slicesx.Filter(a.Models, func(model string) bool {
