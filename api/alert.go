@@ -17,10 +17,11 @@ const (
 	AlertSlackApp  AlertKind = "slack-app"
 	AlertPagerDuty AlertKind = "pagerduty"
 	AlertTeams     AlertKind = "teams"
+	AlertHeartbeat AlertKind = "heartbeat" // an outside monitor, which gets regular calls instead of alerts
 )
 
 // AlertKinds lists the kinds of destinations.
-var AlertKinds = []AlertKind{AlertWebhook, AlertSlack, AlertSlackApp, AlertPagerDuty, AlertTeams}
+var AlertKinds = []AlertKind{AlertWebhook, AlertSlack, AlertSlackApp, AlertPagerDuty, AlertTeams, AlertHeartbeat}
 
 // MaxAlertSecret is the largest size of a destination's URL or secret, in bytes.
 const MaxAlertSecret = 4096
@@ -28,14 +29,16 @@ const MaxAlertSecret = 4096
 // NewAlertEndpoint adds a destination for alerts.
 type NewAlertEndpoint struct {
 	Name    string    `json:"name"`
-	Kind    AlertKind `json:"kind" enum:"webhook,slack,slack-app,pagerduty,teams"`
+	Kind    AlertKind `json:"kind" enum:"webhook,slack,slack-app,pagerduty,teams,heartbeat"`
 	URL     string    `json:"url,omitempty"`    // for pagerduty, the default is PagerDuty's Events API
-	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, a Slack app's bot token, or a chat's URL instead of url
+	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, a Slack app's bot token, or the URL of a chat or heartbeat instead of url
 	Events  []string  `json:"events,omitempty"` // the default depends on the kind
 	Details bool      `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
 
 	AppToken string `json:"app_token,omitempty"` // of slack-app: the app-level token, with which Andon receives clicks
 	Channel  string `json:"channel,omitempty"`   // of slack-app: the ID or name of the channel
+
+	Every correction.Duration `json:"every,omitzero"` // of heartbeat: the interval, at least 1s; default: 1m
 }
 
 // NewSlackLink names your own Slack account.
@@ -75,16 +78,18 @@ type AlertEndpoint struct {
 
 	Untested bool `json:"untested,omitzero"` // it has never accepted an alert or a test, so the state ready says only that nothing has failed
 
-	Kind       AlertKind `json:"kind,omitempty" enum:"webhook,slack,slack-app,pagerduty,teams"`
+	Kind       AlertKind `json:"kind,omitempty" enum:"webhook,slack,slack-app,pagerduty,teams,heartbeat"`
 	Details    bool      `json:"details,omitzero"`    // alerts about cases may name organizations, users and titles
 	Configured bool      `json:"configured,omitzero"` // it comes from the configuration file, so the API cannot delete it
 
 	AppTrouble string `json:"app_trouble,omitempty"` // of slack-app: why its buttons do not work, or its messages are not current
+
+	Every correction.Duration `json:"every,omitzero"` // of heartbeat: the interval
 }
 
 // AlertDelivered is an alert that an endpoint has accepted.
 type AlertDelivered struct {
-	Entry uint64    `json:"entry"` // number of the ledger entry
+	Entry uint64    `json:"entry"` // number of the ledger entry; 0 for a heartbeat
 	Type  string    `json:"type"`  // alert.pull
 	At    time.Time `json:"at"`    // when the endpoint accepted it
 }
