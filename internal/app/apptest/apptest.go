@@ -88,7 +88,7 @@ type Installation struct {
 
 	Alerts *sink.Sink // It gets the control plane's alerts as webhooks.
 	Chat   *sink.Sink // It gets what Slack gets by default.
-	Pager  *sink.Sink // It gets what PagerDuty gets by default. A page has the type pagerduty.trigger.
+	Pager  *sink.Sink // It gets what PagerDuty gets by default. Pager.PagerDuty has the pages.
 
 	t          *testing.T
 	log        io.Writer

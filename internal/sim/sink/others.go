@@ -18,16 +18,8 @@ const (
 // check sets the type of a message, and returns the status of success and why it is not valid.
 func (s *Sink) check(r *http.Request, payload []byte, q *Request) (success int, err error) {
 	var m struct {
-		Type       string `json:"type"`
-		Text       string `json:"text"`
-		RoutingKey string `json:"routing_key"`
-		Action     string `json:"event_action"`
-		DedupKey   string `json:"dedup_key"`
-		Payload    struct {
-			Summary  string `json:"summary"`
-			Source   string `json:"source"`
-			Severity string `json:"severity"`
-		} `json:"payload"`
+		Type        string `json:"type"`
+		Text        string `json:"text"`
 		Attachments []struct {
 			ContentType string `json:"contentType"`
 		} `json:"attachments"`
@@ -46,14 +38,9 @@ func (s *Sink) check(r *http.Request, payload []byte, q *Request) (success int, 
 		}
 		return http.StatusAccepted, err
 	case path == PagerDutyPath:
-		switch q.Type = "pagerduty." + m.Action; {
-		case m.RoutingKey == "":
-			err = errors.New("the event has no routing_key")
-		case m.Action == "trigger" && (m.Payload.Summary == "" || m.Payload.Source == "" || m.Payload.Severity == ""):
-			err = errors.New("a trigger needs summary, source and severity")
-		case m.Action != "trigger" && (m.DedupKey == "" || m.Action != "resolve" && m.Action != "acknowledge"):
-			err = errors.New("event_action is trigger; or acknowledge or resolve, with a dedup_key")
-		}
+		q.event = &pagerDutyEvent{}
+		err = q.event.parse(payload)
+		q.Type = "pagerduty." + q.event.Action
 		return http.StatusAccepted, err
 	}
 	if err = s.verify(r.Header, payload, q.At); err == nil {

@@ -48,6 +48,8 @@ type Request struct {
 	Again     bool           `json:"again,omitempty"` // a message with this id was already accepted
 	Status    int            `json:"status"`          // status of the response
 	Payload   jsontext.Value `json:"payload,omitempty"`
+
+	event *pagerDutyEvent // nil unless the message is for PagerDuty
 }
 
 // Answer says how further messages are answered.
@@ -66,7 +68,8 @@ type Sink struct {
 	AnyNotice bool          // accept notices that are signed with another secret: each contact has its own
 	Got       func(Request) // is called for each message; optional
 
-	Slack SlackApp // imitates Slack for an app with buttons
+	Slack     SlackApp  // imitates Slack for an app with buttons
+	PagerDuty PagerDuty // has the incidents that the accepted events have opened
 
 	key []byte
 	now func() time.Time
@@ -118,7 +121,7 @@ func (s *Sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(r.URL.Path, SlackChannelPath):
 		s.Slack.serveChannel(w, r)
 	case r.URL.Path == "/_sink/requests" && r.Method == http.MethodGet:
-		write(w, http.StatusOK, map[string]any{"requests": s.Requests(), "counts": s.Counts()})
+		write(w, http.StatusOK, map[string]any{"requests": s.Requests(), "counts": s.Counts(), "pages": s.PagerDuty.ListPages()})
 	case r.URL.Path == "/_sink/answer" && r.Method == http.MethodPost:
 		var a Answer
 		data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<10))
@@ -241,6 +244,9 @@ func (s *Sink) keep(q Request) {
 			clear(s.taken)
 		}
 		s.taken[q.ID] = q.ID != ""
+		if q.event != nil {
+			s.PagerDuty.applyEvent(q.event, q.At)
+		}
 	}
 	s.kept = append(s.kept[max(0, len(s.kept)+1-maxKept):], q)
 	if s.Got != nil {
