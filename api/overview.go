@@ -45,7 +45,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,version"`
+	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,version,no-gateway,crashing,emergency,hooks,exception,older-rules"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences
@@ -73,6 +73,8 @@ type WaitingItem struct {
 	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for
 	Exercise bool    `json:"exercise,omitzero"`   // it belongs to an exercise
 	Chore    bool    `json:"chore,omitzero"`      // nothing is being harmed while it waits. Chores come last
+	Topic    string  `json:"topic,omitempty"`     // what a chore is about, such as "drills"
+	Harm     bool    `json:"harm,omitzero"`       // traffic, users or data are being harmed now
 
 	Case string `json:"case,omitempty"` // ID of the case that it stands for. Then title, severity and step are the case's
 }

@@ -11,6 +11,7 @@ import (
 
 	"andon/internal/app/setup/agenthooks"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/wire/hook"
 )
 
@@ -131,7 +132,7 @@ func (c *command) printHookSteps(agent agenthooks.Agent, flags agentHooksFlags) 
 	}
 	c.Eprintf("2. Set gateway.hooks.agents to true on every gateway, and restart them. If all your agents also use the proxy, set gateway.hooks.precheck too.\n")
 	c.Eprintf("   With that setting, filters and pauses do not apply to an agent that bypasses the proxy.\n")
-	c.Eprintf("3. Start %s with an API key in %s. To create one, run: %s\n", agent.Title, agenthooks.KeyVariable, term.CreateKey.With("--org", "acme"))
+	c.Eprintf("3. Start %s with an API key in %s. To create one, run: %s\n", agent.Title, agenthooks.KeyVariable, words.CreateKey.With("--org", "acme"))
 	if agent.Limit != "" {
 		c.Eprintf("%s\n", agent.Limit)
 	}

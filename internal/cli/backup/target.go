@@ -9,13 +9,14 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // backupTarget checks that file can take a backup of a data folder: it must be a file name in an
 // existing folder outside of the data folder.
 func backupTarget(data, file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return term.Usagef(term.CreateBackup.With(filepath.Join(file, "andon.tar")), "%s is a folder. Add a file name for the backup.", file)
+		return term.Usagef(words.CreateBackup.With(filepath.Join(file, "andon.tar")), "%s is a folder. Add a file name for the backup.", file)
 	}
 	dir := filepath.Dir(file)
 	real, err := filepath.EvalSymlinks(dir)
@@ -61,7 +62,7 @@ func noLedger(dir, file string, err error) error {
 	for _, e := range entries {
 		below := filepath.Join(dir, e.Name())
 		if _, missing := os.Stat(config.LayoutOf(below).Ledger()); missing == nil {
-			return term.WithHint(err, term.CreateBackup.With(file, "--data", below))
+			return term.WithHint(err, words.CreateBackup.With(file, "--data", below))
 		}
 	}
 	return err

@@ -43,7 +43,7 @@ control plane and on every gateway. Gateways that use a join token get it from t
 
 func (c *command) createSigningKey(file string) error {
 	if file == "" {
-		return term.Usagef(term.CreateEmergencyKey.With("-f", "emergency.key"), "-f is required. Name the file in which to save the new private key.")
+		return term.Usagef(words.CreateEmergencyKey.With("-f", "emergency.key"), "-f is required. Name the file in which to save the new private key.")
 	}
 	if _, err := os.Lstat(file); err == nil {
 		return fmt.Errorf("the file %s already exists, and Andon never overwrites a key; choose another file name", file)

@@ -253,7 +253,7 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		c.PrintWarning("Notices are paused because %s.", term.Prose(l.Paused))
 	}
 	if len(l.Contacts) == 0 {
-		c.Printf("No current notice is waiting for acknowledgment. To check older and closing notices: %s\n", term.ListNotices.With())
+		c.Printf("No current notice is waiting for acknowledgment. To check older and closing notices: %s\n", words.ListNotices.With())
 		return nil
 	}
 	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "APPROVED", "STATE", "NOTE"}}

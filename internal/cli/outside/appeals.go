@@ -140,7 +140,7 @@ func (c *command) printAppeal(ctx context.Context, v *api.Appeal) {
 		c.printTextRow("Cause", c.fetchCause(ctx, v.Call))
 		if v.Call.Key != "" && v.Call.Action != order.OutcomeFailed {
 			c.printTextRow("API key", term.Textf("If API key %s was revoked or has expired, the caller needs a new one: %s",
-				v.Call.Key, term.CreateKey.With("--help")))
+				v.Call.Key, words.CreateKey.With("--help")))
 		}
 	}
 	c.row("Corrections", strings.Join(v.Corrections, ", "))
@@ -163,7 +163,7 @@ func (c *command) printAppeal(ctx context.Context, v *api.Appeal) {
 		return
 	}
 	if len(v.Corrections) > 0 {
-		c.Printf("To see the restriction: %s\n", term.ListCorrections.On(v.Corrections[0]))
+		c.Printf("To see the restriction: %s\n", words.ListCorrections.On(v.Corrections[0]))
 		c.Printf("To accept the appeal: %s\n", overturnAppeal.On(v.ID))
 	}
 	c.Printf("To reject the appeal: %s\n", upholdAppeal.On(v.ID))

@@ -223,7 +223,7 @@ func (c *command) listIncidents(ctx context.Context, o incidentListOptions) erro
 	}
 	if o.texts {
 		if o.search == "" {
-			example := term.WithShellText(term.ListIncidents.With("--texts"), `--search "wrong dose"`)
+			example := term.WithShellText(words.ListIncidents.With("--texts"), `--search "wrong dose"`)
 			return term.Usagef(example, "--texts searches timelines, so it needs search words. Pass them with --search.")
 		}
 		request = request.With("in", "texts")

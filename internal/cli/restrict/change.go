@@ -14,7 +14,7 @@ import (
 	"andon/internal/ops"
 )
 
-var listCorrectionsHint = term.Textf("To list the active corrections, run: %s", term.ListCorrections.With())
+var listCorrectionsHint = term.Textf("To list the active corrections, run: %s", words.ListCorrections.With())
 
 // changeRequest is a request that changes an existing correction.
 type changeRequest = ops.Request[api.Correction]

@@ -312,7 +312,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 			}
 		}
 		if f := v.Params.Filter; f != nil && f.Action == "hold" && v.Mode != correction.Shadow {
-			c.PrintHint("To allow or reject what it holds: %s", term.ListHeld.With())
+			c.PrintHint("To allow or reject what it holds: %s", words.ListHeld.With())
 		}
 		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
 		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.

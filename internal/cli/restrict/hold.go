@@ -162,7 +162,7 @@ func (c *command) decideHoldCmd(d holdDecision) *cobra.Command {
 
 func (c *command) decideHold(ctx context.Context, d holdDecision, args []string, reason, wait string) error {
 	if len(args) != 1 {
-		hint := term.Textf("To list the held requests, run: %s", term.ListHeld.With())
+		hint := term.Textf("To list the held requests, run: %s", words.ListHeld.With())
 		return term.Usagef(hint, "Specify the ID of exactly one held request.")
 	}
 	id := args[0]
@@ -184,14 +184,14 @@ func (c *command) decideHold(ctx context.Context, d holdDecision, args []string,
 		c.Printf("%s hold %s. %s\n", d.result, id, status.Describe())
 	case status.IsConfirmed() || isOlder:
 		c.Printf("%s held request %s.\n", d.result, id)
-		c.PrintHint("If the client retries, or an agent's hook asks too, you may have to decide again: %s", term.ListHeld.With())
+		c.PrintHint("If the client retries, or an agent's hook asks too, you may have to decide again: %s", words.ListHeld.With())
 	case err != nil:
 		c.Printf("Your decision on %s is recorded, but unconfirmed, because its status cannot be read: %v\n", id, err)
 	case status.IsUnconfirmed():
 		c.Printf("Your decision on %s is recorded, but unconfirmed. %s\n", id, status.Describe())
 		check := words.ExplainRequest.On(status.RequestID)
 		if status.Paused { // Its request may be long gone.
-			check = term.ListHeld.With()
+			check = words.ListHeld.With()
 		}
 		c.Printf("To check again, run: %s\n", check)
 	default:

@@ -231,7 +231,7 @@ func (c *command) sendRevert(ctx context.Context, body api.Restore, o *restoreFl
 	c.printRestored(&v, !o.preview)
 	if !o.preview && !v.Done {
 		c.PrintWarning("Another change happened during the revert, so the result differs from the earlier state. Check it: %s",
-			term.ListCorrections.With())
+			words.ListCorrections.With())
 	}
 	if isUnchanged {
 		return nil

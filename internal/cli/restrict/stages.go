@@ -320,7 +320,7 @@ func (c *command) listRestorable(ctx context.Context, cl *term.Client, id string
 func (c *command) explainNothingToRestore(ctx context.Context, incident string) error {
 	hint := c.SuggestStep(ctx, incident)
 	if hint.IsEmpty() {
-		hint = term.TextOf(term.ListCorrections.With())
+		hint = term.TextOf(words.ListCorrections.With())
 	}
 	return term.WithHint(fmt.Errorf("there is nothing to restore, because incident %s has no active corrections", incident), hint)
 }

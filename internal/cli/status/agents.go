@@ -355,7 +355,7 @@ func (c *command) suggestRestrictions(s *api.Agent, holds []order.Hold) {
 	if s.Key != "" {
 		key := words.Condition("key", s.Key)
 		if areMatchesHeld(s, holds) {
-			c.PrintHint("A filter has already held such calls. To check that it is still active: %s", term.ListCorrections.With())
+			c.PrintHint("A filter has already held such calls. To check that it is still active: %s", words.ListCorrections.With())
 		} else if len(s.Tools) > 0 && s.Tools[0].Matched > 0 {
 			c.suggestHolds(&s.Tools[0], key)
 		}

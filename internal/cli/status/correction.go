@@ -70,7 +70,7 @@ func suggestLookup(arg string) term.Text {
 	if ok, _ := term.Pair(arg, &who); ok && !who.Has(notOfCallers) {
 		return term.Textf("To see which corrections apply, run: %s", words.ExplainRequest.With(arg))
 	}
-	return term.Textf("To list the corrections that contain this value, run: %s", term.ListCorrections.With("--search", value))
+	return term.Textf("To list the corrections that contain this value, run: %s", words.ListCorrections.With("--search", value))
 }
 
 // defaultStopLevel is the level of a stop for which nobody has chosen one.

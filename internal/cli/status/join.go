@@ -37,7 +37,7 @@ func (c *command) revokeGateway(cmd *cobra.Command, name, reason string) error {
 		}
 		c.Printf("Revoked credential %s of gateway %s. The gateway gets no more policy updates until it joins again with a new token.\n", cr.ID, cr.Gateway)
 		c.PrintWarning("The gateway keeps serving requests under its last policy. Once its lease expires, each model follows its on_stale setting.")
-		c.PrintUndo(term.CreateJoinToken.With("--gateway", cr.Gateway))
+		c.PrintUndo(words.CreateJoinToken.With("--gateway", cr.Gateway))
 		return nil
 	})
 }

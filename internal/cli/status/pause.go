@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -24,7 +25,7 @@ func (c *command) printPauses(holds []order.Hold, sessions []api.Agent) {
 	for _, h := range holds {
 		if api.PausesAny(&h, sessions) {
 			c.PrintWarning("Filter %s has paused session %s as %s. %s", h.Correction, term.Tidy(h.Session), h.ID, api.DescribePauseDeadline(&h, c.Now()))
-			c.Printf("hint: To read its steps and decide: %s\n\n", term.ListHeld.With())
+			c.Printf("hint: To read its steps and decide: %s\n\n", words.ListHeld.With())
 		}
 	}
 }

@@ -161,7 +161,7 @@ func (c *command) probe(ctx context.Context, cl *term.Client, ids []string, one 
 		c.Printf("There are no active corrections to test.\n")
 		c.printProbed(found.Surfaces)
 	case list.Next != "":
-		c.Printf("Only the %d newest corrections were tested. To see the latest results of the others, run: %s\n", mostProbed, term.ListCorrections.With("list"))
+		c.Printf("Only the %d newest corrections were tested. To see the latest results of the others, run: %s\n", mostProbed, words.ListCorrections.With("list"))
 	}
 	if !effective {
 		return term.Exits(term.ExitFailed, "the test requests did not confirm that every correction is effective")

@@ -114,7 +114,7 @@ func listEmergencyKeySteps(seen *plan.Observed, here localFiles) []productionSte
 	switch {
 	case !exists(emergencyKeyFile):
 		step.advice = "An emergency key lets you stop a model while the control plane is down.\n"
-		step.action = term.CreateEmergencyKey.With("-f", emergencyKeyFile)
+		step.action = words.CreateEmergencyKey.With("-f", emergencyKeyFile)
 	case here.hasConfiguration:
 		step.advice = "Add the public key of " + emergencyKeyFile + " to gateway.emergency_trust in andon.yaml.\n" +
 			"Then check the file, and restart Andon.\n"
@@ -141,7 +141,7 @@ func listBackupSteps(seen *plan.Observed, here localFiles, now time.Time) []prod
 	step := productionStep{need: "a backup"}
 	file := "andon-" + now.UTC().Format(time.DateOnly) + ".tar"
 	if here.hasData && !exists(file) {
-		step.action = term.CreateBackup.With(file)
+		step.action = words.CreateBackup.With(file)
 	}
 	return []productionStep{step}
 }

@@ -187,7 +187,7 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 		}
 	}
 	if more > most {
-		c.Printf("To see the other %d corrections, run: %s\n", more-most, ListCorrections.With())
+		c.Printf("To see the other %d corrections, run: %s\n", more-most, words.ListCorrections.With())
 	}
 	for _, v := range active {
 		if !effect.OffersFallback(&v.Correction) {
