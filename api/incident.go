@@ -323,6 +323,8 @@ type TriageCase struct {
 	BundleRevoked bool             `json:"bundle_revoked,omitzero"`  // the peer has revoked that bundle
 	Outage        *Outage          `json:"outage,omitempty"`         // the outage that opened it, unless the model has had a later one
 
+	Problem *CaseProblem `json:"problem,omitempty"` // whether it needs a person now; missing for an exercise
+
 	Agents []CaseAgent `json:"agents,omitempty"` // the agent session that it is about, or the sessions of the last 10 signals if several share it. In lists, only for open cases
 }
 

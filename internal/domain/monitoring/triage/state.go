@@ -73,6 +73,7 @@ type caseState struct {
 	breach        *Deadline
 	messages      int
 	recurrence    recurrence
+	problem       Problem
 
 	closedItself bool
 	isKeptOpen   bool     // An operator has reopened the case.
