@@ -62,12 +62,17 @@ func For(target string) (*Proxy, error) {
 		return nil, fmt.Errorf("%s is not a valid proxy address; use http://, https:// or socks5://, followed by "+
 			"USER:PASSWORD@HOST:PORT or HOST:PORT, and percent-encode special characters in the password", variable)
 	}
+	return New(u), nil
+}
+
+// New returns the proxy at a URL, which may have credentials.
+func New(u *url.URL) *Proxy {
 	p := &Proxy{Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPorts[u.Scheme])), url: u}
 	if u.User != nil {
 		password, _ := u.User.Password()
 		p.Authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(u.User.Username()+":"+password))
 	}
-	return p, nil
+	return p
 }
 
 // Mention returns words to append to an error about a request to a URL. They name the proxy, and are "" without one.

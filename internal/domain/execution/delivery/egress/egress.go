@@ -3,17 +3,16 @@
 //
 // It guarantees that a client connects only to addresses that its Policy allows. A name is resolved
 // for each connection, and the address that was checked is the one that is dialled, so a name that
-// changes its address gains nothing. Redirects are never followed. Behind a proxy the receiver's
-// address is checked, not the proxy's.
+// changes its address gains nothing. Redirects are never followed.
+//
+// A proxy gets the host's name, unless the name resolves to a forbidden address here. The proxy resolves the name
+// again, so only the proxy can guard against a name that has another address there.
 package egress
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -32,7 +31,7 @@ type Policy struct {
 	Private []netip.Prefix // private networks that are allowed
 
 	// Configured means that an administrator has written the address into the configuration. All
-	// private networks are allowed, and a proxy gets the name, which it alone may be able to resolve.
+	// private networks are allowed.
 	Configured bool
 
 	Network netx.Network                          // default: the operating system's
@@ -68,7 +67,7 @@ func Never(a netip.Addr) bool {
 }
 
 // check returns a *Refused unless the policy allows an address.
-func (p *Policy) check(a netip.Addr, plain bool) error {
+func (p Policy) check(a netip.Addr, plain bool) error {
 	a = a.Unmap().WithZone("")
 	if a.IsLoopback() {
 		return nil
@@ -95,75 +94,28 @@ func Example(host string) bool {
 	return slices.ContainsFunc([]string{".example", ".invalid", ".example.com", ".example.net", ".example.org"}, func(end string) bool { return strings.HasSuffix(host, end) })
 }
 
-// allowed returns the addresses of a host that the policy allows, at least one.
-func (p *Policy) allowed(ctx context.Context, host string, plain bool) (out []netip.Addr, err error) {
-	var all []netip.Addr
-	if a, notAddress := netip.ParseAddr(host); notAddress == nil {
-		all = append(all, a)
-	} else if Example(host) && !p.Configured {
-		return nil, &Refused{host + " is an example host, so replace it with the real address in the plan"}
-	} else if all, err = p.Network.LookupIP(ctx, host); err != nil {
-		return nil, err
-	}
-	err = errors.New("the host name does not resolve to an IP address")
-	for _, a := range all {
-		if refused := p.check(a, plain); refused != nil {
-			err = refused
-		} else {
-			out = append(out, a.Unmap())
-		}
-	}
-	if len(out) == 0 {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (p *Policy) setDefaults() {
-	if p.Proxy == nil {
-		p.Proxy = http.ProxyFromEnvironment
-	}
-	if p.TLS == nil {
-		p.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
-	}
-}
-
 // Client returns a client whose requests end after timeout. A refusal wraps *Refused.
 func (p Policy) Client(timeout time.Duration) *http.Client {
-	p.setDefaults()
-	return &http.Client{Transport: &router{&p, p.direct(true), p.direct(false)}, Timeout: timeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return &http.Client{
+		Transport:     &router{plain: p.newTransport(p.DialPlain), secure: p.newTransport(p.dialForTLS)},
+		Timeout:       timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
-func (p *Policy) transport() *http.Transport {
-	return &http.Transport{DialContext: p.Network.DialContext, TLSClientConfig: p.TLS.Clone(), TLSHandshakeTimeout: connectTime, ForceAttemptHTTP2: true,
+// newTransport returns a transport that makes all its connections with dial.
+func (p Policy) newTransport(dial netproxy.DialFunc) *http.Transport {
+	return &http.Transport{DialContext: dial, TLSClientConfig: p.cloneTLS(), TLSHandshakeTimeout: connectTime, ForceAttemptHTTP2: true,
 		MaxIdleConns: 256, MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: 32 << 10}
 }
 
-// direct returns a transport that checks each address as it dials it.
-func (p *Policy) direct(plain bool) *http.Transport {
-	t := p.transport()
-	t.DialContext = func(ctx context.Context, _, address string) (conn net.Conn, err error) {
-		host, port, err := net.SplitHostPort(address)
-		if err != nil {
-			return nil, err
-		}
-		all, err := p.allowed(ctx, host, plain)
-		for _, a := range all {
-			one, cancel := context.WithTimeout(ctx, connectTime/time.Duration(min(len(all), 4)))
-			conn, err = p.Network.DialContext(one, "tcp", net.JoinHostPort(a.String(), port))
-			if cancel(); err == nil {
-				break
-			}
-		}
-		return conn, err
-	}
-	return t
+// cloneTLS returns a copy of the policy's TLS settings, or the default ones.
+func (p Policy) cloneTLS() *tls.Config {
+	return cmp.Or(p.TLS.Clone(), &tls.Config{MinVersion: tls.VersionTLS12})
 }
 
-// router sends a request directly or through the proxy.
+// router chooses the transport by a request's scheme, because plain HTTP has stricter rules.
 type router struct {
-	*Policy
 	plain, secure *http.Transport
 }
 
@@ -173,45 +125,9 @@ func (r *router) CloseIdleConnections() {
 }
 
 func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := r.route(req)
-	return resp, netproxy.ExplainAuthority(err)
-}
-
-func (r *router) route(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != "https" {
 		return r.plain.RoundTrip(req)
 	}
-	proxy, err := r.Proxy(req)
-	if err != nil {
-		return nil, err
-	}
-	if proxy == nil {
-		return r.secure.RoundTrip(req)
-	}
-	name := req.URL.Hostname()
-	all, err := r.allowed(req.Context(), name, false)
-	if _, refused := errors.AsType[*Refused](err); refused || err != nil && !r.Configured {
-		return nil, err
-	}
-	if slices.ContainsFunc(all, netip.Addr.IsLoopback) { // the proxy's loopback is another machine
-		return r.secure.RoundTrip(req)
-	}
-	t := r.transport()
-	t.Proxy, t.DisableKeepAlives = http.ProxyURL(proxy), true
-	if !r.Configured { // the proxy gets the checked address, so that it does not resolve the name again
-		req = req.Clone(req.Context())
-		port := cmp.Or(req.URL.Port(), "443")
-		req.Host, req.URL.Host = req.URL.Host, net.JoinHostPort(slices.MinFunc(all, netip.Addr.Compare).String(), port)
-		t.TLSClientConfig.ServerName = name
-		t.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) { // a proxy with https has its own name
-			conn, err := r.Network.DialContext(ctx, "tcp", address)
-			if err != nil {
-				return nil, err
-			}
-			own := r.TLS.Clone()
-			own.ServerName = proxy.Hostname()
-			return tls.Client(conn, own), nil
-		}
-	}
-	return t.RoundTrip(req)
+	resp, err := r.secure.RoundTrip(req)
+	return resp, netproxy.ExplainAuthority(err)
 }

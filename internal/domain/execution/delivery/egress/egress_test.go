@@ -141,7 +141,8 @@ func TestBehindAProxyTheReceiverIsChecked(t *testing.T) {
 		answers    []string
 		want       string
 	}{
-		{false, []string{"203.0.113.9"}, "203.0.113.9:443"}, {false, []string{"10.0.0.1"}, ""}, {false, nil, ""},
+		{false, []string{"203.0.113.9"}, "hooks.acme.test:443"}, {false, []string{"10.0.0.1"}, ""}, {false, nil, "hooks.acme.test:443"},
+		{false, []string{"203.0.113.9 10.0.0.1"}, ""},
 		{true, []string{"10.0.0.1"}, "hooks.acme.test:443"}, {true, nil, "hooks.acme.test:443"}, {true, []string{"169.254.1.1"}, ""},
 	} {
 		n := &network{answers: c.answers, to: l.Addr().String()}

@@ -51,8 +51,7 @@ func (c *Client) Listen(ctx context.Context, clicks chan<- Click, report func(er
 // listenOnce serves one connection, and returns why it has ended. The library's own retries are not used, because
 // they wait for up to five minutes, and end after a refused token.
 func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report func(error)) error {
-	route := c.policy.NewSocketDialer()
-	dialer := &websocket.Dialer{Proxy: route.ChooseProxy, NetDialContext: route.Dial, HandshakeTimeout: channel.Timeout}
+	dialer := &websocket.Dialer{NetDialContext: c.policy.DialPlain, NetDialTLSContext: c.policy.DialTLS, HandshakeTimeout: channel.Timeout}
 	socket := socketmode.New(c.api, socketmode.OptionDialer(dialer), socketmode.OptionReadLimit(maxFrame))
 
 	var running sync.WaitGroup
