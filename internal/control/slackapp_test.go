@@ -21,7 +21,8 @@ import (
 // slackWorld is a world with a Slack app, whose first operator has linked sink.SlackUser.
 type slackWorld struct {
 	*world
-	app *received
+	app        *received
+	enterprise string // where clicks happen; "": in no Enterprise organization
 }
 
 func newSlackWorld(t *testing.T) *slackWorld {
@@ -56,7 +57,7 @@ func (w *slackWorld) click(workspace, user, button string) {
 	testx.WaitFor(w.t, "the app is connected", func() bool { return w.endpoint(w.app.Name).AppTrouble == "" && w.app.Slack.CountConnections() == 1 })
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
 	defer cancel()
-	must(w.t, w.app.Slack.Click(ctx, workspace, user, button))
+	must(w.t, w.app.Slack.ClickInEnterprise(ctx, w.enterprise, workspace, user, button))
 }
 
 // expectRefusal clicks, and checks that the policy stays the same and that the user is told why.
@@ -138,6 +139,24 @@ func TestSlackApp_RefusesWhoMayNotAct(t *testing.T) {
 		w.link(w.token, sink.SlackUser)
 		must(t, w.c.reconcile.ReserveIDs("a backup was restored"))
 		w.expectRefusal(sink.SlackWorkspace, sink.SlackUser, button, "not linked")
+	})
+}
+
+func TestSlackApp_ALinkCoversTheEnterprise(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := newSlackWorld(t)
+		w.receiveSignals(1, dropSignal("run-17"))
+		button := w.awaitButton("Stop this agent")
+		w.enterprise = "E0GLOBEX"
+		w.expectRefusal("T0GLOBEX", sink.SlackUser, button, "not linked")
+		w.enterprise = sink.SlackEnterprise
+		w.expectRefusal("T0SALES", "U0STRANGER", button, "not linked")
+		w.click("T0SALES", sink.SlackUser, button)
+		w.awaitText("c-1")
+		if made := w.get("c-1"); made.CreatedBy != "op-1" {
+			t.Errorf("the click applied %s", jsonText(made))
+		}
 	})
 }
 

@@ -20,11 +20,12 @@ const (
 	SlackAPIPath     = "/api/"
 	SlackChannelPath = "/_sink/slack" // shows the channel to a browser
 
-	SlackBotToken  = "xoxb-simulated"
-	SlackAppToken  = "xapp-simulated"
-	SlackWorkspace = "T0ACME"
-	SlackChannel   = "on-call"
-	SlackUser      = "U0ACME"
+	SlackBotToken   = "xoxb-simulated"
+	SlackAppToken   = "xapp-simulated"
+	SlackWorkspace  = "T0ACME"
+	SlackEnterprise = "E0ACME"
+	SlackChannel    = "on-call"
+	SlackUser       = "U0ACME"
 
 	slackChannelID = "C0ONCALL"
 )
@@ -50,12 +51,13 @@ type SlackMessage struct {
 }
 
 type slackResponse struct {
-	OK        bool   `json:"ok"`
-	Error     string `json:"error,omitempty"`
-	Team      string `json:"team_id,omitempty"`
-	URL       string `json:"url,omitempty"`
-	Channel   string `json:"channel,omitempty"`
-	Timestamp string `json:"ts,omitempty"`
+	OK         bool   `json:"ok"`
+	Error      string `json:"error,omitempty"`
+	Team       string `json:"team_id,omitempty"`
+	Enterprise string `json:"enterprise_id,omitempty"`
+	URL        string `json:"url,omitempty"`
+	Channel    string `json:"channel,omitempty"`
+	Timestamp  string `json:"ts,omitempty"`
 }
 
 // Messages returns the last messages, oldest first.
@@ -87,7 +89,7 @@ func (s *SlackApp) callMethod(method string, r *http.Request) slackResponse {
 	}
 	switch method {
 	case "auth.test":
-		return slackResponse{Team: SlackWorkspace}
+		return slackResponse{Team: SlackWorkspace, Enterprise: SlackEnterprise}
 	case "apps.connections.open":
 		return slackResponse{URL: "ws://" + r.Host + SlackAPIPath + socketName + "?ticket=simulated"}
 	case "chat.postMessage", "chat.postEphemeral", "chat.update":

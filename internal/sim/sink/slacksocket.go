@@ -96,13 +96,22 @@ func (s *SlackApp) endEnvelope(id string) {
 }
 
 const clickEnvelope = `{"type":"interactive","envelope_id":%q,"accepts_response_payload":false,"payload":{
-"type":"block_actions","api_app_id":"A0ANDON","team":null,"user":{"id":%q,"team_id":%q},
+"type":"block_actions","api_app_id":"A0ANDON","team":null,"enterprise":%s,"user":{"id":%q,"team_id":%q},
 "container":{"type":"message","channel_id":%q},
 "actions":[{"type":"button","block_id":"buttons","action_id":"button","value":%q}]}}`
 
 // Click presses the button with a value, and waits for the app's acknowledgement until ctx ends. As in Slack, any one
 // connection gets the click.
 func (s *SlackApp) Click(ctx context.Context, workspace, user, value string) error {
+	return s.ClickInEnterprise(ctx, "", workspace, user, value)
+}
+
+// ClickInEnterprise is Click in an Enterprise organization, where workspace is any one of the user's workspaces.
+func (s *SlackApp) ClickInEnterprise(ctx context.Context, enterprise, workspace, user, value string) error {
+	organization := "null"
+	if enterprise != "" {
+		organization = fmt.Sprintf(`{"id":%q}`, enterprise)
+	}
 	id := rand.Text()
 	answered := make(chan struct{})
 	s.mu.Lock()
@@ -117,7 +126,7 @@ func (s *SlackApp) Click(ctx context.Context, workspace, user, value string) err
 	if len(open) == 0 {
 		return errors.New("the app is not connected")
 	}
-	envelope := fmt.Appendf(nil, clickEnvelope, id, user, workspace, slackChannelID, value)
+	envelope := fmt.Appendf(nil, clickEnvelope, id, organization, user, workspace, slackChannelID, value)
 	if err := open[mathrand.N(len(open))].Write(ctx, websocket.MessageText, envelope); err != nil {
 		return err
 	}

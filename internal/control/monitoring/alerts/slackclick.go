@@ -36,9 +36,13 @@ func (c *Service) receiveClicks(ctx context.Context, e *destination) {
 
 // answerClick carries out a click, and tells the person if it has failed. The case's message shows a success.
 func (c *Service) answerClick(ctx context.Context, e *destination, click slackapp.Click) {
-	caseID, err := c.applyClick(operators.WithSlackClick(ctx, click.Workspace, click.User), click)
+	workspace, lookupErr := e.app.AttributeClick(ctx, click)
+	caseID, err := c.applyClick(operators.WithSlackClick(ctx, workspace, click.User), click)
 	if err == nil {
 		return
+	}
+	if problem, ok := errors.AsType[*client.Problem](err); ok && problem.Status == http.StatusUnauthorized {
+		err = cmp.Or(lookupErr, err) // The account may be linked after all.
 	}
 	c.Log.Info("a click in Slack was not carried out", "endpoint", e.Name, "slack_user", click.User, "error", err)
 	card := &channel.Card{Title: channel.Defuse(explainClickError(err)), Link: c.Page(caseID), LinkLabel: generalLinkLabel}

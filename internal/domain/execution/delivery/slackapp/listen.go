@@ -23,10 +23,25 @@ const (
 
 // Click is a press of a button. Slack can lose a click, or deliver it twice.
 type Click struct {
-	Workspace string // of the user, who may be a guest from another one
-	User      string
-	Channel   string
-	Button    string // the ID of the channel.Button
+	Workspace  string // of the user, who may be a guest from another one
+	Enterprise string // the Enterprise organization in which the button was pressed, if any
+	User       string
+	Channel    string
+	Button     string // the ID of the channel.Button
+}
+
+// AttributeClick returns the workspace whose links apply to a click. Within the app's Enterprise organization, that is
+// the app's workspace, because a member has one ID there and Slack names any of their workspaces. With an error, it
+// returns the workspace that Slack has named.
+func (c *Client) AttributeClick(ctx context.Context, click Click) (workspace string, err error) {
+	if click.Enterprise == "" {
+		return click.Workspace, nil
+	}
+	app, err := c.api.AuthTestContext(ctx)
+	if err != nil || app.EnterpriseID != click.Enterprise {
+		return click.Workspace, c.explain("the bot token", err)
+	}
+	return app.TeamID, nil
 }
 
 // Listen passes clicks on until ctx ends, and connects again whenever the connection is lost. It calls report with nil
@@ -91,10 +106,11 @@ func offerClick(clicks chan<- Click, interaction *slack.InteractionCallback) boo
 		return false
 	}
 	click := Click{
-		Workspace: interaction.User.TeamID,
-		User:      interaction.User.ID,
-		Channel:   cmp.Or(interaction.Container.ChannelID, interaction.Channel.ID),
-		Button:    actions[0].Value,
+		Workspace:  interaction.User.TeamID,
+		Enterprise: interaction.Enterprise.ID,
+		User:       interaction.User.ID,
+		Channel:    cmp.Or(interaction.Container.ChannelID, interaction.Channel.ID),
+		Button:     actions[0].Value,
 	}
 	select {
 	case clicks <- click:
