@@ -198,6 +198,7 @@ func (c *command) printRestored(conf *config.Config, m *backupInfo, old *oldGate
 		}
 		c.Printf("%s and a gateway used it, empty %s and restore the backup again with --gateways OLD-FOLDER.\n", which, conf.Data)
 	}
+	c.PrintWarning("%s.", words.AlertsForgottenSince(at))
 	if os.Geteuid() == 0 {
 		c.PrintWarning("The restored files belong to root. If Andon runs as another user, change their owner: chown -R USER: %s", conf.Data)
 	}

@@ -210,6 +210,12 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			Action: words.ListOperators.With(),
 			Route:  ops.ListOperators.Spec.RequestLine(),
 		})
+		out = append(out, api.WaitingItem{
+			Kind:   "backup",
+			Says:   w.ForgottenAlerts(),
+			Action: words.ListAlerts.With("list"),
+			Route:  ops.ListAlerts.Spec.RequestLine(),
+		})
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
 			out = append(out, api.WaitingItem{

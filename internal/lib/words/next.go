@@ -70,6 +70,21 @@ func (r *Restored) Says() (says string, late bool) {
 	return "Andon's data was restored from a backup (" + r.How + ")", r.Open > 0
 }
 
+// ForgottenAlerts says which pages and alert destinations a restored backup lacks.
+func (r *Restored) ForgottenAlerts() string {
+	taken, isBackup := r.backupTime()
+	if !isBackup {
+		taken = "the backup"
+	}
+	return AlertsForgottenSince(taken)
+}
+
+// AlertsForgottenSince is ForgottenAlerts for a backup that was taken at a known time.
+func AlertsForgottenSince(taken string) string {
+	return "Andon has forgotten any pages that it sent after " + taken + ", so resolve those in PagerDuty yourself. " +
+		"Alert destinations that you added since then are lost, and deleted ones are back"
+}
+
 // Awaited names the gateways that have not reported yet and may hold newer orders than a
 // restored ledger; the first five by name.
 func Awaited(names []string) string {
