@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -105,6 +106,9 @@ func (v *visit) createDestination() error {
 		wrong := "Nothing was added. The name must be a word such as chat, and not the URL."
 		return v.showChannels(settingsResult{incidentForm: incidentForm{Wrong: wrong}})
 	}
+	if err := v.readHeartbeatFields(&destination); err != nil {
+		return v.rejectSettingsForm("create", err, v.showChannels)
+	}
 	change, err := send(v, ops.Send(ops.CreateAlert, destination))
 	if err != nil {
 		return v.rejectSettingsForm("create", err, v.showChannels)
@@ -113,6 +117,24 @@ func (v *visit) createDestination() error {
 	result.Done = "Added " + change.Endpoint.Name + ". " + result.Done
 	result.addWarnings(change.Warnings...)
 	return v.showChannels(result)
+}
+
+// readHeartbeatFields sets a heartbeat's interval, and clears the fields that the form hides for a heartbeat.
+func (v *visit) readHeartbeatFields(destination *api.NewAlertEndpoint) (err error) {
+	if destination.Kind != api.AlertHeartbeat {
+		return nil
+	}
+	destination.Events = nil
+	destination.Details = false
+	every := v.trimmedField("every")
+	if every == "" {
+		return nil
+	}
+	destination.Every, err = correction.ParseDuration(every)
+	if err != nil || destination.Every == 0 {
+		return api.BadField("every", "The interval must be a duration of at least 1s, such as 30s or 5m.")
+	}
+	return nil
 }
 
 func (v *visit) deleteDestination() error {

@@ -35,7 +35,7 @@ var DeleteAlert = declare[None, api.AlertEndpointChange](Spec{
 	Route:      "DELETE /alerts/{name}",
 	ID:         "deleteAlert",
 	Summary:    "Delete a destination for alerts",
-	Details:    "Andon tells the destination, and deletes it even if that message fails. Destinations in control.alerts cannot be deleted this way.",
+	Details:    "Andon tells the destination unless it is a heartbeat, and deletes it even if that message fails. Destinations in control.alerts cannot be deleted this way.",
 	Permission: mayManageAlerts,
 })
 

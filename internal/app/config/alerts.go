@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/domain/controlconfig"
 )
 
@@ -22,6 +23,7 @@ func (c *Control) Endpoints() []controlconfig.AlertEndpoint {
 			Details:  a.Details,
 			AppToken: a.AppToken,
 			Channel:  a.Channel,
+			Every:    correction.Duration(a.Every),
 		})
 	}
 	return out

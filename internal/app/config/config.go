@@ -199,12 +199,13 @@ type Alert struct {
 	// The destination's name in `andon alerts`. The default is the host of `url`.
 	Name string `yaml:"name"`
 	// The service that gets the alerts: `webhook`, `slack`, `slack-app`, `pagerduty` or `teams`. The default is `webhook`.
+	// A `heartbeat` gets regular calls instead, so that an outside monitor notices when Andon is down.
 	Kind string `yaml:"kind"`
 	// The `https://` URL to post to. You can use `http://` only for a loopback address. For `pagerduty`, the default
 	// is PagerDuty's Events API, and for `slack-app` it is Slack's API.
 	URL string `yaml:"url"`
 	// For a webhook, the secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. For
-	// `pagerduty`, the routing key. For `slack` and `teams`, you can put the URL here instead of in `url`. For
+	// `pagerduty`, the routing key. For `slack`, `teams` and `heartbeat`, you can put the URL here instead of in `url`. For
 	// `slack-app`, the bot token.
 	Secret string `yaml:"secret"`
 	// The events to send, such as `case` and `pull` (a hard stop). By default, a webhook gets all except `correction`,
@@ -216,6 +217,8 @@ type Alert struct {
 	AppToken string `yaml:"app_token"`
 	// For `slack-app`, the name or ID of the channel. Invite the app to it first.
 	Channel string `yaml:"channel"`
+	// For `heartbeat`, the time between calls, at least `1s`. The default is `1m`.
+	Every time.Duration `yaml:"every"`
 }
 
 // Witness is an outside witness of the ledger, which speaks C2SP tlog-witness.

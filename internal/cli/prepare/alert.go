@@ -96,6 +96,9 @@ func (c *command) formatAlertEndpointRow(e *api.AlertEndpoint) []string {
 	if len(e.Events) > 5 {
 		events = words.Plural(int64(len(e.Events)), "event type")
 	}
+	if e.Every != 0 {
+		events = "a heartbeat every " + e.Every.String()
+	}
 	note := e.Error
 	if e.State == "ready" && e.Untested {
 		note = "untested: it has never accepted an alert"

@@ -8,11 +8,13 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/textfile"
@@ -24,7 +26,7 @@ import (
 
 func (c *command) alertsCreateCmd() *cobra.Command {
 	var destination api.NewAlertEndpoint
-	var secretFile, appTokenFile string
+	var secretFile, appTokenFile, every string
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Send alerts to Slack, PagerDuty, Teams or a webhook", Args: checkDestinationName,
 		Long: `Add a destination for alerts. Andon sends it a test, and adds it only if it accepts the test. You need
@@ -37,26 +39,35 @@ What --secret-file contains depends on --kind:
   teams      The URL of a workflow that posts to a channel.
   pagerduty  The routing key of an Events API v2 integration.
   webhook    The signing secret: whsec_ and the output of "openssl rand -base64 32". Also give --url.
+  heartbeat  The URL of an outside monitor that pages you when Andon's regular POSTs stop.
 
-A chat's URL also works in --url, but then it stays in your shell's history. Andon never shows a
+A secret URL also works in --url, but then it stays in your shell's history. Andon never shows a
 secret again. It stores secrets like its signing keys, so its data and its backups reveal them.`,
 		Example: `  andon alerts create chat --kind slack --secret-file slack-url.txt --details
   andon alerts create pager --kind pagerduty --secret-file -
+  andon alerts create monitor --kind heartbeat --secret-file monitor-url.txt --every 30s
   andon alerts create siem --kind webhook --url https://siem.example.com/in --secret-file secret.txt`,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			destination.Name = args[0]
+			if every != "" {
+				destination.Every, err = correction.ParseDuration(every)
+				if err != nil || time.Duration(destination.Every) < time.Second {
+					return term.Misusef(cmd, "Set --every to a duration of at least 1s, such as 30s or 5m.")
+				}
+			}
 			return c.createDestination(cmd, destination, secretFile, appTokenFile)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar((*string)(&destination.Kind), "kind", "", "`kind` of destination: "+listAlertKinds())
+	f.StringVar((*string)(&destination.Kind), "kind", "", "`kind`: "+listAlertKinds())
 	f.StringVar(&destination.URL, "url", "", "`address` to send alerts to (default for pagerduty: its Events API)")
 	f.StringVar(&secretFile, "secret-file", "", "`file` with the secret, at most 4 KiB; - reads standard input")
 	term.AddListFlag(f, &destination.Events, "events", "`events` to send, such as case,incident (default: those that suit the kind)")
 	f.BoolVar(&destination.Details, "details", false, "name organizations, users and titles in alerts about cases")
 	f.StringVar(&appTokenFile, "app-token-file", "", "`file` with a Slack app's app-level token; - reads standard input")
 	f.StringVar(&destination.Channel, "channel", "", "name or ID of the `channel` in which a Slack app posts")
-	term.MustNotBeEmpty(cmd, "url", "secret-file", "events")
+	f.StringVar(&every, "every", "", "`duration` between heartbeats, at least 1s (default: 1m)")
+	term.MustNotBeEmpty(cmd, "url", "secret-file", "events", "every")
 	return cmd
 }
 
@@ -101,6 +112,9 @@ func (c *command) createDestination(cmd *cobra.Command, destination api.NewAlert
 	return term.Run(c.Command, cmd, ops.Send(ops.CreateAlert, destination), func(change *api.AlertEndpointChange) error {
 		c.Printf("Added destination %s (%s).\n", change.Endpoint.Name, change.Endpoint.Kind)
 		c.printAcceptedTest(&change.Message)
+		if change.Endpoint.Every != 0 {
+			c.Printf("Andon sends a heartbeat every %s.\n", change.Endpoint.Every)
+		}
 		if destination.Kind == api.AlertSlackApp {
 			c.Printf("To use the buttons, each operator links their Slack account: %s\n", words.ListAlerts.With("link", "--help"))
 		}

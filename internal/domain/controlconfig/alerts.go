@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/monitoring/alertevent"
@@ -25,13 +27,15 @@ type AlertEndpoint struct {
 	Name    string        `json:"name"`             // unique; "": the host of URL
 	Kind    api.AlertKind `json:"kind"`             // "": a webhook
 	URL     string        `json:"url,omitempty"`    // https://…, or http:// on a loopback address
-	Secret  string        `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or a chat's URL
+	Secret  string        `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or the URL of a chat or heartbeat
 	Events  []string      `json:"events,omitempty"` // of package alertevent; none: the default of the kind
 	Details bool          `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
 
 	// Of a Slack app, whose Secret is its bot token.
 	AppToken string `json:"app_token,omitempty"`
 	Channel  string `json:"channel,omitempty"`
+
+	Every correction.Duration `json:"every,omitzero"` // a heartbeat's interval; 0: a minute
 
 	// ID is that of the entry in the audit log. It is "" for a destination in the configuration file.
 	ID string `json:"id"`
@@ -43,6 +47,8 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 	e.Kind = cmp.Or(e.Kind, api.AlertWebhook)
 	e.URL = e.findURL()
 	switch {
+	case e.IsHeartbeat():
+		e.Every = cmp.Or(e.Every, correction.Duration(time.Minute))
 	case len(e.Events) > 0:
 	case e.IsChat():
 		e.Events = alertevent.ForChats
@@ -55,11 +61,16 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 }
 
 // IsChat reports whether people read the destination's messages in a chat.
-func (e *AlertEndpoint) IsChat() bool { return e.HasSecretURL() || e.Kind == api.AlertSlackApp }
+func (e *AlertEndpoint) IsChat() bool {
+	return e.Kind == api.AlertSlack || e.Kind == api.AlertSlackApp || e.Kind == api.AlertTeams
+}
+
+// IsHeartbeat reports whether the destination is an outside monitor, which gets regular calls and no alerts.
+func (e *AlertEndpoint) IsHeartbeat() bool { return e.Kind == api.AlertHeartbeat }
 
 // HasSecretURL reports whether the URL is the destination's only secret.
 func (e *AlertEndpoint) HasSecretURL() bool {
-	return e.Kind == api.AlertSlack || e.Kind == api.AlertTeams
+	return e.Kind == api.AlertSlack || e.Kind == api.AlertTeams || e.IsHeartbeat()
 }
 
 // IsConfigured reports whether the destination comes from the configuration file.
@@ -120,6 +131,8 @@ func (e *AlertEndpoint) checkSecret() error {
 			return errors.New("use the Slack app's bot token, which begins with xoxb-")
 		}
 		return nil
+	case e.IsHeartbeat() && e.Secret != "" && e.Secret != e.findURL():
+		return errors.New("a heartbeat's only secret is its URL, so set either url or secret")
 	case e.HasSecretURL():
 		if e.Secret != "" && e.Secret != e.findURL() {
 			return errors.New("a chat's only secret is its URL, so set either url or secret. For a Slack bot token (xoxb-), use the kind slack-app")
@@ -150,6 +163,21 @@ func (e *AlertEndpoint) checkAppSettings() (field, detail string) {
 	return "", ""
 }
 
+// checkHeartbeatSettings returns what is wrong with the settings in which a heartbeat differs from other kinds.
+func (e *AlertEndpoint) checkHeartbeatSettings() (field, detail string) {
+	switch {
+	case !e.IsHeartbeat() && e.Every != 0:
+		return "every", "only the kind heartbeat takes an interval"
+	case e.Every != 0 && time.Duration(e.Every) < time.Second:
+		return "every", "must be at least 1s"
+	case e.IsHeartbeat() && len(e.Events) > 0:
+		return "events", "a heartbeat gets no alerts, so leave out the events"
+	case e.IsHeartbeat() && e.Details:
+		return "details", "a heartbeat gets no alerts, so leave out the details"
+	}
+	return "", ""
+}
+
 func isToken(text, prefix string) bool {
 	return strings.HasPrefix(text, prefix) && len(text) <= api.MaxAlertSecret && !strings.ContainsFunc(text, isInvisible)
 }
@@ -160,7 +188,7 @@ const MaxAlerts = 16
 // AlertFault is an error in the configuration of an endpoint.
 type AlertFault struct {
 	Index   int
-	Field   string // kind, url, secret, app_token, channel, events, name
+	Field   string // kind, url, secret, app_token, channel, every, details, events, name
 	Detail  string // never contains the secret
 	Allowed []string
 }
@@ -186,6 +214,9 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		}
 		if err := endpoint.checkSecret(); err != nil {
 			fail("secret", err.Error())
+		}
+		if field, detail := endpoint.checkHeartbeatSettings(); field != "" {
+			fail(field, detail)
 		}
 		if field, detail := endpoint.checkAppSettings(); field != "" {
 			fail(field, detail)

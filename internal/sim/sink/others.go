@@ -12,6 +12,7 @@ import (
 const (
 	SlackPath     = "/slack"      // and all below it
 	TeamsPath     = "/teams"      // and all below it
+	HeartbeatPath = "/heartbeat"  // an outside monitor
 	PagerDutyPath = "/v2/enqueue" // Events API v2
 )
 
@@ -31,6 +32,9 @@ func (s *Sink) check(r *http.Request, payload []byte, q *Request) (success int, 
 			err = errors.New("the payload has no text")
 		}
 		return http.StatusOK, err
+	case path == HeartbeatPath:
+		q.Type = "heartbeat"
+		return http.StatusOK, nil
 	case path == TeamsPath || strings.HasPrefix(path, TeamsPath+"/"):
 		q.Type = "teams"
 		if m.Type != "message" || len(m.Attachments) == 0 || m.Attachments[0].ContentType != "application/vnd.microsoft.card.adaptive" {

@@ -56,6 +56,7 @@ func (c *Service) viewEndpoint(e *destination) api.AlertEndpoint {
 		GivenUp: progress.givenUp,
 	}
 	v.Kind = e.Kind
+	v.Every = e.Every
 	v.Details = e.Details
 	v.Configured = e.IsConfigured()
 	v.AppTrouble = e.describeAppTrouble()
@@ -109,6 +110,9 @@ func (c *Service) testAlert(cl *core.Call) (api.AlertTest, error) {
 }
 
 func (c *Service) sendTest(cl *core.Call, r *receiver) api.AlertTest {
+	if r.IsHeartbeat() && !c.canAcceptCommands(cl.R.Context()) { // The monitor would count the test as a beat.
+		return api.AlertTest{Name: r.Name, Error: "Andon sends no heartbeat while it cannot write its audit log"}
+	}
 	data := alertData{Says: "This is a test alert requested by " + c.nameOperator(cl) + ". No action is needed.", By: cl.Op.ID, Link: c.Page("")}
 	return r.sendOnce(cl.R.Context(), newMessage(typeTest, c.Cfg.Now(), data))
 }

@@ -210,6 +210,10 @@ func (c *Service) startDestinationsLocked() {
 		}
 		ctx, stop := context.WithCancel(c.delivering)
 		e.stop = stop
+		if e.IsHeartbeat() {
+			c.startBeatsLocked(ctx, e)
+			continue
+		}
 		e.running.Go(func() { c.Guard.Keep(ctx.Done(), "alerts", func() { c.deliver(ctx, e) }) })
 		e.running.Go(func() { c.Guard.Keep(ctx.Done(), "alerts about the disk", func() { c.watchStorage(ctx, e) }) })
 		if e.board != nil {

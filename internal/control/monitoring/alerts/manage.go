@@ -35,10 +35,7 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	if !change.Message.Delivered {
 		detail := "Alert destination " + settings.Name + " was not added, because its test failed: " + change.Message.Error
 		problem := api.NewProblem("alert_test_failed", words.EndSentence(detail))
-		problem.Hint = "Check the kind, the URL and the secret, and try again."
-		if tested.app != nil {
-			problem.Hint = "Check both tokens and the channel, and invite the app to that channel."
-		}
+		problem.Hint = tested.suggestRepair(change.Message)
 		return change, problem
 	}
 	e, err := c.addDestination(cl, settings, tested.host)
@@ -48,7 +45,7 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	e.note(func(p *alertProgress) { p.recordAcceptedTest(c.Cfg.Now().UTC().Round(0)) })
 	c.saveHealth()
 	change.Endpoint = c.viewEndpoint(e)
-	if base, err := url.Parse(c.Base()); err == nil && netproxy.IsLoopback(base.Hostname()) {
+	if base, err := url.Parse(c.Base()); err == nil && !e.IsHeartbeat() && netproxy.IsLoopback(base.Hostname()) {
 		change.Warnings = []string{"Links in alerts lead to " + c.Base() + ", which only this machine can open. Set control.url to an address that your team can reach."}
 	}
 	for _, other := range c.listDestinations() {
@@ -59,7 +56,19 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	return change, nil
 }
 
-var fieldNames = map[string]string{"url": "URL", "app_token": "app token", "events": "list of events"}
+// suggestRepair says what to check after a failed test.
+func (r *receiver) suggestRepair(test api.AlertTest) string {
+	proxy, _ := netproxy.For(r.URL) // A malformed variable selects no proxy.
+	switch {
+	case r.app != nil:
+		return "Check both tokens and the channel, and invite the app to that channel."
+	case proxy != nil && test.Status == 0:
+		return "Check the URL and the rules of the proxy " + proxy.String() + ". To connect directly, add the host to the control plane's NO_PROXY."
+	}
+	return "Check the kind, the URL and the secret, and try again."
+}
+
+var fieldNames = map[string]string{"every": "interval", "details": "choice of details", "url": "URL", "app_token": "app token", "events": "list of events"}
 
 // readNewDestination checks a request. Its errors repeat neither the URL nor the secret.
 func readNewDestination(x *api.NewAlertEndpoint) (controlconfig.AlertEndpoint, error) {
@@ -73,6 +82,7 @@ func readNewDestination(x *api.NewAlertEndpoint) (controlconfig.AlertEndpoint, e
 		Details:  x.Details,
 		AppToken: strings.TrimSpace(x.AppToken),
 		Channel:  strings.TrimSpace(x.Channel),
+		Every:    x.Every,
 	}
 	switch {
 	case x.Name == "":
@@ -124,6 +134,7 @@ func (c *Service) addDestination(cl *core.Call, settings controlconfig.AlertEndp
 		c.Log.Error("cannot store an alert destination", "endpoint", settings.Name, "error", err)
 		return nil, api.NewProblem("unavailable", "The alert destination was not added, because the control plane cannot store it. Check its disk or database, and try again.")
 	}
+	c.lastAddedID = settings.ID
 	body := entry.AlertDestinationBody{
 		Name:    settings.Name,
 		ID:      settings.ID,
@@ -155,12 +166,17 @@ func (c *Service) deleteAlert(cl *core.Call) (change api.AlertEndpointChange, er
 	}
 	defer e.close()
 	change.Endpoint = c.viewEndpoint(e)
+	if e.IsHeartbeat() { // The monitor would count a farewell as a beat.
+		change.Message.Name = e.Name
+		change.Warnings = []string{"The monitor gets no more heartbeats, so pause or delete its check before it reports that Andon is down."}
+		return change, nil
+	}
 	data := alertData{Says: "Destination " + e.Name + " gets no more alerts from Andon, because " + c.nameOperator(cl) + " deleted it.", By: cl.Op.ID}
 	change.Message = e.sendOnce(context.WithoutCancel(cl.R.Context()), newMessage(typeDeleted, c.Cfg.Now(), data))
 	if e.Kind == api.AlertPagerDuty && len(e.open.Keys) > 0 {
 		change.Warnings = append(change.Warnings, "PagerDuty still has "+words.Plural(int64(len(e.open.Keys)), "open alert")+" from Andon, which you now have to resolve there.")
 	}
-	if len(c.listDestinations()) == 0 {
+	if !slices.ContainsFunc(c.listDestinations(), func(other *destination) bool { return !other.IsHeartbeat() }) {
 		change.Warnings = append(change.Warnings, "No alert destination is left, so Andon sends no alerts.")
 	}
 	return change, nil

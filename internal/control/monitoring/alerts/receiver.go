@@ -67,6 +67,9 @@ func (r *receiver) send(ctx context.Context, q *queued) (status int, err error) 
 	if r.hasLostSecret() {
 		return 0, errSecretLost
 	}
+	if r.IsHeartbeat() {
+		return r.postBeat(ctx, q.what.Timestamp)
+	}
 	if r.app != nil {
 		return r.sendToApp(ctx, q)
 	}
@@ -138,6 +141,7 @@ func (r *receiver) makeCard(q *queued) *channel.Card {
 // caveats explain why acceptance by some services proves no delivery.
 var caveats = map[api.AlertKind]string{
 	api.AlertPagerDuty: "PagerDuty accepts an event before it routes it, so this proves no delivery. Check that the test appears among the service's resolved incidents.",
+	api.AlertHeartbeat: "Check that the monitor shows this heartbeat, and that it pages your team when heartbeats stop.",
 	api.AlertTeams:     "Teams accepts a message before its workflow runs, so this proves no delivery. Check that the test appears in the channel.",
 }
 

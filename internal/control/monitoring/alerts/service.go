@@ -31,10 +31,11 @@ type Service struct {
 	health       *healthFile
 	destinations atomic.Pointer[[]*destination] // replaced, never changed
 
-	changing   syncx.LongMutex // held while destinations are added or removed; guards the fields below
-	configured []controlconfig.AlertEndpoint
-	stored     []controlconfig.AlertEndpoint
-	delivering context.Context // nil until the control plane starts
+	changing    syncx.LongMutex // held while destinations are added or removed; guards the fields below
+	configured  []controlconfig.AlertEndpoint
+	stored      []controlconfig.AlertEndpoint
+	delivering  context.Context // nil until the control plane starts
+	lastAddedID string          // of the destination that was added last since the start
 
 	clicking syncx.LongMutex // held while a click is carried out, so that the next one sees its result
 
