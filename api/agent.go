@@ -56,20 +56,17 @@ func (a *Agent) CountCalls() (calls, matched int64) {
 
 // ShowAction returns the action that shows the session. Only an ID that a client has chosen needs the organization.
 func (a *Agent) ShowAction() *Action {
-	var args []string
-	if a.Org != "" && !correction.IsDerivedSession(a.ID) {
-		args = []string{"--org", a.Org}
+	action := words.ShowAgent.New()
+	if !correction.IsDerivedSession(a.ID) {
+		action = action.OptionalFlag("org", a.Org)
 	}
-	return words.ShowAgent.With(words.Operands([]string{a.ID}, args...)...)
+	return action.FreeOperand("id", a.ID)
 }
 
 // ReadAction returns the action that shows the session's transcript.
 func (a *Agent) ReadAction(incident, reason string) *Action {
-	args := []string{"--transcript", "--incident", incident, "--reason", reason}
-	if a.Org != "" {
-		args = append([]string{"--org", a.Org}, args...)
-	}
-	return words.ShowAgent.With(words.Operands([]string{a.ID}, args...)...)
+	action := words.ShowAgent.New().OptionalFlag("org", a.Org).Switch("transcript")
+	return action.Flag("incident", incident).Flag("reason", reason).FreeOperand("id", a.ID)
 }
 
 // StopAgentReason is the reason that Andon suggests for stopping an agent session.
@@ -77,15 +74,13 @@ const StopAgentReason = "runaway agent"
 
 // StopAction returns the action that stops the session and all sessions that it started.
 func (a *Agent) StopAction() *Action {
+	return a.selectSession(words.Stop.New()).Flag("reason", StopAgentReason)
+}
+
+// selectSession returns an action with the scope of the session.
+func (a *Agent) selectSession(action *Action) *Action {
 	scope := a.StopScope()
-	args := words.Flag("session", a.ID)
-	if scope.Keys != nil {
-		args = append(args, words.Flag("key", scope.Keys...)...)
-	}
-	if scope.Orgs != nil {
-		args = append(args, words.Flag("org", scope.Orgs...)...)
-	}
-	return words.Stop.With(append(args, "--reason", StopAgentReason)...)
+	return action.Select("session", a.ID).Select("key", scope.Keys...).Select("org", scope.Orgs...)
 }
 
 // CanHoldTool reports whether a filter can hold a tool by its recorded name, which may be truncated or unprintable.

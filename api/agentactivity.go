@@ -54,19 +54,11 @@ func (a *Agent) SuggestCaps() (steps, spend string) {
 // CapAction returns the action that caps the steps and the spend of the session.
 func (a *Agent) CapAction() *Action {
 	steps, spend := a.SuggestCaps()
-	args := []string{"clamp", "session_steps=" + steps}
+	action := words.ApplyCorrection.New().Operand("command", "clamp").Operand("cap", "session_steps="+steps)
 	if spend != "" {
-		args = append(args, "session_spend="+spend)
+		action = action.Operand("cap", "session_spend="+spend)
 	}
-	scope := a.StopScope()
-	args = append(args, words.Flag("session", a.ID)...)
-	if scope.Keys != nil {
-		args = append(args, words.Flag("key", scope.Keys...)...)
-	}
-	if scope.Orgs != nil {
-		args = append(args, words.Flag("org", scope.Orgs...)...)
-	}
-	return words.ApplyCorrection.With(append(args, "--reason", CapAgentReason)...)
+	return a.selectSession(action).Flag("reason", CapAgentReason)
 }
 
 // CountRequests returns how many requests the entries of a timeline stand for.

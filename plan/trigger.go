@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/playbook"
 	"andon/signaltype"
 	"andon/trigger"
@@ -136,23 +137,34 @@ func TriggerVars(pb *playbook.Playbook, who trigger.Subject) map[string]string {
 // TriggerCommand returns the arguments of the command that applies a playbook for the subject of a firing: its
 // temporary containment, or else its steps. It is nil if a variable has no value. p may be nil.
 func (p *Plan) TriggerCommand(name string, who trigger.Subject) []string {
+	action := p.TriggerAction(name, who)
+	if action == nil {
+		return nil
+	}
+	return action.ListWords()
+}
+
+// TriggerAction returns the action that applies a playbook to a subject. It returns nil if there is no such playbook,
+// or if one of its variables has no value.
+func (p *Plan) TriggerAction(name string, who trigger.Subject) *words.Action {
 	pb := p.Playbook(name)
 	if pb == nil {
 		return nil
 	}
-	args, vars := []string{"playbooks", "run", pb.Name}, TriggerVars(pb, who)
+	action := words.RunPlaybook.On(pb.Name)
+	vars := TriggerVars(pb, who)
 	if pb.StopGap != nil {
-		args[1] = "contain"
+		action = words.Contain.On(pb.Name)
 	}
 	for _, v := range pb.Vars {
 		needs := func(k correction.Correction) bool { return slices.Contains(playbook.Unfilled(&k), v.Name) }
 		if value := vars[v.Name]; value != "" {
-			args = append(args, "--var", v.Name+"="+value)
+			action = action.Flag("var", v.Name+"="+value)
 		} else if v.Default == "" && (pb.StopGap == nil || slices.ContainsFunc(pb.StopGap.Corrections, needs)) {
 			return nil
 		}
 	}
-	return args
+	return action
 }
 
 // Obstacle returns why a trigger cannot apply its playbook's temporary containment for a subject without a

@@ -5,6 +5,7 @@ import (
 	"go/types"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,14 +36,37 @@ var declaredVerbs = sync.OnceValue(func() map[string]words.Verb {
 	return verbs
 })
 
-// commandOfAction returns the words of the command if a call makes an action, as words.Lift.On(id) does; else nil.
-func commandOfAction(call *ast.CallExpr) []string {
-	parts := strings.Split(types.ExprString(call.Fun), ".")
-	last := len(parts) - 1
-	if last < 1 || last > 2 || parts[last] != "On" && parts[last] != "With" {
+// evaluateAction returns the action that a call such as words.Lift.On(id).Flag("reason", text) makes, or nil for any
+// other call. evaluate returns the text of an argument.
+func evaluateAction(call *ast.CallExpr, evaluate func(ast.Expr) string) *words.Action {
+	selector, isMethod := call.Fun.(*ast.SelectorExpr)
+	if !isMethod {
 		return nil
 	}
-	return slices.Clone(words.Commands[declaredVerbs()[parts[last-1]]])
+	var receiver any
+	if inner, isChained := selector.X.(*ast.CallExpr); isChained {
+		action := evaluateAction(inner, evaluate)
+		if action == nil {
+			return nil
+		}
+		receiver = action
+	} else {
+		parts := strings.Split(types.ExprString(selector.X), ".")
+		verb := declaredVerbs()[parts[len(parts)-1]]
+		if len(parts) > 2 || words.Commands[verb] == nil || call.Ellipsis.IsValid() {
+			return nil
+		}
+		receiver = verb
+	}
+	method := reflect.ValueOf(receiver).MethodByName(selector.Sel.Name)
+	if !method.IsValid() || method.Type().Out(0) != reflect.TypeFor[*words.Action]() {
+		return nil
+	}
+	var args []reflect.Value
+	for _, arg := range call.Args {
+		args = append(args, reflect.ValueOf(evaluate(arg)))
+	}
+	return method.Call(args)[0].Interface().(*words.Action)
 }
 
 func TestVerbs_NameCommands(t *testing.T) {

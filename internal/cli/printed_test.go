@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
-	"andon/internal/lib/words"
 )
 
 // TestPrintedCommandsExist checks that each "andon …" in a text of the program is an existing command,
@@ -84,11 +83,9 @@ func texts(n ast.Node, tell func(at gotoken.Pos, text string, usage bool)) {
 	ast.Inspect(n, func(n ast.Node) bool {
 		switch e := n.(type) {
 		case *ast.CallExpr:
-			if command := commandOfAction(e); command != nil && !e.Ellipsis.IsValid() {
-				for _, arg := range e.Args {
-					command = append(command, strings.ReplaceAll(whole(arg), " ", "-"))
-				}
-				tell(e.Pos(), words.Command(command...), false)
+			evaluate := func(arg ast.Expr) string { return strings.ReplaceAll(whole(arg), " ", "-") }
+			if action := evaluateAction(e, evaluate); action != nil {
+				tell(e.Pos(), action.Command(), false)
 				return false
 			}
 			if f, ok := e.Fun.(*ast.SelectorExpr); ok && (strings.HasSuffix(f.Sel.Name, "Var") || strings.HasSuffix(f.Sel.Name, "VarP")) { // of a flag

@@ -3,7 +3,6 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strings"
 
 	"andon/api"
 	"andon/correction"
@@ -29,43 +28,16 @@ var listPages = map[words.Verb]string{
 	words.FindRelated:  "/related",
 }
 
-// parseArguments returns the flags and conditions of an action by name, and its other arguments.
-// If ok is false, some argument could not be read.
-func parseArguments(a *api.Action) (named url.Values, operands []string, ok bool) {
-	named = url.Values{}
-	if a.ID != "" {
-		operands = append(operands, a.ID)
+// buildActionQuery returns the values of an action that a page takes as parameters.
+func buildActionQuery(a *api.Action) url.Values {
+	query := url.Values{}
+	for _, v := range a.ListValues() {
+		query.Add(v.Name, v.Value)
 	}
-	for i := 0; i < len(a.Args); i++ {
-		name, value, isCondition := strings.Cut(a.Args[i], "=")
-		switch {
-		case a.Args[i] == "--":
-			return named, append(operands, a.Args[i+1:]...), true
-		case a.Args[i] == "--preview": // The console always shows a preview.
-			continue
-		case isCondition:
-		case !strings.HasPrefix(name, "--"):
-			operands = append(operands, name)
-			continue
-		case i+1 == len(a.Args):
-			return nil, nil, false
-		default:
-			i++
-			name = strings.TrimPrefix(name, "--")
-			value = a.Args[i]
-		}
-		if !correctionFieldsByName[name].Several {
-			named.Add(name, value)
-			continue
-		}
-		reader := correctionForm{Values: url.Values{name: {value}}}
-		values := reader.readList(name)
-		if len(values) == 0 {
-			return nil, nil, false
-		}
-		named[name] = append(named[name], values...)
-	}
-	return named, operands, true
+	query.Del("id")      // It belongs in the path.
+	query.Del("preview") // The console always shows a preview.
+	query.Del("callers") // It only chooses the CLI's table.
+	return query
 }
 
 // fillCorrectionForm returns the values of the form that does exactly what an action does, or nil if there is none.
@@ -104,27 +76,28 @@ func linkToAction(a *api.Action) string {
 	if form := fillCorrectionForm(a); form != nil {
 		return emptyCorrectionForm + "?" + form.Encode()
 	}
-	named, operands, ok := parseArguments(a)
+	named := buildActionQuery(a)
+	ids := a.ListIDs()
 	switch {
-	case a.Is(words.ShowTraffic) && slices.Contains(a.Args, "--sources"):
+	case a.Is(words.ShowTraffic) && a.Has("sources"):
 		return "/sources"
 	case a.Is(words.ReopenIncident):
 		return kinds.Incident.Link(a.ID) + "/details?edit=reopen#edit-reopen"
-	case !ok:
+	case a.Has(words.Unreadable):
 		return ""
 	case listPages[a.Verb] != "":
-		named["who"] = operands
+		named["who"] = ids
 		return addQuery(listPages[a.Verb], named)
 	case a.Is(words.DisableActuator):
 		return addQuery("/actuators/"+url.PathEscape(a.ID)+"/disable", named)
-	case len(operands) != 1:
+	case len(ids) != 1:
 		return ""
 	case a.Is(words.ShowAgent):
-		return linkToAgent(operands[0], named.Get("org"))
+		return linkToAgent(ids[0], named.Get("org"))
 	case a.Is(words.Restore) && slices.Contains(kinds.Find(a.ID), kinds.Correction):
 		return kinds.Correction.Link(a.ID) + "/restore"
 	case a.Is(words.Rollback):
-		return addQuery("/changes/"+url.PathEscape(operands[0])+"/rollback", named)
+		return addQuery("/changes/"+url.PathEscape(ids[0])+"/rollback", named)
 	case a.Is(words.Lift):
 		if named.Get("reason") == outage.LiftReason {
 			return addQuery(kinds.Correction.Link(a.ID)+"/lift", named)

@@ -17,8 +17,8 @@ func (d *caseData) AgentRows() []agentRow { return slicesx.Map(d.Agents, newCase
 
 // ClosingResult returns the result that the form for closing the case preselects.
 func (d *caseData) ClosingResult() string {
-	if d.Step != nil && d.Step.Action.Is(words.CloseCase) && len(d.Step.Action.Args) > 0 {
-		return d.Step.Action.Args[0]
+	if d.Step != nil && d.Step.Action.Is(words.CloseCase) && d.Step.Action.Has("result") {
+		return d.Step.Action.Get("result")
 	}
 	return "false_positive"
 }

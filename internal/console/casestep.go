@@ -29,9 +29,9 @@ func translateCaseStep(k *api.TriageCase) *nextStep {
 	switch {
 	case action.Is(words.ShowCase) && action.ID == k.ID:
 		return nil
-	case action.Is(words.CloseCase) && len(action.Args) == 1:
+	case action.Is(words.CloseCase) && action.Has("result"):
 		next.Path = kinds.TriageCase.Link(action.ID) + "/close"
-		next.Post = url.Values{"reason": action.Args}
+		next.Post = url.Values{"reason": action.List("result")}
 	case k.Incident != "":
 		ofIncident := nextOf(api.IncidentRow{ID: k.Incident, Step: k.Step})
 		next.Says = ofIncident.Says

@@ -319,12 +319,8 @@ func (v *visit) finishEvalForm(form, failure string, err error) error {
 
 // FindSuggestedFix returns the version that an eval's suggested action tests, or "".
 func (*evalsData) FindSuggestedFix(action *api.Action) string {
-	if !action.Is(words.RunEval) {
+	if !action.Is(words.RunEval) || action.Get("fix-version") == incident.AnyVersion {
 		return ""
 	}
-	i := slices.Index(action.Args, "--fix-version")
-	if i < 0 || action.Args[i+1] == incident.AnyVersion {
-		return ""
-	}
-	return action.Args[i+1]
+	return action.Get("fix-version")
 }

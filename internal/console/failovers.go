@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"net/url"
-	"slices"
 
 	"andon/api"
 	"andon/api/client"
@@ -31,7 +30,7 @@ func linkToFailovers(a *api.Action) string {
 	if command, ok := commandline.ReadUpstreamFailover(a); ok {
 		return linkToUpstreamFailover(command)
 	}
-	if ids := commandline.ListLifted(a); len(ids) > 1 && slices.Equal(a.Args, outage.SuggestLift(ids...).Args) {
+	if ids := commandline.ListLifted(a); len(ids) > 1 && a.Get("reason") == outage.LiftReason {
 		return addQuery("/failovers/lift", url.Values{"correction": ids})
 	}
 	return ""

@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/url"
-	"slices"
 	"strings"
 
 	"andon/api"
@@ -20,9 +19,7 @@ func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
 		}
 		query := url.Values{}
 		for _, name := range []string{"model", "since", "until"} {
-			if i := slices.Index(step.Action.Args, "--"+name); i >= 0 && i+1 < len(step.Action.Args) {
-				query.Set(name, step.Action.Args[i+1])
-			}
+			query[name] = step.Action.List(name)
 		}
 		model := words.Shorten(query.Get("model"), maxRowText)
 		s := newLinkStep("Check who used "+model, "View requests", "/requests?"+query.Encode())

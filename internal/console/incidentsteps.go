@@ -75,7 +75,7 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	n := nextOf(d.IncidentRow)
 	switch {
 	case d.Step == nil:
-	case d.restoration != nil && (n.Title == stepResolve || d.Step.Action.Is(words.ShowRestoration) && slices.Contains(d.Step.Action.Args, "--follow")): // the control plane says to wait for the restoration
+	case d.restoration != nil && (n.Title == stepResolve || d.Step.Action.Is(words.ShowRestoration) && d.Step.Action.Has("follow")): // the control plane says to wait for the restoration
 		n = newProgressStep(d.restoration.ID)
 		n.Advice = "Resolve the incident after the last stage has passed."
 	case n.Title == stepContain:
@@ -241,7 +241,7 @@ func (d *incidentData) listFilingSteps() (steps incidentSteps) {
 	for _, other := range d.OtherSteps {
 		if other.Action.Is(words.SetTime) {
 			s := newLinkStep("Check for a shorter deadline", "Set a time", kinds.Incident.Link(d.ID)+"/details?edit=times#times")
-			s.Advice = words.Capital(other.Says) + ". Set " + words.IncidentTime(other.Action.Args[0]) + "."
+			s.Advice = words.Capital(other.Says) + ". Set " + words.IncidentTime(other.Action.Get("time")) + "."
 			steps = append(steps, s.requiring(ops.SetTime.Spec))
 		}
 	}

@@ -3,11 +3,11 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"slices"
 	"time"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -150,7 +150,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ShowRun:
 		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
 	case words.AdvanceRun:
-		return translateAction(i, words.ShowRun.On(a.Args[1])) // The run's ID follows the subcommand.
+		return translateAction(i, words.ShowRun.On(a.Get("run")))
 	case words.Ratify:
 		return newConfirmationStep(a.ID)
 	case words.ShowCase:
@@ -178,23 +178,23 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ShowRestoration:
 		return newProgressStep(a.ID)
 	case words.SetStatus:
-		n := newStatusStep(i.ID, incident.Status(a.Args[0]))
-		if len(a.Args) == 3 {
-			n.Post.Set("reason", a.Args[2]) // the value of --reason
+		n := newStatusStep(i.ID, incident.Status(a.Get("status")))
+		if a.Has("reason") {
+			n.Post.Set("reason", a.Get("reason"))
 		}
 		return n
 	case words.MarkIncident:
 		return newLinkStep("Add the approvers to the need-to-know list", "Change sharing", kinds.Incident.Link(a.ID)+"/details?edit=marking#edit-marking")
 	case words.SetSeverity:
-		if slices.Contains(a.Args, "--harm") {
+		if a.Has("harm") {
 			return newLinkStep("Record the harm", "Record harm", base+"/details?edit=severity")
 		}
 		return newLinkStep("Confirm the severity", "Set severity", base+"/details?edit=severity")
 	case words.AddCorrection:
-		correction := a.Args[1] // the value of --correction
+		correction := a.Get("correction")
 		return nextStep{Title: "Link correction " + correction, Button: "Link " + correction, Path: base + "/describe", Post: url.Values{"corrections": {correction}}}
 	case words.CompleteTask:
-		return newTaskStep(a.ID, a.Args[1]) // the value of --change
+		return newTaskStep(a.ID, a.Get("change"))
 	case words.CloseIncident:
 		return newLinkStep("Close the incident", "Close incident", base+"/details?edit=close#edit-close")
 	case words.ShowPostmortem:
@@ -207,15 +207,12 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 
 // linkToStopAtLevel is linkToAction for a stop that may name its level.
 func linkToStopAtLevel(stop *api.Action) string {
-	at := slices.Index(stop.Args, "--level")
-	if at < 0 {
-		return linkToAction(stop)
+	others := slicesx.Filter(stop.ListValues(), func(v api.NamedValue) bool { return v.Name != "level" })
+	path := linkToAction(&api.Action{Verb: stop.Verb, ID: stop.ID, Values: others})
+	if path == "" || !stop.Has("level") {
+		return path
 	}
-	path := linkToAction(stop.Verb.On(stop.ID, slices.Concat(stop.Args[:at], stop.Args[at+2:])...))
-	if path == "" {
-		return ""
-	}
-	return path + "&level=" + url.QueryEscape(stop.Args[at+1])
+	return path + "&level=" + url.QueryEscape(stop.Get("level"))
 }
 
 // translateDoubt returns a link to the page that does the same as a doubt's command, or nil if there is none.
@@ -241,7 +238,7 @@ func translateDoubt(doubt api.Doubt) *nextStep {
 // selectCorrections returns the rest of a query that selects the corrections which an action names. It is empty if the
 // action names their incident.
 func selectCorrections(a *api.Action) (query string) {
-	for _, id := range append([]string{a.ID}, a.Args...) {
+	for _, id := range a.ListIDs() {
 		found := kinds.Find(id)
 		if found == nil || found[0] == kinds.Incident {
 			break

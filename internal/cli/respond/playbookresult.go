@@ -155,11 +155,7 @@ func isCompletedBy(task api.RunPending, action *words.Action) bool {
 	if !action.Is(words.AdvanceRun) || task.Late || task.Do == "decide" && task.Step == "" {
 		return false
 	}
-	start := []string{task.Do, task.Run}
-	if task.Step != "" {
-		start = append(start, task.Step)
-	}
-	return len(action.Args) >= len(start) && slices.Equal(action.Args[:len(start)], start)
+	return action.Get("command") == task.Do && action.Get("run") == task.Run && (task.Step == "" || action.Get("step") == task.Step)
 }
 
 // awaitsLaterDecision reports whether a run applies no further correction before a decision that is not due yet.

@@ -69,7 +69,7 @@ func (s *situation) applyByRank(rank int) *words.Action {
 		scope.UseCases = []string{s.UseCase}
 	}
 	a = append(a, commandline.ListScopeArguments(&scope)...)
-	for _, f := range []struct{ flag, value string }{{"detector", s.Detector}, {"good-version", s.Version}, {"trusted", commandline.JoinValues(s.Trusted)}, {"linked", commandline.JoinValues(s.Linked)}, {"incident", s.Incident}} {
+	for _, f := range []struct{ flag, value string }{{"detector", s.Detector}, {"good-version", s.Version}, {"trusted", words.JoinValues(s.Trusted)}, {"linked", words.JoinValues(s.Linked)}, {"incident", s.Incident}} {
 		if f.value != "" {
 			a = append(a, "--"+f.flag, f.value)
 		}

@@ -47,13 +47,12 @@ func (c *Command) RepeatWithBreakGlass() *words.Action {
 	if c.running == nil || c.running.Flags().Lookup("break-glass") == nil {
 		return nil
 	}
-	action := RepeatCommand(c.running, c.Args, nil, "break-glass")
-	end := slices.Index(action.Args, "--")
+	typed := RepeatCommand(c.running, c.Args, nil, "break-glass").ListWords()
+	end := slices.Index(typed, "--")
 	if end < 0 {
-		end = len(action.Args)
+		end = len(typed)
 	}
-	action.Args = slices.Insert(action.Args, end, "--break-glass")
-	return action
+	return CommandLine(slices.Insert(typed, end, "--break-glass")...)
 }
 
 // FormatFlag returns the arguments that give a flag the value that it has.

@@ -110,7 +110,7 @@ func (m *maker) tasks() (out []api.WaitingItem, err error) {
 			Yours:   own,
 			Says:    "Task " + t.ID + " of incident " + t.Incident + ": " + t.Text,
 			Details: "Assigned to " + cmp.Or(t.Owner, "nobody yet"),
-			Action:  words.CompleteTask.On(t.Incident, "--change", t.ID, "--status", incident.TaskDone),
+			Action:  words.CompleteTask.On(t.Incident).Flag("change", t.ID).Flag("status", incident.TaskDone),
 			Route:   ops.GetIncident.Spec.RequestLine(t.Incident),
 		}
 		if t.Owner != "" {

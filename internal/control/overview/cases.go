@@ -105,7 +105,7 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 					ID:     k.ID,
 					Yours:  true,
 					Says:   fmt.Sprintf("Custody record %s needs you to accept the handover of copy %s of the model weights", k.ID, t.Copy),
-					Action: words.AcceptCopy.On(k.ID, t.ID),
+					Action: words.AcceptCopy.On(k.ID).Operand("copy", t.ID),
 					Route:  ops.AcceptTransfer.Spec.RequestLine(k.ID, t.ID),
 				})
 			}

@@ -30,7 +30,7 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 		case v.GoneBack && v.Rollback != "":
 			item.Says = change.DescribeStatus(v)
 			item.Yours = m.acts()
-			item.Action = words.Lift.On(v.Rollback, "--reason", change.LiftReason)
+			item.Action = words.Lift.On(v.Rollback).Flag("reason", change.LiftReason)
 		case v.KeysLeft > 0:
 			item.Says = change.DescribeStatus(v)
 			item.Yours = m.acts()

@@ -36,7 +36,7 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Foreign:
 			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that this control plane has no record of. If this persists, the control plane's data folder is new or outdated, so restore a backup", true
-			t.Action = words.RestoreBackup.With("--help")
+			t.Action = words.RestoreBackup.New().Switch("help")
 			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Error != "" && m.listedFork(&p):
 			continue
@@ -97,7 +97,7 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 			Due:    current.WithdrawAfter,
 			Late:   !current.WithdrawAfter.IsZero() && m.now.After(current.WithdrawAfter),
 			Says:   "Certificate authority (CA) " + current.Fingerprint[:min(16, len(current.Fingerprint))] + " is being replaced, so files passed to --ca must contain both the old and the new certificate",
-			Action: words.ShowCA.With("-f", "ca.crt"),
+			Action: words.ShowCA.New().Flag("f", "ca.crt"),
 			Route:  ops.ShowCA.Spec.RequestLine(),
 		}
 		if n := len(current.Gateways) + len(current.Tokens); n > 0 {

@@ -24,7 +24,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			Late:   true,
 			Yours:  m.acts(),
 			Says:   "Sending notices is paused: " + held.Paused,
-			Action: words.ResumeNotices.With("--reason", "this is the only installation"),
+			Action: words.ResumeNotices.New().Flag("reason", "this is the only installation"),
 			Route:  ops.ResumeNotices.Spec.RequestLine(),
 		})
 	}
@@ -59,7 +59,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			Late:   true,
 			Yours:  m.acts(),
 			Says:   "Notice " + x.Notice + " has not reached " + x.Recipient() + ", and Andon has no phone number for them",
-			Action: words.AcknowledgeNotice.On(x.Notice, x.Contact),
+			Action: words.AcknowledgeNotice.On(x.Notice).Operand("contact", x.Contact),
 			Route:  ops.AnswerNotice.Spec.RequestLine(x.Notice),
 		}
 		if x.Phone != "" {

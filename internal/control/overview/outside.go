@@ -54,7 +54,7 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 			t.Late = m.now.After(o.Deadline)
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
 			t.Says = name + " no longer applies, but callers are still restricted by " + strings.Join(o.Standing, ", ")
-			t.Action = words.Lift.On(strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
+			t.Action = words.Lift.On(strings.Join(o.Standing, ",")).Flag("reason", o.ID+" no longer applies")
 		default:
 			continue
 		}
@@ -80,7 +80,7 @@ func (m *maker) appeals() ([]api.WaitingItem, error) {
 	}
 	if got.Total > 1 {
 		t.Says = words.Plural(int64(got.Total), "appeal") + " from restricted callers need a decision, the oldest received " + words.Until(a.ReceivedAt, m.now)
-		t.Action = words.ListAppeals.With("--status", "waiting")
+		t.Action = words.ListAppeals.New().Flag("status", "waiting")
 	}
 	return []api.WaitingItem{t}, nil
 }

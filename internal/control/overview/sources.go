@@ -17,7 +17,7 @@ func (m *maker) usageSources() (out []api.WaitingItem, err error) {
 			Kind:   "source",
 			ID:     source.Name,
 			Late:   true,
-			Action: words.ShowTraffic.With("--sources"),
+			Action: words.ShowTraffic.New().Switch("sources"),
 			Route:  ops.ListUsageSources.Spec.RequestLine(),
 		}
 		switch {

@@ -119,13 +119,13 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 					t.For = ""
 					t.SaysWho = false
 					t.Call = nil
-					t.Action = words.Extend.On(v.ID, "--remind-in", "24h", "--reason", "still needed")
+					t.Action = words.Extend.On(v.ID).Flag("remind-in", "24h").Flag("reason", "still needed")
 					t.Route = ops.ExtendCorrection.Spec.RequestLine(v.ID)
 				}
 			}
 		case slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "revoked_advice" }):
 			t.Late = true
-			t.Action = words.Extend.On(v.ID, "--remind-in", "24h", "--reason", "still needed") // Its author cannot confirm it.
+			t.Action = words.Extend.On(v.ID).Flag("remind-in", "24h").Flag("reason", "still needed") // Its author cannot confirm it.
 			t.Route = ops.ExtendCorrection.Spec.RequestLine(v.ID)
 			t.Yours = m.may(ops.ExtendCorrection.Spec)
 			m.waitsFor(&t, nil, ops.ExtendCorrection.Spec.Permission.Roles)
@@ -175,8 +175,8 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 		if !t.Yours {
 			t.For, t.SaysWho = "another operator", true
 		} else {
-			t.Action = words.CompleteReview.On(v.ID, "justified")
-			t.OrAction = words.CompleteReview.On(v.ID, "not-justified")
+			t.Action = words.CompleteReview.On(v.ID).Operand("verdict", "justified")
+			t.OrAction = words.CompleteReview.On(v.ID).Operand("verdict", "not-justified")
 			t.Route = ops.ConcludeReview.Spec.RequestLine(v.ID)
 		}
 		out = append(out, t)
@@ -366,7 +366,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		summary := "Andon cannot page " + words.Either(people) + " (on call)"
 		out = append(out, m.forAdministrators(api.WaitingItem{
 			Kind:    "alerts",
-			Action:  words.ListAlerts.With("--help"),
+			Action:  words.ListAlerts.New().Switch("help"),
 			Route:   ops.ListAlerts.Spec.RequestLine(),
 			Summary: summary,
 			Says:    summary + ". Add them to the plan's contacts, or have an administrator set up \"page\" events in control.alerts",

@@ -58,7 +58,7 @@ func alertUnexplained(_ *State, e ledger.Entry, u finding.Unexplained) []Alert {
 		alert.Over = true
 	} else {
 		alert.Text = makeSentence(u.DescribeStart())
-		alert.Action = words.ShowTraffic.With("--sources")
+		alert.Action = words.ShowTraffic.New().Switch("sources")
 	}
 	return []Alert{alert}
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"strings"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
@@ -40,12 +39,7 @@ func (s *State) FindExclusion(reader *Operator, approvers Approvers, missing int
 func (s *State) suggestMarking(in *incident.Incident, added []string) *words.Action {
 	need := in.Marking.Need
 	listed := slicesx.Map(need.Operators, func(id string) string { return AccountName(s, id) })
-	args := []string{string(in.Marking.Label()), "--operator", strings.Join(slices.Concat(listed, added), ",")}
-	if len(need.Teams) > 0 {
-		args = append(args, "--team", strings.Join(need.Teams, ","))
-	}
-	if len(need.Roles) > 0 {
-		args = append(args, "--role", strings.Join(need.Roles, ","))
-	}
-	return words.MarkIncident.On(in.ID, append(args, "--reason", "the approvers need to know")...)
+	action := words.MarkIncident.On(in.ID).Operand("marking", string(in.Marking.Label()))
+	action = action.ListFlag("operator", slices.Concat(listed, added)...).ListFlag("team", need.Teams...).ListFlag("role", need.Roles...)
+	return action.Flag("reason", "the approvers need to know")
 }

@@ -7,19 +7,21 @@ import (
 
 // Action is something that an operator can do. The CLI renders it as a command, and the console as a button.
 type Action struct {
-	Verb  Verb     `json:"verb"`
-	ID    string   `json:"id,omitempty"`
-	Args  []string `json:"args,omitempty"`
-	Roles []string `json:"roles,omitempty"`
+	Verb   Verb         `json:"verb"`
+	ID     string       `json:"id,omitempty"`
+	Values []NamedValue `json:"values,omitempty"` // Read them with Get, List and Has.
+	Args   []string     `json:"args,omitempty"`   // The same values as arguments of the command.
+	Roles  []string     `json:"roles,omitempty"`
 }
 
 // Verb names what an action does. It is part of the API and never changes, even if its command is renamed.
 type Verb string
 
-// On returns the action of this verb on the record with an ID. args follow the ID in the command.
+// On returns the action of this verb on the record with an ID. args follow the ID in the command. They have no
+// names, so pass them only for a command that is just printed. Otherwise, add values as New describes.
 func (v Verb) On(id string, args ...string) *Action { return &Action{Verb: v, ID: id, Args: args} }
 
-// With returns the action of a verb that needs no record.
+// With is On for a verb that needs no record.
 func (v Verb) With(args ...string) *Action { return &Action{Verb: v, Args: args} }
 
 // Is reports whether there is an action, and it has one of the verbs.
@@ -42,11 +44,7 @@ func (a *Action) ListWords() []string {
 	if a.ID != "" {
 		args = slices.Concat([]string{a.ID}, args)
 	}
-	// The API keeps sending --like, because the CLIs of earlier releases need it. Today its value is an argument.
-	if a.Is(FindRelated) && len(args) > 1 && args[0] == "--like" && !looksLikeFlag(args[1]) {
-		args = args[1:]
-	}
-	return slices.Concat(Commands[a.Verb], args)
+	return slices.Concat(Commands[a.Verb], a.dropLegacyFlag(args))
 }
 
 // Step is an action with its purpose.

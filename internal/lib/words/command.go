@@ -115,3 +115,15 @@ func Operands(texts []string, flags ...string) []string {
 func RemoveEntries(list string, entries []string, reason string) string {
 	return RemoveFromList.On(list, Operands(entries, "--stay-off", "--reason", reason)...).Command()
 }
+
+// JoinValues writes values the way a flag that takes several reads them.
+func JoinValues(values []string) string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		if strings.ContainsAny(v, ",\"\n\r") {
+			v = `"` + strings.ReplaceAll(v, `"`, `""`) + `"`
+		}
+		out[i] = v
+	}
+	return strings.Join(out, ",")
+}

@@ -1,4 +1,4 @@
 package words
 
 // AddCriteria returns the action that records a correction's restoration criteria.
-func AddCriteria(id string) *Action { return Criteria.On(id, "--add", "TEXT") }
+func AddCriteria(id string) *Action { return Criteria.On(id).Flag("add", "TEXT") }

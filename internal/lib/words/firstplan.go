@@ -4,4 +4,4 @@ package words
 var InitPlan = NewVerb("plan.init", "plan", "init")
 
 // FirstPlan returns the action that every hint suggests to an installation without a plan.
-func FirstPlan() *Action { return InitPlan.With("--from-installation", "plan") }
+func FirstPlan() *Action { return InitPlan.New().Switch("from-installation").Operand("folder", "plan") }

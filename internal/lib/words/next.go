@@ -13,22 +13,22 @@ func RunAction(do, run, step string, choice ...string) *Action {
 	if (do == "decide" || do == "met") && len(choice) == 0 {
 		return ShowRun.On(run)
 	}
-	args := []string{do, run}
+	action := AdvanceRun.New().Operand("command", do).Operand("run", run)
 	if step != "" && do != "resume" {
-		args = append(args, step)
+		action = action.Operand("step", step)
 	}
-	return AdvanceRun.With(append(args, choice...)...)
+	return action.Operand("choice", choice...)
 }
 
 // DrillAction returns the action that holds a kind of drill, or that says what the drill needs.
 func DrillAction(what string) *Action {
 	switch what {
 	case "halt":
-		return RunDrill.With("run")
+		return RunDrill.New().Operand("command", "run")
 	case "backup":
-		return RunDrill.With(what)
+		return RunDrill.New().Operand("command", what)
 	}
-	return RunDrill.With(what, "--help")
+	return RunDrill.New().Operand("command", what).Switch("help")
 }
 
 // Gap describes a time in which a roster leaves no one on call. whom is the subject of the
@@ -100,7 +100,7 @@ func RolesLost(name string, had, has []string) (says string, do *Action) {
 		now = "only " + strings.Join(has, " and ")
 	}
 	return "Operator " + name + " now has " + now + ", because the change to " + strings.Join(had, " and ") + " was made after the backup that was restored",
-		SetRoles.On(name, "--role", strings.Join(had, ","))
+		SetRoles.On(name).ListFlag("role", had...)
 }
 
 // Beside returns a sentence that the backup's form of a recovered correction is in force, too,
@@ -112,21 +112,21 @@ func Beside(id, backups string) (says string, do *Action) {
 // Unlinked returns a sentence that a restore has undone an unlink, and the command that
 // repeats it.
 func Unlinked(id, link string) (says string, do *Action) {
-	return "Correction " + id + " again blocks the callers linked by " + link + ", because the restored backup predates the deletion of that link", Unlink.On(id, link)
+	return "Correction " + id + " again blocks the callers linked by " + link + ", because the restored backup predates the deletion of that link", Unlink.On(id).Operand("link", link)
 }
 
 // TakenOut returns a sentence that a restore has put users back into the scope of a correction,
 // and the command that takes them out again.
 func TakenOut(id string, users []string) (says string, do *Action) {
-	return "Correction " + id + " again applies to user " + strings.Join(users, ", ") + ", because the restored backup predates their removal from its scope", Except.On(id, Condition("user", users...), "--from-scope")
+	return "Correction " + id + " again applies to user " + strings.Join(users, ", ") + ", because the restored backup predates their removal from its scope", Except.On(id).Condition("user", users...).Switch("from-scope")
 }
 
 // Acknowledged returns a sentence that a restore has undone an acknowledgement, and the
 // command that repeats it. who is an org, or key:k-1.
 func Acknowledged(id, who string) (says string, do *Action) {
-	do = Acknowledge.On(id, "--org", who)
+	do = Acknowledge.On(id).Flag("org", who)
 	if key, ok := strings.CutPrefix(who, "key:"); ok {
-		do = Acknowledge.On(id, "--key", key)
+		do = Acknowledge.On(id).Flag("key", key)
 	}
 	return "Correction " + id + " again needs an acknowledgement from " + who + ", because the restored backup predates the first one", do
 }

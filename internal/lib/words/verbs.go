@@ -162,4 +162,6 @@ var (
 )
 
 // LowerForEval returns the action that lowers a stop from L4 to L3, so that an eval can be exempted from it.
-func LowerForEval(stop string) *Action { return ChangeLevel.On(stop, "L3", "--reason", "test the fix") }
+func LowerForEval(stop string) *Action {
+	return ChangeLevel.On(stop).Operand("level", "L3").Flag("reason", "test the fix")
+}

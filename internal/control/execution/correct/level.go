@@ -232,7 +232,7 @@ func refuseExceptions(s *state.State, lead, stop *state.Record) error {
 		return api.BadField("level", refused+"it applies to only some surfaces."+instead)
 	case isRestoring && (len(stop.Returned) > 0 || restoration.State != recovery.Tightened):
 		p := api.BadField("level", refused+"restoration "+restoration.ID+" is lifting it in stages. Abort the restoration first."+instead)
-		core.Suggest(p, words.AbortRestoration.On(restoration.ID, "--reason", "TEXT"))
+		core.Suggest(p, words.AbortRestoration.On(restoration.ID).Flag("reason", "TEXT"))
 		return p
 	case len(stop.Returned) > 0:
 		return api.BadField("level", refused+"a restoration has lifted it for some callers."+instead)

@@ -37,7 +37,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 		nearest := api.Step{Says: filing.DescribeDuty(next[0], c.Cfg.Now()), Action: words.ShowFiling.On(next[0].ID)}
 		if len(next) > 1 {
 			nearest.Says += ". That is the nearest of " + words.Plural(int64(len(next)), "deadline")
-			nearest.Action = words.ListIncidentFilings.With("--incident", v.ID)
+			nearest.Action = words.ListIncidentFilings.New().Flag("incident", v.ID)
 		}
 		v.OtherSteps = append(v.OtherSteps, nearest)
 	}
@@ -45,9 +45,9 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	if len(v.PossibleFilings) == 0 {
 		return
 	}
-	step := api.Step{Says: filing.DescribePossible(v.PossibleFilings), Action: words.ListIncidentFilings.With("--incident", v.ID)}
+	step := api.Step{Says: filing.DescribePossible(v.PossibleFilings), Action: words.ListIncidentFilings.New().Flag("incident", v.ID)}
 	if len(v.PossibleFilings) == 1 && cl.Op.MayCall(ops.DecideRegime.Spec) == nil {
-		step.Action = words.CreateFiling.On(v.ID, v.PossibleFilings[0].Regime)
+		step.Action = words.CreateFiling.On(v.ID).Operand("regime", v.PossibleFilings[0].Regime)
 	}
 	v.OtherSteps = append(v.OtherSteps, step)
 }

@@ -70,7 +70,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	if len(waiting) > 0 && cl.Op.MayCall(ops.SendNotice.Spec) == nil {
 		v.OtherSteps = append(v.OtherSteps, api.Step{
 			Says:   "a restriction has ended since your last notice to " + words.Few(waiting, maxUntold) + ", but another still applies, so Andon sends no final notice",
-			Action: words.SendNotice.With("--to", notice.Customers, "--incident", v.ID),
+			Action: words.SendNotice.New().Flag("to", notice.Customers).Flag("incident", v.ID),
 		})
 	}
 }
@@ -127,19 +127,20 @@ func (c *Service) addFirstNotices(cl *core.Call, v *api.Incident) {
 	for _, org := range orgs[:min(len(orgs), maxUntold)] {
 		untold := api.UntoldCustomer{Org: org, To: dir.listContactsOf(org)}
 		says := org + " has not been told about its restrictions"
-		args := []string{"--to", strings.Join(untold.To, ",")}
+		send := words.SendNotice.New().ListFlag("to", untold.To...)
 		if len(untold.To) == 0 {
 			says += ", and has no contact"
-			args = []string{"--to", "ADDRESS", "--org", org}
+			address := "ADDRESS"
 			if email := c.findReportedEmail(cl, v.ID, org); email != "" {
 				untold.To = []string{email}
 				says += " except the address in a public report, which nobody has verified"
-				args[1] = email
+				address = email
 			}
+			send = send.Flag("to", address).Flag("org", org)
 		}
 		v.Untold = append(v.Untold, untold)
 		if cl.Op.MayCall(ops.SendNotice.Spec) == nil {
-			action := words.SendNotice.With(append(args, "--incident", v.ID)...)
+			action := send.Flag("incident", v.ID)
 			v.OtherSteps = append(v.OtherSteps, api.Step{Says: "the customer " + says, Action: action})
 		}
 	}

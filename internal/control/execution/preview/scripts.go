@@ -101,7 +101,7 @@ func (c *Service) AddScriptDoubts(s *state.State, found *fleet.Findings, r *stat
 	}
 	switch {
 	case finding.isUnhooked:
-		found.Add(api.DoubtUnhookedScripts, unhookedText, words.PrintHooks.With("codex", "--url", "ADDRESS"))
+		found.Add(api.DoubtUnhookedScripts, unhookedText, words.PrintHooks.New().Operand("agent", "codex").Flag("url", "ADDRESS"))
 	case finding.isComplete:
 	case c.Cfg.Now().Sub(c.fleet.FindLastChange(nil, r)) < scriptsWithin:
 		found.MarkPending()

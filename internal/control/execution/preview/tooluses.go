@@ -138,11 +138,11 @@ func suggestDisabling(cor correction.Correction, tools []string) *api.Action {
 	for _, tool := range slicesx.SortUnique(slices.Clone(tools)) {
 		cor.Params.Disable = append(cor.Params.Disable, "tool:"+tool)
 	}
-	args, ok := commandline.ListArguments(&cor)
-	if !ok || !effect.AppliesToWholeScope(&cor) || len(cor.Params.ListStarredTools()) > 0 {
+	action := commandline.NewAction(&cor)
+	if action == nil || !effect.AppliesToWholeScope(&cor) || len(cor.Params.ListStarredTools()) > 0 {
 		return nil
 	}
-	return words.ApplyCorrection.With(args...)
+	return action
 }
 
 // addOlderToolDoubts adds a doubt for each gateway that lets through tools which a correction disables, because its

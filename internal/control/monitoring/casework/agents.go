@@ -79,16 +79,16 @@ func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isS
 		next.Says = "several agent sessions share this case, so review them and stop those that should not continue"
 		next.Action = words.ListAgents.With()
 		if newest.Key != "" {
-			next.Action = words.ListAgents.With(words.Flag("key", newest.Key)...)
+			next.Action = words.ListAgents.New().Select("key", newest.Key)
 		} else if newest.Org != "" {
-			next.Action = words.ListAgents.With(words.Flag("org", newest.Org)...)
+			next.Action = words.ListAgents.New().Select("org", newest.Org)
 		}
 	case newest.Stopped:
 		next.Says = "the agent is stopped, so close the case once you have checked what it did"
 		if observing > 0 {
 			next.Says = "gateways in observe mode do not enforce the stop, so check that the agent has ended before you close the case"
 		}
-		next.Action = words.CloseCase.On(caseID, "true_positive")
+		next.Action = words.CloseCase.On(caseID).Operand("result", "true_positive")
 	default:
 		next.Says = "if the agent should not continue, stop it"
 		if allObserve {
@@ -124,7 +124,7 @@ func (c *Service) preferAgentStop(op *state.Operator, incidentID string, step *a
 	stop := agents[0].Session().StopAction()
 	next := incident.NextStep{Permission: ops.CreateCorrection.Spec.Permission.Name}
 	next.Says = "contain the incident by stopping the agent"
-	next.Action = stop.Verb.With(append(stop.Args, "--incident", incidentID)...)
+	next.Action = stop.Flag("incident", incidentID)
 	return core.Read(c.Core, func(s *state.State) *api.Step { return stepFor(s, op, next) }), &agents[0]
 }
 
@@ -137,7 +137,7 @@ func suggestLinkingStop(s *state.State, op *state.Operator, incidentID string, a
 	}
 	next := incident.NextStep{Permission: ops.DescribeIncident.Spec.Permission.Name}
 	next.Says = "correction " + stop + " has already stopped the agent, so link it to this incident"
-	next.Action = words.AddCorrection.On(incidentID, "--correction", stop)
+	next.Action = words.AddCorrection.On(incidentID).Flag("correction", stop)
 	return stepFor(s, op, next)
 }
 

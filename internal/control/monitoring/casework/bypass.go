@@ -35,14 +35,14 @@ func (c *Service) suggestForBypass(s *state.State, op *state.Operator, k *incide
 		next.Says = "close the route with actuator " + name + ", which also stops its models for all callers"
 		next.Action = words.DisableActuator.On(name)
 		if uncontained != nil {
-			next.Action = words.DisableActuator.On(name, "--incident", uncontained.ID)
+			next.Action = words.DisableActuator.On(name).Flag("incident", uncontained.ID)
 		}
 		next.Permission = ops.DisableActuator.Spec.Permission.Name
 	case isOpen:
-		return &api.Step{Says: "check whether the bypass continues, and close the case when it has ended", Action: words.ShowTraffic.With("--sources")}
+		return &api.Step{Says: "check whether the bypass continues, and close the case when it has ended", Action: words.ShowTraffic.New().Switch("sources")}
 	case usual != nil && usual.Action.Is(words.ShowCase): // The incident's step leads back to the case.
 		next.Says = "when no route avoids the gateways any more, mark the incident as contained"
-		next.Action = words.SetStatus.On(uncontained.ID, string(incident.StatusContained))
+		next.Action = words.SetStatus.On(uncontained.ID).Operand("status", string(incident.StatusContained))
 		next.Permission = ops.SetStatus.Spec.Permission.Name
 	default:
 		return usual
@@ -97,7 +97,7 @@ func listUnexplained(s *state.State, corrections []incident.Held, now time.Time)
 		}
 		step := words.Step{
 			Says:    usage.DescribeStart() + ". Find out who caused them before you mark the incident as contained",
-			Action:  words.ShowTraffic.With("--sources"),
+			Action:  words.ShowTraffic.New().Switch("sources"),
 			Repairs: usage.Correction,
 		}
 		failing = append(failing, incident.Failing{Since: now, Step: step})

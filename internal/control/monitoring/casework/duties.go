@@ -50,7 +50,7 @@ func canWait(step *api.Step) bool {
 	case isFirstResponse(a):
 		return true
 	case a.Is(words.AdvanceRun):
-		return a.Args[0] == "done" || a.Args[0] == "met"
+		return a.Get("command") == "done" || a.Get("command") == "met"
 	}
 	return a.Is(words.SetStatus, words.ApproveNotice, words.CloseIncident, words.CreateEval, words.RunEval, words.ShowEval,
 		words.ChangeLevel, words.Criteria, words.Restore, words.ShowRestoration, words.Lift)
@@ -59,7 +59,7 @@ func canWait(step *api.Step) bool {
 // isFirstResponse reports whether an action records the harm or starts the full playbook. Only an urgent notice comes
 // before these.
 func isFirstResponse(a *api.Action) bool {
-	return a.Is(words.SetSeverity) || a.Is(words.AdvanceRun) && a.Args[0] == "decide" && a.Args[2] == playbook.Replace
+	return a.Is(words.SetSeverity) || a.Is(words.AdvanceRun) && a.Get("command") == "decide" && a.Get("choice") == playbook.Replace
 }
 
 // isSevere reports whether an incident's next steps lead through all of its duties, and not only the urgent ones.
@@ -164,7 +164,7 @@ func (d duties) approveDrafts() *api.Step {
 	if len(drafts) == 0 {
 		return nil
 	}
-	step := &api.Step{Who: who, Action: words.ApproveNotice.On(drafts[0], drafts[1:]...)}
+	step := &api.Step{Who: who, Action: words.ApproveNotice.On(drafts[0]).Operand("id", drafts[1:]...)}
 	switch {
 	case urgent.Action == nil || urgent.Action.ID != drafts[0]:
 		step.Says = "approve " + d.describeDrafts(drafts)
@@ -210,7 +210,7 @@ func (d duties) confirmCorrections() *api.Step {
 	if len(ids) == 0 {
 		return nil
 	}
-	return &api.Step{Says: "check and confirm " + words.And(ids), Who: who, Action: words.Ratify.On(ids[0], ids[1:]...)}
+	return &api.Step{Says: "check and confirm " + words.And(ids), Who: who, Action: words.Ratify.On(ids[0]).Operand("id", ids[1:]...)}
 }
 
 // selectSignoffs returns records that one operator can sign off in one command. If the reader can sign off none of

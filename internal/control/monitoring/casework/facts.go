@@ -163,9 +163,9 @@ func suggestEvidence(s *state.State, r *state.Record) *incident.NextStep {
 	says := "before access returns, record your evidence for the criterion " + quoteInStep(r.Criteria[i].Text)
 	run := paged.Get(&s.Playbook.Runs, r.Criteria[i].Run)
 	if run != nil && run.Live() && i < len(run.Exit) && run.Exit[i].MetAt.IsZero() {
-		return newRunStep(run, "met", says, number, "--note", "TEXT")
+		return newRunStep(run, says, words.RunAction("met", run.ID, "", number).Flag("note", "TEXT"))
 	}
-	step := words.Step{Says: says, Action: words.Criteria.On(r.ID, number, "--evidence", "TEXT")}
+	step := words.Step{Says: says, Action: words.Criteria.On(r.ID).Operand("criterion", number).Flag("evidence", "TEXT")}
 	return &incident.NextStep{Step: step, Permission: "correction.criteria", Quotes: r.ID}
 }
 
@@ -196,7 +196,7 @@ func waitingFor(p *state.PendingAct) string {
 func proposed(s *state.State, of map[string]bool) *words.Action {
 	for _, fired := range slices.Backward(s.Triggers.All()) {
 		if of[fired.Incident] && s.Plan.Current.Playbook(fired.Playbook) != nil {
-			return applyPlaybook(s.Plan.Current, fired.Playbook, fired.Subject)
+			return s.Plan.Current.TriggerAction(fired.Playbook, fired.Subject)
 		}
 	}
 	return nil

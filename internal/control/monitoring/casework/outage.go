@@ -36,7 +36,7 @@ func (c *Service) preferOutageStep(s *state.State, op *state.Operator, incidentI
 	case o.Step != nil && o.EndedAt.IsZero():
 		return o.Step
 	case o.State == api.OutageRecovered && step.Action.Is(words.Suggest) && len(in.Corrections) == 0:
-		resolve := api.Step{Says: "the model has recovered, so resolve the incident", Action: words.SetStatus.On(in.ID, string(incident.StatusResolved))}
+		resolve := api.Step{Says: "the model has recovered, so resolve the incident", Action: words.SetStatus.On(in.ID).Operand("status", string(incident.StatusResolved))}
 		return stepFor(s, op, incident.NextStep{Step: resolve, Permission: ops.SetStatus.Spec.Permission.Name})
 	}
 	return step

@@ -1,7 +1,6 @@
 package casework
 
 import (
-	"slices"
 	"time"
 
 	"andon/api"
@@ -109,13 +108,9 @@ func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 			fix = version
 		}
 	}
-	args := step.Action.Args
+	suggested := step.Action.Get("fix-version")
 	lacksFix := eval.Candidate(s.FindCurrentVersion(eval)) == eval.IncidentVersion && len(eval.Keep) == 0
-	switch {
-	case fix == "":
-	case slices.Contains(args, incident.AnyVersion):
-		args[slices.Index(args, incident.AnyVersion)] = fix
-	case lacksFix && !slices.Contains(args, "--fix-version"):
-		step.Action.Args = slices.Insert(args, slices.Index(args, "--reason"), "--fix-version", fix)
+	if fix != "" && (suggested == incident.AnyVersion || lacksFix && suggested == "") {
+		step.Action = incident.SuggestEvalRun(step.Action.ID, fix, step.Action.Has("lower-stop"))
 	}
 }

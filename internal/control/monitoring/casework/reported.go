@@ -110,7 +110,7 @@ func ChooseStepAfterSearch(c *core.Core, op *state.Operator, id string, related 
 			if id = k.Incident; id == "" {
 				step := nextOf(s, op, k, c.EarliestNow())
 				if step != nil {
-					step.Action.Args = append(step.Action.Args, formatCallerFlags(callers)...)
+					step.Action = addCallerFlags(step.Action, callers)
 				}
 				return step
 			}
@@ -136,15 +136,15 @@ func ChooseStepAfterSearch(c *core.Core, op *state.Operator, id string, related 
 	})
 }
 
-// formatCallerFlags returns the flags that name callers in a new incident.
-func formatCallerFlags(callers incident.Subject) (args []string) {
+// addCallerFlags returns an action with the flags that name callers in a new incident.
+func addCallerFlags(action *words.Action, callers incident.Subject) *words.Action {
 	add := func(name string, values []string) {
-		if flag := words.Flag(name, values...); len(values) > 0 && len(flag) == 2 { // the command takes no conditions
-			args = append(args, flag...)
+		if len(words.Flag(name, values...)) == 2 { // the command takes no conditions
+			action = action.Select(name, values...)
 		}
 	}
 	add("key", callers.Keys)
 	add("user", callers.Users)
 	add("org", callers.Orgs)
-	return args
+	return action
 }

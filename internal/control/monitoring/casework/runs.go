@@ -56,7 +56,8 @@ func addRunSteps(f *incident.Facts, s *state.State, in *incident.Incident, famil
 		}
 		f.RunProgress = cmp.Or(f.RunProgress, suggestTask(r))
 		if r.ID == f.Containment && r.Gap != nil && r.Gap.Extended == 0 && len(r.Playbook.Steps) > 0 {
-			start = newRunStep(r, "decide", "the containment is temporary, so start the full playbook if the problem may be real", playbook.Replace, "--reason", "TEXT")
+			replace := words.RunAction("decide", r.ID, "", playbook.Replace).Flag("reason", "TEXT")
+			start = newRunStep(r, "the containment is temporary, so start the full playbook if the problem may be real", replace)
 		}
 	}
 	if !hasFullRun {
@@ -65,9 +66,8 @@ func addRunSteps(f *incident.Facts, s *state.State, in *incident.Incident, famil
 }
 
 // newRunStep returns the step that runs a subcommand of "andon playbooks runs", which also names its permission.
-func newRunStep(r *playbook.Run, do, says string, args ...string) *incident.NextStep {
-	action := words.AdvanceRun.With(append([]string{do, r.ID}, args...)...)
-	return &incident.NextStep{Step: words.Step{Says: says, Action: action}, Permission: "run." + do, Quotes: r.Incident}
+func newRunStep(r *playbook.Run, says string, action *words.Action) *incident.NextStep {
+	return &incident.NextStep{Step: words.Step{Says: says, Action: action}, Permission: "run." + action.Get("command"), Quotes: r.Incident}
 }
 
 // quoteInStep quotes an operator's text for the sentence of a next step.
@@ -87,7 +87,7 @@ func suggestDecision(s *state.State, r *playbook.Run) *incident.NextStep {
 			return suggestChoice(r, planned)
 		case planned.Confirm && planned.If != nil && planned.Restricts():
 			says := "playbook run " + r.ID + " is waiting for you to confirm the step " + strconv.Quote(step.Name) + ", which will " + planned.Words()
-			return newRunStep(r, "confirm", says, step.Name)
+			return newRunStep(r, says, words.RunAction("confirm", r.ID, step.Name))
 		case planned.Confirm && planned.If != nil:
 			for _, draft := range s.Notices.OfStep(r.ID, step.Name) {
 				if draft.Waits() {
@@ -104,7 +104,8 @@ func suggestDecision(s *state.State, r *playbook.Run) *incident.NextStep {
 // suggestChoice returns the step that makes a decision. It suggests --confirm only together with what that would apply.
 func suggestChoice(r *playbook.Run, decision *playbook.Step) *incident.NextStep {
 	listOptions := func(options []string) string { return words.Either(slicesx.Map(options, strconv.Quote)) }
-	n := newRunStep(r, "decide", "playbook run "+r.ID+" is waiting for the decision "+strconv.Quote(decision.Name), decision.Name, "CHOICE")
+	decide := words.RunAction("decide", r.ID, decision.Name, "CHOICE")
+	n := newRunStep(r, "playbook run "+r.ID+" is waiting for the decision "+strconv.Quote(decision.Name), decide)
 	n.TerminalSays = "answer " + quoteInStep(decision.Decision.Question) + " with " + listOptions(decision.Decision.Options)
 	var effects []string
 	for _, step := range r.Playbook.Steps {
@@ -114,9 +115,9 @@ func suggestChoice(r *playbook.Run, decision *playbook.Step) *incident.NextStep 
 	}
 	if len(effects) > 0 {
 		n.TerminalSays += ". With --confirm, " + words.And(effects)
-		n.Action.Args = append(n.Action.Args, "--confirm")
+		n.Action = n.Action.Switch("confirm")
 	}
-	n.Action.Args = append(n.Action.Args, "--reason", "TEXT")
+	n.Action = n.Action.Flag("reason", "TEXT")
 	return n
 }
 
@@ -131,7 +132,7 @@ func suggestTask(r *playbook.Run) *incident.NextStep {
 			}
 			if progress.State == playbook.Ready && planned.Task != nil {
 				says := "playbook run " + r.ID + " is waiting for the result of the task " + quoteInStep(planned.Task.Do)
-				return newRunStep(r, "done", says, name, "--note", "TEXT")
+				return newRunStep(r, says, words.RunAction("done", r.ID, name).Flag("note", "TEXT"))
 			}
 		}
 	}

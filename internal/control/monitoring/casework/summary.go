@@ -146,7 +146,7 @@ func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *in
 		if t := s.Changes.FindVersion(newest.Subject.Models[0], newest.LastAt); t != nil {
 			if c.isRolledBack(s, op, t.ID) {
 				const says = "the new version has been rolled back, so close the case if nothing is left to do"
-				return addressStep(s, op, api.Step{Says: says, Action: words.CloseCase.On(k.ID, "true_positive")})
+				return addressStep(s, op, api.Step{Says: says, Action: words.CloseCase.On(k.ID).Operand("result", "true_positive")})
 			}
 			return &api.Step{Says: "see who got the new version, and roll it back if it is bad", Action: words.ShowChange.On(t.ID)}
 		}

@@ -75,7 +75,7 @@ func proposeByThreat(s *state.State, in *incident.Incident) (threat string, acti
 		}
 	}
 	for _, name := range names {
-		if action := applyPlaybook(p, name, who); action != nil {
+		if action := p.TriggerAction(name, who); action != nil {
 			return t.Name, action
 		}
 	}
@@ -88,16 +88,4 @@ func pickOnly(values []string) string {
 		return ""
 	}
 	return values[0]
-}
-
-// applyPlaybook returns the action that applies a playbook to a subject; nil if one of its variables has no value.
-func applyPlaybook(p *plan.Plan, name string, who trigger.Subject) *words.Action {
-	args := p.TriggerCommand(name, who) // two words, the playbook, its variables
-	switch {
-	case args == nil:
-		return nil
-	case p.Playbook(name).StopGap != nil:
-		return words.Contain.On(name, args[3:]...)
-	}
-	return words.RunPlaybook.On(name, args[3:]...)
 }

@@ -97,7 +97,7 @@ func findReplays(s *state.State, op *state.Operator, user string) (copies []api.
 		if !isOfUser {
 			detail = "Eval " + eval.ID + " has copies of recorded requests, and Andon does not know whose they are."
 		}
-		action := words.DetachFile.On(eval.Incident, eval.Attachment, "--reason", "erasure of an end user")
+		action := words.DetachFile.On(eval.Incident).Operand("attachment", eval.Attachment).Flag("reason", "erasure of an end user")
 		copies = append(copies, api.RemainingCopy{Kind: api.RemainsInEval, IDs: []string{eval.ID}, Detail: detail, Action: action})
 	}
 	if isAnyHidden {

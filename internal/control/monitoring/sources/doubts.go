@@ -23,10 +23,10 @@ func (c *Service) AddDoubts(st *state.State, found *fleet.Findings, r *state.Rec
 	}
 	for _, s := range c.sources {
 		if text := c.describeBlindness(st, s, stopped); text != "" {
-			found.Add(api.DoubtSourceBlind, text, words.ShowTraffic.With("--sources"))
+			found.Add(api.DoubtSourceBlind, text, words.ShowTraffic.New().Switch("sources"))
 		}
 		for _, usage := range c.listUnexplained(st, s, r.ID) {
-			found.Add(api.DoubtUnexplainedUsage, describeUnexplained(usage), words.ShowTraffic.With("--sources"))
+			found.Add(api.DoubtUnexplainedUsage, describeUnexplained(usage), words.ShowTraffic.New().Switch("sources"))
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -85,7 +84,7 @@ func (e *Exposure) View(s *state.State) api.ExposedVersion {
 	case e.IsExempt:
 	case in.Status == incident.StatusClosed && in.Marking != nil: // A closed incident takes no corrections.
 		v.Says += " Reopen " + in.ID + " before you stop it, so that the stop gets the incident's marking."
-		v.Action = words.ReopenIncident.On(in.ID, "--reason", "callers can get a faulty version")
+		v.Action = words.ReopenIncident.On(in.ID).Flag("reason", "callers can get a faulty version")
 	default:
 		v.Action = e.suggestStop(in)
 	}
@@ -118,12 +117,12 @@ func (e *Exposure) describeRoute() string {
 // suggestStop returns the stop that ends the exposure. It names the incident, so that it gets the incident's marking.
 func (e *Exposure) suggestStop(in *incident.Incident) *api.Action {
 	model, version := e.findRequested()
-	args := []string{words.Bare("model", model)}
+	stop := words.Stop.New().Bare("model", model)
 	if version != "" {
-		args = append(args, "--version", commandline.JoinValues([]string{version}))
+		stop = stop.ListFlag("version", version)
 	}
 	if in.Status != incident.StatusClosed {
-		args = append(args, "--incident", in.ID)
+		stop = stop.Flag("incident", in.ID)
 	}
-	return words.Stop.With(append(args, "--reason", incident.SuggestedReason(in.Title, in.Marking.Label(), in.NeedToKnow()))...)
+	return stop.Flag("reason", incident.SuggestedReason(in.Title, in.Marking.Label(), in.NeedToKnow()))
 }

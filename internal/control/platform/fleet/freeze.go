@@ -21,7 +21,7 @@ func addVersionDoubts(s *state.State, found *Findings, r *state.Record, now time
 		text := "Model " + drift.Model + " has changed from version " + drift.Frozen + " to " + drift.Current + " during this freeze, " +
 			"because level L0 does not stop deployments. Undo the deployment, or pin the earlier version. " +
 			"If the change was intended, apply a new freeze and lift this one."
-		found.Add(api.DoubtVersionChanged, text, words.Pin.With(drift.Model, drift.Frozen))
+		found.Add(api.DoubtVersionChanged, text, words.Pin.New().Operand("model", drift.Model).Operand("version", drift.Frozen))
 	}
 }
 

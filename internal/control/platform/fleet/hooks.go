@@ -172,15 +172,15 @@ func (c *Service) findActionForUnknownModel(cor correction.Correction) *api.Acti
 		return nil
 	}
 	cor.Scope.Unknown = "include"
-	args, ok := commandline.ListArguments(&cor)
-	if !ok {
+	action := commandline.NewAction(&cor)
+	if action == nil {
 		return nil
 	}
-	args = commandline.AppendFlag(args, "--fallback", cor.Fallback)
-	args = commandline.AppendFlag(args, "--public-reason", cor.PublicReason)
+	action = action.OptionalFlag("fallback", cor.Fallback)
+	action = action.OptionalFlag("public-reason", cor.PublicReason)
 	if !cor.ExpiresAt.IsZero() {
 		left := max(cor.ExpiresAt.Sub(now), 0).Truncate(time.Minute) + time.Minute
-		args = append(args, "--for", correction.Duration(left).String())
+		action = action.Flag("for", correction.Duration(left).String())
 	}
-	return words.ApplyCorrection.With(args...)
+	return action
 }

@@ -87,7 +87,7 @@ func (c *Service) viewOutage(s *state.State, op *state.Operator, record outage.R
 	if stop != nil {
 		c.describeStop(s, v, stop, figures)
 	} else if !record.IsOpen() && v.Case != "" && k.IsOpen() {
-		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case, "true_positive")}
+		v.Step = &api.Step{Says: "close the case if nothing is left to do", Action: words.CloseCase.On(v.Case).Operand("result", "true_positive")}
 	}
 	c.addUpstream(s, op, v)
 	return v
@@ -120,7 +120,7 @@ func (c *Service) isUntested(model string) bool {
 func describeWait(v *api.Outage) {
 	v.State = api.OutageRestoring
 	v.Says = v.Model + " has not failed since its stop ended, and Andon is waiting for enough requests to confirm a recovery"
-	v.Step = &api.Step{Action: words.ListRequests.With("--model", v.Model)}
+	v.Step = &api.Step{Action: words.ListRequests.New().Flag("model", v.Model)}
 }
 
 func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Outage, figures outage.Figures) {
@@ -132,7 +132,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	if v.Cause == order.CauseWithdrawn {
 		v.Hints = append(v.Hints, c.suggestUnpinning(s, op, v.Model)...)
 	}
-	listFailed := c.suggestListing(v, "--outcome", order.OutcomeFailed)
+	listFailed := c.suggestListing(v).Flag("outcome", order.OutcomeFailed)
 	if figures.IsSilent {
 		listFailed = c.suggestListing(v) // Records have other outcomes for hangs and rejections.
 	}
@@ -159,9 +159,9 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 }
 
 // suggestListing returns the action that lists the requests of an outage, under the model that their callers asked for.
-func (c *Service) suggestListing(v *api.Outage, flags ...string) *words.Action {
+func (c *Service) suggestListing(v *api.Outage) *words.Action {
 	asked := cmp.Or(c.Results.ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
-	return words.ListRequests.With(append([]string{"--model", asked}, flags...)...)
+	return words.ListRequests.New().Flag("model", asked)
 }
 
 // describeAutomaticFailover says what the gateways' own failover does for the callers, and reports whether it helps.
@@ -286,14 +286,11 @@ func mayHideFailoverSettings(p *Point) bool {
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {
-	args := []string{words.Bare("model", v.Model), "--to", fallback}
-	if v.Incident != "" {
-		args = append(args, "--incident", v.Incident)
-	}
+	action := words.Failover.New().Bare("model", v.Model).Flag("to", fallback).OptionalFlag("incident", v.Incident)
 	if reason := v.SuggestReason(); reason != api.FailoverReason {
-		args = append(args, "--reason", reason)
+		action = action.Flag("reason", reason)
 	}
-	return words.Failover.With(args...)
+	return action
 }
 
 // describeStop says what to do about a stopped model. An outage that has ended keeps its state.
@@ -338,7 +335,7 @@ func (c *Service) describeFailedFailover(s *state.State, v *api.Outage, failover
 func suggestStages(stop *state.Record) *api.Step {
 	return &api.Step{
 		Says:   "when the provider is back, restore the model in stages. The first stage tests it",
-		Action: words.Restore.On(stop.ID, "--preview"),
+		Action: words.Restore.On(stop.ID).Switch("preview"),
 	}
 }
 
@@ -361,9 +358,9 @@ func (c *Service) describeWithdrawal(s *state.State, v *api.Outage, stop *state.
 	v.Says = outage.Headline(v.Model, v.Cause) + " and" + strings.TrimPrefix(c.describeDiversion(s, v.Model, stop), v.Model)
 	v.Step = &api.Step{
 		Says:   "move your applications to " + successor + ", and then remove " + v.Model + " from the configuration",
-		Action: words.ListRequests.With("--model", v.Model),
+		Action: words.ListRequests.New().Flag("model", v.Model),
 	}
-	v.Hints = append(v.Hints, api.Step{Says: "if the provider offers the model again", Action: words.Restore.On(stop.ID, "--preview")})
+	v.Hints = append(v.Hints, api.Step{Says: "if the provider offers the model again", Action: words.Restore.On(stop.ID).Switch("preview")})
 }
 
 // describeRestoration says what the restoration of a stopped model has found so far.

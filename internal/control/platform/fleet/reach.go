@@ -61,7 +61,7 @@ func newLookBackStep(v *api.Incident, model string) api.Step {
 	since := until.Add(-lookBackPeriod)
 	return api.Step{
 		Says:   "look back at who used " + model + " in the 30 days before " + event,
-		Action: words.ListRequests.With("--model", model, "--callers", "--since", since.Format(time.RFC3339), "--until", until.Format(time.RFC3339)),
+		Action: words.ListRequests.New().Flag("model", model).Switch("callers").Flag("since", since.Format(time.RFC3339)).Flag("until", until.Format(time.RFC3339)),
 	}
 }
 

@@ -111,11 +111,11 @@ func suggestStop(s *state.State, r *state.Record, model string) *api.Action {
 	if r.Level() > unreached.PartnerLevel { // Higher levels need a custody record.
 		level = "L4"
 	}
-	args := []string{words.Bare("model", model), "--level", level}
+	action := words.Stop.New().Bare("model", model).Flag("level", level)
 	if in := s.FindIncidentOf(r.ID); in != nil && in.Status != incident.StatusClosed {
-		args = append(args, "--incident", in.ID)
+		action = action.Flag("incident", in.ID)
 	}
-	return words.Stop.With(append(args, "--reason", "TEXT")...)
+	return action.Flag("reason", "TEXT")
 }
 
 // addReachDoubts adds a doubt for each derivative that is still served, and for each partner that has not confirmed.
@@ -168,10 +168,10 @@ func describeAwaitedPartner(s *state.State, r *state.Record, task *incident.Held
 		row.Task = task.ID
 		row.Due = task.Due
 		row.Says = "When the partner confirms, complete task " + task.ID + "."
-		row.Action = words.CompleteTask.On(task.Incident, "--change", task.ID, "--status", incident.TaskDone)
+		row.Action = words.CompleteTask.On(task.Incident).Flag("change", task.ID).Flag("status", incident.TaskDone)
 	case in == nil:
 		row.Says = "To record the partner's confirmation, add the stop to an incident, where it gets a task."
-		row.Action = words.OpenIncident.With("Stop "+r.ID, "--correction", r.ID)
+		row.Action = words.OpenIncident.New().Operand("title", "Stop "+r.ID).Flag("correction", r.ID)
 	case in.Status == incident.StatusClosed:
 		row.Says = "To record the partner's confirmation, reopen incident " + in.ID + ", where it gets a task."
 	default:

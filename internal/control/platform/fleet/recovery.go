@@ -85,7 +85,7 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 	says := c.describeDiversion(s, v.Model, failover)
 	v.Step = &api.Step{
 		Says:   "Andon tests provider " + v.Provider + " every " + correction.Duration(max(checker.Interval, progress.Pause)).String() + ", and alerts you when it is back",
-		Action: words.ListRequests.With("--model", v.Model),
+		Action: words.ListRequests.New().Flag("model", v.Model),
 	}
 	switch {
 	case progress.Obstacle != "":

@@ -124,14 +124,14 @@ func (c *Service) suggestAfterFailedFailover(s *state.State, r *state.Record) ap
 	model := r.Scope.Models[0]
 	if !c.MayStillFail(s, model, r) && c.readProgress(r).Successes > 0 {
 		says := "end the failover, because " + model + " serves test requests"
-		return api.Step{Says: says, Action: words.Lift.On(r.ID, "--reason", "the fallback is failing")}
+		return api.Step{Says: says, Action: words.Lift.On(r.ID).Flag("reason", "the fallback is failing")}
 	}
 	for _, other := range c.rankFallbacks(s, model) {
 		if other.name != r.Fallback {
-			return api.Step{Says: "fail over to " + other.describe(), Action: words.Failover.With(words.Bare("model", model), "--to", other.name)}
+			return api.Step{Says: "fail over to " + other.describe(), Action: words.Failover.New().Bare("model", model).Flag("to", other.name)}
 		}
 	}
-	return api.Step{Says: "no other working model can serve these requests", Action: words.ListRequests.With("--model", model)}
+	return api.Step{Says: "no other working model can serve these requests", Action: words.ListRequests.New().Flag("model", model)}
 }
 
 // coversEveryCaller reports whether a stop is for all callers of its models. A restoration may already let some of them

@@ -56,7 +56,7 @@ func (c *Service) ListDisabledActuators(s *state.State, ids ...string) (names []
 // WarnOfDisabledActuators returns a warning for each actuator that ListDisabledActuators returns.
 func (c *Service) WarnOfDisabledActuators(s *state.State, ids ...string) []string {
 	return slicesx.Map(c.ListDisabledActuators(s, ids...), func(name string) string {
-		enable := words.EnableActuator.On(name, "--reason", "TEXT")
+		enable := words.EnableActuator.On(name).Flag("reason", "TEXT")
 		return "Actuator " + name + " is still disabled, so requests to its models may fail. To enable it, run: " + enable.Command()
 	})
 }

@@ -68,7 +68,7 @@ func describeEarlierSpend(s *state.State, cor *correction.Correction, byKey []ap
 	if len(spenders) > 1 && cor.Params.Per != "key" {
 		more = "so the whole " + amount + " is still available"
 	}
-	block := words.Block.With(words.Condition("key", top.Name), "--reason", "spends too much")
+	block := words.Block.New().Condition("key", top.Name).Flag("reason", "spends too much")
 	return fmt.Sprintf("%s has already spent %s in the last %s. That does not count, %s. To stop it now, run: %s",
 		name, words.Cost(*top.Cost), nameWindow(cor.Params.Window), more, block.Command())
 }

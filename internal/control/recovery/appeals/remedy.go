@@ -134,7 +134,7 @@ func (a *appellant) unlinks(r *state.Record) (out []api.AppealRemedy) {
 	}
 	for _, link := range preview.LinkValues(&r.Correction, k.Org, k.Attributes) {
 		if slices.Contains(r.Links, link) {
-			out = append(out, api.AppealRemedy{Do: "other", Action: a.action(words.Unlink, r.ID, link), Says: "remove the link " + link + " from correction " + r.ID})
+			out = append(out, api.AppealRemedy{Do: "other", Action: a.addReason(words.Unlink.On(r.ID).Operand("link", link)), Says: "remove the link " + link + " from correction " + r.ID})
 		}
 	}
 	return out
@@ -176,7 +176,7 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 				says += " (" + others + ")"
 			}
 			out = append(out, api.AppealRemedy{Do: "remove", List: name, Entry: value, Approval: namedlist.WaitingRemoval(a.s, name, &x.member),
-				Says: says, Action: a.action(words.RemoveFromList, name, value, "--stay-off")})
+				Says: says, Action: a.addReason(words.RemoveFromList.On(name).Operand("entry", value).Switch("stay-off"))})
 		}
 	}
 	return out, len(lists) > passed
@@ -187,37 +187,31 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	except := a.exception(r)
 	switch {
 	case except == nil, r.Level() >= 4, effect.ExceptsAll(&r.Correction, except), a.alone(r):
-		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.action(words.Lift, r.ID)}
+		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.addReason(words.Lift.On(r.ID))}
 	case len(r.Scope.Users) > 0 && a.s.RestrictedIncidents(r.ID) != nil: // The remedies below would name one of them.
 		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID), Says: "ask the operator who applied correction " + r.ID + " to remove this user, because its list of users is need-to-know"}
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && r.Action() != correction.ActionAllowOnly && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "remove user " + users[0] + " from correction " + r.ID,
-			Action: a.action(words.Except, r.ID, words.Condition("user", a.User), "--from-scope")}
+			Action: a.addReason(words.Except.On(r.ID).Condition("user", a.User).Switch("from-scope"))}
 	case except.Users != nil && a.claimed():
 		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
 			Says: "reapply correction " + r.ID + " without user " + a.User + " and lift the original, because you cannot exempt a user whose identity the API key does not verify"}
 	case slices.ContainsFunc(except.Users, correction.IsPseudonym):
-		return api.AppealRemedy{Do: "other", Action: a.action(words.Unmask, a.User),
+		return api.AppealRemedy{Do: "other", Action: a.addReason(words.Unmask.On(a.User)),
 			Says: "exempt user " + a.User + " from correction " + r.ID + " by their real user ID, because exceptions do not work with pseudonyms"}
 	}
 	x := api.AppealRemedy{Do: "except", Except: except, Says: "exempt " + except.Spared() + " from correction " + r.ID,
-		Action: a.action(words.Except, r.ID, slices.Concat(pairs("org", except.Orgs), pairs("key", except.Keys), pairs("user", except.Users))...)}
+		Action: a.addReason(words.Except.On(r.ID).Condition("org", except.Orgs...).Condition("key", except.Keys...).Condition("user", except.Users...))}
 	if except.Users != nil {
 		x.Says += "; the exception works only if a trusted proxy verifies the user's identity"
 	}
 	return x
 }
 
-func (a *appellant) action(verb words.Verb, id string, args ...string) *api.Action {
-	return verb.On(id, append(args, "--reason", a.reason)...)
-}
-
-func pairs(name string, values []string) []string {
-	if values == nil {
-		return nil
-	}
-	return []string{words.Condition(name, values...)}
+// addReason returns an action with the appeal as its reason.
+func (a *appellant) addReason(action *api.Action) *api.Action {
+	return action.Flag("reason", a.reason)
 }
 
 // claimed reports whether only the request has named the user: its key is one without a user.

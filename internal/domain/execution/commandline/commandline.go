@@ -1,4 +1,4 @@
-// Package commandline writes a correction as the arguments of the command that applies it.
+// Package commandline converts between a correction and the action or command that applies it.
 package commandline
 
 import (
@@ -14,109 +14,119 @@ import (
 	"andon/internal/lib/words"
 )
 
-// ListArguments returns the arguments of the command that applies a correction, if one can. They express its action,
-// parameters, scope, incident and reason, and none of its other fields.
+// ListArguments returns the words of NewAction's command, if there is one.
 func ListArguments(c *correction.Correction) (args []string, ok bool) {
+	action := NewAction(c)
+	if action == nil {
+		return nil, false
+	}
+	return action.ListWords(), true
+}
+
+// NewAction returns the action that applies a correction, or nil if no command can. It expresses the correction's
+// action, parameters, scope, incident and reason, and none of its other fields.
+func NewAction(c *correction.Correction) *words.Action {
+	var action *words.Action
 	scope := c.Scope
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
-		args = []string{"stop", "--level", p.Level}
+		action = startCommand("stop").Flag("level", p.Level)
 		if c.IsFailover() {
-			args = []string{"failover"}
+			action = startCommand("failover")
 		}
 	case correction.ActionBlock, correction.ActionAllowOnly:
-		args = AppendFlag([]string{c.Command()}, "--linked", JoinValues(p.Linked))
+		action = startCommand(c.Command()).ListFlag("linked", p.Linked...)
 	case correction.ActionProhibit:
-		args = useArgs(p)
+		action = startProhibit(p)
 	case correction.ActionLimit:
-		args = rateArgs(p)
+		action = startLimit(p)
 	case correction.ActionDisable:
 		if disabled := p.ListDisabled(); plainArgs(disabled...) {
-			args = append([]string{"disable"}, disabled...)
+			action = startCommand("disable").Operand("capability", disabled...)
 		}
 	case correction.ActionClamp:
-		args = []string{"clamp"}
+		action = startCommand("clamp")
 		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-			args = append(args, name+"="+decimal(p.Clamp[name]))
+			action = action.Operand("cap", name+"="+decimal(p.Clamp[name]))
 		}
 	case correction.ActionFilter:
-		args = filterArgs(p)
+		action = startFilter(p)
 	case correction.ActionPin:
 		if len(scope.Models) == 1 && plainArgs(scope.Models[0], p.Pin) {
-			args, scope.Models = []string{"pin", scope.Models[0], p.Pin}, nil
+			action = startCommand("pin").Operand("model", scope.Models[0]).Operand("pin", p.Pin)
+			scope.Models = nil
 		}
 	}
-	if args == nil {
-		return nil, false
+	if action == nil {
+		return nil
 	}
-	args = append(args, ListScopeArguments(&scope)...)
-	args = AppendFlag(args, "--incident", c.Incident)
-	return append(args, "--reason", c.Reason), true
+	return addScope(action, &scope).OptionalFlag("incident", c.Incident).Flag("reason", c.Reason)
 }
 
-// useArgs returns nil if no command can express p.
-func useArgs(p *correction.Params) []string {
+// startCommand returns the action of a command that applies a correction, without further values.
+func startCommand(name string) *words.Action {
+	return words.ApplyCorrection.New().Operand("command", name)
+}
+
+// startProhibit returns the action for a prohibited use without its scope, or nil if no command can express p.
+func startProhibit(p *correction.Params) *words.Action {
 	if !plainArgs(p.UseCase) {
 		return nil
 	}
-	args := []string{"prohibit", p.UseCase}
+	action := startCommand("prohibit").Operand("use", p.UseCase)
 	if p.Basis == "inferred" {
-		args = append(args, "--basis", "inferred", "--detector", p.Detector)
+		action = action.Flag("basis", "inferred").Flag("detector", p.Detector)
 	}
 	if p.Threshold != 0 {
-		args = append(args, "--threshold", decimal(p.Threshold))
+		action = action.Flag("threshold", decimal(p.Threshold))
 	}
 	if !p.AcknowledgeBy.IsZero() {
-		args = append(args, "--acknowledge-by", p.AcknowledgeBy.UTC().Format(time.RFC3339Nano))
+		action = action.Flag("acknowledge-by", p.AcknowledgeBy.UTC().Format(time.RFC3339Nano))
 	}
-	return args
+	return action
 }
 
-func rateArgs(p *correction.Params) []string {
+// startLimit returns the action for a rate limit without its scope.
+func startLimit(p *correction.Params) *words.Action {
 	value := cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10))
 	if p.Window > 0 {
 		value += "/" + p.Window.String()
 	}
-	return AppendFlag([]string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}, "--per", p.Per)
+	return startCommand("limit").Flag(strings.ReplaceAll(p.Metric, "_", "-"), value).OptionalFlag("per", p.Per)
 }
 
-func filterArgs(p *correction.Params) []string {
+// startFilter returns the action for a filter without its scope.
+func startFilter(p *correction.Params) *words.Action {
 	f := p.Filter
 	if f.ByName {
-		return toolHoldArgs(f)
+		return startToolHold(f)
 	}
-	args := []string{"filter", "--direction", f.Direction}
+	action := startCommand("filter").Flag("direction", f.Direction)
 	if f.UsesFingerprint() {
-		args = append(args, "--like", f.Like)
+		action = action.Flag("like", f.Like)
 	} else if f.Detector != correction.DetectorPatterns {
-		args = append(args, "--detector", f.Detector)
-	}
-	for _, text := range f.Patterns {
-		args = append(args, "--pattern", text)
+		action = action.Flag("detector", f.Detector)
 	}
 	_, regexps := ready.Split(p)
-	for _, text := range regexps {
-		args = append(args, "--regexp", text)
-	}
-	args = AppendFlag(args, "--ready", strings.Join(p.Ready, ","))
+	action = action.Flag("pattern", f.Patterns...).Flag("regexp", regexps...)
+	action = action.ListFlag("ready", p.Ready...)
 	if f.Exact {
-		args = append(args, "--exact")
+		action = action.Switch("exact")
 	}
 	if f.Threshold != 0 {
-		args = append(args, "--threshold", decimal(f.Threshold))
+		action = action.Flag("threshold", decimal(f.Threshold))
 	}
-	args = AppendFlag(args, "--in", strings.Join(f.In, ","))
+	action = action.ListFlag("in", f.In...)
 	if p.Ready == nil || ready.ListOwnArguments(f) != nil {
-		args = AppendFlag(args, "--arguments", strings.Join(f.Arguments, ","))
+		action = action.ListFlag("arguments", f.Arguments...)
 	}
 	if f.HoldFor != 0 {
-		args = append(args, "--hold-for", f.HoldFor.String())
+		action = action.Flag("hold-for", f.HoldFor.String())
 	}
 	if f.Lag != 0 {
-		args = append(args, "--lag", strconv.Itoa(f.Lag))
+		action = action.Flag("lag", strconv.Itoa(f.Lag))
 	}
-	args = AppendFlag(args, "--on-error", f.OnError)
-	return append(args, "--action", f.Action)
+	return action.OptionalFlag("on-error", f.OnError).Flag("action", f.Action)
 }
 
 // AppendFlag appends a flag, unless its value is empty.
@@ -135,48 +145,33 @@ func plainArgs(values ...string) bool {
 func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
 // ListScopeArguments writes a scope as arguments.
-func ListScopeArguments(s *correction.Scope) (a []string) {
+func ListScopeArguments(s *correction.Scope) []string {
+	return addScope(words.ApplyCorrection.New(), s).ListWords()
+}
+
+// addScope returns an action with the values of a scope.
+func addScope(action *words.Action, s *correction.Scope) *words.Action {
 	for d := range correction.AllDims.Each() {
-		if values := *s.Values(d); d == correction.DimAttributes { // An argument takes only one attribute.
-			for _, attribute := range values {
-				a = append(a, words.Flag(d.Flag(), attribute)...)
-			}
-		} else if len(values) > 0 {
-			a = append(a, words.Flag(d.Flag(), values...)...)
+		if d != correction.DimAttributes {
+			action = action.Select(d.Flag(), *s.Values(d)...)
+			continue
+		}
+		for _, attribute := range *s.Values(d) { // An argument takes only one attribute.
+			action = action.Select(d.Flag(), attribute)
 		}
 	}
-	if s.When != "" {
-		a = append(a, "--when", s.When)
-	}
-	if s.Unknown != "" {
-		a = append(a, "--unknown", s.Unknown)
-	}
+	action = action.OptionalFlag("when", s.When).OptionalFlag("unknown", s.Unknown)
 	if s.All {
-		a = append(a, "--all")
+		action = action.Switch("all")
 	}
-	return a
+	return action
 }
 
-// JoinValues writes values the way a flag that takes several reads them.
-func JoinValues(values []string) string {
-	out := make([]string, len(values))
-	for i, v := range values {
-		if strings.ContainsAny(v, ",\"\n\r") {
-			v = `"` + strings.ReplaceAll(v, `"`, `""`) + `"`
-		}
-		out[i] = v
-	}
-	return strings.Join(out, ",")
-}
-
-// toolHoldArgs returns the beginning of the command for a filter that holds tools by name.
-func toolHoldArgs(f *correction.Filter) []string {
-	args := []string{"filter"}
-	for _, name := range f.HeldTools() {
-		args = append(args, "--tool", name)
-	}
+// startToolHold returns the action for a filter that holds tools by name, without its scope.
+func startToolHold(f *correction.Filter) *words.Action {
+	action := startCommand("filter").Flag("tool", f.HeldTools()...)
 	if f.HoldFor != 0 {
-		args = append(args, "--hold-for", f.HoldFor.String())
+		action = action.Flag("hold-for", f.HoldFor.String())
 	}
-	return append(args, "--action", f.Action)
+	return action.Flag("action", f.Action)
 }

@@ -1,14 +1,15 @@
 package commandline
 
 import (
-	"strings"
+	"slices"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/words"
 )
 
-// UpstreamFailover has the arguments of a recommended "andon failover --upstream".
+// UpstreamFailover has the arguments of a recommended "andon failover --upstream". Slack's buttons hold a digest of its
+// JSON, so a change of its fields would invalidate the buttons that were already sent.
 type UpstreamFailover struct {
 	Upstream string
 	Models   []string // empty for all models of the upstream
@@ -17,21 +18,16 @@ type UpstreamFailover struct {
 
 // Action returns the command as data.
 func (f UpstreamFailover) Action() *words.Action {
-	args := []string{"--upstream", f.Upstream}
-	for _, model := range f.Models {
-		args = append(args, words.Bare("model", model))
-	}
-	return words.Failover.With(AppendFlag(args, "--incident", f.Incident)...)
+	return words.Failover.New().Flag("upstream", f.Upstream).Bare("model", f.Models...).OptionalFlag("incident", f.Incident)
 }
 
 // ReadUpstreamFailover reads what UpstreamFailover.Action has written. It returns false for any other action.
 func ReadUpstreamFailover(action *words.Action) (UpstreamFailover, bool) {
-	if !action.Is(words.Failover) || len(action.Args) < 2 || action.Args[0] != "--upstream" {
+	if !action.Is(words.Failover) || !action.Has("upstream") {
 		return UpstreamFailover{}, false
 	}
-	rest, ok := ReadAction(words.Failover.With(action.Args[2:]...))
-	f := UpstreamFailover{Upstream: action.Args[1], Models: rest.Scope.Models, Incident: rest.Incident}
-	return f, ok && f.Action().Command() == action.Command()
+	f := UpstreamFailover{Upstream: action.Get("upstream"), Models: action.List("model"), Incident: action.Get("incident")}
+	return f, action.ID == "" && slices.Equal(f.Action().ListValues(), action.ListValues())
 }
 
 // NewCorrection returns the correction that carries out one move of the failover.
@@ -48,12 +44,5 @@ func ListLifted(action *words.Action) []string {
 	if !action.Is(words.Lift) {
 		return nil
 	}
-	ids := []string{action.ID}
-	for _, arg := range action.Args {
-		if strings.HasPrefix(arg, "-") {
-			break
-		}
-		ids = append(ids, arg)
-	}
-	return ids
+	return action.ListIDs()
 }

@@ -35,7 +35,7 @@ func (g *Group) ListUnstartedDeadlines() (steps []api.Step) {
 		}
 		steps = append(steps, api.Step{
 			Says:   "if " + finding.condition + ", record when you found that, because another report is then due " + describeDuties(duties),
-			Action: words.SetTime.On(g.ID, finding.time, "now", "--reason", "TEXT"),
+			Action: words.SetTime.On(g.ID).Operand("time", finding.time).Operand("at", "now").Flag("reason", "TEXT"),
 		})
 	}
 	return steps
@@ -97,7 +97,7 @@ func (g *Group) ListQuotedReasons(regime string) (steps []api.Step) {
 			if field.Fill == "applicability" {
 				steps = append(steps, api.Step{
 					Says:   "the recipient of " + f.ID + " will read your reason under \"" + field.Label + "\", unless you write that field yourself",
-					Action: words.WriteFilingField.On(f.ID, field.Name, "TEXT"),
+					Action: words.WriteFilingField.On(f.ID).Operand("field", field.Name).Operand("text", "TEXT"),
 				})
 			}
 		}

@@ -75,11 +75,8 @@ func offerActuators(stop *correction.Correction, enabled []Actuator) (offers []a
 		if len(others) > 0 {
 			says += ", which stops " + strings.Join(words.FewItems(others, 3), ", ") + " too"
 		}
-		var flags []string
-		if stop.Incident != "" {
-			flags = []string{"--incident", stop.Incident}
-		}
-		offers = append(offers, api.UnreachedOffer{Says: says, Action: words.DisableActuator.On(a.Name, flags...), Actuator: a.Name})
+		disable := words.DisableActuator.On(a.Name).OptionalFlag("incident", stop.Incident)
+		offers = append(offers, api.UnreachedOffer{Says: says, Action: disable, Actuator: a.Name})
 	}
 	if len(offers) > maxActuators {
 		says := "To see the " + words.Plural(int64(len(offers)), "actuator") + " that you can also disable"
@@ -110,7 +107,7 @@ func offerNotice(stop *correction.Correction, p *plan.Plan) []api.UnreachedOffer
 	}
 	return []api.UnreachedOffer{{
 		Says:   "To notify those who run " + strings.Join(words.FewItems(surfaces, 3), ", ") + " without a gateway",
-		Action: words.SendNotice.With("--to", strings.Join(recipients, ","), "--incident", cmp.Or(stop.Incident, stop.ID)),
+		Action: words.SendNotice.New().ListFlag("to", recipients...).Flag("incident", cmp.Or(stop.Incident, stop.ID)),
 		Notify: recipients,
 	}}
 }

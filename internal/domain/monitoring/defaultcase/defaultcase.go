@@ -138,15 +138,15 @@ func SuggestStep(kind, request string, about *incident.Subject) *words.Step {
 	const review = "check which users and models the requests involve"
 	switch {
 	case kind == signaltype.ModelChanged && len(about.Models) > 0:
-		return &words.Step{Says: "compare the model's traffic before and after the change", Action: words.ListChanges.With("--model", about.Models[0])}
+		return &words.Step{Says: "compare the model's traffic before and after the change", Action: words.ListChanges.New().Flag("model", about.Models[0])}
 	case kind == signaltype.TrafficCampaign && request != "":
-		return &words.Step{Says: "list the callers who sent this prompt", Action: words.FindRelated.With("--like", request)}
+		return &words.Step{Says: "list the callers who sent this prompt", Action: words.FindRelated.New().Flag("like", request)}
 	case request != "":
 		return &words.Step{Says: "find out who sent the request", Action: words.ListRequests.On(request)}
 	case len(about.Keys) > 0:
 		return &words.Step{Says: review, Action: words.ListRequests.On(about.Keys[0])}
 	case len(about.Orgs) > 0:
-		return &words.Step{Says: review, Action: words.ListRequests.With("--org", about.Orgs[0])}
+		return &words.Step{Says: review, Action: words.ListRequests.New().Flag("org", about.Orgs[0])}
 	}
 	return nil
 }

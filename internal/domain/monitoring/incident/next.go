@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"andon/internal/lib/paged"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -157,7 +156,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
 		n = f.contain(in)
 	case in.Status.Contained():
-		n = newStep("incident.status", "", words.SetStatus.On(in.ID, string(StatusInvestigating), "--reason", "the problem has returned"))
+		n = newStep("incident.status", "", words.SetStatus.On(in.ID).Operand("status", string(StatusInvestigating)).Flag("reason", "the problem has returned"))
 	}
 	n.Again = f.Again
 	return n
@@ -202,14 +201,14 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
-		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID, string(in.Severity)))
+		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID).Operand("severity", string(in.Severity)))
 		n.TerminalSays = n.Says + " with --harm"
 		return n
 	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && returning == nil:
 		return f.verifyAndRestore(in, lift)
 	case in.Status == StatusContained && in.Kind == Real && returning != nil && returning.Running:
 		says := "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
-		return newStep("restoration.read", says, words.ShowRestoration.On(returning.Restoration, "--follow"))
+		return newStep("restoration.read", says, words.ShowRestoration.On(returning.Restoration).Switch("follow"))
 	case lift.Action != nil && in.Kind == Real:
 		return lift
 	case in.Status != StatusResolved:
@@ -219,7 +218,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		for _, t := range x.Tasks {
 			if t.Status == TaskOpen && t.Filing == "" {
 				return newStep("incident.task", "finish task "+t.ID+" ("+strings.Join(strings.Fields(t.Text), " ")+") before you close the incident",
-					words.CompleteTask.On(x.ID, "--change", t.ID, "--status", TaskDone))
+					words.CompleteTask.On(x.ID).Flag("change", t.ID).Flag("status", TaskDone))
 			}
 		}
 	}
@@ -267,13 +266,13 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 // OpenFromCase returns the action that makes an incident of a case.
 func OpenFromCase(id string, isExercise bool) *words.Action {
 	if isExercise {
-		return words.OpenIncident.With("--case", id, "--exercise")
+		return words.OpenIncident.New().Flag("case", id).Switch("exercise")
 	}
-	return words.OpenIncident.With("--case", id)
+	return words.OpenIncident.New().Flag("case", id)
 }
 
 func (in *Incident) move(to Status) NextStep {
-	return newStep("incident.status", "", words.SetStatus.On(in.ID, string(to)))
+	return newStep("incident.status", "", words.SetStatus.On(in.ID).Operand("status", string(to)))
 }
 
 // Misses says why the corrections in force may restrict nobody; "" if there are none, or if one of them
@@ -297,7 +296,7 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 	if a == nil {
 		return f.contain(in)
 	}
-	link := words.AddCorrection.On(in.ID, "--correction", a.ID)
+	link := words.AddCorrection.On(in.ID).Flag("correction", a.ID)
 	n := newStep("incident.describe", "if correction "+a.ID+" ("+a.Says+") was applied for this incident, link the two", link)
 	if a.Ended { // nothing is restricted now, so this comes first
 		first, second := "if the problem continues, contain it", ". If correction "+a.ID+" ("+a.Says+"), which has ended, was applied for this incident, link the two"
@@ -313,13 +312,12 @@ func (f *Facts) contain(in *Incident) NextStep {
 	}
 	n := newStep("correction.create", "contain the incident", nil)
 	if p := f.Playbook; p != nil && in.Kind == Real {
-		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.suggestedReason()})
 		if f.PlanThreat != "" {
 			n.Says = "the incident fits the plan's threat " + f.PlanThreat + ", so contain it with that threat's playbook"
 		}
-		return newStep("run.start", n.Says, p.Verb.On(p.ID, args...))
+		return newStep("run.start", n.Says, in.addAsCause(p))
 	}
-	verb, args, others := words.Block, []string{}, ""
+	others := ""
 	about := in.Subject
 	if len(f.Scopes) > 0 {
 		var open []string
@@ -354,20 +352,20 @@ func (f *Facts) contain(in *Incident) NextStep {
 		n.Says += others
 		return n
 	case hasCallers:
-		args = append(args, about.BlockArgs()...)
+		n.Action = about.addCallers(words.Block.New())
 	case len(about.Models) > 0:
-		verb, args = words.Stop, slicesx.Map(about.Models, func(model string) string { return words.Bare("model", model) })
+		n.Action = words.Stop.New().Bare("model", about.Models...)
 	case len(about.Orgs) > 0:
-		args = with(args, "org", about.Orgs)
+		n.Action = words.Block.New().Conditions("org", about.Orgs...)
 	default:
 		n = newStep("model.read", "contain the incident", words.ListModels.With())
 		n.TerminalSays = n.Says + " by finding the affected model and stopping it with --incident " + in.ID
 		return n
 	}
 	if in.Kind == Exercise {
-		args = append(args, "--shadow")
+		n.Action = n.Action.Switch("shadow")
 	}
-	n.Action = verb.With(append(args, "--incident", in.ID, "--reason", in.suggestedReason())...)
+	n.Action = in.addAsCause(n.Action)
 	return n
 }
 
@@ -389,12 +387,9 @@ func (in *Incident) NeedToKnow() bool {
 	return in != nil && in.Marking != nil && in.Marking.Need != nil
 }
 
-// with appends a condition for each value of a dimension.
-func with(args []string, name string, values []string) []string {
-	for _, v := range values {
-		args = append(args, words.Condition(name, v))
-	}
-	return args
+// addAsCause returns an action that names the incident and gives its suggested reason.
+func (in *Incident) addAsCause(action *words.Action) *words.Action {
+	return action.Flag("incident", in.ID).Flag("reason", in.suggestedReason())
 }
 
 // wayBack returns the step that ends everything of an incident that is in force, except what has an
@@ -431,11 +426,11 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	idle := func(c Held) bool { return c.Since.IsZero() && slices.Contains(n.Lifts, c.ID) } // it restricts nobody, so it has no stages
 	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) && f.suitStages(n.Lifts) {
 		inStages, atOnce := "restore access in stages", ", or all at once"
-		preview := words.Restore.With(append(slices.Clone(n.Lifts), "--preview")...)
+		preview := words.Restore.New().Operand("id", n.Lifts...).Switch("preview")
 		n.Says, n.TerminalSays = inStages+atOnce, inStages+" ("+preview.Command()+")"+atOnce
 	}
 	if len(n.Lifts) > 0 {
-		n.Action = verb.On(n.Lifts[0], slices.Concat(n.Lifts[1:], []string{"--reason", in.ID + " is " + string(in.Status)})...)
+		n.Action = verb.On(n.Lifts[0]).Operand("id", n.Lifts[1:]...).Flag("reason", in.ID+" is "+string(in.Status))
 	}
 	return n, nil
 }
@@ -445,7 +440,7 @@ func (f *Facts) close(in *Incident) NextStep {
 	if in.Kind == Exercise {
 		reason = CloseExercise
 	}
-	args := []string{reason}
+	action := words.CloseIncident.On(in.ID).Operand("result", reason)
 	var filters []string
 	for _, c := range f.Corrections {
 		keepsFilter := f.keepsFilter(in, c)
@@ -454,10 +449,10 @@ func (f *Facts) close(in *Incident) NextStep {
 		}
 		needsOwner := c.Stands && c.Kept && in.Kind == Real
 		if needsOwner && !f.isKept(c.With) || keepsFilter { // A copy gets the owner of its main stop.
-			args = append(args, "--owner", c.ID+"="+cmp.Or(f.LeadName, in.Lead()))
+			action = action.Flag("owner", c.ID+"="+cmp.Or(f.LeadName, in.Lead()))
 		}
 	}
-	n := newStep("incident.close", "", words.CloseIncident.On(in.ID, args...))
+	n := newStep("incident.close", "", action)
 	if len(filters) > 0 {
 		n.Says = "close the incident and keep filtering with " + words.And(filters) + ", unless that is no longer needed"
 		n.TerminalSays = n.Says + " (" + words.Restore.With(append(filters, "--preview")...).Command() + ")"

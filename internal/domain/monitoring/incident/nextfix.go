@@ -30,12 +30,12 @@ func (e *PendingEval) Suggest() NextStep {
 	says := ""
 	switch {
 	case e.Running:
-		return newStep("evaluation.read", "eval "+e.ID+" is still testing the fix", words.ShowEval.On(e.ID, "--follow"))
+		return newStep("evaluation.read", "eval "+e.ID+" is still testing the fix", words.ShowEval.On(e.ID).Switch("follow"))
 	case e.Undeployed != "":
 		says = "deploy " + e.Undeployed + ", which has passed: make it the version of " + e.Model + " in the gateways' configuration, and reload them"
 		return newStep("evaluation.read", says, words.ShowEval.On(e.ID))
 	case e.Pin != "" && e.Failed:
-		n := newStep("correction.lift", "pin "+e.Pin+" would give callers the faulty version "+e.FixVersion, words.Lift.On(e.Pin, "--reason", "TEXT"))
+		n := newStep("correction.lift", "pin "+e.Pin+" would give callers the faulty version "+e.FixVersion, words.Lift.On(e.Pin).Flag("reason", "TEXT"))
 		n.Lifts = []string{e.Pin}
 		return n
 	case e.Pin != "":
@@ -47,39 +47,43 @@ func (e *PendingEval) Suggest() NextStep {
 	case e.Failed:
 		says = "eval " + e.ID + " failed, so run it again after you have changed the fix"
 	}
-	var args, lowered []string
+	var lowered []string
 	if e.BlockedBy != "" {
 		says = words.Join(", and ", says, "lower stop "+e.BlockedBy+" to L3 for the eval, while callers stay stopped")
-		args = []string{"--lower-stop"}
 		lowered = []string{e.BlockedBy} // It needs the roles of a lift.
 	}
-	if e.FixVersion != "" {
-		args = append(args, "--fix-version", e.FixVersion)
-	}
-	n := newStep("evaluation.run", says, words.RunEval.On(e.ID, append(args, "--reason", "test the fix")...))
+	n := newStep("evaluation.run", says, SuggestEvalRun(e.ID, e.FixVersion, e.BlockedBy != ""))
 	n.Lifts = lowered
 	return n
+}
+
+// SuggestEvalRun returns the action that tests a fix with an eval. fixVersion may be empty.
+func SuggestEvalRun(id, fixVersion string, lowersStop bool) *words.Action {
+	action := words.RunEval.On(id)
+	if lowersStop {
+		action = action.Switch("lower-stop")
+	}
+	return action.OptionalFlag("fix-version", fixVersion).Flag("reason", "test the fix")
 }
 
 // ListRelated returns the step that saves the callers who are related to an incident as a named list.
 func ListRelated(in *Incident, list string) NextStep {
 	return newStep("list.put", "save the related callers as a list, so that you can block only them",
-		words.FindRelated.With("--like", in.ID, "--make-list", list, "--reason", "related to "+in.ID))
+		words.FindRelated.New().Flag("like", in.ID).Flag("make-list", list).Flag("reason", "related to "+in.ID))
 }
 
 // SuggestCorrections returns the step that compares the corrections for a subject, narrowest first.
 func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
-	scope := about.Conditions()
-	if len(scope) == 0 {
-		scope = []string{"--all"}
+	action := about.addConditions(words.Suggest.New().Operand("threat", cmp.Or(f.Threat, "unknown")))
+	if len(about.Conditions()) == 0 {
+		action = action.Switch("all")
 	}
-	args := slices.Concat([]string{cmp.Or(f.Threat, "unknown")}, scope, []string{"--incident", in.ID})
-	return newStep("correction.preview", "choose the narrowest correction that contains the incident", words.Suggest.With(args...))
+	return newStep("correction.preview", "choose the narrowest correction that contains the incident", action.Flag("incident", in.ID))
 }
 
 // findCallers returns the step for an incident of which neither the callers, nor the model, nor the threat are known.
 func (f *Facts) findCallers(in *Incident) NextStep {
-	n := newStep("request.explain", "find the callers who cause the problem, so that you can restrict only them", words.ListRequests.With("--callers"))
+	n := newStep("request.explain", "find the callers who cause the problem, so that you can restrict only them", words.ListRequests.New().Switch("callers"))
 	n.TerminalSays = n.Says + ". Add --incident " + in.ID + " when you do"
 	return n
 }
@@ -113,9 +117,9 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 	if len(active) == 0 { // they restrict nobody, so they have no stages
 		return lift
 	}
-	n := newStep("restoration.start", "preview how access would be restored in stages", words.Restore.On(in.ID, "--preview"))
+	n := newStep("restoration.start", "preview how access would be restored in stages", words.Restore.On(in.ID).Switch("preview"))
 	if !all {
-		n.Action = words.Restore.On(active[0], slices.Concat(active[1:], []string{"--preview"})...)
+		n.Action = words.Restore.On(active[0]).Operand("id", active[1:]...).Switch("preview")
 	}
 	switch eval, restored := f.PendingEval, f.restored(in); {
 	case restored != "":
@@ -124,7 +128,7 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 		n.Says += ", while the filter stays active"
 		n.Lifts = active
 	case !f.HasEval:
-		n = newStep("evaluation.add", "when you have a fix, test it with an eval: a file of prompts that showed the problem", words.CreateEval.On(in.ID, "FILE"))
+		n = newStep("evaluation.add", "when you have a fix, test it with an eval: a file of prompts that showed the problem", words.CreateEval.On(in.ID).Operand("file", "FILE"))
 	case eval == nil:
 		n.Lifts = active
 	default:

@@ -24,7 +24,7 @@ func (b *Book) lacksHarm(in *Incident) bool {
 // recordHarm returns the step that records an incident's harm.
 func (f *Facts) recordHarm(in *Incident) NextStep {
 	implied := harmOfThreat[f.Threat]
-	action := words.SetSeverity.On(in.ID, "--harm", string(cmp.Or(implied, "HARM"))+":"+FactSuspected)
+	action := words.SetSeverity.On(in.ID).Flag("harm", string(cmp.Or(implied, "HARM"))+":"+FactSuspected)
 	n := newStep("incident.severity", "record the harm that you suspect, so that Andon can track the legal deadlines for reporting it", action)
 	if implied == "" {
 		n.TerminalSays = n.Says + ". If nobody was harmed, HARM is hazard, and --help lists the other kinds"

@@ -5,6 +5,7 @@ import (
 
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // dimensions returns the lists of a subject that become a proposed scope, the narrowest first.
@@ -100,13 +101,23 @@ func (s *Subject) filter(o *Subject, has bool) (out Subject) {
 
 // Conditions returns a scope's keys, users, orgs and models as commands take them: key=k-5.
 func (s *Subject) Conditions() []string {
-	return with(with(with(with(nil, "key", s.Keys), "user", s.Users), "org", s.Orgs), "model", s.Models)
+	return s.addConditions(words.ApplyCorrection.New()).ListWords()
+}
+
+// addConditions returns an action with all conditions of a scope.
+func (s *Subject) addConditions(action *words.Action) *words.Action {
+	return action.Conditions("key", s.Keys...).Conditions("user", s.Users...).Conditions("org", s.Orgs...).Conditions("model", s.Models...)
 }
 
 // BlockArgs returns the conditions that block the keys of a scope, or else its users; nil if it has neither.
 func (s *Subject) BlockArgs() []string {
+	return s.addCallers(words.ApplyCorrection.New()).ListWords()
+}
+
+// addCallers returns an action with the conditions for the keys of a scope, or else for its users.
+func (s *Subject) addCallers(action *words.Action) *words.Action {
 	if len(s.Keys) > 0 || len(s.Users) == 0 {
-		return with(nil, "key", s.Keys)
+		return action.Conditions("key", s.Keys...)
 	}
-	return with(with(nil, "user", s.Users), "org", s.Orgs)
+	return action.Conditions("user", s.Users...).Conditions("org", s.Orgs...)
 }

@@ -1,7 +1,6 @@
 package outage
 
 import (
-	"slices"
 	"time"
 
 	"andon/internal/lib/words"
@@ -52,7 +51,7 @@ func (b Checked) SuggestLift() *words.Action {
 
 // SuggestLift returns the action that ends some failovers because their provider is back. There must be at least one.
 func SuggestLift(ids ...string) *words.Action {
-	return words.Lift.On(ids[0], slices.Concat(ids[1:], []string{"--reason", LiftReason})...)
+	return words.Lift.On(ids[0]).Operand("id", ids[1:]...).Flag("reason", LiftReason)
 }
 
 // Recovery is a model's latest entry of TypeChecked.

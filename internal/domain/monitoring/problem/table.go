@@ -35,7 +35,7 @@ var (
 	})
 	Alerts = declare(Kind{
 		Name: "alerts", Rank: RankOther, Noun: "alerting problem", Icon: "mail",
-		List: words.ListAlerts.With("list"), Page: "/settings/channels", HandledBy: ops.TestAlert.Spec,
+		List: words.ListAlerts.New().Operand("command", "list"), Page: "/settings/channels", HandledBy: ops.TestAlert.Spec,
 		Event: alertevent.Endpoint,
 	})
 )
@@ -107,7 +107,7 @@ var (
 	})
 	Source = declare(Kind{
 		Name: "source", Rank: RankDegraded, Noun: "failing usage source", Icon: "server",
-		List: words.ShowTraffic.With("--sources"), Page: "/sources",
+		List: words.ShowTraffic.New().Switch("sources"), Page: "/sources",
 	})
 	Mute = declare(Kind{
 		Name: "mute", Rank: RankOther, Noun: "active mute", Icon: "pause",
@@ -144,7 +144,7 @@ var (
 	})
 	Lapsed = declare(Kind{
 		Name: "lapsed", Rank: RankOther, Noun: "expired correction", Icon: "clock",
-		List: words.ListCorrections.With("--all"), link: kinds.Correction.Link,
+		List: words.ListCorrections.New().Switch("all"), link: kinds.Correction.Link,
 		Event: alertevent.Overdue,
 	})
 	Exception = declare(Kind{
@@ -175,7 +175,7 @@ var (
 	})
 	Answer = declare(Kind{
 		Name: "answer", Rank: RankOther, Noun: "approval result", Icon: "info",
-		List: words.ListApprovals.With("--all"), link: kinds.Approval.Link,
+		List: words.ListApprovals.New().Switch("all"), link: kinds.Approval.Link,
 	})
 	Decision = declare(Kind{
 		Name: "decision", Rank: RankOther, Noun: "open decision", Icon: "clock",
@@ -240,7 +240,7 @@ var (
 	})
 	Drill = declare(Kind{
 		Name: "drill", Rank: RankChore, Noun: "drill", Icon: "target",
-		List: words.RunDrill.With("list"), Page: "/drills", link: kinds.Drill.Link, HandledBy: ops.StartDrill.Spec,
+		List: words.RunDrill.New().Operand("command", "list"), Page: "/drills", link: kinds.Drill.Link, HandledBy: ops.StartDrill.Spec,
 		Event: alertevent.Drill,
 	})
 )

@@ -1,9 +1,6 @@
 package triage
 
 import (
-	"slices"
-	"strings"
-
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
@@ -50,13 +47,13 @@ var actionLabels = map[words.Verb]string{
 
 // LabelAction returns a case's action as the words of a button, such as "Stop this agent". The action may be nil.
 func LabelAction(action *words.Action) string {
-	if action.Is(words.Stop) {
-		return labelStop(action.Args)
+	if action.Is(words.Stop) && action.Has("session") {
+		return "Stop this agent"
 	}
 	if action.Is(words.Failover) {
-		return labelFailover(action.Args)
+		return labelFailover(action)
 	}
-	if action.Is(words.Lift) && slices.Contains(action.Args, outage.LiftReason) {
+	if action.Is(words.Lift) && action.Get("reason") == outage.LiftReason {
 		return "End the failover"
 	}
 	if action == nil || actionLabels[action.Verb] == "" {
@@ -65,25 +62,12 @@ func LabelAction(action *words.Action) string {
 	return actionLabels[action.Verb]
 }
 
-func labelStop(args []string) string {
-	isSession := func(arg string) bool {
-		return arg == "--session" || strings.HasPrefix(strings.TrimPrefix(arg, "--"), "session=")
+// labelFailover returns the words of a failover's button.
+func labelFailover(action *words.Action) string {
+	if action.Has("upstream") {
+		return "Fail over from " + action.Get("upstream")
 	}
-	if slices.ContainsFunc(args, isSession) {
-		return "Stop this agent"
-	}
-	return ViewLabel
-}
-
-func labelFailover(args []string) string {
-	if len(args) > 1 && args[0] == "--upstream" {
-		return "Fail over from " + args[1]
-	}
-	flag := slices.Index(args, "--to")
-	if flag < 0 || flag+1 == len(args) {
-		return "Fail over"
-	}
-	return "Fail over to " + args[flag+1]
+	return words.Join(" to ", "Fail over", action.Get("to"))
 }
 
 // IsMarked reports whether a case or its incident has a marking.

@@ -63,7 +63,7 @@ func CheckAlerts(destinations []api.AlertEndpoint, hasPlan bool) Item {
 		item.Optional = hasPlan // A plan can page through its contacts, and its check says if it cannot.
 		item.State = "No destination gets alerts about new cases."
 		item.Advice = "Add Slack, PagerDuty, Teams or a webhook."
-		item.Action = words.ListAlerts.With("create", "--help")
+		item.Action = words.ListAlerts.New().Operand("command", "create").Switch("help")
 	}
 	return item
 }

@@ -1,8 +1,6 @@
 package verdict
 
 import (
-	"slices"
-
 	"andon/correction"
 	"andon/internal/lib/words"
 )
@@ -35,36 +33,36 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 		return words.Step{Says: "no stronger correction exists, so find the gateways that still serve the model and take them out of service, or revoke the provider's API key", Action: look}
 	}
 	s := &c.Scope
-	var called, callers []string
-	for _, model := range s.Models {
-		called = append(called, words.Condition("model", model))
-	}
-	for d := range (correction.CallerDims &^ (correction.DimAttributes | correction.DimSessions)).Each() {
-		for _, v := range *s.Values(d) {
-			callers = append(callers, words.Condition(d.Flag(), v))
+	dimensions := correction.CallerDims &^ (correction.DimAttributes | correction.DimSessions)
+	addCallers := func(action *words.Action) *words.Action {
+		for d := range dimensions.Each() {
+			action = action.Conditions(d.Flag(), *s.Values(d)...)
 		}
+		return action
 	}
-	step, verb, args := words.Step{Says: "stop the affected models"}, words.Stop, called
+	block := addCallers(words.Block.New())
+	hasFewCallers := len(block.Values) > 0 && len(block.Values) <= mostValues
+	step := words.Step{Says: "stop the affected models", Action: words.Stop.New().Conditions("model", s.Models...)}
 	switch {
 	case c.IsOfAgents():
 		step.Says = "stop " + c.NameAgents()
-		args = append([]string{words.Condition("session", s.Sessions...)}, callers...)
-	case len(called) > mostValues:
+		step.Action = addCallers(words.Stop.New().Condition("session", s.Sessions...))
+	case len(s.Models) > mostValues:
 		return words.Step{Says: "stop the models that the correction names", Action: words.ShowRecord.On(c.ID)}
-	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
-		step.Says, verb, args = "block the affected callers", words.Block, slices.Concat(callers, called)
-	case c.Action() != correction.ActionAllowOnly && len(callers) > 0 && len(callers) <= mostValues:
-		step.Says, args = "stop the models for the affected callers", slices.Concat(args, callers)
-	case len(called) == 0:
-		step.Says, args = "stop all models", append(args, "--all")
-	}
-	if incident != "" {
-		args = append(args, "--incident", incident)
+	case c.Kind != correction.Access && c.Kind != correction.Stop && hasFewCallers:
+		step.Says = "block the affected callers"
+		step.Action = block.Conditions("model", s.Models...)
+	case c.Action() != correction.ActionAllowOnly && hasFewCallers:
+		step.Says = "stop the models for the affected callers"
+		step.Action = addCallers(step.Action)
+	case len(s.Models) == 0:
+		step.Says = "stop all models"
+		step.Action = step.Action.Switch("all")
 	}
 	if c.Except != nil || c.Share > 0 && c.Share < 1 {
 		step.Says += ", including callers that the correction exempts"
 	}
-	step.Action = verb.With(append(args, "--reason", c.ID+" is ineffective")...)
+	step.Action = step.Action.OptionalFlag("incident", incident).Flag("reason", c.ID+" is ineffective")
 	return step
 }
 
