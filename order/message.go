@@ -17,6 +17,9 @@ const (
 	SubjectLive      = "andon.live"      // control → gateways, request a correction → Preview
 )
 
+// CrashWindow is how long a crash counts in Beat.Crashes.
+const CrashWindow = 10 * time.Minute
+
 // Beat is a gateway's heartbeat, sent several times within a lease period.
 type Beat struct {
 	Gateway     string   `json:"gateway"`
@@ -32,6 +35,9 @@ type Beat struct {
 	Error       string   `json:"error,omitempty"`       // why it does not enforce the current revision
 	Notice      string   `json:"notice,omitempty"`      // another problem there, which does not prevent it from enforcing orders
 	Models      []string `json:"models,omitempty"`
+
+	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
+	Crashes int `json:"crashes,omitzero"`
 
 	// Older gateways send neither of these. They enforce, and have one proxy with all capabilities.
 	Mode      string     `json:"mode,omitempty"`      // ModeEnforce or ModeObserve

@@ -67,6 +67,9 @@ type Agent struct {
 	restage       bool          // a stage has opened or closed since then
 	stageDue      *time.Timer   // fires when a stage may have to be closed
 
+	crashes         []time.Time // see crashesFile; unchanged after Start
+	isMarkedRunning bool        // this process has written that file
+
 	enforced []order.Position // the latest that were in force since the last full state, which may begin another history
 }
 

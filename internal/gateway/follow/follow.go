@@ -104,6 +104,7 @@ type Config struct {
 // service to keep, which has to run it in a goroutine and restart it after a panic. If a
 // subscription fails, it returns the error and starts nothing.
 func (a *Agent) Start(ctx context.Context, keep func(ctx context.Context, doing string, service func())) error {
+	a.markRunning()
 	if b := a.cfg.Bus; b != nil {
 		for _, listen := range []func(Bus) error{a.listen, a.listenPeers} {
 			if err := listen(b); err != nil {

@@ -255,6 +255,7 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 		Stale: a.Lease.Over(mono), Features: a.cfg.Features, Error: a.trouble}
 	a.gateway.Describe(&beat)
 	beat.Mode, beat.Endpoints = a.gateway.Endpoints()
+	beat.Crashes = a.countCrashes()
 	beat.ModeChanges = a.modes.Changes
 	if now := a.gateway.InForce(); now != nil {
 		beat.Revision, beat.Head, beat.Lists = now.Revision, now.Head, a.lists.report(now.Lists)

@@ -20,6 +20,7 @@ const finalReportTimeout = 500 * time.Millisecond
 // Finish saves the final counts of restorations and reports them, in case the gateway does not start again with this
 // data folder. It must be called once, after the gateway has stopped serving and the services of Start have returned.
 func (a *Agent) Finish() {
+	a.markStopped()
 	a.storePeerFaults()
 	if a.Stages.Finish(); !a.Stages.Any() || a.cfg.Bus == nil || a.undone {
 		return
