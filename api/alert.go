@@ -32,7 +32,7 @@ type NewAlertEndpoint struct {
 	Kind    AlertKind `json:"kind" enum:"webhook,slack,slack-app,pagerduty,teams,heartbeat"`
 	URL     string    `json:"url,omitempty"`    // for pagerduty, the default is PagerDuty's Events API
 	Secret  string    `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, a Slack app's bot token, or the URL of a chat or heartbeat instead of url
-	Events  []string  `json:"events,omitempty"` // the default depends on the kind
+	Events  []string  `json:"events,omitempty"` // events, or the groups problems, changes, tasks, security and readiness; the default depends on the kind
 	Details bool      `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
 
 	AppToken string `json:"app_token,omitempty"` // of slack-app: the app-level token, with which Andon receives clicks
@@ -64,7 +64,7 @@ type AlertEndpointChange struct {
 type AlertEndpoint struct {
 	Name    string          `json:"name"`
 	Host    string          `json:"host"` // scheme and host; the rest of the address may be a secret
-	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm"`
+	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm,page,detector,access"`
 	State   string          `json:"state" enum:"ready,failing,disabled"` // ready, failing, disabled
 	Last    *AlertDelivered `json:"last_delivered,omitempty"`
 	Tested  time.Time       `json:"tested_at,omitzero"` // when it last accepted a test, since the control plane started

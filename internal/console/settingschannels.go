@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
 )
@@ -30,6 +31,9 @@ type channelsData struct {
 	AskToAdd  *whomToAsk
 	SlackLink *api.SlackLink // nil without a Slack app
 }
+
+// EventGroups returns what a destination can subscribe to.
+func (*channelsData) EventGroups() []alertevent.Group { return alertevent.Groups }
 
 func (v *visit) showChannels(result settingsResult) error {
 	alerts, err := fetch(v, ops.Call(ops.ListAlerts))

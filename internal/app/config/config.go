@@ -208,10 +208,11 @@ type Alert struct {
 	// `pagerduty`, the routing key. For `slack`, `teams` and `heartbeat`, you can put the URL here instead of in `url`. For
 	// `slack-app`, the bot token.
 	Secret string `yaml:"secret"`
-	// The events to send, such as `case` and `pull` (a hard stop). By default, a webhook gets all except `correction`,
-	// a chat gets those that a person should act on, and PagerDuty gets those that are worth a page.
+	// The events to send, such as `case`, or the groups `problems`, `changes`, `tasks`, `security` and `readiness`.
+	// `andon alerts --help` explains each. By default, a webhook gets all except `access` and `correction`, a chat gets
+	// `access` and those that a person should act on, and PagerDuty gets those that are worth a page.
 	Events []string `yaml:"events"`
-	// Whether alerts about cases may name organizations, users and titles. A marked case never has these details.
+	// Whether alerts may name organizations, users, titles, rules and laws. Those about a marked incident never do.
 	Details bool `yaml:"details"`
 	// For `slack-app`, the app-level token with which Andon receives clicks.
 	AppToken string `yaml:"app_token"`

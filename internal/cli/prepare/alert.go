@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -23,44 +24,22 @@ agent. The control.alerts setting can have further destinations.
 
 To try alerts with a local receiver, run: andon serve sim sink
 
-A destination can subscribe to these events:
+Each kind of destination has default events that suit it. To choose others, give --events any of
+these groups and events:
 
-  page         The person on call must look at a case. This needs a roster in the plan.
-  case         A case is new, has become worse or has missed its deadline.
-  incident     An incident is SEV-1 or SEV-2, or one of its cases has become worse.
-  pull         An operator applied a hard stop, which ends running requests.
-  glass        An operator skipped approvals with --break-glass.
-  approval     A change needs approval, or a correction needs confirmation.
-  decision     A decision must be made.
-  overdue      A deadline has passed. The alert repeats after an hour, and then daily.
-  ending       A correction is about to expire or has expired, or a mute has ended.
-  restoration  A stage of a restoration has failed, has no data or is taking too long.
-  probe        Test requests found a correction ineffective, too broad or bypassed.
-  detector     A source of signals has raised mostly false alarms.
-  drill        A drill is due or has ended, or an exercise has delivered a scripted event.
-  gateway      A gateway refused a policy, has an unknown policy or shares its name with another.
-  failover     A model's requests go to its fallback. The data has model, fallback and cause.
-  correction   A correction began, changed or ended. Only destinations that list this event get it.
-               The data has change, correction, kind, scope, except and expires_at.
-  split_view   A gateway has seen a different history of the audit log.
-  filing       A filing was created, half its time has passed, or it is due in two hours.
-  hold         A filter holds a request (at most every 10 minutes per caller and filter).
-  actuator     An actuator is not confirmed in time, or its target came back.
-  roster_gap   An on-call roster has a gap now or within 24 hours.
-  revoked      A key, token or gateway credential was revoked.
-  endpoint     Another destination was disabled or deleted.
-  alarm        Andon has another problem, such as a full disk.
-
-A webhook gets Standard Webhooks 1.0 messages, in order and at least once, even after a crash.
+` + alertevent.FormatHelp() + `A webhook gets Standard Webhooks 1.0 messages, in order and at least once, even after a crash.
 Each alert is a JSON object with a type (such as alert.page), a timestamp and data. The data has
 key (for deduplication), says (a description), link (to the console), entry (in the audit log),
 severity, action (the recommended one) and by (the operator).
+A failover adds model, fallback and cause, and a correction adds change, correction, kind, scope,
+except and expires_at.
 For a page, data.page has person, phone, deputy, deputy_phone, roster, wakes,
 instead_of and over_budget. When the problem ends, most events are sent again with ".over" added
 to the type. Ignore such a message if its key is not open.
 
 Because alerts may leave your company, they omit organizations, users, lists, titles and reasons.
-The exceptions are cases for a destination with --details, and the scope of a correction event.
+The exceptions are a destination with --details, and the scope of a correction event. About a
+marked incident, a chat or a pager gets only a link.
 Only drill, split_view and endpoint alerts quote free text. Corrections in shadow mode send no
 alerts, and exercises send only drill alerts.`
 	cmd.Example = "  andon alerts list\n  andon alerts create chat --kind slack --secret-file slack-url.txt\n  andon alerts test pager"

@@ -53,6 +53,15 @@ type AlertOnBody struct {
 	Name string `json:"name"`
 }
 
+// The values of GatewayBody.About that page.
+const (
+	TroubleNoneLeft = "none_left" // no gateway is connected; at the end, the detail says why the problem is over
+	TroubleCrashing = "crashing"  // the gateway keeps starting again without having shut down
+)
+
+// MaxTroubled is how many gateways one GatewayBody names.
+const MaxTroubled = 1000
+
 // GatewayBody names gateways that have the same problem, or no longer have it.
 type GatewayBody struct {
 	About    string   `json:"about"`
@@ -92,6 +101,8 @@ type HoldAlertBody struct {
 	Correction string `json:"correction"`
 	Group      string `json:"group"` // a hash of the caller and the correction
 	Count      int    `json:"count"` // the requests that the correction is holding
+
+	Rules string `json:"rules,omitempty"` // the names of the built-in rules that the request matches, as one phrase
 
 	Gateway   string `json:"gateway,omitempty"`
 	RequestID string `json:"request_id,omitempty"`

@@ -104,6 +104,10 @@ func (b GatewayBody) Text() string {
 		who = "each of the gateways " + words.Few(b.Gateways, 3)
 	}
 	switch b.About {
+	case TroubleNoneLeft:
+		return "no gateway is left, because " + words.Few(b.Gateways, 3) + " stopped reporting. Callers get errors, or are served without your latest corrections. Start or reconnect a gateway"
+	case TroubleCrashing:
+		return who + " keeps crashing, and each crash ends its running requests. Check its log and its memory limit"
 	case TroubleAhead:
 		return who + " has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane"
 	case TroubleSilent:

@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -16,12 +19,35 @@ const (
 	authoritySoon   = 180 * 24 * time.Hour
 )
 
+// listDownGateways returns the problems that no gateway is left and that gateways keep crashing. Their alerts come from
+// the same ledger entries.
+func listDownGateways(s *state.State) (items []api.WaitingItem) {
+	add := func(kind *problem.Kind, id string, trouble entry.GatewayBody) {
+		items = append(items, api.WaitingItem{
+			Kind:   kind.Name,
+			ID:     id,
+			Late:   true,
+			Says:   words.Capital(trouble.Text()),
+			Action: kind.List,
+			Route:  ops.ListPoints.Spec.RequestLine(),
+		})
+	}
+	if missed := s.ListTroubled(entry.TroubleNoneLeft); len(missed) > 0 {
+		add(problem.NoGateway, "", entry.GatewayBody{About: entry.TroubleNoneLeft, Gateways: missed})
+	}
+	for _, name := range s.ListTroubled(entry.TroubleCrashing) {
+		add(problem.Crashing, name, entry.GatewayBody{About: entry.TroubleCrashing, Gateways: []string{name}})
+	}
+	return items
+}
+
 // gateways are gateways in trouble.
 func (m *maker) gateways() (out []api.WaitingItem) {
-	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == "backup" })
+	out = slices.Clone(m.downGateways)
+	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == problem.Backup.Name })
 	for _, p := range m.out.Points {
 		t := api.WaitingItem{
-			Kind:   "gateway",
+			Kind:   problem.Gateway.Name,
 			ID:     p.Name,
 			Action: words.ListGateways.With(),
 			Route:  ops.ListPoints.Spec.RequestLine(),
@@ -92,7 +118,7 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 	case current == nil:
 	case next != nil:
 		t := api.WaitingItem{
-			Kind:   "authority",
+			Kind:   problem.Authority.Name,
 			ID:     current.Fingerprint,
 			Due:    current.WithdrawAfter,
 			Late:   !current.WithdrawAfter.IsZero() && m.now.After(current.WithdrawAfter),
@@ -106,7 +132,7 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 		out = append(out, t)
 	case !current.EndsAt.IsZero() && current.EndsAt.Sub(m.now) < authoritySoon:
 		out = append(out, api.WaitingItem{
-			Kind:   "authority",
+			Kind:   problem.Authority.Name,
 			ID:     current.Fingerprint,
 			Due:    current.EndsAt,
 			Late:   current.EndsAt.Sub(m.now) < certificateSoon,
@@ -118,7 +144,7 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 	for _, l := range got.Listeners {
 		if left := l.EndsAt.Sub(m.now); left < certificateSoon {
 			out = append(out, api.WaitingItem{
-				Kind:   "authority",
+				Kind:   problem.Authority.Name,
 				ID:     l.Listener,
 				Due:    l.EndsAt,
 				Late:   left < 7*24*time.Hour,

@@ -21,6 +21,8 @@ type Source func(request *ops.Message) (any, error)
 
 // maker builds an overview.
 type maker struct {
+	downGateways []api.WaitingItem // see listDownGateways
+
 	source Source
 	brief  bool // whether corrections are listed in their brief form
 	now    time.Time

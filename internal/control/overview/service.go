@@ -61,6 +61,7 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 			return core.Read(c.Core, func(s *state.State) []api.ExposedVersion { return c.fleet.ListExposed(s, cl.Op, nil) })
 		},
 	}
+	m.downGateways = core.Read(c.Core, listDownGateways)
 	q := cl.Query()
 	onlyCounts := q.Get("counts") == "true"
 	var overview *api.Overview

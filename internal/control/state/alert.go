@@ -55,13 +55,17 @@ var alertEvents = []declared{
 		}},
 	&Event[entry.GatewayBody]{Type: entry.TypeGatewaySettled, Fold: foldGatewaySettled,
 		Text: func(b entry.GatewayBody) string {
+			if b.About == entry.TroubleNoneLeft {
+				return b.Detail
+			}
 			return "a gateway problem (" + troubleWords[b.About] + ") was resolved on " + strings.Join(b.Gateways, ", ")
 		},
 		Alert: func(s *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
-			for _, of := range s.Alert.Troubles { // the trouble continues at other gateways
-				if !of[b.About].IsZero() {
-					return nil
-				}
+			if b.About == entry.TroubleNoneLeft {
+				return []Alert{{Event: alertevent.Gateway, Key: b.About, Over: true, Text: makeSentence(b.Detail)}}
+			}
+			if len(s.ListTroubled(b.About)) > 0 { // The trouble continues at other gateways.
+				return nil
 			}
 			return []Alert{{Event: alertevent.Gateway, Key: b.About, Over: true,
 				Text: "A gateway problem (" + troubleWords[b.About] + ") is now resolved everywhere, most recently on " + strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ") + "."}}
@@ -95,7 +99,23 @@ var alertEvents = []declared{
 // troubleWords describes the values of entry.GatewayBody.About.
 var troubleWords = map[string]string{
 	entry.TroubleRefused: "rejected policy update", entry.TroubleAhead: "newer policy than the control plane", entry.TroubleDuplicate: "duplicate gateway name",
-	entry.TroubleSilent: "stopped reporting",
+	entry.TroubleSilent: "stopped reporting", entry.TroubleCrashing: "repeated crashes",
+}
+
+// HasTrouble reports whether a gateway has an open problem. about is a value of entry.GatewayBody.About.
+func (s *State) HasTrouble(gateway, about string) bool {
+	return !s.Alert.Troubles[gateway][about].IsZero()
+}
+
+// ListTroubled returns the sorted names of the gateways that have this open problem.
+func (s *State) ListTroubled(about string) (gateways []string) {
+	for name := range s.Alert.Troubles {
+		if s.HasTrouble(name, about) {
+			gateways = append(gateways, name)
+		}
+	}
+	slices.Sort(gateways)
+	return gateways
 }
 
 // makeSentence turns a line of the audit log into the text of an alert. The line must not start with a name or an ID.

@@ -80,31 +80,29 @@ func (s *State) HiddenFrom(op *Operator, ids ...string) bool {
 	})
 }
 
-// concealModels removes the names of internal models from the alerts about need-to-know incidents, because no list
-// limits who reads an alert.
-func (s *State) concealModels(alerts []Alert) []Alert {
+// MarkAlerts notes which alerts are about marked incidents. It removes the names of internal models from those about
+// need-to-know incidents, because no list limits who reads an alert.
+func (s *State) MarkAlerts(alerts []Alert) []Alert {
 	for i := range alerts {
 		a := &alerts[i]
 		var records []string
-		for _, id := range []string{a.Correction, a.About, a.Key} {
+		for _, id := range append(strings.Fields(a.Key), a.Correction, a.About) { // A key can be "task i-1 k-1".
 			records = append(records, s.listSubjects(id)...)
 		}
-		a.Marked = slices.ContainsFunc(records, s.isOfMarkedIncident)
+		a.Marked = slices.ContainsFunc(records, s.IsMarked)
 		if s.RestrictedIncidents(records...) != nil {
-			a.Marked = true
 			a.Text = internalmodel.Hide(s.Plan.Current, a.Text)
 		}
 	}
 	return alerts
 }
 
-// isOfMarkedIncident reports whether an ID is that of a marked incident, or of one of its corrections.
-func (s *State) isOfMarkedIncident(id string) bool {
-	in := s.Book().Root(id)
-	if in == nil {
-		in = s.Book().Root(s.Book().IncidentOf(id))
-	}
-	return in != nil && in.Marking != nil
+// IsMarked reports whether an ID is that of an incident with any marking, or of one of its records.
+func (s *State) IsMarked(id string) bool {
+	hasMarking := func(in *incident.Incident) bool { return in != nil && in.Marking != nil }
+	return slices.ContainsFunc(append(s.incidentsOfRecord(id), s.Book().IncidentOf(id)), func(of string) bool {
+		return hasMarking(s.Book().Root(of)) || s.Book().Incident(of).NeedToKnow()
+	})
 }
 
 // listSubjects returns what an approval request, a review or a case is about. Any other ID stands for itself.

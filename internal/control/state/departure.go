@@ -22,10 +22,11 @@ type LostDisk struct{ Since, Until time.Time }
 
 // fleetHistory is what the ledger says about gateways and models that are gone.
 type fleetHistory struct {
-	Departures paged.List[Departure] // oldest first
-	LostDisks  map[string]LostDisk   // by gateway
-	joined     map[string]time.Time  // by listed gateway
-	lastServed map[string]time.Time  // by model: when a gateway last stopped listing it
+	Departures  paged.List[Departure] // oldest first
+	LastToLeave Departure             // the latest departure; zero if an operator has deleted that gateway
+	LostDisks   map[string]LostDisk   // by gateway
+	joined      map[string]time.Time  // by listed gateway
+	lastServed  map[string]time.Time  // by model: when a gateway last stopped listing it
 }
 
 // WasServed reports whether a gateway has stopped listing a model within ServedRecently.
@@ -61,7 +62,8 @@ func (s *State) removeGateway(name string, at time.Time) {
 	}
 	h := &s.Fleet
 	h.noteServed(before.Models, at)
-	paged.Append(&h.Departures, Departure{Gateway: name, Joined: h.joined[name], Left: at})
+	h.LastToLeave = Departure{Gateway: name, Joined: h.joined[name], Left: at}
+	paged.Append(&h.Departures, h.LastToLeave)
 	delete(h.joined, name)
 	s.noteFrozenModels(at)
 	delete(s.Points, name)

@@ -62,7 +62,8 @@ type Alert struct {
 	Page  *triage.Page // whom it is for, with alertevent.Page
 	Count int          // of held requests, with alertevent.Hold
 
-	Failover entry.FailoverBody // with alertevent.Failover
+	Hold     *entry.HoldAlertBody // with the alert that a request is held
+	Failover entry.FailoverBody   // with alertevent.Failover
 
 	Action *words.Action // what to do; it can name customers, so not every destination gets its arguments
 
@@ -217,7 +218,7 @@ var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old 
 // newer than the entry.
 func (s *State) Alerts(e ledger.Entry) []Alert {
 	if d := events[e.Type]; d != nil {
-		return s.concealModels(append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...))
+		return s.MarkAlerts(append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 var fallbackFailing = &Event[entry.FallbackBody]{Type: entry.TypeFallbackFailing, Fold: foldFallbackFailing, About: aboutFallback, Text: describeFailingFallback,
 	Alert: func(s *State, _ ledger.Entry, b entry.FallbackBody) []Alert {
 		alert := makeFallbackAlert(b, describeFailingFallback(b))
-		if !s.isOfMarkedIncident(b.Correction) {
+		if !s.IsMarked(b.Correction) {
 			alert.Text = words.Join(" ", "Failover "+b.Correction+" is not helping.", b.Doubt)
 		}
 		alert.Action = b.Action

@@ -130,7 +130,7 @@ func makeHoldEndAlerts(_ *State, _ ledger.Entry, b entry.HoldEndedBody) (alerts 
 var holdAlerted = &Event[entry.HoldAlertBody]{Type: entry.TypeHoldAlert, Fold: foldHoldAlert, Text: describeHoldAlert,
 	Mentions: func(b entry.HoldAlertBody) mention.Refs { return mentionCorrections(b.Correction) },
 	Alert: func(_ *State, _ ledger.Entry, b entry.HoldAlertBody) []Alert {
-		return []Alert{{Event: alertevent.Hold, Text: makeSentence(describeHoldAlert(b)), Correction: b.Correction, Key: b.ID, Count: b.Count}}
+		return []Alert{{Event: alertevent.Hold, Text: makeSentence(describeHoldAlert(b)), Correction: b.Correction, Key: b.ID, Count: b.Count, Hold: &b}}
 	}}
 
 // endHoldAlert lets a pager close the alert about a request once an operator has decided on it.

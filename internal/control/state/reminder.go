@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/domain/monitoring/alertevent"
@@ -101,7 +102,7 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 	}
 	for _, id := range b.Ratify {
 		if r := s.Correction(id); r != nil && r.Ratification != nil {
-			add(alertevent.Approval, "Correction "+id+words(id)+" needs confirmation from "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+formatDeadline(r.Ratification.Until)+".", id, "")
+			add(alertevent.Approval, "Correction "+id+words(id)+" "+r.Ratification.describeNeed(), id, "")
 		}
 	}
 	for _, item := range b.Overdue {
@@ -115,6 +116,23 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 		add(alertevent.Overdue, "These items are "+entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...)+".", "", fmt.Sprintf("entry %d", e.Seq))
 	}
 	return out
+}
+
+// DescribeConfirmation says who has yet to confirm a correction, and by when. It returns "" if nobody has to.
+func (r *Record) DescribeConfirmation() string {
+	if r.EndRecorded() || !r.Ratification.Pending() {
+		return ""
+	}
+	return "Correction " + r.ID + " " + r.Ratification.describeNeed()
+}
+
+// describeNeed returns the end of a sentence whose subject is the correction.
+func (r *Ratified) describeNeed() string {
+	text := "needs confirmation from " + entry.OthersOf(r.Approvals, r.Approvers) + formatDeadline(r.Until) + "."
+	if r.Then == authority.Lapse {
+		text += " Otherwise it lapses, and its callers get access again."
+	}
+	return text
 }
 
 // settled ends the alerts that a reminder about a correction caused, once an operator has looked

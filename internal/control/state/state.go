@@ -176,7 +176,10 @@ func foldPoint(s *State, e ledger.Entry, b entry.PointBody, _ *order.Order) (fun
 }
 
 func foldPointRemoved(s *State, e ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
-	return func() { s.removeGateway(b.Name, e.At.UTC()) }, nil
+	return func() {
+		s.removeGateway(b.Name, e.At.UTC())
+		s.Fleet.LastToLeave = Departure{}
+	}, nil
 }
 
 // Number returns n of an id such as "c-n"; 0 if the id has another form.

@@ -28,7 +28,7 @@ type AlertEndpoint struct {
 	Kind    api.AlertKind `json:"kind"`             // "": a webhook
 	URL     string        `json:"url,omitempty"`    // https://…, or http:// on a loopback address
 	Secret  string        `json:"secret,omitempty"` // a webhook's signing secret, PagerDuty's routing key, or the URL of a chat or heartbeat
-	Events  []string      `json:"events,omitempty"` // of package alertevent; none: the default of the kind
+	Events  []string      `json:"events,omitempty"` // events or groups of package alertevent; none: the default of the kind
 	Details bool          `json:"details,omitzero"` // alerts about cases may name organizations, users and titles
 
 	// Of a Slack app, whose Secret is its bot token.
@@ -50,6 +50,7 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 	case e.IsHeartbeat():
 		e.Every = cmp.Or(e.Every, correction.Duration(time.Minute))
 	case len(e.Events) > 0:
+		e.Events = alertevent.Expand(e.Events, e.suits)
 	case e.IsChat():
 		e.Events = alertevent.ForChats
 	case e.Kind == api.AlertPagerDuty:
@@ -58,6 +59,14 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 		e.Events = alertevent.Default
 	}
 	return e
+}
+
+// suits reports whether the destination gets an event as a part of a group. In a chat, a page would repeat its case.
+func (e *AlertEndpoint) suits(event string) bool {
+	if e.Kind == api.AlertPagerDuty {
+		return slices.Contains(alertevent.Resolvable, event)
+	}
+	return !e.IsChat() || event != alertevent.Page
 }
 
 // IsChat reports whether people read the destination's messages in a chat.
@@ -199,7 +208,7 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		detail := fmt.Sprintf("%d alert endpoints are configured, but the limit is %d", len(endpoints), MaxAlerts)
 		faults = append(faults, AlertFault{Index: MaxAlerts, Field: "url", Detail: detail})
 	}
-	knownEvents := append(slices.Clip(alertevent.Default), alertevent.Correction)
+	knownEvents := alertevent.ListNames()
 	seen := map[string]bool{}
 	for i, endpoint := range endpoints {
 		fail := func(field, detail string, allowed ...string) {
@@ -224,7 +233,7 @@ func CheckAlerts(endpoints []AlertEndpoint) (faults []AlertFault) {
 		for _, event := range endpoint.Events {
 			if !slices.Contains(knownEvents, event) {
 				fail("events", strconv.Quote(api.Short(event))+" is not an event that Andon sends alerts for", knownEvents...)
-			} else if endpoint.Kind == api.AlertPagerDuty && !slices.Contains(alertevent.Resolvable, event) {
+			} else if endpoint.Kind == api.AlertPagerDuty && !slices.ContainsFunc(alertevent.Expand([]string{event}, endpoint.suits), endpoint.suits) {
 				fail("events", strconv.Quote(event)+" does not always have an end, so its alerts would stay open in PagerDuty", alertevent.Resolvable...)
 			}
 		}

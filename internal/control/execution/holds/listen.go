@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/words"
 	"andon/internal/wire/toolcall"
 	"andon/order"
 )
@@ -91,6 +92,7 @@ func (c *Service) alertHold(h *heldRequest, count int) {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", h.Correction, h.Org, h.Key))
 	body := entry.HoldAlertBody{ID: h.ID, Correction: h.Correction, Group: fmt.Sprintf("%x", sum[:12]), Count: count,
 		Gateway: h.Gateway, RequestID: h.RequestID, HoldPeriod: h.period}
+	body.Rules = words.Clip(words.Few(h.Rules, 3), core.MaxTrouble)
 	ctx, cancel := context.WithTimeout(c.Lifetime, 30*time.Second)
 	defer cancel()
 	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {

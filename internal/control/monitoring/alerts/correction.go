@@ -30,7 +30,7 @@ func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued
 				Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
 			data.Severity = rateEvent(a.Event)
 			id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
-			out = append(out, queued{id: id, seq: seq, event: a.Event, what: Message{"alert." + a.Event, x.At.UTC(), data}})
+			out = append(out, queued{id: id, seq: seq, event: a.Event, source: &a, what: Message{"alert." + a.Event, x.At.UTC(), data}})
 		}
 		return out
 	})
@@ -38,7 +38,10 @@ func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued
 
 // draftStarts drafts an entry for each scheduled correction that has started, if an endpoint needs it.
 func (c *Service) draftStarts(s *state.State, early time.Time) (out []core.Draft) {
-	if !slices.ContainsFunc(c.listDestinations(), (*destination).followsCorrections) {
+	hearsStarts := func(e *destination) bool {
+		return e.followsCorrections() || slices.Contains(e.Events, alertevent.Access)
+	}
+	if !slices.ContainsFunc(c.listDestinations(), hearsStarts) {
 		return nil
 	}
 	scheduled := s.CorrectionChanges.Scheduled

@@ -81,6 +81,7 @@ type queued struct {
 	seq  uint64
 	what Message
 
+	source     *state.Alert // nil unless it comes from a ledger entry
 	event      string
 	caseID     string // the case that the alert is about, if any
 	canEnd     bool   // a later alert with the same key will end this one
@@ -139,7 +140,8 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 	}
 	leaf := ledger.LeafHash(data)
 	all := core.Read(c.Core, func(s *state.State) []state.Alert {
-		return s.Alerts(*x)
+		alerts := slices.DeleteFunc(s.Alerts(*x), func(a state.Alert) bool { return e.skipsGatewayAlert(s, &a) })
+		return append(alerts, c.listAccessAlerts(s, x, e, alerts)...)
 	})
 	for i, a := range all {
 		if !slices.Contains(e.Events, a.Event) {
@@ -166,6 +168,7 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 // composeAlert returns an alert without its ID, and without what describeCase adds.
 func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
 	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, isMarked: a.Marked, text: a.Text}
+	q.source = a
 	data := alertData{
 		Entry:      new(x.Seq),
 		Key:        keyOf(a, x.Seq),
@@ -214,6 +217,8 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	case alertevent.Hold:
 		data.Hold = a.Key
 		data.Count = a.Count
+	case alertevent.Gateway:
+		data.Severity = findGatewayKind(a).Severity
 	case alertevent.Actuator:
 		data.Actuator = a.Key
 	}
@@ -238,6 +243,7 @@ func (r *receiver) addAction(q *queued, action *words.Action) {
 // that an alert that had to wait gives no outdated advice, and no details of a case that has been marked meanwhile.
 func (c *Service) describeCase(e *destination, q queued) *queued {
 	if q.caseID == "" {
+		c.describeSubject(e, &q)
 		return &q
 	}
 	summary, found := c.SummarizeCase(q.caseID)

@@ -6,16 +6,39 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/problem"
 )
 
-// Bounds of alerts about gateways.
-const (
-	maxTroubled  = 1000             // per entry; the rest follows in the next one
-	settleAtBest = 10 * time.Minute // earliest end of a reported problem, so that one that comes and goes does not fill the ledger
-)
+// settleAtBest is the earliest end of a reported problem, so that one that comes and goes does not fill the ledger.
+const settleAtBest = 10 * time.Minute
+
+// findGatewayKind returns the kind of problem that an alert of the event gateway reports.
+func findGatewayKind(a *state.Alert) *problem.Kind {
+	switch a.Key {
+	case entry.TroubleNoneLeft:
+		return problem.NoGateway
+	case entry.TroubleCrashing:
+		return problem.Crashing
+	}
+	return problem.Gateway
+}
+
+// skipsGatewayAlert reports whether an alert is about gateways, and not for this destination. A pager gets only the
+// problems that page. A chat that knows that no gateway is left need not hear that they have stopped reporting.
+func (e *destination) skipsGatewayAlert(s *state.State, a *state.Alert) bool {
+	switch {
+	case a.Event != alertevent.Gateway:
+		return false
+	case e.Kind == api.AlertPagerDuty:
+		return !findGatewayKind(a).Pages
+	}
+	return e.IsChat() && !a.Over && a.Key == entry.TroubleSilent && len(s.ListTroubled(entry.TroubleNoneLeft)) > 0
+}
 
 // troubledPoints drafts entries for new problems of gateways, and for problems that are
 // over. The caller holds mu.
@@ -35,7 +58,7 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 	}
 	for name, p := range c.fleet.Points {
 		for about, detail := range c.fleet.FindTroubles(s, p, now) {
-			if s.Alert.Troubles[name][about].IsZero() {
+			if !s.HasTrouble(name, about) {
 				add(began, about, name, detail)
 			}
 		}
@@ -46,7 +69,12 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 			is = c.fleet.FindTroubles(s, p, now)
 		}
 		for about, at := range said {
-			if _, still := is[about]; !still && !early.Before(at.Add(settleAtBest)) {
+			if about == entry.TroubleNoneLeft {
+				continue // Package fleet ends this problem for all gateways at once.
+			}
+			_, continues := is[about]
+			mayEnd := about == entry.TroubleCrashing || !early.Before(at.Add(settleAtBest)) // Crashes have their own delay.
+			if !continues && mayEnd {
 				add(ended, about, name, "")
 			}
 		}
@@ -59,7 +87,7 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 		for _, about := range slices.Sorted(maps.Keys(set.of)) {
 			b := set.of[about]
 			slices.Sort(b.Gateways)
-			b.Gateways = b.Gateways[:min(len(b.Gateways), maxTroubled)]
+			b.Gateways = b.Gateways[:min(len(b.Gateways), entry.MaxTroubled)] // The rest follows in the next entry.
 			out = append(out, core.Draft{Kind: set.kind, Body: *b})
 		}
 	}

@@ -93,10 +93,10 @@ func (r *receiver) sendToApp(ctx context.Context, q *queued) (status int, err er
 
 const generalLinkLabel = "Open in Andon"
 
-// confidentialTitle is all that a Slack app says about a marked incident, besides the link.
+// confidentialTitle is all that a chat or a pager says about a marked incident, besides the link.
 const confidentialTitle = "There is confidential news in Andon."
 
-func (r *receiver) showsOnlyLink(q *queued) bool { return q.isMarked && r.app != nil }
+func (r *receiver) showsOnlyLink(q *queued) bool { return q.isMarked && r.Kind != api.AlertWebhook }
 
 var urgencies = map[incident.Severity]channel.Urgency{
 	incident.Sev1: channel.Critical,
@@ -105,14 +105,14 @@ var urgencies = map[incident.Severity]channel.Urgency{
 }
 
 // formatTitle returns the first line that people read. PagerDuty shows the severity by itself, and the text about an
-// incident already has it.
+// incident already has it. What an operator has done has no severity.
 func (r *receiver) formatTitle(q *queued) string {
 	if r.showsOnlyLink(q) {
 		return confidentialTitle
 	}
 	data := &q.what.Data
 	title := cmp.Or(q.headline, data.Says)
-	if r.IsChat() && !data.Over && q.event != alertevent.Incident {
+	if r.IsChat() && !data.Over && q.event != alertevent.Incident && q.event != alertevent.Access {
 		return words.Join(": ", string(data.Severity), title)
 	}
 	return title
@@ -121,7 +121,12 @@ func (r *receiver) formatTitle(q *queued) string {
 func (r *receiver) makeCard(q *queued) *channel.Card {
 	data := &q.what.Data
 	if r.showsOnlyLink(q) {
-		return &channel.Card{Title: confidentialTitle, Link: data.Link, LinkLabel: generalLinkLabel}
+		if r.IsChat() {
+			return &channel.Card{Title: confidentialTitle, Link: data.Link, LinkLabel: generalLinkLabel}
+		}
+		q = new(*q) // A pager still needs the key and the severity, to wake someone and to end the page.
+		q.remark = ""
+		q.linkLabel = ""
 	}
 	return &channel.Card{
 		ID:        q.id,

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
@@ -63,9 +64,7 @@ func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 		}
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
-		r := s.Correction(id)
-		called := state.HardStop(&r.Correction) // the alert about the stop has called them
-		if !r.Ratification.Told && !r.Ratification.Overdue && !called && r.With == "" && !early.Before(r.Since().Add(ratifyAfter)) {
+		if isTimeToAskForConfirmation(s.Correction(id), early) {
 			b.Ratify = append(b.Ratify, id)
 		}
 	}
@@ -105,6 +104,23 @@ func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 		}
 	}
 	return []core.Draft{{Kind: entry.TypeReminded, Body: b}}
+}
+
+// isTimeToAskForConfirmation reports whether the alert that a correction needs confirmation is due.
+func isTimeToAskForConfirmation(r *state.Record, early time.Time) bool {
+	need := r.Ratification
+	if need.Told || need.Overdue || r.With != "" {
+		return false
+	}
+	waited := early.Sub(r.Since())
+	isHard := state.HardStop(&r.Correction)
+	switch {
+	case need.Then != authority.Lapse:
+		return !isHard && waited >= ratifyAfter // The alert about a hard stop has asked already.
+	case isHard:
+		return waited >= remindPace // Few chats get that alert, and this stop ends unless someone hears of it.
+	}
+	return waited >= min(ratifyAfter, need.Until.Sub(r.Since())/2)
 }
 
 // endsSoon reports whether a correction that restricts callers now is about to end.

@@ -24,6 +24,7 @@ func (c *Service) WatchLeases() {
 		for _, p := range c.Points {
 			c.show(s, p, now)
 		}
+		c.watchForNoneLeft(now)
 		for _, t := range c.trackers {
 			c.complete(s, t, now)
 		}
@@ -52,7 +53,7 @@ func (c *Service) unrecorded(s *state.State, now time.Time) []core.Draft {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return slices.Concat(out, c.draftDepartures(s), c.draftFailovers(s), c.draftReviewDoubts(s, now))
+	return slices.Concat(out, c.draftDepartures(s), c.draftNoneLeft(s), c.draftFailovers(s), c.draftReviewDoubts(s, now))
 }
 
 // Forget drops what the ledger now has.

@@ -72,6 +72,8 @@ type Point struct {
 	Known bool // the ledger has its current description
 
 	boot        string
+	bootSeen    time.Time // when that process first reported
+	crashes     int       // reported
 	former      string    // boot id of the previous process
 	Twins       time.Time // when two processes were last seen under this name
 	Revision    uint64    // enforced revision, as reported
@@ -200,6 +202,10 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 		}
 		p = &Point{Gateway: b.Gateway}
 		c.addPoint(p)
+	}
+	p.crashes = b.Crashes
+	if p.boot != b.Boot {
+		p.bootSeen = now
 	}
 	if p.boot != b.Boot && p.boot != "" {
 		if b.Boot == p.former { // alternating, so not a restart

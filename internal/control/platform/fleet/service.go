@@ -64,6 +64,7 @@ type Service struct {
 	UsageSources UsageSources
 
 	announcements announcements
+	noLeaseSince  time.Time // see watchForNoneLeft; zero while a gateway has a lease
 }
 
 // New returns the service.

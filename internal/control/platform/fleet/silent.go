@@ -45,19 +45,24 @@ func (c *Service) ListDisconnected() (names []string) {
 // FindTroubles returns a gateway's current problems with details, by GatewayBody.About. The caller holds mu.
 func (c *Service) FindTroubles(s *state.State, p *Point, now time.Time) map[string]string {
 	troubles := p.Troubles(now, s.Revision)
-	if !c.isSilent(s, p, now) {
-		return troubles
+	add := func(about string) {
+		if troubles == nil {
+			troubles = map[string]string{}
+		}
+		troubles[about] = ""
 	}
-	if troubles == nil {
-		troubles = map[string]string{}
+	if c.isSilent(s, p, now) {
+		add(entry.TroubleSilent)
 	}
-	troubles[entry.TroubleSilent] = ""
+	if c.isCrashing(s, p, now) {
+		add(entry.TroubleCrashing)
+	}
 	return troubles
 }
 
 // isSilent reports whether a gateway has stopped reporting, and needs an operator to find out whether it still serves.
 func (c *Service) isSilent(s *state.State, p *Point, now time.Time) bool {
-	if p.Seen.IsZero() && !s.Alert.Troubles[p.Gateway][entry.TroubleSilent].IsZero() {
+	if p.Seen.IsZero() && s.HasTrouble(p.Gateway, entry.TroubleSilent) {
 		return true // A restart of the control plane does not end the alert.
 	}
 	since := timex.Later(c.Started, timex.Later(p.Lease, p.Returned)) // A gateway that was refused has no lease.

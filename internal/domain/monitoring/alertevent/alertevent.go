@@ -7,7 +7,7 @@ const (
 	Pull        = "pull"        // a stop of L3 or higher, however it was applied
 	Glass       = "glass"       // break-glass was used
 	Overdue     = "overdue"     // not ratified, approved or reviewed in time
-	Gateway     = "gateway"     // a gateway refused an order, is ahead of this control plane, or runs twice
+	Gateway     = "gateway"     // no gateway is left, or one crashes, is silent, has the wrong policy or runs twice
 	SplitView   = "split_view"  // a gateway has seen another history of the ledger
 	RosterGap   = "roster_gap"  // no one is on call, or soon will not be
 	Probe       = "probe"       // a correction is ineffective or too wide, a surface is bypassed, or a session filter has missed tool calls
@@ -31,25 +31,28 @@ const (
 	// no longer acts on it. Its key is the actuator's name.
 	Actuator = "actuator"
 
+	// Access says who has stopped a model, failed it over or restored it. By default, only chats get it.
+	Access = "access"
+
 	// Correction reports each change of a correction. It includes the scope, so an endpoint has to ask for it by name.
 	Correction = "correction"
 )
 
-// Default has the events that an endpoint gets unless it names others: all except Correction.
+// Default has the events that a webhook gets unless it names others: all except Access and Correction.
 var Default = []string{
 	Pull, Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Failover, Actuator, Restoration, Revoked, Endpoint,
 	Incident, Case, Approval, Decision, Drill, Ending, Filing, Hold, Alarm, Page, Detector,
 }
 
-// ForChats has the default events of a chat: those that a person should act on. It lacks what an operator has just
-// done, chores, and pages and failovers, which repeat a case.
+// ForChats has the default events of a chat: those that a person should act on, and changes of access to a model. It
+// lacks chores, and pages and automatic failovers, which repeat a case.
 var ForChats = []string{
 	Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Actuator, Restoration, Endpoint,
-	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm,
+	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm, Access,
 }
 
 // ForPagers has the default events of PagerDuty, which gets Page instead of Case where a roster exists.
-var ForPagers = []string{Probe, Incident, Case, Alarm, Page}
+var ForPagers = []string{Probe, Incident, Case, Alarm, Page, Gateway}
 
 // Resolvable has the events that PagerDuty can get, because a later alert ends them.
-var Resolvable = []string{Probe, Incident, Case, Alarm, Page, Pull, Failover, Actuator, Approval, Decision, Filing}
+var Resolvable = []string{Probe, Incident, Case, Alarm, Page, Pull, Failover, Actuator, Approval, Decision, Filing, Gateway}
