@@ -244,7 +244,7 @@ func (f *fleet) backupFile() (restore func()) {
 		if err := os.RemoveAll(f.cfg.Data); err != nil {
 			f.t.Fatal(err)
 		}
-		if code, text := f.andon("restore-backup", file); code != 0 {
+		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "forgotten any pages") {
 			f.t.Fatal(code, text)
 		}
 	}

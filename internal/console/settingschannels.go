@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/api/client"
 	"andon/correction"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/ops"
@@ -136,7 +137,7 @@ func (v *visit) readHeartbeatFields(destination *api.NewAlertEndpoint) (err erro
 	}
 	destination.Every, err = correction.ParseDuration(every)
 	if err != nil || destination.Every == 0 {
-		return api.BadField("every", "The interval must be a duration of at least 1s, such as 30s or 5m.")
+		return &client.Problem{Detail: "The interval must be a duration of at least 1s, such as 30s or 5m."}
 	}
 	return nil
 }

@@ -91,7 +91,11 @@ func (s *SlackApp) callMethod(method string, r *http.Request) slackResponse {
 	case "auth.test":
 		return slackResponse{Team: SlackWorkspace, Enterprise: SlackEnterprise}
 	case "apps.connections.open":
-		return slackResponse{URL: "ws://" + r.Host + SlackAPIPath + socketName + "?ticket=simulated"}
+		scheme := "ws://"
+		if r.TLS != nil {
+			scheme = "wss://"
+		}
+		return slackResponse{URL: scheme + r.Host + SlackAPIPath + socketName + "?ticket=simulated"}
 	case "chat.postMessage", "chat.postEphemeral", "chat.update":
 		m, err := readSlackMessage(r)
 		if err != nil {
