@@ -7,18 +7,6 @@ import (
 	"andon/internal/lib/words"
 )
 
-// choreTopics names the kinds of waiting items that can be chores.
-var choreTopics = map[string]string{
-	"after-action": "postmortems",
-	"detector":     "signal sources",
-	"drill":        "drills",
-	"incident":     "resolved incidents",
-	"notice":       "notices",
-	"on-call":      "the on-call schedule",
-	"plan":         "the plan",
-	"review":       "reviews",
-}
-
 // DescribeChores returns one line for the chores among the items, such as "3 chores: notices and drills". It returns ""
 // if there are none.
 func DescribeChores(items []WaitingItem) string {
@@ -29,7 +17,7 @@ func DescribeChores(items []WaitingItem) string {
 			continue
 		}
 		count++
-		topic := cmp.Or(choreTopics[item.Kind], item.Kind)
+		topic := cmp.Or(item.Topic, item.Kind)
 		if !slices.Contains(topics, topic) {
 			topics = append(topics, topic)
 		}

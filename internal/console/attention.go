@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	problems "andon/internal/domain/monitoring/problem"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -14,83 +15,22 @@ import (
 	"andon/internal/ops/kinds"
 )
 
-// attentionKind says how the overview names one kind of waiting item.
-type attentionKind struct {
-	name string
-	Icon string
-	Noun string
-	List string                 // the page that lists all of them, if there is one
-	link func(id string) string // returns the address of an item's page; nil if items have none
-}
-
-// attentionKinds describes the kinds. The first entry takes all kinds without an entry.
-var attentionKinds = []attentionKind{
-	{"", "alert", "system warning", "", nil},
-	{"outage", "alert", "provider outage", "/models", linkToModel},
-	{"gateway", "server", "gateway problem", "/gateways", linkToGateway},
-	{"ledger", "file", "audit log problem", "/ledger", nil},
-	{"probe", "shield", "failed probe", "/plan", nil},
-	{"actuator", "server", "actuator problem", "/actuators", nil},
-	{"source", "server", "failing usage source", "/sources", nil},
-	{"failover", "change", "model failover", "/models", linkToModel},
-	{"version", "alert", "faulty version", "", kinds.Incident.Link},
-	{"unlisted", "info", "unlisted model", "", nil},
-	{"change", "change", "recent change", "/changes", kinds.Change.Link},
-	{"restored", "undo", "recovered change", "", nil},
-	{"hold", "pause", "held request", "/holds", nil},
-	{"approval", "approve", "approval request", "/approvals", kinds.Approval.Link},
-	{"ratification", "shield", "pending confirmation", "/corrections", kinds.Correction.Link},
-	{"notice", "mail", "notice", "/notices", nil},
-	{"review", "approve", "pending review", "/reviews", nil},
-	{"answer", "info", "approval result", "", kinds.Approval.Link},
-	{"agent", "agent", "agent session", "/agents", func(id string) string { return linkToAgent(id, "") }},
-	{"decision", "clock", "open decision", "", kinds.Decision.Link},
-	{"incident", "alert", "open incident", "/incidents", kinds.Incident.Link},
-	{"filing", "bank", "filing", "/filings", kinds.Filing.Link},
-	{"run", "book", "playbook step", "", kinds.Run.Link},
-	{"task", "check", "task", "", nil},
-	{"lapsed", "clock", "expired correction", "", kinds.Correction.Link},
-	{"restoration", "undo", "stalled restoration", "/restorations", kinds.Restoration.Link},
-	{"after-action", "note", "postmortem", "/after-actions", linkToPostmortem},
-	{"legal-order", "bank", "legal order", "", nil},
-	{"custody", "lock", "custody record", "", nil},
-	{"triage", "inbox", "triage case", "/triage", kinds.TriageCase.Link},
-	{"appeal", "users", "appeal", "/appeals", kinds.Appeal.Link},
-	{"concern", "note", "staff concern", "", nil},
-	{"mute", "pause", "active mute", "/mutes", nil},
-	{"detector", "bolt", "noisy source", "/triage", nil},
-	{"drill", "target", "drill", "/drills", kinds.Drill.Link},
-	{"plan", "book", "plan warning", "/plan", nil},
-	{"on-call", "users", "on-call gap", "/plan/on-call", nil},
-	{"alerts", "mail", "alerting problem", "/settings/channels", nil},
-	{"cluster", "server", "standby warning", "/gateways", nil},
-	{"backup", "box", "backup warning", "", nil},
-	{"authority", "lock", "certificate warning", "", nil},
-}
-
-func findAttentionKind(name string) int {
-	return max(0, slices.IndexFunc(attentionKinds, func(k attentionKind) bool { return k.name == name }))
-}
-
 // place returns the page on which an item can be resolved; "" if only its command does that.
 func place(t api.WaitingItem) string {
-	kind := attentionKinds[findAttentionKind(t.Kind)]
 	probed, aboutCorrection := strings.CutPrefix(t.Route, ops.GetCorrection.Spec.RequestLine(""))
 	switch {
 	case t.Case != "":
 		return kinds.TriageCase.Link(t.Case)
-	case t.Kind == "task": // its ID counts within the incident, which the action names
+	case t.Kind == problems.Task.Name: // its ID counts within the incident, which the action names
 		return kinds.Incident.Link(t.Action.ID) + "#tasks"
-	case t.Kind == "probe" && aboutCorrection:
+	case t.Kind == problems.Probe.Name && aboutCorrection:
 		return kinds.Correction.Link(probed)
-	case t.Kind == "ratification" && t.Yours && t.Action.Is(words.Ratify):
+	case t.Kind == problems.Confirmation.Name && t.Yours && t.Action.Is(words.Ratify):
 		return kinds.Correction.Link(t.ID) + "/ratify"
-	case t.Kind == "notice" && t.Action.Is(words.ApproveNotice):
+	case t.Kind == problems.Notice.Name && t.Action.Is(words.ApproveNotice):
 		return kinds.Notice.Link(t.ID)
-	case kind.link != nil && t.ID != "":
-		return kind.link(t.ID)
 	}
-	return kind.List
+	return problems.Find(t.Kind).Link(t.ID)
 }
 
 // item is something that needs attention.
@@ -109,7 +49,7 @@ func (t item) Line() string {
 
 // Recommendation returns the button of a case or an outage, or nil. A case's action is confirmed on the case's page.
 func (t item) Recommendation() *nextStep {
-	if t.Step == nil || t.Case == "" && t.Kind != "outage" {
+	if t.Step == nil || t.Case == "" && t.Kind != problems.Outage.Name {
 		return nil
 	}
 	next := &nextStep{Button: triage.LabelAction(t.Step.Action), Path: t.Place}
@@ -121,7 +61,7 @@ func (t item) Recommendation() *nextStep {
 
 // Subject returns Line as the title of a row. Some kinds can begin with a name, which keeps its spelling.
 func (t item) Subject() string {
-	if t.Kind == "triage" || t.Kind == "outage" || t.Kind == "unlisted" {
+	if t.Kind == problems.Case.Name || t.Kind == problems.Outage.Name || t.Kind == problems.Unlisted.Name {
 		return t.Line()
 	}
 	return capital(t.Line())
@@ -141,7 +81,7 @@ func (t item) Reach() (out []string) {
 
 // attentionRow is one case, or the items of one kind. Its button leads to the first, which is the most urgent.
 type attentionRow struct {
-	attentionKind
+	*problems.Kind
 	Title string
 	First item
 	Rest  []item
@@ -180,17 +120,17 @@ const casesWithOwnRow = 3
 // The API has left out items of the truncated kinds.
 func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (rows []attentionRow) {
 	var groups [][]item
-	groupOfKind := map[int]int{}
+	groupOfKind := map[*problems.Kind]int{}
 	cases := 0
 	for _, t := range waiting {
 		entry := item{t, place(t)}
-		kind := findAttentionKind(t.Kind)
+		kind := problems.Find(t.Kind)
 		at, hasGroup := groupOfKind[kind]
 		switch {
 		case entry.Recommendation() != nil && (t.Late || cases < casesWithOwnRow):
 			cases++
 			groups = append(groups, []item{entry})
-		case hasGroup && t.Kind != "unlisted": // Each of those has its own line to add.
+		case hasGroup && t.Kind != problems.Unlisted.Name: // Each of those has its own line to add.
 			groups[at] = append(groups[at], entry)
 		default:
 			groupOfKind[kind] = len(groups)
@@ -205,16 +145,16 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (rows 
 
 func newAttentionRow(items []item, isTruncated bool) attentionRow {
 	// A row shows only its first item, and a missed reporting deadline matters more than the reader's own drafts.
-	if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == "filing" && t.Late }); i > 0 {
+	if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == problems.Filing.Name && t.Late }); i > 0 {
 		items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
 	}
-	kind := attentionKinds[findAttentionKind(items[0].Kind)]
+	kind := problems.Find(items[0].Kind)
 	row := attentionRow{
-		attentionKind: kind,
-		Title:         words.Plural(int64(len(items)), kind.Noun),
-		First:         items[0],
-		Rest:          items[1:],
-		Late:          slices.ContainsFunc(items, func(t item) bool { return t.Late }),
+		Kind:  kind,
+		Title: words.Plural(int64(len(items)), kind.Noun),
+		First: items[0],
+		Rest:  items[1:],
+		Late:  slices.ContainsFunc(items, func(t item) bool { return t.Late }),
 	}
 	if len(items) == 1 {
 		row.Title = words.Join(" ", capital(kind.Noun), row.First.Case)

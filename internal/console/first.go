@@ -9,7 +9,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/domain/preparation/checklist"
 	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
@@ -25,35 +24,33 @@ func setupRoutes() []route {
 // whether any request was served.
 const newUntil = 20
 
-// setupKinds are the kinds of waiting items that a new installation has. Any other is shown at once.
-var setupKinds = []string{"drill", "plan", "on-call", "authority", "gateway", "probe"}
-
 // firstData is the setup checklist.
 type firstData struct {
 	settingsResult
-	Models  []string
-	Gateway string // where callers connect, such as http://127.0.0.1:8080
-	Steps   []checklist.Item
-	Served  bool // a gateway has received a request
-	Keys    int  // how many API keys exist; counted only until a request is served
-	Ask     *whomToAsk
+	Models     []string
+	Gateway    string // where callers connect, such as http://127.0.0.1:8080
+	Steps      []api.SetupStep
+	Production []api.SetupStep // the steps that a trial does not need
+	Served     bool            // a gateway has received a request
+	Keys       int             // how many API keys exist; counted only until a request is served
+	Ask        *whomToAsk
 }
 
 // Required returns the number of steps that are not optional.
 func (d *firstData) Required() int {
-	return len(slicesx.Filter(d.Steps, func(step checklist.Item) bool { return !step.Optional }))
+	return len(slicesx.Filter(d.Steps, func(step api.SetupStep) bool { return !step.Optional }))
 }
 
 // Completed returns the number of required steps that are done.
 func (d *firstData) Completed() int {
-	return d.Required() - len(slicesx.Filter(d.Steps, checklist.Item.IsNeeded))
+	return d.Required() - len(slicesx.Filter(d.Steps, api.SetupStep.IsNeeded))
 }
 
 // Progress returns the completed share, from 0 to 100.
-func (d *firstData) Progress() int { return 100 * d.Completed() / d.Required() }
+func (d *firstData) Progress() int { return 100 * d.Completed() / max(1, d.Required()) }
 
 // Current returns the index of the first required step that is not done, or -1.
-func (d *firstData) Current() int { return slices.IndexFunc(d.Steps, checklist.Item.IsNeeded) }
+func (d *firstData) Current() int { return slices.IndexFunc(d.Steps, api.SetupStep.IsNeeded) }
 
 // first returns what is left to do before requests run through Andon; nil once one has, or if
 // something has happened that a person has to see.
@@ -61,68 +58,41 @@ func (v *visit) first(o *api.Overview) (*firstData, error) {
 	if o.Revision > newUntil || len(o.Corrections)+len(o.Incidents) > 0 || slices.ContainsFunc(o.Points, func(p api.Point) bool { return p.Live > 0 || !follows(&p) }) {
 		return nil, nil
 	}
-	if slices.ContainsFunc(o.Waiting, func(t api.WaitingItem) bool { return !slices.Contains(setupKinds, t.Kind) }) {
+	if slices.ContainsFunc(o.Waiting, func(t api.WaitingItem) bool { return !t.Chore }) {
 		return nil, nil
 	}
-	if served, err := v.hasReceivedRequests(o); err != nil || served {
+	d, err := v.readSetup()
+	if err != nil || d.Served {
 		return nil, err
 	}
-	return v.readSetup(o, false)
+	return d, nil
 }
 
-// hasReceivedRequests reports whether gateways know of any request. Every role may ask for a preview, but that is slow
-// with many requests, so an installation that is no longer new looks for a single request first.
-func (v *visit) hasReceivedRequests(o *api.Overview) (bool, error) {
-	if o.Revision > newUntil {
-		list, err := fetch(v, ops.Call(ops.ListRequests).With("limit", "1").With("brief", "true"))
-		if err == nil && len(list.Requests) > 0 {
-			return true, nil
-		}
-	}
-	stop := api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "to count what was served"}
-	reach, err := send(v, ops.Send(ops.PreviewCorrection, stop))
-	return reach.Coverage.Recorded+reach.Coverage.Lost > 0, err
-}
-
-// readSetup finds out which steps of the checklist are done.
-func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
-	me, meErr := v.fetchReader()
+// readSetup reads the checklist, and what its forms and examples need.
+func (v *visit) readSetup() (*firstData, error) {
+	setup, setupErr := fetch(v, ops.Call(ops.GetSetup))
 	models, modelsErr := fetch(v, ops.Call(ops.ListModels))
-	var keys api.KeyList
-	var keysErr error
-	if !served { // later, there can be thousands
-		keys, keysErr = fetch(v, ops.Call(ops.ListKeys))
-	}
-	corrections, correctionsErr := fetch(v, ops.Call(ops.ListCorrections).With("limit", "1").With("brief", "true"))
-	duty, dutyErr := fetch(v, ops.Call(ops.GetOnCall))
-	alerts, alertsErr := fetch(v, ops.Call(ops.ListAlerts))
-	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr, alertsErr); err != nil {
+	if err := cmp.Or(setupErr, modelsErr); err != nil {
 		return nil, err
 	}
-	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool {
-		return k.CreatedBy != "control" && k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) // only the terminal showed the sample key
-	})
-	d := &firstData{Served: served, Keys: len(keys.Keys), Steps: []checklist.Item{
-		{Name: "provider", Title: "Connect a provider", Done: len(models.Models) > 0},
-		{Name: "gateway", Title: "Start a gateway", Done: len(o.Points) > silent(o.Points)},
-		{Name: "key", Title: "Create an API key", Done: hasKey || served}, // callers can also be identified by a proxy
-		{Name: "request", Title: "Send your first request", Done: served},
-		{Name: "password", Title: "Set your password", Done: len(me.Factors) > 0},
-		checklist.CheckAlerts(alerts.Alerts, duty.Plan > 0),
-		checklist.CheckPrices(models.Models),
-		checklist.CheckTranscripts(o.Points),
-		{Name: "correction", Title: "Try a correction", Done: len(corrections.Corrections) > 0},
-		{Name: "team", Title: "Add your team", Done: len(currentOperators(v)) > 1},
-		{Name: "plan", Title: "Apply a response plan", Done: duty.Plan > 0},
-	}}
-	if !served {
+	d := &firstData{
+		Models:     slicesx.Map(models.Models, func(m api.Model) string { return m.Name }),
+		Steps:      slicesx.Filter(setup.Steps, func(step api.SetupStep) bool { return !step.Production }),
+		Production: slicesx.Filter(setup.Steps, func(step api.SetupStep) bool { return step.Production }),
+		Served:     setup.FindStep(checklist.Request).Done,
+	}
+	if !d.Served { // Later, there can be thousands of keys.
+		keys, err := fetch(v, ops.Call(ops.ListKeys))
+		if err != nil {
+			return nil, err
+		}
+		d.Keys = len(keys.Keys)
 		d.Ask = v.askUnlessAllowed(ops.CreateKey.Spec)
 	}
 	if v.Gateway != nil {
 		d.Gateway = v.Gateway()
 	}
 	d.Gateway = cmp.Or(d.Gateway, "http://GATEWAY:8080")
-	d.Models = slicesx.Map(models.Models, func(m api.Model) string { return m.Name })
 	return d, nil
 }
 
@@ -131,11 +101,7 @@ func (v *visit) showSetup(result settingsResult) error {
 	if err != nil {
 		return err
 	}
-	served, err := v.hasReceivedRequests(o)
-	if err != nil {
-		return err
-	}
-	d, err := v.readSetup(o, served)
+	d, err := v.readSetup()
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/execution/stoprows"
 	"andon/internal/domain/monitoring/incident"
+	problems "andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -65,9 +66,8 @@ func (v *visit) overview() error {
 	d.MoreIncidents = len(listUnresolved(o.Incidents)) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)
 	d.Hidden = slicesx.Map(o.Hidden, words.NameOverviewPart)
-	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
-		d.SetupIncomplete = setup.Current() >= 0
-	}
+	setup, _ := fetch(v, ops.Call(ops.GetSetup).WithFlag("skip_traffic", true).WithFlag("skip_production", true)) // It only adds a link.
+	d.SetupIncomplete = slices.ContainsFunc(setup.Steps, api.SetupStep.IsNeeded)
 	request := ops.Call(ops.ListCorrections).
 		With("state", "lifted", "expired").
 		With("order", "newest").
@@ -87,7 +87,7 @@ func (d *overviewData) splitWaiting(o *api.Overview) {
 	for _, t := range o.Waiting {
 		counts[t.Kind]++
 		truncated[t.Kind] = counts[t.Kind] >= listed && o.MoreYours+o.MoreOthers > 0
-		hasBanner := t.Kind == "incident" && slices.ContainsFunc(d.Incidents, func(i api.OpenIncident) bool { return i.ID == t.ID })
+		hasBanner := t.Kind == problems.Incident.Name && slices.ContainsFunc(d.Incidents, func(i api.OpenIncident) bool { return i.ID == t.ID })
 		switch {
 		case hasBanner && !t.Late:
 		case t.Chore:
@@ -105,7 +105,8 @@ func (d *overviewData) splitWaiting(o *api.Overview) {
 	d.ChoresLine = api.DescribeChores(chores)
 	if len(attention) > 0 {
 		first := attention[0]
-		outranksIncidents := first.Kind == "hold" || first.Kind == "approval" || first.Case != "" && first.Late
+		outranksIncidents := first.Kind == problems.Hold.Name || first.Kind == problems.Approval.Name || first.Case != "" && first.Late ||
+			first.Harm && first.Kind != problems.Incident.Name
 		d.Attention[0].IsMain = first.Yours && (outranksIncidents || len(d.Incidents) == 0)
 	}
 }

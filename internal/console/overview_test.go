@@ -68,7 +68,7 @@ func TestOverview_OneRowForEachKind(t *testing.T) {
 		{Kind: "unheard-of", Says: "Something is broken", Late: true, For: "bea"},
 	}
 	mine, others, _ := strings.Cut(answers{"/overview": o}.markup(t, "/"), "1 item is waiting for someone else")
-	says(t, mine, "2 triage cases", `href="/triage/t-2" aria-label="View triage case"`, `href="/approvals/a-2" aria-label="View approval request"`, "Something is broken")
+	says(t, mine, "2 cases", `href="/triage/t-2" aria-label="View case"`, `href="/approvals/a-2" aria-label="View approval request"`, "Something is broken")
 	says(t, others, "/approvals/a-1", "Waiting for bea")
 }
 

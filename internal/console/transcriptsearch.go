@@ -29,8 +29,8 @@ type transcriptSearchData struct {
 	Wrong    string
 	Approval string // the ID of the approval request that the search waits for
 	Result   *api.TranscriptMatches
-	Setup    *checklist.Item // nil if every gateway records transcripts
-	IsOff    bool            // no gateway records, so there is nothing to search
+	Setup    *api.SetupStep // nil if every gateway records transcripts
+	IsOff    bool           // no gateway records, so there is nothing to search
 }
 
 // LinkToSession returns the address of a match's page.

@@ -67,7 +67,7 @@ func (c *Control) allModules() []core.Module {
 		c.notices.Module(),
 		c.paging.Module(),
 	}
-	return append(below, overview.New(c.Core, c.fleet, core.Table(below)).Module(), c.controlModule())
+	return append(below, overview.New(c.Core, c.fleet, c.preview, core.Table(below)).Module(), c.controlModule())
 }
 
 // joinedActions returns the actions of all modules, and what brings them up to date.

@@ -26,6 +26,18 @@ var GetOverview = declare[None, api.Overview](Spec{
 	Returns: "The overview",
 })
 
+var GetSetup = declare[None, api.Setup](Spec{
+	Route:      "GET /setup",
+	ID:         "getSetup",
+	Summary:    "Get the setup checklist",
+	Permission: mayReadReadiness,
+	Params: []Param{
+		flag("skip_traffic", "true: leave out the steps key and request, which can wait for every gateway"),
+		flag("skip_production", "true: leave out the steps that only production needs"),
+	},
+	Returns: "The steps of the setup, and whether each is done",
+})
+
 var WatchEvents = declare[None, Raw](Spec{
 	Route:      "GET /events",
 	ID:         "watchEvents",

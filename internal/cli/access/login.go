@@ -332,7 +332,7 @@ func (c *command) askForProof(ctx context.Context, cl *term.Client, me *api.Oper
 	case isRequired:
 		return api.StepUp{}, term.Usagef(createPasskey.With(), "Passkeys are required here, and operator %s has none. Register a passkey first.", me.Name)
 	case !hasPassword(me):
-		return api.StepUp{}, term.Usagef(setPassword.With(), "Operator %s has no password, and a token alone cannot verify your identity. Set a password first.", me.Name)
+		return api.StepUp{}, term.Usagef(words.SetPassword.With(), "Operator %s has no password, and a token alone cannot verify your identity. Set a password first.", me.Name)
 	}
 	secret, err := c.Secrets("Password for " + me.Name + ": ")
 	if err != nil {

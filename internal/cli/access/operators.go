@@ -16,7 +16,6 @@ import (
 
 var (
 	deleteOperator = words.NewVerb("operator.delete", "operators", "delete")
-	setPassword    = words.NewVerb("operator.set_password", "operators", "passwd")
 )
 
 func (c *command) operatorsCmd() *cobra.Command {
@@ -100,7 +99,7 @@ func (c *command) enroll(cmd *cobra.Command) error {
 
 func (c *command) printEnrolled(op *api.NamedOperator, needsPasskey bool) {
 	step := "set a password"
-	next := setPassword.With()
+	next := words.SetPassword.With()
 	if needsPasskey {
 		step = "register a passkey"
 		next = createPasskey.With()

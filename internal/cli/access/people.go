@@ -68,7 +68,7 @@ func (c *command) printCurrentOperator(me *api.Operator) error {
 	case len(me.Factors) > 0:
 		c.Printf("Before a sensitive action, you must verify your identity: %s\n", stepUp.With())
 	default:
-		c.Printf("Your account has no password, which you need for irreversible actions. To set one: %s\n", setPassword.With())
+		c.Printf("Your account has no password, which you need for irreversible actions. To set one: %s\n", words.SetPassword.With())
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/ops"
 )
 
@@ -20,7 +21,7 @@ func (c *command) stricter(ctx context.Context, cl *term.Client, d *term.Draft, 
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	gateways, err := term.Do(ctx, cl, ops.Call(ops.ListPoints))
-	if err != nil || !slices.ContainsFunc(gateways.Points, term.Older) {
+	if err != nil || !slices.ContainsFunc(gateways.Points, problem.IsOlderGateway) {
 		return false
 	}
 	p, err := fetchPreview(ctx, cl, d)

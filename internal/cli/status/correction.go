@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/execution/values"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -49,8 +50,8 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 	for _, w := range v.OtherWarnings() {
 		c.PrintWarning("%s", term.Prose(w.Detail))
 	}
-	if needsRenewal(&v) {
-		c.PrintHint("This filter has an older version of the built-in rules. %s", renewalAdvice)
+	if !v.CurrentStatus.Ended() && ready.HasOlderPatterns(&v.Params) {
+		c.PrintHint("This filter has an older version of the built-in rules. %s.", problem.RenewalAdvice)
 	}
 	if found := v.Verified; found != nil && found.Next != nil {
 		c.Printf("%s.\n", term.Prose(strings.TrimSuffix(words.Capital(found.Next.Says), ".")))

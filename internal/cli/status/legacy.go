@@ -2,9 +2,12 @@ package status
 
 import (
 	"cmp"
+	"slices"
 
 	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/problem"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -32,4 +35,15 @@ func readLegacyAssessment(v *api.Correction) *api.Assessment {
 		return newAssessment(api.VerdictDoubtful, api.DoubtNotProbed, probed.Why)
 	}
 	return &api.Assessment{Verdict: api.VerdictVerified}
+}
+
+// addLegacyProblems adds the problems that control planes up to release 0.5 do not list, and the topics of their
+// chores. A later control plane has listed them already.
+func addLegacyProblems(v *status) {
+	missing := slices.DeleteFunc(problem.FindInFleet(v.Points, v.Corrections), func(found api.WaitingItem) bool {
+		return slices.ContainsFunc(v.Waiting, func(listed api.WaitingItem) bool { return listed.Kind == found.Kind })
+	})
+	beforeChores := slicesx.Count(v.Waiting, func(t api.WaitingItem) bool { return !t.Chore })
+	v.Waiting = slices.Insert(v.Waiting, beforeChores, missing...)
+	problem.MarkChores(v.Waiting)
 }

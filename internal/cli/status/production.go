@@ -4,86 +4,113 @@ import (
 	"context"
 	"os"
 	"slices"
-	"time"
+	"strings"
 
 	"andon/api"
 	"andon/authority"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/domain/preparation/checklist"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/plan"
 )
 
-// The files that the steps toward production create in the working folder.
-const (
-	emergencyKeyFile = "emergency.key"
-	planFolder       = "plan"
-)
+// planFolder is where the setup creates the first plan.
+const planFolder = "plan"
 
-// productionStep is something that an installation still needs for production.
-type productionStep struct {
-	need   string        // such as "an emergency key"
-	advice string        // lines that come before the action
-	action *words.Action // nil if the step cannot be taken on this machine
-}
-
-// printProductionSteps leads an administrator through the setup checklist, and on toward production once there is a
-// second operator. It prints nothing if it cannot read what it needs, as from an older control plane.
-func (c *command) printProductionSteps(ctx context.Context, cl *term.Client, current *overview) {
-	seen, err := term.Do(ctx, cl, ops.Call(ops.GetObserved).WithFlag("skip_traffic", true))
-	if err != nil || seen.Setup == nil || len(seen.Models) == 0 || len(seen.Gateways) == 0 {
-		return
+// fetchSetup returns the setup checklist, if the reader is an administrator and nothing is more urgent. The checklist
+// only adds to the status, so it is empty if it cannot be read, as from an older control plane.
+func fetchSetup(ctx context.Context, cl *term.Client, v *status) api.Setup {
+	isMoreUrgent := func(t api.WaitingItem) bool { return t.Do != "" || !t.Chore && t.Kind != problem.Unlisted.Name }
+	if slices.ContainsFunc(v.Waiting, isMoreUrgent) || len(v.Restorations) > 0 || len(v.Points) == 0 {
+		return api.Setup{}
 	}
 	me, err := term.Do(ctx, cl, ops.Call(ops.GetCurrentOperator))
 	if err != nil || !slices.Contains(me.Roles, string(authority.Administrator)) {
-		return
+		return api.Setup{}
 	}
-	destinations, err := term.Do(ctx, cl, ops.Call(ops.ListAlerts))
-	if err != nil {
-		return
+	setup, err := term.Do(ctx, cl, ops.Call(ops.GetSetup).WithFlag("skip_traffic", true))
+	if err != nil || !setup.FindStep(checklist.Provider).Done {
+		return api.Setup{}
 	}
-	alerts := checklist.CheckAlerts(destinations.Alerts, seen.PlanDigest != "")
-	if alerts.IsNeeded() && len(current.Corrections) == 0 { // Optional items alone must not repeat forever.
-		c.printChecklist(ctx, cl, alerts, current.Points)
+	return setup
+}
+
+// addSetup shows the whole checklist until alerts work, because optional steps must not repeat forever. Once there is
+// a second operator, it leads on toward production.
+func (s *screen) addSetup(setup api.Setup, hasCorrections bool) {
+	alerts := setup.FindStep(checklist.Alerts)
+	password := setup.FindStep(checklist.Password)
+	switch {
+	case hasCorrections:
+	case alerts.IsNeeded():
+		s.addChecklist(setup.Steps)
+	case alerts.Done && password.IsNeeded():
+		s.addHints([]api.Step{{Says: "to open an alert's link on your phone, set your password", Action: password.Action}})
 	}
-	if len(seen.Accounts) < 2 {
-		return
+	if setup.FindStep(checklist.Team).Done {
+		s.addProductionSteps(slicesx.Filter(setup.Steps, func(step api.SetupStep) bool { return step.IsNeeded() && step.Need != "" }))
 	}
-	here := c.findLocalFiles()
-	steps := slices.Concat(
-		listEmergencyKeySteps(&seen, here),
-		listAlertSteps(alerts, seen.Setup.Paging),
-		listBackupSteps(&seen, here, c.Now()),
-		listPlanSteps(ctx, cl, &seen),
-	)
+}
+
+// addChecklist adds the steps that are not done. Those that have nothing to report share one sentence.
+func (s *screen) addChecklist(steps []api.SetupStep) {
+	part := s.addSection(section{heading: []term.Text{term.TextOf("Setup checklist")}, weight: 4, isApart: true})
+	var others []string
+	for _, step := range steps {
+		switch {
+		case step.Done:
+		case step.State == "":
+			others = append(others, strings.ToLower(step.Title))
+		default:
+			b := s.newTextBlock("setup step", "  ", step.State)
+			b.lines = append(b.lines, s.wrapLines(textIndent, step.Advice, screenRows)...)
+			b.appendCommand(s.Render(term.TextOf(step.Action)))
+			s.addBlock(part, b)
+		}
+	}
+	if len(others) > 0 {
+		s.addBlock(part, s.newTextBlock("setup step", "  ", "Then "+words.And(others)+"."))
+	}
+}
+
+// addProductionSteps says what production still needs, and suggests the first step that is possible on this machine.
+func (s *screen) addProductionSteps(steps []api.SetupStep) {
 	if len(steps) == 0 {
 		return
 	}
-	needs := slicesx.Map(steps, func(step productionStep) string { return step.need })
-	c.Printf("\nFor production, this installation still needs %s.\n", words.And(needs))
-	next := slicesx.Find(steps, func(step productionStep) bool { return step.action != nil })
-	if next.action == nil {
-		c.Printf("Continue on the control plane's machine, as docs/guides/go-to-production.md describes.\n")
+	needs := slicesx.Map(steps, func(step api.SetupStep) string { return step.Need })
+	s.addTexts(s.ending, "", "", "For production, this installation still needs "+words.And(needs)+".")
+	here := s.findLocalFiles()
+	for _, step := range steps {
+		s.adaptToFolder(&step, here)
+		if step.Action.Command() == "" {
+			continue
+		}
+		if step.Advice != "" {
+			s.addTexts(s.ending, "", step.Advice)
+		}
+		s.addNextCommand(s.Render(term.TextOf(step.Action)))
 		return
 	}
-	c.Printf("%s", term.Lines(next.advice))
-	c.PrintNext(next.action)
+	s.addTexts(s.ending, "", "Continue on the control plane's machine, as docs/guides/go-to-production.md describes.")
 }
 
-// printChecklist prints the items of the setup checklist that are not done.
-func (c *command) printChecklist(ctx context.Context, cl *term.Client, alerts checklist.Item, gateways []api.Point) {
-	models, err := term.Do(ctx, cl, ops.Call(ops.ListModels))
-	if err != nil {
-		return
-	}
-	c.Printf("\nSetup checklist\n")
-	c.Printf("  %s\n    %s\n%s%s\n", alerts.State, alerts.Advice, commandIndent, alerts.Action)
-	for _, item := range []checklist.Item{checklist.CheckPrices(models.Models), checklist.CheckTranscripts(gateways)} {
-		if !item.Done {
-			c.Printf("  %s\n    %s\n", item.State, item.Advice)
+// adaptToFolder continues a step whose file is already in the working folder, which the control plane cannot see. It
+// removes the action of a step that is impossible here.
+func (c *command) adaptToFolder(step *api.SetupStep, here localFiles) {
+	switch {
+	case step.Name == checklist.EmergencyKey && exists(checklist.EmergencyKeyFile):
+		step.Action = nil
+		if here.hasConfiguration {
+			step.Advice = "Add the public key of " + checklist.EmergencyKeyFile + " to gateway.emergency_trust in andon.yaml. Then check the file, and restart Andon."
+			step.Action = term.CheckConfig.With()
 		}
+	case step.Name == checklist.Backup && (!here.hasData || exists(checklist.NameBackupFile(c.Now()))):
+		step.Action = nil
+	case step.Name == checklist.Plan && term.FindPlanFile(planFolder) != "":
+		step.Action = words.CheckPlan.With(planFolder)
 	}
 }
 
@@ -104,59 +131,4 @@ func (c *command) findLocalFiles() localFiles {
 func exists(name string) bool {
 	_, err := os.Lstat(name)
 	return err == nil
-}
-
-func listEmergencyKeySteps(seen *plan.Observed, here localFiles) []productionStep {
-	if seen.Setup.EmergencyKeys > 0 {
-		return nil
-	}
-	step := productionStep{need: "an emergency key"}
-	switch {
-	case !exists(emergencyKeyFile):
-		step.advice = "An emergency key lets you stop a model while the control plane is down.\n"
-		step.action = words.CreateEmergencyKey.With("-f", emergencyKeyFile)
-	case here.hasConfiguration:
-		step.advice = "Add the public key of " + emergencyKeyFile + " to gateway.emergency_trust in andon.yaml.\n" +
-			"Then check the file, and restart Andon.\n"
-		step.action = term.CheckConfig.With()
-	}
-	return []productionStep{step}
-}
-
-// listAlertSteps asks for a working destination, and then for a test of any other that takes pages.
-func listAlertSteps(alerts checklist.Item, paging plan.Paging) []productionStep {
-	if alerts.IsNeeded() {
-		return []productionStep{{need: "alerts", action: alerts.Action}}
-	}
-	if len(paging.Untested) == 0 {
-		return nil
-	}
-	return []productionStep{{need: "a test of its alerts", action: words.TestAlert.On(paging.Untested[0])}}
-}
-
-func listBackupSteps(seen *plan.Observed, here localFiles, now time.Time) []productionStep {
-	if !seen.Setup.LastBackup.IsZero() {
-		return nil
-	}
-	step := productionStep{need: "a backup"}
-	file := "andon-" + now.UTC().Format(time.DateOnly) + ".tar"
-	if here.hasData && !exists(file) {
-		step.action = words.CreateBackup.With(file)
-	}
-	return []productionStep{step}
-}
-
-func listPlanSteps(ctx context.Context, cl *term.Client, seen *plan.Observed) []productionStep {
-	if seen.PlanDigest == "" {
-		step := productionStep{need: "a plan", advice: "A plan says who is on call, and which changes need a second operator.\n", action: words.FirstPlan()}
-		if term.FindPlanFile(planFolder) != "" {
-			step.action = words.CheckPlan.With(planFolder)
-		}
-		return []productionStep{step}
-	}
-	active, err := term.Do(ctx, cl, ops.Call(ops.GetPlan))
-	if err != nil || active.Plan == nil || plan.Check(active.Plan, *seen, seen.At).Blocking == 0 {
-		return nil
-	}
-	return []productionStep{{need: "a plan without blocking findings", action: words.CheckPlan.With()}}
 }

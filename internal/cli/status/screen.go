@@ -65,6 +65,13 @@ func (s *screen) addBlock(part *section, b block) {
 	part.blocks = append(part.blocks, b)
 }
 
+// addTexts adds a block for each text.
+func (s *screen) addTexts(part *section, noun string, texts ...string) {
+	for _, text := range texts {
+		s.addBlock(part, s.newTextBlock(noun, "", text))
+	}
+}
+
 func (s *screen) countOmitted(noun string) {
 	s.registerNoun(noun)
 	s.omitted[noun]++

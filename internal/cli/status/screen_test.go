@@ -51,7 +51,7 @@ func seedBusyStatus(seed uint64, count int) *status {
 func formatStatus(v *status, showsAll bool) string {
 	var out strings.Builder
 	c := &command{&term.Command{Env: term.Env{Stdout: &out, Now: func() time.Time { return busyTime }}}}
-	c.printStatus(v, showsAll, func() {})
+	c.printStatus(v, showsAll, api.Setup{})
 	return out.String()
 }
 
@@ -86,7 +86,7 @@ func checkCounts(t *testing.T, short, full string, count int) {
 	t.Helper()
 	_, footer, _ := strings.Cut(strings.Join(strings.Fields(short), " "), "Add --all")
 	for noun, start := range map[string]string{
-		"held request": "  hold-", "approval request": "  approval-", "case": "  triage-", "other item": "  notice-",
+		"held request": "  hold-", "approval request": "  approval-", "case": "  triage-", "notice": "  notice-",
 		"unverified correction": "c-", "doubt": "  c-", "gateway": "gw-",
 	} {
 		omitted := 0

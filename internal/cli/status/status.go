@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,13 +13,12 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/stoprows"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
-	"andon/order"
 )
 
 // overview is desired against observed, and what is in force.
@@ -99,7 +97,8 @@ func (c *command) showStatus(ctx context.Context, watch, showAll bool, from stri
 	if !c.Terminal { // A script or a saved file cannot ask for the rest.
 		showAll = true
 	}
-	c.printStatus(s, showAll, func() { c.printProductionSteps(ctx, cl, &s.overview) })
+	addLegacyProblems(s)
+	c.printStatus(s, showAll, fetchSetup(ctx, cl, s))
 	return nil
 }
 
@@ -119,73 +118,77 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	}
 	if slices.ContainsFunc(o.Points, hasProblem) {
 		term.Table(w, c.tabulateGateways(o.Points, o.Revision))
-		c.warnOfUnrecordedOrders(w, o.Points)
 		c.Fprintf(w, "\n")
 	}
 	if len(o.Corrections) > 0 {
-		c.printCorrections(w, o.Corrections)
+		c.printCorrectionTable(w, o.Corrections)
+		c.printDoubts(w, o.Corrections)
 		c.Fprintf(w, "\n")
 	}
-	c.printEnforcement(w, o)
+	c.printSentences(w, describeEnforcement(o))
 }
 
-// printEnforcement says whether all gateways enforce the latest policy.
-func (c *command) printEnforcement(w io.Writer, o *overview) {
+// describeEnforcement returns the lines that say whether all gateways enforce the latest policy.
+func describeEnforcement(o *overview) []string {
+	lines := []string{describeSync(o.Points)}
 	switch {
 	case len(o.Corrections) > 0:
 	case slices.ContainsFunc(o.Points, func(p api.Point) bool { return p.Foreign }):
-		c.Fprintf(w, "%s\n", noneInForce(o.Points))
+		lines = slices.Insert(lines, 0, noneInForce(o.Points))
 	default:
-		c.Fprintf(w, "%s ", noneInForce(o.Points))
+		lines[0] = noneInForce(o.Points) + " " + lines[0]
 	}
-	switch synced := slicesx.Count(o.Points, func(p api.Point) bool { return p.State == "synced" }); {
-	case len(o.Points) == 0:
-		c.Fprintf(w, "No gateway is connected.\n")
-	case synced < len(o.Points) && synced+slicesx.Count(o.Points, isReconnecting) == len(o.Points):
-		c.Fprintf(w, "The control plane has just started or taken over, and is waiting for %d of %d gateways to report. Gateways keep their last policy meanwhile.\n",
-			len(o.Points)-synced, len(o.Points))
-	case synced < len(o.Points):
-		c.Fprintf(w, "The latest policy is NOT enforced on %d of %d gateways.\n", len(o.Points)-synced, len(o.Points))
-	case synced == 1:
-		c.Fprintf(w, "1 of 1 gateways is up to date.\n")
-	default:
-		c.Fprintf(w, "%d of %d gateways are up to date.\n", synced, synced)
-	}
-	if older := slicesx.Count(o.Points, term.Older); older > 0 {
-		c.Fprintf(w, "An older release of Andon still runs on %s.\n", words.Plural(int64(older), "gateway"))
+	if older := slicesx.Count(o.Points, problem.IsOlderGateway); older > 0 {
+		lines = append(lines, "An older release of Andon still runs on "+words.Plural(int64(older), "gateway")+".")
 	}
 	if limited := slicesx.Count(o.Points, func(p api.Point) bool { return p.LimitsWarning() != "" }); limited > 0 {
-		c.Fprintf(w, "%d of %d gateways cannot fully enforce every correction.\n", limited, len(o.Points))
+		lines = append(lines, fmt.Sprintf("%d of %d gateways cannot fully enforce every correction.", limited, len(o.Points)))
 	}
-	c.printRecording(w, o.Points)
-	c.printMissingHooks(w, o.Points)
-	c.suggestRenewals(w, o)
+	return append(lines, describeRecording(o.Points)...)
 }
 
-// printRecording names the gateways that record transcripts, if there are any.
-func (c *command) printRecording(w io.Writer, ps []api.Point) {
+// describeSync says how many gateways have the latest policy.
+func describeSync(ps []api.Point) string {
+	behind := slicesx.Count(ps, func(p api.Point) bool { return p.State != "synced" })
+	switch {
+	case len(ps) == 0:
+		return "No gateway is connected."
+	case behind > 0 && behind == slicesx.Count(ps, isReconnecting):
+		return fmt.Sprintf("The control plane has just started or taken over, and is waiting for %d of %d gateways to report. Gateways keep their last policy meanwhile.",
+			behind, len(ps))
+	case behind > 0:
+		return fmt.Sprintf("The latest policy is NOT enforced on %d of %d gateways.", behind, len(ps))
+	case len(ps) == 1:
+		return "1 of 1 gateways is up to date."
+	}
+	return fmt.Sprintf("%d of %d gateways are up to date.", len(ps), len(ps))
+}
+
+// describeRecording returns a line with the gateways that record transcripts, if there are any.
+func describeRecording(ps []api.Point) []string {
 	var names []string
 	for _, p := range ps {
 		if p.Transcripts {
 			names = append(names, p.Name)
 		}
 	}
-	if len(names) > 0 {
-		c.Fprintf(w, "Transcripts are recorded on %d of %d gateways: %s.\n", len(names), len(ps), words.Few(names, 10))
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Transcripts are recorded on %d of %d gateways: %s.", len(names), len(ps), words.Few(names, 10))}
+}
+
+// printSentences prints each sentence on a line of its own.
+func (c *command) printSentences(w io.Writer, sentences []string) {
+	for _, sentence := range sentences {
+		c.Fprintf(w, "%s\n", sentence)
 	}
 }
 
-// printMissingHooks names the gateways without agent hooks, if other gateways have them.
-func (c *command) printMissingHooks(w io.Writer, ps []api.Point) {
-	isAgentHook := func(e order.Endpoint) bool { return e.Type == order.EndpointAgentHooks }
-	var names []string
-	for _, p := range ps {
-		if !slices.ContainsFunc(p.Endpoints, isAgentHook) {
-			names = append(names, p.Name)
-		}
-	}
-	if len(names) > 0 && len(names) < len(ps) {
-		c.Fprintf(w, "Agent hooks are off on %s, so checks that are sent there fail.\n", words.Few(names, 5))
+// warnOfProblems prints problems below a table, for the commands that have no list of what needs attention.
+func (c *command) warnOfProblems(w io.Writer, items []api.WaitingItem) {
+	for _, item := range items {
+		c.Fprintf(w, "%s %s\n", term.Warning, term.Prose(term.Tidy(item.Says)))
 	}
 }
 
@@ -195,7 +198,7 @@ func isReconnecting(p api.Point) bool { return p.State == "sent" && p.LastSeen.I
 
 // hasProblem reports whether the table of gateways says something about this one that an operator should see.
 func hasProblem(p api.Point) bool {
-	return p.State != "synced" || p.Error != "" || p.LimitsWarning() != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
+	return p.State != "synced" || p.Error != "" || p.LimitsWarning() != "" || len(p.StandIns)+len(p.Emergencies) > 0 || problem.IsOlderGateway(p)
 }
 
 // noneInForce says that the control plane has no corrections in force. A gateway may all the
@@ -223,7 +226,7 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 		}
 		note = words.Join(" ", p.LimitsWarning(), note)
 		version := c.Cut(term.Dash(p.Version), 40)
-		if term.Older(p) { // builds from source all have the same version
+		if problem.IsOlderGateway(p) { // builds from source all have the same version
 			version += " (older)"
 		}
 		received := strconv.FormatUint(p.Revision, 10)
@@ -236,36 +239,6 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 		})
 	}
 	return rows
-}
-
-// warnOfUnrecordedOrders names the emergency orders that gateways obey and the control plane
-// has not taken over: nothing else here shows them, and nobody can lift them.
-func (c *command) warnOfUnrecordedOrders(w io.Writer, ps []api.Point) {
-	type holders struct{ enforcing, observing []string }
-	held := map[string]holders{}
-	for _, p := range ps {
-		gateway := effect.Gateway{Observes: p.Mode == order.ModeObserve, Endpoints: p.Endpoints}
-		for _, id := range p.Emergencies {
-			h := held[id]
-			if gateway.CanRefuse() {
-				h.enforcing = append(h.enforcing, p.Name)
-			} else {
-				h.observing = append(h.observing, p.Name)
-			}
-			held[id] = h
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(held)) {
-		if names := held[id].observing; len(names) > 0 {
-			c.Fprintf(w, "\n%s Emergency order %s is only observed by %s, where requests are still served. The control plane has not recorded it.\n",
-				term.Warning, id, strings.Join(names, ", "))
-		}
-		if names := held[id].enforcing; len(names) > 0 {
-			c.Fprintf(w, "\n%s Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n",
-				term.Warning, id, strings.Join(names, ", "))
-		}
-		c.Fprintf(w, "hint: If this persists, add the public key that signed the emergency order to the control plane's gateway.emergency_trust setting, and restart the control plane.\n")
-	}
 }
 
 // hits says how many calls a correction has affected, and when the last one was.
@@ -288,9 +261,15 @@ func hits(v *api.Correction, now time.Time) string {
 	}
 }
 
-func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
+// printCorrectionTable prints corrections with all their columns.
+func (c *command) printCorrectionTable(w io.Writer, vs []api.Correction) {
 	term.Table(w, c.tabulateCorrections(stoprows.Merge(vs)), term.StatusColumn("STATE"), term.StatusColumn("VERDICT"))
-	c.warnOfUnspared(w, vs)
+}
+
+// printCorrections prints corrections with their warnings and doubts.
+func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
+	c.printCorrectionTable(w, vs)
+	c.warnOfProblems(w, problem.FindIneffectiveExceptions(vs))
 	c.printDoubts(w, vs)
 }
 
@@ -337,15 +316,6 @@ func (c *command) tabulateCorrections(vs []api.Correction) [][]string {
 	return rows
 }
 
-// warnOfUnspared warns of exceptions that exempt nobody.
-func (c *command) warnOfUnspared(w io.Writer, vs []api.Correction) {
-	for _, v := range vs {
-		for _, text := range v.Unspared() {
-			c.Fprintf(w, "%s Correction %s: %s\n", term.Warning, v.ID, term.Prose(term.Tidy(text)))
-		}
-	}
-}
-
 func (c *command) gatewaysCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "gateways", Short: "List and manage the gateways that enforce corrections", Args: term.NoneBelow,
@@ -353,8 +323,8 @@ func (c *command) gatewaysCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.ListPoints), func(ps *api.PointList) error {
 				term.Table(c.Stdout, c.tabulateGateways(ps.Points, ps.Revision))
-				c.warnOfUnrecordedOrders(c.Stdout, ps.Points)
-				c.printRecording(c.Stdout, ps.Points)
+				c.warnOfProblems(c.Stdout, problem.FindUnrecordedOrders(ps.Points))
+				c.printSentences(c.Stdout, describeRecording(ps.Points))
 				c.suggestDeletingStale(ps.Points)
 				return nil
 			})

@@ -9,12 +9,13 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/stoprows"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
-// printStatus prints the text of andon status. printSetup prints the steps of the setup, if nothing is more urgent.
-func (c *command) printStatus(v *status, showsAll bool, printSetup func()) {
+// printStatus prints the text of andon status. setup has no steps if the reader should not see them now.
+func (c *command) printStatus(v *status, showsAll bool, setup api.Setup) {
 	items := v.Waiting
 	var chores string
 	if !showsAll {
@@ -24,25 +25,27 @@ func (c *command) printStatus(v *status, showsAll bool, printSetup func()) {
 	s.addItems(items, chores)
 	s.addWarnings(v)
 	s.addNotes(v)
-	if showsAll {
-		s.addPrinted(s.addSection(section{isApart: true}), "", func() { c.printOverview(c.Stdout, &v.overview) })
+	if showsAll { // Nothing has to fit, so the full tables are printed between two screens.
+		s.print()
+		if len(s.listLines()) > 0 {
+			c.Printf("\n")
+		}
+		c.printOverview(c.Stdout, &v.overview)
+		s = c.newScreen(showsAll)
 	} else {
 		s.addGateways(&v.overview)
 		s.addCorrections(v.Corrections)
-		s.addPrinted(s.addSection(section{weight: 4, isApart: true}), "", func() { c.printEnforcement(c.Stdout, &v.overview) })
+		s.addTexts(s.addSection(section{weight: 4, isApart: true}), "", describeEnforcement(&v.overview)...)
 	}
 	s.addRecentRequests(v)
 	s.addNextStep(chooseNext(items), v.Outages)
-	isProblem := func(t api.WaitingItem) bool { return t.Kind != "unlisted" }
-	if !slices.ContainsFunc(v.Waiting, isProblem) && len(v.Restorations) == 0 {
-		s.addPrinted(s.ending, "", printSetup)
-	}
+	s.addSetup(setup, len(v.Corrections) > 0)
 	s.print()
 }
 
 // addRecentRequests adds the line with requests, errors and spend, unless a problem needs the space.
 func (s *screen) addRecentRequests(v *status) {
-	isUrgent := func(t api.WaitingItem) bool { return !t.Chore && t.Kind != "unlisted" }
+	isUrgent := func(t api.WaitingItem) bool { return !t.Chore && t.Kind != problem.Unlisted.Name }
 	if v.Recent != nil && (s.showsAll || !slices.ContainsFunc(v.Waiting, isUrgent)) {
 		s.addBlock(s.addSection(section{weight: 1}), s.newTextBlock("note", "", v.Recent.Says+"."))
 	}
@@ -50,14 +53,15 @@ func (s *screen) addRecentRequests(v *status) {
 
 // addWarnings adds what the rest of the status cannot show.
 func (s *screen) addWarnings(v *status) {
-	s.addPrinted(s.addSection(section{weight: 4}), "warning", func() {
-		for _, unread := range v.Unread {
-			s.PrintWarning("Could not read %s", term.Prose(term.Tidy(unread)))
-		}
-		if len(v.Hidden) > 0 {
-			s.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(v.Hidden, words.NameOverviewPart), ", "))
-		}
-	})
+	part := s.addSection(section{weight: 4})
+	for _, unread := range v.Unread {
+		b := s.newTextBlock("warning", "", s.Render(term.Textf("%s Could not read %s", term.Warning, term.Prose(term.Tidy(unread)))))
+		paintWord(&b, term.Warning)
+		s.addBlock(part, b)
+	}
+	if len(v.Hidden) > 0 {
+		s.addTexts(part, "warning", "Your role does not allow you to see: "+strings.Join(slicesx.Map(v.Hidden, words.NameOverviewPart), ", ")+".")
+	}
 }
 
 // addNotes adds the facts that need no action.
@@ -74,14 +78,12 @@ func (s *screen) addNotes(v *status) {
 	for _, a := range v.Actuators {
 		s.addBlock(part, s.newTextBlock("actuator", "", actuator.Describe(&a)))
 	}
-	s.addPrinted(part, "note", func() {
-		if len(v.OnCall) > 0 {
-			s.Printf("On call: %s\n", v.describeOnCall())
-		}
-		if len(v.Drills) > 0 && v.Drills[0].Last != nil {
-			s.Printf("Halt drill: %s\n", term.Prose(v.Drills[0].Text()))
-		}
-	})
+	if len(v.OnCall) > 0 {
+		s.addTexts(part, "note", "On call: "+v.describeOnCall())
+	}
+	if len(v.Drills) > 0 && v.Drills[0].Last != nil {
+		s.addTexts(part, "note", s.Render(term.Textf("Halt drill: %s", term.Prose(v.Drills[0].Text()))))
+	}
 }
 
 // addGateways adds the control planes of a cluster, and the gateways that have a problem.
@@ -90,7 +92,6 @@ func (s *screen) addGateways(o *overview) {
 	rows := s.tabulateGateways(slicesx.Filter(o.Points, hasProblem), o.Revision)
 	dropColumns(rows, "LATEST", "RECEIVED", "LEASE", "REQUESTS", "CREDENTIAL")
 	s.addTable(rows, 1, func(int) string { return "gateway" })
-	s.addPrinted(s.addSection(section{weight: 4}), "warning", func() { s.warnOfUnrecordedOrders(s.Stdout, o.Points) })
 }
 
 // correctionNouns are the groups in which the status lists and counts corrections, the worst first.
@@ -139,7 +140,6 @@ func (s *screen) addCorrections(all []api.Correction) {
 		dropColumns(rows, "ENDS")
 	}
 	s.addTable(rows, 6, func(row int) string { return correctionNouns[rankCorrection(&sorted[row])] })
-	s.addPrinted(s.addSection(section{weight: 2}), "warning", func() { s.warnOfUnspared(s.Stdout, sorted) })
 
 	part := s.addSection(section{heading: []term.Text{term.TextOf("Doubts:")}, weight: 3, isApart: true})
 	for _, doubt := range s.groupDoubts(all) {
@@ -149,71 +149,61 @@ func (s *screen) addCorrections(all []api.Correction) {
 	}
 }
 
+// addNextStep ends the screen with the hints and the command of an item, if it has a command.
 func (s *screen) addNextStep(next api.WaitingItem, outages []api.Outage) {
-	s.addPrinted(s.ending, "", func() {
-		for _, o := range outages {
-			if next.Kind == "outage" && next.ID == o.Model {
-				s.PrintHints(o.Hints)
-			}
+	var hints []api.Step
+	for _, o := range outages {
+		if next.Kind == problem.Outage.Name && next.ID == o.Model {
+			hints = o.Hints
 		}
-		if next.Step != nil && next.Step.Action.Command() != "" {
-			s.PrintStep(next.Step, "")
-		} else {
-			s.PrintNextText(term.ActionOr(next.Action, next.Do))
-		}
-	})
+	}
+	if next.Step == nil || next.Step.Action.Command() == "" {
+		s.addHints(hints)
+		s.addNextCommand(s.Render(term.ActionOr(next.Action, next.Do)))
+		return
+	}
+	s.addHints(slices.Concat(hints, term.ListStepHints(next.Step)))
+	sentences, command := s.DescribeStep(next.Step)
+	s.addTexts(s.ending, "", slicesx.Map(sentences, s.Render)...)
+	s.addNextCommand(command)
 }
 
-// addPrinted adds a block for each line that a function prints, so that the status shares its sentences with other
-// commands.
-func (s *screen) addPrinted(part *section, noun string, write func()) {
-	var printed strings.Builder
-	stdout := s.Stdout
-	s.Stdout = &printed
-	write()
-	s.FlushFooter()
-	s.Stdout = stdout
-	for line := range strings.Lines(printed.String()) {
-		if line != "\n" || noun == "" {
-			s.addBlock(part, s.convertLine(noun, strings.TrimSuffix(line, "\n")))
-		}
+// addHints adds the options besides the next step. Only the first one has the label.
+func (s *screen) addHints(hints []api.Step) {
+	label := "hint: "
+	for _, hint := range hints {
+		s.addBlock(s.ending, s.formatHint(label+words.Capital(hint.Says), hint.Action))
+		label = commandIndent
 	}
 }
 
-func (s *screen) convertLine(noun, line string) block {
-	if strings.HasPrefix(line, commandIndent+words.Command()) {
-		return block{lines: []term.Text{term.TextOf(line)}}
+// formatHint returns the purpose of a hint with its command, if it has one.
+func (s *screen) formatHint(purpose string, action *api.Action) block {
+	if action.Command() == "" {
+		return s.newTextBlock("hint", "", purpose+".")
 	}
-	label, rest, _ := strings.Cut(line, ": ")
-	if strings.HasPrefix(line, commandIndent) { // Only the first of several hints has the label.
-		label = "hint"
+	command := s.Render(term.TextOf(action))
+	if s.showsAll {
+		return s.newTextBlock("hint", "", purpose+": "+command)
 	}
-	switch label {
-	case "next":
-		b := block{lines: []term.Text{term.Textf("next: %s", term.Heading(rest))}}
-		prefix := "next: "
-		for _, piece := range wrapCommand(rest, screenColumns-len(commandIndent)) {
-			b.brief = append(b.brief, term.Textf("%s%s", prefix, term.Heading(piece)))
-			prefix = commandIndent
-		}
-		return b
-	case "hint":
-		if s.showsAll {
-			return s.newTextBlock("hint", "", line)
-		}
-		purpose, _, hasCommand := strings.Cut(line, ": "+words.Command()+" ")
-		b := s.newTextBlock("hint", "", purpose)
-		b.brief = nil // A hint is useless without its command.
-		if hasCommand {
-			for _, piece := range wrapCommand(strings.TrimPrefix(line, purpose+": "), screenColumns-len(commandIndent)) {
-				b.appendCommand(piece)
-			}
-		}
-		return b
-	}
-	b := s.newTextBlock(noun, "", line)
-	if label == "warning" {
-		paintWord(&b, term.Warning)
+	b := s.newTextBlock("hint", "", purpose)
+	b.brief = nil // A hint is useless without its command.
+	for _, piece := range wrapCommand(command, screenColumns-len(commandIndent)) {
+		b.appendCommand(piece)
 	}
 	return b
+}
+
+// addNextCommand adds the "next:" line, unless the command is empty.
+func (s *screen) addNextCommand(command string) {
+	if command == "" {
+		return
+	}
+	prefix := "next: "
+	b := block{lines: []term.Text{term.Textf("%s%s", prefix, term.Heading(command))}}
+	for _, piece := range wrapCommand(command, screenColumns-len(commandIndent)) {
+		b.brief = append(b.brief, term.Textf("%s%s", prefix, term.Heading(piece)))
+		prefix = commandIndent
+	}
+	s.addBlock(s.ending, b)
 }

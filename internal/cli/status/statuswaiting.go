@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -69,7 +70,7 @@ func (s *status) describeOnCall() string {
 // describeOlderControl says what is unread if the control plane has no overview. The text is part of the JSON output.
 func describeOlderControl() string {
 	return "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use " +
-		words.Join(", ", allOf["approval"].Command(), allOf["incident"].Command(), allOf["on-call"].Command())
+		words.Join(", ", problem.Approval.List.Command(), problem.Incident.List.Command(), problem.OnCall.List.Command())
 }
 
 // status asks for the overview. A control plane of an earlier release has none: it is
@@ -102,7 +103,7 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 	}
 	t := all[i]
 	if t.OrAction.CommandOr(t.Or) != "" { // do not favor one of two opposite decisions
-		return api.WaitingItem{Action: allOf[t.Kind]}
+		return api.WaitingItem{Action: problem.Find(t.Kind).List}
 	}
 	if t.Step != nil && (t.Step.Action.Command() != t.Action.Command() || t.Case != "" && t.Action.Is(words.ShowCase)) {
 		t.Step = nil
@@ -111,14 +112,7 @@ func chooseNext(all []api.WaitingItem) api.WaitingItem {
 }
 
 func canActOn(t api.WaitingItem) bool {
-	return (t.Yours || t.For == "") && t.Kind != "mute" && t.Action.CommandOr(t.Do) != ""
-}
-
-// itemNouns says what omitted items count as, by their kind.
-var itemNouns = map[string]string{
-	"approval": "approval request", "filing": "filing", "hold": "held request", "incident": "incident",
-	"legal-order": "legal order", "outage": "outage", "triage": "case", "agent": "agent session",
-	"unlisted": "unlisted model", "version": "faulty version",
+	return (t.Yours || t.For == "") && t.Kind != problem.Mute.Name && t.Action.CommandOr(t.Do) != ""
 }
 
 // addItems adds what needs attention, which the control plane has sorted by urgency. chores is the line for the folded
@@ -132,10 +126,10 @@ func (s *screen) addItems(items []api.WaitingItem, chores string) {
 		t := &items[i]
 		b := s.formatItem(t, term.ActionOr(next.Action, next.Do))
 		seen[t.Kind]++
-		isHarm := t.Severity != "" || t.Kind == "outage" || t.Kind == "agent"
+		isHarm := t.Harm || t.Severity != "" || t.Kind == problem.Outage.Name || t.Kind == problem.Agent.Name
 		b.isRepeat = seen[t.Kind] > 1 && !isHarm // A queue of held requests must not push an outage off the screen.
 		switch {
-		case t.Kind == "unlisted":
+		case t.Kind == problem.Unlisted.Name:
 			b.isRepeat = i > 0 // It gives way to every real problem.
 		case i == 0 || i == nextAt:
 			b.noun = ""
@@ -156,16 +150,16 @@ func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 	if t.Late && !t.Chore {
 		mark = "! "
 	}
-	b := s.newTextBlock(cmp.Or(itemNouns[t.Kind], "other item"), mark, s.describeItem(t))
+	b := s.newTextBlock(problem.Find(t.Kind).Noun, mark, s.describeItem(t))
 	paintWord(&b, incident.Severity(t.Severity))
 	if details := findDetails(t); details != "" {
 		b.lines = append(b.lines, s.wrapLines(textIndent, details+".", screenRows)...)
 	}
-	if t.Kind == "unlisted" && t.Details != "" { // It ends with a line to copy, so it is not wrapped.
+	if t.Kind == problem.Unlisted.Name && t.Details != "" { // It ends with a line to copy, so it is not wrapped.
 		b.lines = append(b.lines, term.TextOf(textIndent+term.Tidy(t.Details)))
 	}
-	if t.Kind == "hold" && allOf[t.Kind].Command() != next.Plain() {
-		b.appendCommand(s.Render(term.TextOf(allOf[t.Kind]))) // Read it before you decide.
+	if t.Kind == problem.Hold.Name && problem.Hold.List.Command() != next.Plain() {
+		b.appendCommand(s.Render(term.TextOf(problem.Hold.List))) // Read it before you decide.
 	}
 	action := term.ActionOr(t.Action, t.Do)
 	opposite := term.ActionOr(t.OrAction, t.Or)
@@ -182,9 +176,9 @@ func (s *screen) formatItem(t *api.WaitingItem, next term.Text) block {
 func findDetails(t *api.WaitingItem) string {
 	cause, repeatsTitle := strings.CutPrefix(t.Details, t.Title+": ")
 	switch {
-	case repeatsTitle && (t.Kind == "outage" || t.Kind == "triage"):
+	case repeatsTitle && (t.Kind == problem.Outage.Name || t.Kind == problem.Case.Name):
 		return words.Capital(cause)
-	case t.Kind == "triage" && t.Case != "":
+	case t.Kind == problem.Case.Name && t.Case != "":
 		return t.Details
 	}
 	return ""
@@ -193,7 +187,7 @@ func findDetails(t *api.WaitingItem) string {
 // formatTitle returns the text that follows an item's ID and severity.
 func formatTitle(t *api.WaitingItem) string {
 	switch {
-	case t.Kind == "outage" && findDetails(t) == "": // Its details say more than its title.
+	case t.Kind == problem.Outage.Name && findDetails(t) == "": // Its details say more than its title.
 		return t.Details
 	case t.Case != "" && t.Action.Is(words.ShowCase): // No check of Andon has opened it, so it may have someone else's words.
 		return strconv.Quote(t.Title)
@@ -206,7 +200,7 @@ func (c *command) describeItem(t *api.WaitingItem) string {
 	details := whom(t)
 	switch {
 	case t.Due.IsZero():
-	case t.Kind == "hold":
+	case t.Kind == problem.Hold.Name:
 		details += ", expires " + words.Until(t.Due, c.Now())
 	default:
 		details += ", due " + words.Until(t.Due, c.Now())
@@ -215,10 +209,10 @@ func (c *command) describeItem(t *api.WaitingItem) string {
 		return words.Join("  ", cmp.Or(t.Case, t.ID), t.Severity, formatTitle(t), words.Until(t.Since, c.Now())) + details
 	}
 	says := term.Tidy(t.Says)
-	if t.Kind == "unlisted" { // A command in a caller's text must not be shown as one.
+	if t.Kind == problem.Unlisted.Name { // A command in a caller's text must not be shown as one.
 		return says + details
 	}
-	if t.Kind == "hold" { // The long form only adds a command.
+	if t.Kind == problem.Hold.Name { // The long form only adds a command.
 		says = cmp.Or(term.Tidy(t.Summary), says)
 	}
 	if details != "" {
@@ -229,7 +223,7 @@ func (c *command) describeItem(t *api.WaitingItem) string {
 
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {
-	if t.For != "" && t.Kind == "on-call" { // "for" would read as on call for them
+	if t.For != "" && t.Kind == problem.OnCall.Name { // "for" would read as on call for them
 		text = "; " + t.For + " can fix this"
 	} else if t.For != "" && !t.SaysWho {
 		text = ", waiting for " + t.For
@@ -248,47 +242,4 @@ func foldChores(all []api.WaitingItem) (rest []api.WaitingItem, chores string) {
 		return all, ""
 	}
 	return rest, api.DescribeChores(all)
-}
-
-// allOf is the command that lists all of a kind.
-var allOf = map[string]*words.Action{
-	"actuator":     words.ListActuators.With(),
-	"after-action": words.ListPostmortems.With(),
-	"agent":        words.ListAgents.With(),
-	"alerts":       words.ListAlerts.With("list"),
-	"answer":       words.ListApprovals.With("--all"),
-	"appeal":       words.ListAppeals.With(),
-	"approval":     words.ListApprovals.With(),
-	"authority":    words.ShowCA.With(),
-	"change":       words.ListChanges.With(),
-	"cluster":      term.ShowStatus.With(),
-	"concern":      words.ListConcerns.With(),
-	"custody":      words.ListCustody.With(),
-	"decision":     words.ListDecisions.With(),
-	"detector":     words.ListOutcomes.With(),
-	"drill":        words.RunDrill.With("list"),
-	"failover":     words.ListModels.With(),
-	"filing":       words.ListFilings.With(),
-	"gateway":      words.ListGateways.With(),
-	"hold":         words.ListHeld.With(),
-	"incident":     words.ListIncidents.With(),
-	"lapsed":       words.ListCorrections.With("--all"),
-	"ledger":       words.ListWitnesses.With(),
-	"legal-order":  words.ListLegalOrders.With(),
-	"mute":         words.ListMutes.With(),
-	"notice":       words.ListNotices.With(),
-	"on-call":      words.ShowOnCall.With(),
-	"outage":       words.ListModels.With(),
-	"plan":         words.ShowPlan.With(),
-	"probe":        words.ListCorrections.With(),
-	"ratification": words.ListCorrections.With(),
-	"restoration":  words.ListRestorations.With(),
-	"restored":     words.Adopt.With(),
-	"review":       words.ListReviews.With(),
-	"run":          words.AdvanceRun.With(),
-	"source":       words.ShowTraffic.With("--sources"),
-	"task":         words.ListIncidents.With(),
-	"triage":       words.ListCases.With(),
-	"unlisted":     words.ListModels.With(),
-	"version":      words.ListIncidents.With(),
 }

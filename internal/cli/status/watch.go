@@ -10,6 +10,7 @@ import (
 
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/syncx"
 )
 
@@ -105,6 +106,7 @@ func (v *watchView) draw(ctx context.Context) {
 	var b bytes.Buffer
 	if o, err := v.c.overview(ctx, v.cl); err == nil {
 		v.c.printOverview(&b, o)
+		v.c.warnOfProblems(&b, problem.FindInFleet(o.Points, o.Corrections))
 	} else {
 		v.c.Fprintf(&b, "%v\n", err)
 	}

@@ -53,9 +53,6 @@ func (c *Command) printFooterUnlessRunning() {
 	}
 }
 
-// FlushFooter prints the suggestions now, for a command that lays them out itself.
-func (c *Command) FlushFooter() { c.printFooter() }
-
 // printFooter prints the collected suggestions, and forgets them.
 func (c *Command) printFooter() {
 	steps := c.footer.steps
@@ -94,11 +91,16 @@ func (c *Command) printEarlierStep(step nextStep) {
 }
 
 func (c *Command) printNextStep(step nextStep) {
-	for _, reason := range step.reasons {
-		c.Printf("%s\n", reason)
-	}
-	if step.who != "" {
-		c.Printf("The next step must be taken by %s.\n", step.who)
+	for _, sentence := range step.listSentences() {
+		c.Printf("%s\n", sentence)
 	}
 	c.PrintfFor(step.runner, "next: %s\n", Emphasize(step.command))
+}
+
+// listSentences returns what comes before the "next:" line.
+func (step nextStep) listSentences() []Text {
+	if step.who == "" {
+		return step.reasons
+	}
+	return append(slices.Clone(step.reasons), Textf("The next step must be taken by %s.", step.who))
 }

@@ -65,17 +65,36 @@ func (c *Command) PrintStep(step *api.Step, text string) {
 		c.PrintNextText(TextOf(Prose(text)))
 		return
 	}
+	c.PrintHints(ListStepHints(step))
+	c.addStep(newNextStep(step))
+}
+
+// newNextStep words a step of the control plane.
+func newNextStep(step *api.Step) nextStep {
 	next := nextStep{who: step.Who, runner: Runner(step.Who != ""), command: TextOf(step.Action)}
 	for _, clause := range []string{step.Again, cmp.Or(step.TerminalSays, step.Says)} {
 		if clause != "" {
 			next.reasons = append(next.reasons, Textf("%s.", Prose(words.Capital(clause))))
 		}
 	}
-	if step.Action.Is(words.CreateEval) {
-		c.PrintHint("To see an example of an eval file: %s", ShowEvalExample.With())
-		c.PrintHint("To restore access without an eval: %s", words.Restore.On(step.Action.ID, "--preview"))
+	return next
+}
+
+// ListStepHints returns the options that the CLI offers besides a step.
+func ListStepHints(step *api.Step) []api.Step {
+	if !step.Action.Is(words.CreateEval) {
+		return nil
 	}
-	c.addStep(next)
+	return []api.Step{
+		{Says: "to see an example of an eval file", Action: ShowEvalExample.With()},
+		{Says: "to restore access without an eval", Action: words.Restore.On(step.Action.ID, "--preview")},
+	}
+}
+
+// DescribeStep returns the sentences and the command that PrintStep prints, for a command that lays them out itself.
+func (c *Command) DescribeStep(step *api.Step) (sentences []Text, command string) {
+	next := newNextStep(step)
+	return next.listSentences(), c.newRenderer(next.runner).render(next.command)
 }
 
 // PrintNext prints the command to run next, unless it is nil. Like every step, it is printed when the command ends.

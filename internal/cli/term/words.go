@@ -62,12 +62,6 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 	return "Enforced on " + gateways + "."
 }
 
-// Older tells whether a gateway runs an earlier release than this command.
-func Older(p api.Point) bool {
-	all := correction.Correction{Needs: correction.KnownNeeds()}
-	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
-}
-
 // Meant explains names in a scope that are versions or fine-tunes of a model.
 func Meant(named []api.NamedModel) (out []string) {
 	for _, n := range named {

@@ -3,6 +3,7 @@ package overview
 import (
 	"andon/api"
 	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -16,7 +17,7 @@ func (m *maker) actuators() (out []api.WaitingItem, err error) {
 		}
 		m.out.Actuators = append(m.out.Actuators, a)
 		t := api.WaitingItem{
-			Kind:    "actuator",
+			Kind:    problem.Actuator.Name,
 			ID:      a.Name,
 			Late:    true,
 			Yours:   m.may(ops.DisableActuator.Spec),

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -12,7 +13,7 @@ import (
 func (m *maker) afterActions() (out []api.WaitingItem, err error) {
 	add := func(id, owner string, operation *ops.Spec, says string, due time.Time) {
 		t := api.WaitingItem{
-			Kind:   "after-action",
+			Kind:   problem.Postmortem.Name,
 			ID:     id,
 			Says:   says,
 			Due:    due,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -26,7 +27,7 @@ func (m *maker) agents() (out []api.WaitingItem, err error) {
 			did = "made dangerous tool calls (" + words.Join(", ", a.Patterns...) + ")"
 		}
 		out = append(out, api.WaitingItem{
-			Kind:    "agent",
+			Kind:    problem.Agent.Name,
 			ID:      a.ID,
 			Yours:   m.acts(),
 			Summary: "An agent of " + api.Short(owner) + " " + did,

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -56,7 +57,7 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 			says += ": " + a.Why
 		}
 		out = append(out, api.WaitingItem{
-			Kind:    "answer",
+			Kind:    problem.Answer.Name,
 			ID:      a.ID,
 			Yours:   true,
 			Says:    whose + " " + says,
@@ -78,7 +79,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{
-			Kind:   "lapsed",
+			Kind:   problem.Lapsed.Name,
 			ID:     v.ID,
 			Late:   true,
 			Action: words.ShowCorrection.On(v.ID),
@@ -103,7 +104,7 @@ func (m *maker) tasks() (out []api.WaitingItem, err error) {
 			continue
 		}
 		x := api.WaitingItem{
-			Kind:    "task",
+			Kind:    problem.Task.Name,
 			ID:      t.ID,
 			Due:     t.Due,
 			Late:    t.Late,

@@ -2,6 +2,7 @@ package overview
 
 import (
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -13,7 +14,7 @@ import (
 func (m *maker) listFaults() (out []api.WaitingItem) {
 	for _, fault := range m.faults {
 		out = append(out, api.WaitingItem{
-			Kind:    "control",
+			Kind:    problem.Control.Name,
 			Late:    true,
 			Says:    words.Capital(fault.Text),
 			Details: "This began " + words.Until(fault.Since, m.now),
@@ -36,7 +37,7 @@ func (m *maker) listFailingMonitors() (out []api.WaitingItem, err error) {
 			continue
 		}
 		out = append(out, api.WaitingItem{
-			Kind:    "gateway",
+			Kind:    problem.Gateway.Name,
 			ID:      failing[0],
 			Late:    true,
 			Says:    "Monitor " + monitor.Name + " cannot flag anything on " + words.Few(failing, 3) + ", because its classifier is failing",

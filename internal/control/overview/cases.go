@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -37,14 +38,13 @@ func describeHeld(h *order.Hold) string {
 	return what
 }
 
-// holds are requests that a filter holds. Only a ledger with two histories comes before
-// them, since a caller is waiting and is refused within minutes if no operator decides.
+// holds are requests that a filter holds. A caller is waiting, and is refused within minutes if no operator decides.
 func (m *maker) holds() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListHolds).With("steps", ops.NoSteps))
 	for _, h := range got.Holds {
 		what := describeHeld(&h)
 		t := api.WaitingItem{
-			Kind:     "hold",
+			Kind:     problem.Hold.Name,
 			ID:       h.ID,
 			Due:      h.Until,
 			Yours:    m.acts(),
@@ -101,7 +101,7 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 			later := slices.ContainsFunc(k.Transfers[j+1:], func(x custody.Transfer) bool { return x.Copy == t.Copy })
 			if t.AcceptedAt.IsZero() && t.To == m.me.ID && !later && k.Live() {
 				out = append(out, api.WaitingItem{
-					Kind:   "custody",
+					Kind:   problem.Custody.Name,
 					ID:     k.ID,
 					Yours:  true,
 					Says:   fmt.Sprintf("Custody record %s needs you to accept the handover of copy %s of the model weights", k.ID, t.Copy),
@@ -115,7 +115,7 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 		}
 		head := fmt.Sprintf("Custody record %s for the weights of %s (%s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
 		t := api.WaitingItem{
-			Kind:   "custody",
+			Kind:   problem.Custody.Name,
 			ID:     k.ID,
 			Says:   head + ": " + k.Missing[0],
 			Action: words.ShowCustody.On(k.ID),
@@ -150,7 +150,7 @@ func (m *maker) concerns() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListConcerns).With("state", "received"))
 	for _, k := range got.Concerns {
 		out = append(out, api.WaitingItem{
-			Kind:   "concern",
+			Kind:   problem.Concern.Name,
 			ID:     k.ID,
 			Yours:  true,
 			Says:   "Staff concern " + k.ID + " about " + strings.ReplaceAll(k.Topic, "_", " ") + " needs a reply",
@@ -186,17 +186,17 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	l, err := read(m, ops.Call(ops.ListRecovered))
 	if l.RevocationsError != "" {
 		says := "Andon cannot write its revocations file, so restoring a backup would bring revoked access back. Repair the disk, or set control.erasures to a writable file"
-		t := api.WaitingItem{Kind: "control", Late: true, Says: says}
+		t := api.WaitingItem{Kind: problem.Control.Name, Late: true, Says: says}
 		setEffect(&t, says, ". ", "Andon keeps retrying. The last error was: "+l.RevocationsError)
 		out = append(out, t)
 	}
 	if !l.RestoredAt.IsZero() && !l.Dismissed && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
 		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
 		says, late := w.Says()
-		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
+		out = append(out, api.WaitingItem{Kind: problem.Backup.Name, Late: late, Says: says})
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{
-				Kind:   "backup",
+				Kind:   problem.Backup.Name,
 				Late:   true,
 				Says:   words.Awaited(l.Awaited),
 				Action: words.ListGateways.With(),
@@ -204,14 +204,14 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			})
 		}
 		out = append(out, api.WaitingItem{
-			Kind:   "backup",
+			Kind:   problem.Backup.Name,
 			Late:   !l.AccessKnown || len(l.AccessLeft) > 0,
 			Says:   accessSince(&l),
 			Action: words.ListOperators.With(),
 			Route:  ops.ListOperators.Spec.RequestLine(),
 		})
 		out = append(out, api.WaitingItem{
-			Kind:   "backup",
+			Kind:   problem.Backup.Name,
 			Says:   w.ForgottenAlerts(),
 			Action: words.ListAlerts.With("list"),
 			Route:  ops.ListAlerts.Spec.RequestLine(),
@@ -219,7 +219,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
 			out = append(out, api.WaitingItem{
-				Kind:   "backup",
+				Kind:   problem.Backup.Name,
 				ID:     r.Name,
 				Late:   len(r.Has) == 0,
 				Says:   says,
@@ -230,7 +230,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if l.Dismissible && m.may(ops.DismissRestore.Spec) {
 			// Without Yours, this comes after the warnings, and is not suggested as the next step.
 			out = append(out, api.WaitingItem{
-				Kind:   "backup",
+				Kind:   problem.Backup.Name,
 				Says:   "When you have checked the restore, dismiss its warnings",
 				Since:  l.RestoredAt,
 				Action: words.DismissRestore.With(),
@@ -239,7 +239,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		}
 	}
 	for _, k := range l.Kept {
-		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("Gateway %s enforces corrections that the control plane has not recovered yet (%s). If this persists, check the control plane's log", k.Gateway, strings.Join(k.Corrections, ", "))})
+		out = append(out, api.WaitingItem{Kind: problem.Restored.Name, Late: true, Says: fmt.Sprintf("Gateway %s enforces corrections that the control plane has not recovered yet (%s). If this persists, check the control plane's log", k.Gateway, strings.Join(k.Corrections, ", "))})
 	}
 	for _, r := range l.Recovered {
 		now := "is active"
@@ -247,7 +247,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			now = "starts " + words.Until(r.StartsAt, m.now)
 		}
 		t := api.WaitingItem{
-			Kind:   "restored",
+			Kind:   problem.Restored.Name,
 			ID:     r.ID,
 			Yours:  m.may(ops.AdoptRecovered.Spec),
 			Says:   "Change " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
@@ -278,7 +278,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if r.Beside != "" {
 			says, do := words.Beside(r.ID, r.Beside)
 			t := api.WaitingItem{
-				Kind:   "restored",
+				Kind:   problem.Restored.Name,
 				ID:     r.Beside,
 				Yours:  m.may(ops.LiftCorrection.Spec),
 				Says:   says,
@@ -292,7 +292,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	for _, u := range l.Undone {
 		again := func(operation *ops.Spec, says string, do *api.Action) {
 			t := api.WaitingItem{
-				Kind:   "restored",
+				Kind:   problem.Restored.Name,
 				ID:     u.ID,
 				Yours:  m.may(operation),
 				Says:   says,

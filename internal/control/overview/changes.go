@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -24,7 +25,7 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 	listed := 0
 	for _, v := range slices.Backward(got.Changes) {
 		m.addStatusToCase(v)
-		item := api.WaitingItem{Kind: "change", ID: v.ID, Route: ops.GetChange.Spec.RequestLine(v.ID)}
+		item := api.WaitingItem{Kind: problem.Change.Name, ID: v.ID, Route: ops.GetChange.Spec.RequestLine(v.ID)}
 		isUndone := v.GoneBack || v.Rollback != "" || v.Undoes != ""
 		switch {
 		case v.GoneBack && v.Rollback != "":

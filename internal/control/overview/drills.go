@@ -2,6 +2,7 @@ package overview
 
 import (
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/domain/preparation/drill"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -16,7 +17,7 @@ func (m *maker) drills() (out []api.WaitingItem, err error) {
 	for _, d := range got.Drills {
 		if d.State == drill.Running {
 			out = append(out, inExercise(api.WaitingItem{
-				Kind:   "drill",
+				Kind:   problem.Drill.Name,
 				ID:     d.ID,
 				Says:   "The tabletop exercise " + d.Subject + " is running",
 				Action: words.ShowDrill.On(d.ID),
@@ -28,7 +29,7 @@ func (m *maker) drills() (out []api.WaitingItem, err error) {
 		switch {
 		case d.Last != nil && !d.Last.Passed && d.What != plan.DrillTabletop:
 			out = append(out, api.WaitingItem{
-				Kind:   "drill",
+				Kind:   problem.Drill.Name,
 				ID:     d.Last.ID,
 				Says:   "The last " + d.What + " drill failed: " + d.Last.Summary,
 				Action: words.ShowDrill.On(d.Last.ID),
@@ -36,7 +37,7 @@ func (m *maker) drills() (out []api.WaitingItem, err error) {
 			})
 		case !d.Due.IsZero() && m.now.After(d.Due):
 			out = append(out, api.WaitingItem{
-				Kind:   "drill",
+				Kind:   problem.Drill.Name,
 				Late:   m.now.Sub(d.Due) > plan.DrillGrace,
 				Says:   "The " + d.What + " drill of team " + d.Owner + " was due " + words.Until(d.Due, m.now),
 				Action: words.DrillAction(d.What),

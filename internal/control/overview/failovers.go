@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -35,7 +36,7 @@ func (m *maker) failovers(models []api.Model) (out []api.WaitingItem) {
 		summary := "Affected requests for model " + name + " try the fallback " + f.Fallback + ", because " + order.DescribeCause(f.Cause)
 		says := summary + `. "` + words.Command("requests", "list", "--model", f.Model) + `" shows whether they are served. The next trial ` + trial
 		out = append(out, api.WaitingItem{
-			Kind:    "failover",
+			Kind:    problem.Failover.Name,
 			ID:      f.Model,
 			Late:    true,
 			Yours:   m.may(ops.RetryModel.Spec),

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -15,7 +16,7 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 	list, err := read(m, ops.Call(ops.ListFilings).WithFlag("waiting", true).WithFlag("brief", true))
 	for _, f := range list.Filings {
 		t := api.WaitingItem{
-			Kind:    "filing",
+			Kind:    problem.Filing.Name,
 			ID:      f.ID,
 			Action:  words.ShowFiling.On(f.ID),
 			Route:   ops.GetFiling.Spec.RequestLine(f.ID),

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/plan"
@@ -17,7 +18,7 @@ func (m *maker) mutes() (out []api.WaitingItem, err error) {
 	for _, x := range got.Mutes {
 		says := "Mute " + x.ID + " silences alerts for " + x.Says + " and ends " + words.Until(x.ExpiresAt, m.now)
 		t := api.WaitingItem{
-			Kind:   "mute",
+			Kind:   problem.Mute.Name,
 			ID:     x.ID,
 			Says:   says,
 			Action: words.ShowMute.On(x.ID),
@@ -34,7 +35,7 @@ func (m *maker) detectors() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListDetectorTasks))
 	for _, x := range got.Tasks {
 		t := api.WaitingItem{
-			Kind:   "detector",
+			Kind:   problem.Detector.Name,
 			Says:   fmt.Sprintf("Signals of type %s from %s showed a real problem in only %d of the last %d cases, so the source needs a review", x.Type, x.Source, x.Right, x.Judged),
 			Yours:  x.Team == "" && m.acts(),
 			Action: words.ListOutcomes.With(),

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -20,7 +21,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	err = cmp.Or(heldErr, openErr)
 	if held.Paused != "" && m.hasContacts() {
 		out = append(out, api.WaitingItem{
-			Kind:   "notice",
+			Kind:   problem.Notice.Name,
 			Late:   true,
 			Yours:  m.acts(),
 			Says:   "Sending notices is paused: " + held.Paused,
@@ -40,7 +41,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			whom = "the status page"
 		}
 		out = append(out, api.WaitingItem{
-			Kind:    "notice",
+			Kind:    problem.Notice.Name,
 			ID:      n.ID,
 			Due:     n.ReleaseAt,
 			Yours:   m.me.ID != "" && n.YourWord == "",
@@ -53,7 +54,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	const apart = 5
 	for _, x := range open.Contacts[:min(len(open.Contacts), apart)] {
 		t := api.WaitingItem{
-			Kind:   "notice",
+			Kind:   problem.Notice.Name,
 			ID:     x.Notice,
 			Chore:  true, // A safety-critical customer has an urgent item too.
 			Late:   true,
@@ -70,7 +71,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	}
 	if more := len(open.Contacts) + open.More - apart; more > 0 {
 		out = append(out, api.WaitingItem{
-			Kind:   "notice",
+			Kind:   problem.Notice.Name,
 			Late:   true,
 			Yours:  m.acts(),
 			Chore:  true,
@@ -81,7 +82,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	}
 	for _, n := range open.Overdue {
 		out = append(out, api.WaitingItem{
-			Kind:   "notice",
+			Kind:   problem.Notice.Name,
 			ID:     n.ID,
 			Due:    n.NextUpdate,
 			Late:   true,
@@ -97,7 +98,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 // newUntoldItem returns the item for a safety-critical customer that no notice has reached.
 func (m *maker) newUntoldItem(row api.ToldRow, drafts []api.Notice) api.WaitingItem {
 	item := api.WaitingItem{
-		Kind:   "notice",
+		Kind:   problem.Notice.Name,
 		ID:     cmp.Or(row.Draft, row.Message),
 		Late:   true,
 		Yours:  m.acts(),

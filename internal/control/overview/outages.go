@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/ops"
 )
 
@@ -25,7 +26,7 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 			continue
 		}
 		item := api.WaitingItem{
-			Kind:    "outage",
+			Kind:    problem.Outage.Name,
 			ID:      o.Model,
 			Late:    true,
 			Yours:   m.acts(),

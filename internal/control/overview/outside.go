@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/legalorder"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -27,7 +28,7 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 	for i := range got.Orders {
 		o := &got.Orders[i]
 		t := api.WaitingItem{
-			Kind:  "legal-order",
+			Kind:  problem.LegalOrder.Name,
 			ID:    o.ID,
 			Yours: m.acts(),
 			Late:  o.Late,
@@ -71,7 +72,7 @@ func (m *maker) appeals() ([]api.WaitingItem, error) {
 	}
 	a := &got.Appeals[0]
 	t := api.WaitingItem{
-		Kind:   "appeal",
+		Kind:   problem.Appeal.Name,
 		ID:     a.ID,
 		Yours:  m.acts(),
 		Action: words.ShowAppeal.On(a.ID),
@@ -94,7 +95,7 @@ func (m *maker) remedies() (out []api.WaitingItem, err error) {
 			if !said[r.Says] && r.Approval == "" { // one that waits is among the approvals
 				said[r.Says] = true
 				out = append(out, api.WaitingItem{
-					Kind:   "appeal",
+					Kind:   problem.Appeal.Name,
 					ID:     a.ID,
 					Yours:  m.acts(),
 					Says:   "Appeal " + a.ID + " succeeded, but the caller is still restricted: " + r.Says,

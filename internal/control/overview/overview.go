@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -35,6 +36,8 @@ type maker struct {
 
 	listExposed func() []api.ExposedVersion // the faulty versions that callers can get; nil: unknown
 
+	listCheckable func() []api.Correction // the corrections in which problem.FindInFleet looks
+
 	faults []core.Fault
 
 	duty    api.OnCall
@@ -43,7 +46,7 @@ type maker struct {
 
 	forked []string // gateways that report a fork of the ledger
 
-	harming map[itemKey]bool // the items whose harm is still going on
+	ranks map[itemKey]problem.Rank // of the items whose rank differs from that of their kind
 
 	sharedOutages map[itemKey]*api.Outage // of the items whose problem affects several models of a provider
 }
@@ -71,7 +74,9 @@ func (m *maker) listStanding() ops.Request[api.CorrectionList] {
 // configured. Other failures are listed in the answer; only a failure to read the gateways
 // or the corrections is an error.
 func Make(source Source, now time.Time) (*api.Overview, error) {
-	return (&maker{source: source, now: now}).make(0)
+	m := &maker{source: source, now: now}
+	m.listCheckable = func() []api.Correction { return m.out.Corrections }
+	return m.make(0)
 }
 
 // begin starts the overview with the gateways.
@@ -274,7 +279,7 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 	}
 	about := strconv.Quote(i.Title) + " (" + status + ")"
 	t := api.WaitingItem{
-		Kind:     "incident",
+		Kind:     problem.Incident.Name,
 		ID:       i.ID,
 		Action:   words.ShowIncident.On(i.ID),
 		Route:    ops.GetIncident.Spec.RequestLine(i.ID),

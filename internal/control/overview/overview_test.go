@@ -124,7 +124,7 @@ func TestOverview_RanksByOngoingHarm(t *testing.T) {
 			ids = append(ids, item.ID)
 		}
 	}
-	if got := strings.Join(ids, " "); got != "held approval uncontained destructive looping stopped resolved email" {
+	if got := strings.Join(ids, " "); got != "held uncontained destructive looping approval stopped resolved email" {
 		t.Errorf("the order is: %s", got)
 	}
 	if got := api.DescribeChores(o.Waiting); got != "2 chores: resolved incidents and notices" {

@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/ops"
 )
 
@@ -14,7 +15,7 @@ func (m *maker) probes() (out []api.WaitingItem, err error) {
 	for _, f := range got.Findings {
 		about := verdict.Change{Correction: f.Correction, Surface: f.Surface}
 		t := api.WaitingItem{
-			Kind:    "probe",
+			Kind:    problem.Probe.Name,
 			ID:      cmp.Or(f.Correction, f.Surface),
 			Late:    true,
 			Says:    about.Subject() + " is " + verdict.Words(f.State) + ": " + f.Next.Says,

@@ -5,105 +5,75 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 )
-
-// rank is a group of waiting items. Lower ranks come first.
-type rank int
-
-const (
-	rankControl  rank = iota // The control plane may be unable to act, or may have lost some of what is below.
-	rankHeld                 // A caller waits, and is refused within minutes.
-	rankApproval             // Another operator waits.
-	rankFailed               // A correction does not work, although someone relies on it.
-	rankHarm                 // Traffic, users or data are being harmed.
-	rankDegraded             // Something has failed, but no harm is known.
-	rankOther
-	rankUnlisted // Any caller can cause these with a typing error.
-	rankChore
-)
-
-var ranksByKind = map[string]rank{
-	"control":     rankControl,
-	"ledger":      rankControl,
-	"backup":      rankControl,
-	"restored":    rankControl,
-	"hold":        rankHeld,
-	"approval":    rankApproval,
-	"probe":       rankFailed,
-	"actuator":    rankFailed,
-	"agent":       rankHarm,
-	"outage":      rankDegraded,
-	"failover":    rankDegraded,
-	"source":      rankDegraded,
-	"restoration": rankDegraded,
-	"unlisted":    rankUnlisted,
-}
-
-// choreKinds lists the kinds whose items are all chores.
-var choreKinds = []string{"after-action", "detector", "drill", "plan", "review"}
 
 type itemKey struct{ kind, id string }
 
 // noteHarm records that the harm of an item is still going on.
-func (m *maker) noteHarm(item *api.WaitingItem) {
-	if m.harming == nil {
-		m.harming = map[itemKey]bool{}
+func (m *maker) noteHarm(item *api.WaitingItem) { m.setRank(item, problem.RankHarm) }
+
+// setRank gives an item another rank than its kind has.
+func (m *maker) setRank(item *api.WaitingItem, rank problem.Rank) {
+	if m.ranks == nil {
+		m.ranks = map[itemKey]problem.Rank{}
 	}
-	m.harming[itemKey{item.Kind, item.ID}] = true
+	m.ranks[itemKey{item.Kind, item.ID}] = rank
 }
 
 // addOwnProblems adds the items about the control plane and the gateways.
 func (m *maker) addOwnProblems() {
 	out := m.out
-	out.Waiting = slices.Concat(m.listFaults(), out.Waiting, m.gateways())
+	out.Waiting = slices.Concat(m.listFaults(), out.Waiting, m.gateways(), problem.FindInFleet(out.Points, m.listCheckable()))
 	if out.Trouble != "" {
-		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: "control", Late: true, Says: out.Trouble})
+		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: problem.Control.Name, Late: true, Says: out.Trouble})
 	}
 	if out.Cluster.Warning != "" {
-		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning})
+		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: problem.Cluster.Name, Says: out.Cluster.Warning})
 	}
 }
 
-func (m *maker) findRank(item *api.WaitingItem) rank {
+// findRank returns an item's own rank, or else that of its kind.
+func (m *maker) findRank(item *api.WaitingItem) problem.Rank {
+	own, hasOwn := m.ranks[itemKey{item.Kind, item.ID}]
 	switch {
 	case item.Chore:
-		return rankChore
+		return problem.RankChore
 	case item.Exercise:
-		return rankOther
-	case m.harming[itemKey{item.Kind, item.ID}]:
-		return rankHarm
-	case item.Kind == "gateway" && item.Late:
-		return rankDegraded
+		return problem.RankOther
+	case hasOwn:
+		return own
+	case item.Kind == problem.Gateway.Name && item.Late:
+		return problem.RankDegraded
 	}
-	if r, isListed := ranksByKind[item.Kind]; isListed {
-		return r
-	}
-	return rankOther
+	return problem.Find(item.Kind).Rank
 }
 
 // rankItems marks the chores, and sorts the items by rank. Within a rank, harm is sorted by its severity, and kinds keep
 // the order in which they were read.
 func (m *maker) rankItems() {
 	items := m.out.Waiting
+	problem.MarkChores(items)
 	positions := map[string]int{}
 	for i := range slices.Backward(items) {
 		item := &items[i]
-		item.Chore = item.Chore || slices.Contains(choreKinds, item.Kind) && !item.Exercise
+		item.Harm = m.findRank(item) == problem.RankHarm
 		positions[item.Kind] = i
 	}
 	slices.SortStableFunc(items, func(a, b api.WaitingItem) int {
 		rankOfA := m.findRank(&a)
 		order := cmp.Compare(rankOfA, m.findRank(&b))
-		if order == 0 && rankOfA == rankHarm {
+		if order == 0 && rankOfA == problem.RankHarm {
 			order = cmp.Compare(rateHarm(&a), rateHarm(&b))
 		}
 		return cmp.Or(order, cmp.Compare(positions[a.Kind], positions[b.Kind]), compareWithinKind(&a, &b))
 	})
 }
 
-// rateHarm returns an item's severity. An outage or an agent without a case counts as much as its case would.
-func rateHarm(item *api.WaitingItem) string { return cmp.Or(item.Severity, string(incident.Sev3)) }
+// rateHarm returns an item's own severity, or else that of its kind.
+func rateHarm(item *api.WaitingItem) string {
+	return cmp.Or(item.Severity, string(problem.Find(item.Kind).Severity))
+}
 
 // compareWithinKind puts the reader's own items first, then overdue ones, and then sorts by deadline.
 func compareWithinKind(a, b *api.WaitingItem) int {

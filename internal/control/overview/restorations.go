@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -21,7 +22,7 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 		if r.State != recovery.Paused && r.State != recovery.Tightened {
 			if hold := slicesx.FindPointer(r.Unmet, func(u *api.Unmet) bool { return !u.Overridden }); hold != nil {
 				out = append(out, api.WaitingItem{
-					Kind:    "restoration",
+					Kind:    problem.Restoration.Name,
 					ID:      r.ID,
 					Says:    "Restoration " + r.ID + " cannot advance: " + hold.Says,
 					Details: r.Says,
@@ -39,7 +40,7 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 			says += ". Traffic crossed a safety limit"
 		}
 		out = append(out, api.WaitingItem{
-			Kind:    "restoration",
+			Kind:    problem.Restoration.Name,
 			ID:      r.ID,
 			Late:    r.Cause != recovery.ByOperator,
 			Says:    says + ": " + cmp.Or(r.Why, r.Cause),

@@ -22,13 +22,14 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
-	below map[*ops.Spec]*core.Route // the routes that the overview can read
+	fleet   *fleet.Service
+	preview *preview.Service
+	below   map[*ops.Spec]*core.Route // the routes that the overview can read
 }
 
 // New returns the service. below are the routes of the other packages.
-func New(c *core.Core, fleet *fleet.Service, below []core.Route) *Service {
-	s := &Service{Core: c, fleet: fleet, below: map[*ops.Spec]*core.Route{}}
+func New(c *core.Core, fleet *fleet.Service, preview *preview.Service, below []core.Route) *Service {
+	s := &Service{Core: c, fleet: fleet, preview: preview, below: map[*ops.Spec]*core.Route{}}
 	for i := range below {
 		route := &below[i]
 		if route.CanQuery() {
@@ -38,10 +39,11 @@ func New(c *core.Core, fleet *fleet.Service, below []core.Route) *Service {
 	return s
 }
 
-// Module returns the package's route.
+// Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Handle(ops.GetOverview, c.getOverview),
+		core.Handle(ops.GetSetup, c.getSetup),
 	}}
 }
 
@@ -51,12 +53,13 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	m := &maker{
-		source:   func(request *ops.Message) (any, error) { return c.query(cl, request) },
-		now:      c.Cfg.Now().UTC().Round(0),
-		brief:    brief,
-		faults:   c.ListFaults(),
-		standing: func(id string) *correction.Correction { return c.standing(cl.Op, id) },
-		hasDraft: c.hasDraft,
+		source:        func(request *ops.Message) (any, error) { return c.query(cl, request) },
+		now:           c.Cfg.Now().UTC().Round(0),
+		brief:         brief,
+		faults:        c.ListFaults(),
+		standing:      func(id string) *correction.Correction { return c.standing(cl.Op, id) },
+		hasDraft:      c.hasDraft,
+		listCheckable: func() []api.Correction { return c.listCheckable(cl.Op) },
 		listExposed: func() []api.ExposedVersion {
 			return core.Read(c.Core, func(s *state.State) []api.ExposedVersion { return c.fleet.ListExposed(s, cl.Op, nil) })
 		},
@@ -80,7 +83,7 @@ func (c *Service) getOverview(cl *core.Call) (api.Overview, error) {
 	return *overview, nil
 }
 
-// standing and inForce read the state itself, to spare a view of each correction. They are only
+// standing, listCheckable and inForce read the state itself, to spare a view of each correction. They are only
 // called after the caller was allowed to list corrections.
 
 // standing returns a correction that is in force or scheduled, as it acts with the stops of its dependent
@@ -97,6 +100,22 @@ func (c *Service) standing(op *state.Operator, id string) *correction.Correction
 			}
 		}
 		return nil
+	})
+}
+
+// listCheckable returns the unended corrections that have a filter or an ineffective exception, without the rest of
+// their views. A short overview lists only the newest corrections, but must find the problems of all.
+func (c *Service) listCheckable(op *state.Operator) []api.Correction {
+	return core.Read(c.Core, func(s *state.State) (out []api.Correction) {
+		early := c.EarliestNow()
+		for _, r := range c.Unended(s) {
+			warnings := c.fleet.UnsparedUsers(s, &r.Correction)
+			isCheckable := r.Params.Filter != nil || len(warnings) > 0
+			if isCheckable && !r.Status(early).Ended() && !s.HiddenFrom(op, r.ID) {
+				out = append(out, api.Correction{Correction: r.Correction, Warnings: warnings})
+			}
+		}
+		return out
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -14,7 +15,7 @@ func (m *maker) usageSources() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListUsageSources).With("since", m.now.UTC().Format(time.RFC3339))) // It needs no counts.
 	for _, source := range got.Sources {
 		item := api.WaitingItem{
-			Kind:   "source",
+			Kind:   problem.Source.Name,
 			ID:     source.Name,
 			Late:   true,
 			Action: words.ShowTraffic.New().Switch("sources"),

@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -30,7 +31,7 @@ func (m *maker) listUnlisted() (out []api.WaitingItem) {
 		if model.Requests > 1 {
 			times = words.Plural(model.Requests, "time")
 		}
-		item := api.WaitingItem{Kind: "unlisted", Yours: m.may(ops.RemovePoint.Spec)} // Administrators manage gateways.
+		item := api.WaitingItem{Kind: problem.Unlisted.Name, Yours: m.may(ops.RemovePoint.Spec)} // Administrators manage gateways.
 		item.Says = callers + " asked " + times + " for " + quoteUnlessPlain(model.Name) + ", which is not in the configuration"
 		if others := len(all) - maxUnlisted; others > 0 && len(out) == maxUnlisted-1 {
 			item.Says += ". Callers asked for " + words.Plural(int64(others), "other unlisted name") + " too"

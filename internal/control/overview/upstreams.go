@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 )
 
@@ -39,7 +40,7 @@ func (m *maker) mergeOutages() {
 	for _, item := range m.out.Waiting {
 		o := m.findSharedOutage(item)
 		switch {
-		case item.Kind == "failover" && slices.Contains(models, item.ID):
+		case item.Kind == problem.Failover.Name && slices.Contains(models, item.ID):
 		case o == nil:
 			merged = append(merged, item)
 		case byProvider[o.Provider] != nil:

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -14,7 +15,7 @@ func (m *maker) listFaultyVersions() (items []api.WaitingItem, _ error) {
 		return nil, nil
 	}
 	for _, v := range m.listExposed() {
-		item := api.WaitingItem{Kind: "version", ID: v.Incident, Says: strings.TrimSuffix(v.Says, "."), Action: v.Action}
+		item := api.WaitingItem{Kind: problem.Version.Name, ID: v.Incident, Says: strings.TrimSuffix(v.Says, "."), Action: v.Action}
 		item.Chore = v.Route == api.ExposedByException
 		item.Late = !item.Chore
 		if v.Action != nil {

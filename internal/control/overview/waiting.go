@@ -10,12 +10,13 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
 
-// forks come first: while the ledger has two histories, its content is uncertain.
+// forks returns the reports that the ledger has two histories, so that its content is uncertain.
 func (m *maker) forks() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListWitnesses))
 	for _, f := range got.Forks {
@@ -26,7 +27,7 @@ func (m *maker) forks() (out []api.WaitingItem, err error) {
 		}
 		if len(f.SaidBy) > 0 && !slices.ContainsFunc(out, func(t api.WaitingItem) bool { return t.Says == says }) {
 			out = append(out, api.WaitingItem{
-				Kind:    "ledger",
+				Kind:    problem.Ledger.Name,
 				Late:    true,
 				Says:    says,
 				Details: f.Detail,
@@ -41,7 +42,7 @@ func (m *maker) forks() (out []api.WaitingItem, err error) {
 func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListApprovals).With("state", "open"))
 	for _, a := range got.Approvals {
-		t := api.WaitingItem{Kind: "approval", ID: a.ID, Summary: a.Says, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
+		t := api.WaitingItem{Kind: problem.Approval.Name, ID: a.ID, Summary: a.Says, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
 		m.describe(&t, a.Says, a.Subject)
 		t.Says = fmt.Sprintf("Approval request %s has %d of %d approvals: %s", a.ID, a.Counted, a.Takes.Approvals, a.Says)
 		t.Action = words.ShowApproval.On(a.ID)
@@ -63,6 +64,9 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 		}
 		if a.Excluded != nil && !t.Yours {
 			t.For = "its approvers to be added to the need-to-know list"
+		}
+		if a.Act == authority.Tighten {
+			m.setRank(&t, problem.RankContainment)
 		}
 		out = append(out, inExercise(t, a.Exercise))
 	}
@@ -88,7 +92,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			continue
 		}
 		t := api.WaitingItem{
-			Kind:   "ratification",
+			Kind:   problem.Confirmation.Name,
 			ID:     v.ID,
 			Action: words.Ratify.On(v.ID),
 			Route:  ops.RatifyCorrection.Spec.RequestLine(v.ID),
@@ -110,6 +114,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			t.SaysWho = t.For == words.Any(authority.SetOf(r.Approvers...).Names())
 			if r.Then == authority.Lapse {
 				stays = "ends unless it is confirmed"
+				m.setRank(&t, problem.RankApproval)
 			}
 			if !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy) { // ratifying counts as a review
 				t.Due, t.Late = v.ReviewBy, true
@@ -161,7 +166,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{
-			Kind:    "review",
+			Kind:    problem.Review.Name,
 			ID:      v.ID,
 			Due:     v.Due,
 			Late:    m.now.After(v.Due),
@@ -213,7 +218,7 @@ func (m *maker) runs() (out []api.WaitingItem, err error) {
 			says += " (" + p.Assignee + ")"
 		}
 		t := api.WaitingItem{
-			Kind:   "run",
+			Kind:   problem.Run.Name,
 			ID:     p.Run,
 			Due:    p.Due,
 			Late:   p.Late || !p.Due.IsZero() && m.now.After(p.Due),
@@ -239,7 +244,7 @@ func (m *maker) decisions() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{
-			Kind:   "decision",
+			Kind:   problem.Decision.Name,
 			ID:     d.ID,
 			Due:    d.Deadline,
 			Late:   d.Overdue || !d.Deadline.IsZero() && m.now.After(d.Deadline),
@@ -268,7 +273,7 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	for _, g := range got.Gaps {
 		if g.Now || g.From.Sub(m.now) < 24*time.Hour {
 			out = append(out, api.WaitingItem{
-				Kind:   "on-call",
+				Kind:   problem.OnCall.Name,
 				ID:     g.Duty,
 				Late:   g.Now,
 				Chore:  !g.Now,
@@ -300,7 +305,7 @@ func (m *maker) listUnableOnCall(people []api.OnCallPerson) (out []api.WaitingIt
 			says = "Each of " + words.And(names) + " is on call, but " + p.Trouble
 		}
 		out = append(out, m.forAdministrators(api.WaitingItem{
-			Kind:   "on-call",
+			Kind:   problem.OnCall.Name,
 			ID:     p.Name,
 			Action: words.ListOperators.With(),
 			Route:  ops.ListOperators.Spec.RequestLine(),
@@ -317,7 +322,7 @@ func (m *maker) plan() (out []api.WaitingItem, err error) {
 	}
 	if day := got.Plan.ReviewBy; !day.IsZero() && m.now.After(day.AddDate(0, 0, 1)) {
 		out = append(out, api.WaitingItem{
-			Kind:   "plan",
+			Kind:   problem.Plan.Name,
 			Late:   true,
 			Says:   fmt.Sprintf("Version %d of the incident response plan was due for review on %s", got.Version, day.Format(time.DateOnly)),
 			Action: words.CheckPlan.With(),
@@ -330,7 +335,7 @@ func (m *maker) plan() (out []api.WaitingItem, err error) {
 			says += ", and " + words.Plural(int64(len(changes)-1), "other model") + " changed"
 		}
 		out = append(out, api.WaitingItem{
-			Kind:   "plan",
+			Kind:   problem.Plan.Name,
 			Says:   says,
 			Action: words.CheckPlan.With(),
 			Route:  ops.ApplyPlan.Spec.RequestLine(),
@@ -343,7 +348,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListAlerts))
 	for _, e := range got.Alerts {
 		t := api.WaitingItem{
-			Kind:   "alerts",
+			Kind:   problem.Alerts.Name,
 			ID:     e.Name,
 			Late:   true,
 			Action: words.TestAlert.On(e.Name),
@@ -365,7 +370,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	if people := m.duty.Unpageable; err == nil && len(people) > 0 {
 		summary := "Andon cannot page " + words.Either(people) + " (on call)"
 		out = append(out, m.forAdministrators(api.WaitingItem{
-			Kind:    "alerts",
+			Kind:    problem.Alerts.Name,
 			Action:  words.ListAlerts.New().Switch("help"),
 			Route:   ops.ListAlerts.Spec.RequestLine(),
 			Summary: summary,

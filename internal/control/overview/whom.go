@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -18,35 +19,12 @@ import (
 // mostNamed is how many people an item names.
 const mostNamed = 3
 
-// takers are the operations by which items of a kind are done, if the item itself does not say whom it
-// waits for. Other kinds are for administrators.
-var takers = map[string]*ops.Spec{
-	"outage":      ops.CreateCorrection.Spec,
-	"probe":       ops.CreateCorrection.Spec,
-	"restoration": ops.ResumeRestoration.Spec,
-	"hold":        ops.ReleaseHold.Spec,
-	"restored":    ops.AdoptRecovered.Spec,
-	"custody":     ops.OpenCustody.Spec,
-	"triage":      ops.AssessCase.Spec,
-	"task":        ops.SetTask.Spec,
-	"incident":    ops.SetStatus.Spec,
-	"notice":      ops.ReleaseNotice.Spec,
-	"concern":     ops.MoveConcern.Spec,
-	"run":         ops.AdvanceRun.Spec,
-	"plan":        ops.ApplyPlan.Spec,
-	"on-call":     ops.ApplyPlan.Spec,
-	"alerts":      ops.TestAlert.Spec,
-	"drill":       ops.StartDrill.Spec,
-	"legal-order": ops.ComplyWithLegalOrder.Spec,
-	"appeal":      ops.DecideAppeal.Spec,
-}
-
 // everyTaker says of the remaining items whom they wait for.
 func (m *maker) everyTaker() {
 	for i := range m.out.Waiting {
 		t := &m.out.Waiting[i]
 		roles := ops.Administrators
-		if operation := takers[t.Kind]; operation != nil {
+		if operation := problem.Find(t.Kind).HandledBy; operation != nil {
 			roles = operation.Permission.Roles
 		}
 		if t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {

@@ -20,5 +20,6 @@ var (
 	ListNotices        = NewVerb("notice.list", "notices", "list")
 	ListPostmortems    = NewVerb("postmortem.list", "postmortems", "list")
 	ListRestorations   = NewVerb("restoration.list", "restorations", "list")
+	SetPassword        = NewVerb("operator.set_password", "operators", "passwd")
 	ShowPlan           = NewVerb("plan.show", "plan", "show")
 )

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 
+	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -92,4 +93,16 @@ func (k *Kind) Link(id string) string {
 // linkBelow returns the link function for pages whose paths end with a name.
 func linkBelow(prefix string) func(string) string {
 	return func(name string) string { return prefix + url.PathEscape(name) }
+}
+
+// MarkChores marks the items whose kinds are always chores, and gives each chore its topic.
+func MarkChores(items []api.WaitingItem) {
+	for i := range items {
+		item := &items[i]
+		kind := Find(item.Kind)
+		item.Chore = item.Chore || kind.Rank == RankChore && !item.Exercise
+		if item.Chore {
+			item.Topic = cmp.Or(item.Topic, kind.Topic)
+		}
+	}
 }

@@ -62,7 +62,7 @@ var (
 		List: words.ListGateways.With(), Page: "/gateways",
 	})
 	Hooks = declare(Kind{
-		Name: "hooks", Rank: RankOther, Noun: "agent hook problem", Icon: "agent",
+		Name: "hooks", Rank: RankChore, Noun: "agent hook problem", Topic: "agent hooks", Icon: "agent",
 		List: words.ListGateways.With(), Page: "/gateways",
 	})
 )

@@ -1,5 +1,3 @@
-// Package checklist says what an installation should set up before its first incident: alerts, prices and
-// transcripts. None of them helps with an incident that has already happened. The console and the CLI show the same items.
 package checklist
 
 import (
@@ -11,39 +9,18 @@ import (
 	"andon/internal/lib/words"
 )
 
-// The names of the items.
-const (
-	Alerts      = "alerts"
-	Prices      = "prices"
-	Transcripts = "transcripts"
-)
-
-// Item is one step of the setup.
-type Item struct {
-	Name     string
-	Title    string
-	Done     bool
-	Optional bool          // an installation can have good reasons to go without it
-	State    string        // a sentence about what is set up or missing
-	Advice   string        // a sentence about what to do; "" if the item is done
-	Action   *words.Action // nil unless a command helps
-}
-
-// IsNeeded reports whether the setup is incomplete because of the item.
-func (i Item) IsNeeded() bool { return !i.Done && !i.Optional }
-
 // maxNames limits the names in one sentence.
 const maxNames = 3
 
 // CheckAlerts is done once a working destination for cases or pages has accepted an alert.
-func CheckAlerts(destinations []api.AlertEndpoint, hasPlan bool) Item {
-	item := Item{Name: Alerts, Title: "Send alerts to your team"}
+func CheckAlerts(destinations []api.AlertEndpoint, hasPlan bool) api.SetupStep {
+	item := api.SetupStep{Name: Alerts, Title: "Send alerts to your team", Need: "alerts", Page: alertsPage, Button: "Set up alerts"}
 	subscribed := slicesx.Filter(destinations, func(d api.AlertEndpoint) bool {
 		return slices.Contains(d.Events, alertevent.Case) || slices.Contains(d.Events, alertevent.Page)
 	})
 	var working []string
 	for _, d := range subscribed {
-		if d.State == "ready" && !d.Untested {
+		if isWorking(d) {
 			working = append(working, d.Name)
 		}
 	}
@@ -69,8 +46,8 @@ func CheckAlerts(destinations []api.AlertEndpoint, hasPlan bool) Item {
 }
 
 // CheckPrices is done once every model has a price. Self-hosted models often have none.
-func CheckPrices(models []api.Model) Item {
-	item := Item{Name: Prices, Title: "Set prices", Optional: true}
+func CheckPrices(models []api.Model) api.SetupStep {
+	item := api.SetupStep{Name: Prices, Title: "Set prices", Optional: true, Page: "/settings/models", Button: "View prices"}
 	var unpriced []string
 	for i := range models {
 		if models[i].Price == nil {
@@ -92,8 +69,8 @@ func CheckPrices(models []api.Model) Item {
 }
 
 // CheckTranscripts is done once every gateway records transcripts. Recording stores prompts, so it is a choice.
-func CheckTranscripts(gateways []api.Point) Item {
-	item := Item{Name: Transcripts, Title: "Record transcripts", Optional: true}
+func CheckTranscripts(gateways []api.Point) api.SetupStep {
+	item := api.SetupStep{Name: Transcripts, Title: "Record transcripts", Optional: true}
 	var missing []string
 	for i := range gateways {
 		if !gateways[i].Transcripts {
@@ -110,6 +87,8 @@ func CheckTranscripts(gateways []api.Point) Item {
 	default:
 		item.State = "Transcripts are missing from " + words.AndFew(missing, maxNames) + "."
 	}
+	item.Page = "/transcripts"
+	item.Button = "Set up recording"
 	item.Advice = "To store prompts and responses, set gateway.record.transcripts.key and restart the gateway."
 	return item
 }

@@ -1,0 +1,139 @@
+package problem
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/order"
+)
+
+// RenewalAdvice says how to replace a filter that has an earlier release's built-in rules.
+const RenewalAdvice = "To use the current rules, create the filter again with --ready, and then lift the old one"
+
+// FindInFleet returns the problems that the gateways and the unended corrections show by themselves. Control planes up
+// to release 0.5 do not list these.
+func FindInFleet(gateways []api.Point, corrections []api.Correction) []api.WaitingItem {
+	return slices.Concat(
+		FindUnrecordedOrders(gateways),
+		FindIneffectiveExceptions(corrections),
+		findMissingHooks(gateways),
+		findOlderRules(gateways, corrections),
+	)
+}
+
+// FindUnrecordedOrders returns the emergency orders that gateways obey, and that the control plane has not taken over.
+// They are in no list of corrections, and nobody can lift them.
+func FindUnrecordedOrders(gateways []api.Point) (items []api.WaitingItem) {
+	holders := map[string][]*api.Point{}
+	for i := range gateways {
+		for _, id := range gateways[i].Emergencies {
+			holders[id] = append(holders[id], &gateways[i])
+		}
+	}
+	const advice = "If this persists, add the public key that signed the order to the control plane's gateway.emergency_trust setting, and restart the control plane"
+	for _, id := range slices.Sorted(maps.Keys(holders)) {
+		items = append(items, api.WaitingItem{
+			Kind:   Emergency.Name,
+			ID:     id,
+			Late:   true,
+			Says:   describeUnrecordedOrder(id, holders[id]) + ". " + advice,
+			Action: words.ListGateways.With(),
+			Route:  ops.ListPoints.Spec.RequestLine(),
+		})
+	}
+	return items
+}
+
+// maxNames limits the gateways or corrections that one sentence names.
+const maxNames = 5
+
+// describeUnrecordedOrder says where an emergency order is enforced, and where it is only observed.
+func describeUnrecordedOrder(id string, holders []*api.Point) string {
+	var enforcing, observing, sentences []string
+	for _, p := range holders {
+		gateway := effect.Gateway{Observes: p.Mode == order.ModeObserve, Endpoints: p.Endpoints}
+		if gateway.CanRefuse() {
+			enforcing = append(enforcing, p.Name)
+		} else {
+			observing = append(observing, p.Name)
+		}
+	}
+	subject := "Emergency order " + id
+	if len(enforcing) > 0 {
+		sentences = append(sentences, subject+" is enforced by "+words.Few(enforcing, maxNames)+", but you cannot lift it until the control plane has recorded it")
+	}
+	if len(observing) > 0 {
+		sentences = append(sentences, subject+" is only observed by "+words.Few(observing, maxNames)+", where requests are still served")
+	}
+	if len(enforcing) == 0 {
+		sentences = append(sentences, "The control plane has not recorded it")
+	}
+	return strings.Join(sentences, ". ")
+}
+
+// FindIneffectiveExceptions returns an item for each exception that exempts nobody.
+func FindIneffectiveExceptions(corrections []api.Correction) (items []api.WaitingItem) {
+	for i := range corrections {
+		v := &corrections[i]
+		for _, text := range v.Unspared() {
+			items = append(items, api.WaitingItem{
+				Kind:   Exception.Name,
+				ID:     v.ID,
+				Says:   "Correction " + v.ID + ": " + text,
+				Action: words.ShowCorrection.On(v.ID),
+				Route:  ops.GetCorrection.Spec.RequestLine(v.ID),
+			})
+		}
+	}
+	return items
+}
+
+// findMissingHooks returns one item for the gateways without agent hooks, if other gateways have them.
+func findMissingHooks(gateways []api.Point) []api.WaitingItem {
+	isAgentHook := func(e order.Endpoint) bool { return e.Type == order.EndpointAgentHooks }
+	var missing []string
+	usesHooks := false
+	for i := range gateways {
+		p := &gateways[i]
+		hasReported := p.State == "synced" || !p.LastSeen.IsZero()
+		if slices.ContainsFunc(p.Endpoints, isAgentHook) {
+			usesHooks = true
+		} else if hasReported {
+			missing = append(missing, p.Name)
+		}
+	}
+	if !usesHooks || len(missing) == 0 {
+		return nil
+	}
+	says := "Agent hooks are off on " + words.Few(missing, maxNames) + ", so checks that are sent there fail. To turn them on, set gateway.hooks.agents to true"
+	return []api.WaitingItem{{Kind: Hooks.Name, Says: says}}
+}
+
+// findOlderRules returns one item for the filters that have an earlier release's patterns instead of the built-in
+// rules. Renewing them helps only once every gateway has been upgraded.
+func findOlderRules(gateways []api.Point, corrections []api.Correction) []api.WaitingItem {
+	var ids []string
+	for i := range corrections {
+		if ready.HasOlderPatterns(&corrections[i].Params) {
+			ids = append(ids, corrections[i].ID)
+		}
+	}
+	if len(ids) == 0 || slices.ContainsFunc(gateways, IsOlderGateway) {
+		return nil
+	}
+	says := "An older version of the built-in rules is still used by " + words.Few(ids, maxNames) + ". " + RenewalAdvice
+	return []api.WaitingItem{{Kind: OlderRules.Name, ID: ids[0], Says: says}}
+}
+
+// IsOlderGateway reports whether a gateway runs an earlier release than this program.
+func IsOlderGateway(p api.Point) bool {
+	all := correction.Correction{Needs: correction.KnownNeeds()}
+	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
+}
