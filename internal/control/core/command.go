@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -127,7 +128,11 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 			c.Log.Error("cannot find out whether a command was saved in the audit log", "type", drafts[0].Kind, "actor", actor, "error", err)
 			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
 		default:
-			c.Log.Error("cannot write a command to the audit log, so nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
+			level := slog.LevelError
+			if errors.Is(err, context.Canceled) { // A shutdown, or a client that has left, is no fault of the storage.
+				level = slog.LevelWarn
+			}
+			c.Log.Log(ctx, level, "cannot write a command to the audit log, so nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
 			return nil, c.explainUnwritten(ctx, fmt.Errorf("%w: %w", api.ErrLedger, err))
 		}
 	}
