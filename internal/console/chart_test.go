@@ -1,7 +1,9 @@
 package console
 
 import (
+	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,5 +106,29 @@ func TestNavigation_FoldsWhatNeedsAPlan(t *testing.T) {
 	a["/plan/versions"] = api.PlanVersionList{Versions: []api.PlanVersionRef{{}}}
 	if fold := readFold(); fold != "" {
 		t.Errorf("with a plan, this is folded: %s", fold)
+	}
+}
+
+func TestChart_LinesBeginWithTheTimeAxis(t *testing.T) {
+	expectStart := func(c *timeChart, minute int) {
+		t.Helper()
+		if !c.start().Equal(night.Add(time.Duration(minute)*time.Minute)) || len(c.Paths) != 3 {
+			t.Fatalf("the chart begins at %s and has %d paths, want minute %d", c.start(), len(c.Paths), minute)
+		}
+		for _, path := range c.Paths {
+			if !strings.HasPrefix(path.D, fmt.Sprintf("M%d ", minute*slotWidth+slotWidth/2)) {
+				t.Errorf("the plot is %s, but the %s is %s", c.ViewBox(), path.Class, path.D)
+			}
+		}
+	}
+	for age, start := range map[int]int{1: 40, 3: 40, 40: 20, 60: 0} {
+		line := chartSeries{Values: append(make([]float64, 60-age), slices.Repeat([]float64{5}, age)...)}
+		c := newLineChart("Tokens", night, time.Minute, abbreviateCount, nil, line, line)
+		expectStart(c, start)
+		if sparkline := c.WholeLines()[1].D; !strings.HasPrefix(sparkline, "M5 ") {
+			t.Errorf("the sparkline lacks its start: %s", sparkline)
+		}
+		c.setMarkers([]chartMarker{{At: night.Add(10 * time.Minute)}})
+		expectStart(c, min(start, 10))
 	}
 }

@@ -59,6 +59,9 @@ func (c *timeChart) skipEmptyStart() {
 		first = min(first, c.findSlot(c.Markers[0].At))
 	}
 	c.skipped = max(0, min(first, c.slots-minShownSlots))
+	if c.hasLines { // The plot does not clip, so a line must begin where the axis does.
+		c.Paths = c.traceLines(c.skipped)
+	}
 }
 
 func (c *timeChart) findSlot(at time.Time) int {

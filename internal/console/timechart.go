@@ -39,6 +39,7 @@ type timeChart struct {
 	summary []string             // the values in words
 
 	series        []chartSeries
+	hasLines      bool                 // The series are lines, and not bars.
 	formatExact   func(float64) string // writes a value for a tooltip
 	skipped       int                  // slots before the time axis starts
 	firstData     int                  // the first slot with a value or, in a chart of errors, with any request
@@ -113,21 +114,27 @@ func newLineChart(title string, since time.Time, slot time.Duration, format func
 	}
 	c.top = roundUpAxis(c.top)
 	c.firstData = c.findFirstValue()
-	for i, line := range lines {
-		stroke, area := c.traceLine(line.Values)
-		if i == 0 {
-			c.Paths = append(c.Paths, chartPath{Class: "area", D: area}, chartPath{line.Label, "solid", "line", stroke})
-		} else {
-			c.Paths = append(c.Paths, chartPath{line.Label, "dashed", "line secondary", stroke})
-		}
-	}
+	c.hasLines = true
 	c.markCorrections(corrections)
 	return c
 }
 
+// traceLines returns the paths of all series from a slot on.
+func (c *timeChart) traceLines(first int) (paths []chartPath) {
+	for i, line := range c.series {
+		stroke, area := c.traceLine(line.Values, first)
+		if i == 0 {
+			paths = append(paths, chartPath{Class: "area", D: area}, chartPath{line.Label, "solid", "line", stroke})
+		} else {
+			paths = append(paths, chartPath{line.Label, "dashed", "line secondary", stroke})
+		}
+	}
+	return paths
+}
+
 // traceLine returns the paths of a line and of the area below it. A value between two gaps is a dash.
-func (c *timeChart) traceLine(values []float64) (stroke, area string) {
-	for i := 0; i < len(values); i++ {
+func (c *timeChart) traceLine(values []float64, first int) (stroke, area string) {
+	for i := first; i < len(values); i++ {
 		start, points := i, ""
 		for ; i < len(values) && !math.IsNaN(values[i]); i++ {
 			points += fmt.Sprintf(" %d %d", i*slotWidth+slotWidth/2, plotUnits-c.scale(values[i]))
@@ -165,6 +172,9 @@ func (c *timeChart) ViewBox() string {
 func (c *timeChart) WholeViewBox() string {
 	return fmt.Sprintf("0 0 %d %d", max(1, c.slots)*slotWidth, plotUnits)
 }
+
+// WholeLines returns the lines for WholeViewBox.
+func (c *timeChart) WholeLines() []chartPath { return c.traceLines(0) }
 
 // PlotHeight returns the height of the plot in pixels.
 func (c *timeChart) PlotHeight() int { return c.Height - plotTop - axisHeight }
