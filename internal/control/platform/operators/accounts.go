@@ -135,6 +135,21 @@ func OperatorNamed(s *state.State, name string) *state.Operator {
 	return nil
 }
 
+// resolveAccountName returns the account name of the operator whom sentences call by a name, so "first" for
+// "Administrator". An account that really has the name, or once had it, takes precedence.
+func resolveAccountName(s *state.State, name string) string {
+	resolved := name
+	for _, op := range s.Operators {
+		if strings.EqualFold(op.Name, name) {
+			return name
+		}
+		if op.Active() && strings.EqualFold(api.NameInSentences(op.ID, op.Name), name) {
+			resolved = op.Name
+		}
+	}
+	return resolved
+}
+
 func viewOperator(op *state.Operator) api.NamedOperator {
 	v := api.NamedOperator{ID: op.ID, Name: op.Name, Role: op.Roles.String(), Roles: roleNames(op), Held: []api.Tenure{}, Source: "local", Enrolled: !op.First, Factors: factors(op),
 		CreatedAt: op.Created, CreatedBy: op.By, RemovedAt: op.Removed}

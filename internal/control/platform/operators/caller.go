@@ -227,9 +227,10 @@ func Person(s *state.State, field string, who *string) (*state.Operator, error) 
 		}
 		return nil, notThere(s, field, "Operator "+api.Short(*who)+" ("+op.Name+") was deleted. Choose an active operator.")
 	}
+	name := resolveAccountName(s, *who)
 	var found []*state.Operator
 	for _, id := range s.OperatorList {
-		if op := s.Operators[id]; op.Active() && strings.EqualFold(op.Name, *who) {
+		if op := s.Operators[id]; op.Active() && strings.EqualFold(op.Name, name) {
 			found = append(found, op)
 		}
 	}

@@ -79,8 +79,9 @@ func (c *Service) fromCredentials(cl *core.Call, b *api.LogIn) (api.Session, err
 
 // fromPassword opens a session with a name and a password, and gives the device a note by which it is recognized.
 func (c *Service) fromPassword(cl *core.Call, b *api.LogIn) (api.Session, error) {
+	name := core.Read(c.Core, func(s *state.State) string { return resolveAccountName(s, b.Name) })
 	id, verifier := core.ReadPair(c.Core, func(s *state.State) (id, verifier string) {
-		op := OperatorNamed(s, b.Name)
+		op := OperatorNamed(s, name)
 		if op == nil {
 			return "", ""
 		}
@@ -93,7 +94,7 @@ func (c *Service) fromPassword(cl *core.Call, b *api.LogIn) (api.Session, error)
 	}
 	source := c.Logins.Source(cl.R)
 	who := attempt{
-		account:  strings.ToLower(b.Name),
+		account:  strings.ToLower(name),
 		id:       id,
 		verifier: verifier,
 		source:   source,

@@ -171,3 +171,24 @@ func TestLogIn_UpgradesAnOutdatedHash(t *testing.T) {
 	}
 	f.startSession("bea")
 }
+
+func TestLogIn_AcceptsTheNameThatSentencesGiveTheFirstOperator(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	bea := f.addPasswordUser("bea")
+	logIn := func(name, password string) *response {
+		return f.send("", "POST /session", api.LogIn{Name: name, Password: password})
+	}
+	f.beforeCommand = func(s *state.State) {
+		s.Operators["op-1"].Name = "first"
+		s.Operators["op-1"].Verifier = s.Operators[bea.ID].Verifier
+	}
+	f.startSession("bea")
+	for _, name := range []string{"first", "Administrator", "administrator"} {
+		logIn(name, goodPassword).expect(name, "ok")
+	}
+	logIn("Administrator", "wrong").expect("a wrong password", "login_failed")
+
+	f.addOperator("Administrator", "viewer")
+	logIn("Administrator", goodPassword).expect("another account has the name", "login_failed")
+}
