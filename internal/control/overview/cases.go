@@ -213,7 +213,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		out = append(out, api.WaitingItem{
 			Kind:   problem.Backup.Name,
 			Says:   w.ForgottenAlerts(),
-			Action: words.ListAlerts.With("list"),
+			Action: words.ListAlerts.New().Operand("command", "list"),
 			Route:  ops.ListAlerts.Spec.RequestLine(),
 		})
 		for _, r := range l.RolesLost {
