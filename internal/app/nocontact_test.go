@@ -51,8 +51,10 @@ func TestConsole_TellsACustomerWithoutAPlan(t *testing.T) {
 		in.post("/incidents", `{"title":"A campaign","severity":"SEV-3"}`)
 		in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["u-1","u-2"]},"reason":"abuse","incident":"i-1"}`)
 		in.eventually("the incident suggests telling acme", func() bool {
-			return strings.Contains(in.printed("incidents", "show", "i-1"), "Run: andon notices send --to ADDRESS --org acme --incident i-1")
+			return strings.Contains(in.printed("incidents", "show", "i-1"), "Run: andon notices send --to ADDRESS --org acme --incident i-1 --preview")
 		})
+		preview := in.printed("notices", "send", "--to", "desk@acme.example", "--org", "acme", "--incident", "i-1", "--preview")
+		in.says(preview, "We have blocked 2 of your users.", "Nothing was sent.", "notices send --to desk@acme.example --org acme --incident i-1\n")
 		v.opens("/incidents/i-1/notices").follows("Add a contact").presses("Add contact", "org", "globex", "email", "not an address").reads("not a valid email address")
 		v.presses("Add contact", "email", "desk@globex.example").reads("Notices for globex now go to desk@globex.example.")
 		v.opens("/incidents/i-1").reads("Tell acme").follows("Write notice").reads("desk@globex.example")

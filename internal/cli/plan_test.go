@@ -233,3 +233,14 @@ func TestPlanShow(t *testing.T) {
 		}
 	})
 }
+
+func TestPlanInit_HasADefaultFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	runWith(t, term.Env{Args: []string{"plan", "init"}}).want(t, 2, "--example")
+	example := term.Env{Args: []string{"plan", "init", "--example", "frontier"}}
+	runWith(t, example).want(t, 0)
+	if term.FindPlanFile("plan") == "" {
+		t.Error("the folder plan has no plan")
+	}
+	runWith(t, example).want(t, 1, "already exists")
+}

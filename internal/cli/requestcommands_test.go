@@ -38,6 +38,7 @@ func TestRequests_SubcommandsSendWhatTheReleasedFlagsDo(t *testing.T) {
 			"export FILE --user ann --since 2h": "ann --export FILE --since 2h",
 			"export model=m FILE":               "--export FILE --model m",
 			"related t-1 --by prompt":           "list --like t-1 --by prompt",
+			"related key=k-1 org=acme":          "--like k-1 --org acme",
 			"search needle" + why:               "--search needle" + why,
 			"search user=root" + why:            "--search user=root" + why,
 			"search" + why + "-- -rf":           "--search -rf" + why,
@@ -116,4 +117,19 @@ func TestRequests_ReleasedActionGetsTheCurrentSpelling(t *testing.T) {
 	if got := words.FindRelated.With("--like", "t-1", "--common").Command(); got != "andon requests related t-1 --common" {
 		t.Error(got)
 	}
+}
+
+func TestRelated_StartsFromAUsersName(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		const search = "POST /requests/like"
+		f := newFake(t).on("GET /requests", 200, `{"requests":[{"id":"r-1-1","key":"k-1","user":"~0123456789abcdef"}]}`)
+		f.on(search, 200, `{}`).run(t, "requests", "related", "user=a-901", "-o", "json").want(t, 0)
+		body := fmt.Sprintf("%s", f.sent(search)[0].body)
+		if f.sent("GET /requests")[0].query.Get("who") != "a-901" || !strings.Contains(body, "~0123456789abcdef") || strings.Contains(body, "a-901") {
+			t.Errorf("the command sent %v", f.seen)
+		}
+		f.run(t, "requests", "related", "user=k-1").want(t, 1, `user "k-1"`)
+		newFake(t).on("GET /requests", 200, noRequests).run(t, "requests", "related", "user=a-902").want(t, 1, `user "a-902"`)
+	})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,6 +63,32 @@ func TestSearchTranscripts_RefusesFlagsThatItWouldIgnore(t *testing.T) {
 		for _, flags := range []string{"--model=m", "--ask=why", "--detector=d", "k-1", "--limit=0", "--preview --make-list=l"} {
 			if r := newFake(t).run(t, searchFor(strings.Fields(flags)...)...); r.code != 2 {
 				t.Errorf("%s: %+v", flags, r)
+			}
+		}
+	})
+}
+
+func TestSearchTranscripts_NamesAllMissingFlags(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		newFake(t).run(t, "requests", "search", "globex").want(t, 2, "--incident and --reason")
+	})
+}
+
+func TestSearchTranscripts_GroupsManySessionsByCaller(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		for sessions, rows := range map[int]int{20: 20, 121: 6} {
+			var matches []string
+			for i := range sessions {
+				matches = append(matches, fmt.Sprintf(`{"session":"run-%d","org":"acme","key":"k-1","user":"~%d","excerpt":"needle"}`, i, i%6))
+			}
+			r := newFake(t).on(searchRoute, 200, `{"matches":[`+strings.Join(matches, ",")+`]}`).run(t, searchFor()...)
+			if strings.Count(r.out, "needle") != rows {
+				t.Errorf("%d sessions: want %d rows in %s", sessions, rows, r.out)
+			}
+			if rows < sessions {
+				r.want(t, 0, "6 callers", "21...run-0", "20...run-5")
 			}
 		}
 	})

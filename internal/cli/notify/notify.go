@@ -170,7 +170,11 @@ func (c *command) sendNotice(cmd *cobra.Command, o sendOptions) (err error) {
 		o.yes = true // there is no input left to answer with
 	}
 	if o.preview {
-		return term.Run(c.Command, cmd, ops.Send(ops.PreviewNotice, o.notice), c.printPreview)
+		return term.Run(c.Command, cmd, ops.Send(ops.PreviewNotice, o.notice), func(p *api.NoticePreview) error {
+			c.printPreview(p)
+			c.PrintNext(term.RepeatCommand(cmd, c.Args, nil, "preview"))
+			return nil
+		})
 	}
 	shown := c.asks(o.yes) && !o.notice.Hold
 	if shown {
@@ -206,10 +210,9 @@ func (c *command) printAllSent(ctx context.Context, first *api.Notice, shown boo
 	return nil
 }
 
-func (c *command) printPreview(p *api.NoticePreview) error {
+func (c *command) printPreview(p *api.NoticePreview) {
 	remarks := append(listQuestions(p), "This is a preview. Nothing was sent.")
 	c.Printf("%s%s\n", previewText(p), term.ProseLines(strings.Join(remarks, "\n")))
-	return nil
 }
 
 func (c *command) asks(yes bool) bool { return c.Interactive && !yes && c.Output != "json" }

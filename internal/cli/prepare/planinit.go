@@ -26,9 +26,9 @@ type initOptions struct {
 func (c *command) planInitCmd() *cobra.Command {
 	var o initOptions
 	cmd := &cobra.Command{
-		Use: "init DIR", Short: "Write a first plan for your installation, or an example", Args: term.Exactly(1),
+		Use: "init [DIR]", Short: "Write a first plan for your installation, or an example", Args: cobra.MaximumNArgs(1),
 		Long: `Write a new plan to a folder, along with a JSON Schema for your editor. Existing files are never
-overwritten.
+overwritten. With --from-installation or --example, the default folder is "plan".
 
 With --from-installation, the plan has your real models, gateways and operators, an on-call roster and
 approval rules. It requires approvals only if you have a second operator who can give them.
@@ -36,7 +36,15 @@ approval rules. It requires approvals only if you have a second operator who can
 Without that flag, Andon writes a complete example with threats, triggers and playbooks. "company" is
 for a small company that buys access to models, and "frontier" is for a developer of frontier models.`,
 		Example: "  andon plan init --from-installation plan\n  andon plan init --example frontier example-plan",
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.initPlan(cmd, args[0], o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return c.initPlan(cmd, args[0], o)
+			}
+			if !o.fromInstallation && !cmd.Flags().Changed("example") {
+				return term.Usagef(words.FirstPlan(), "Name a folder, or choose a plan with --from-installation or --example.")
+			}
+			return c.initPlan(cmd, "plan", o)
+		},
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.fromInstallation, "from-installation", false, "write a small plan for your real models, gateways and operators")

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
@@ -82,6 +83,43 @@ func (l *likeFlags) command(since string, more ...string) *words.Action {
 func (l *likeFlags) about() string { return cmp.Or(l.Like.Like, l.Incident) }
 
 var unfitForName = regexp.MustCompile(`[^A-Za-z0-9.-]`)
+
+// namesCaller reports whether an argument is user=NAME or key=ID.
+func namesCaller(arg string) bool {
+	return strings.HasPrefix(arg, "user=") || strings.HasPrefix(arg, "key=")
+}
+
+// searchFromCaller finds the callers who are related to the user or API key in a list of filters.
+func (c *command) searchFromCaller(cmd *cobra.Command, filters []string, o *requestsOptions) error {
+	who, err := whoAmong(cmd, filters, o)
+	if err != nil {
+		return err
+	}
+	isUser := slices.ContainsFunc(filters, func(filter string) bool { return strings.HasPrefix(filter, "user=") })
+	if isUser && !correction.IsPseudonym(who[0]) {
+		who[0], err = c.findPseudonym(cmd.Context(), who[0])
+		if err != nil {
+			return err
+		}
+	}
+	return c.runWithOperand(cmd, who, o, &o.like.Like.Like)
+}
+
+// findPseudonym returns a user's pseudonym. It lists the user's requests, so the control plane audits and limits it
+// like every other lookup by name, and the name is not stored with the search.
+func (c *command) findPseudonym(ctx context.Context, user string) (string, error) {
+	found, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListRequests).With("who", user).With("limit", "1"))
+	if err != nil {
+		return "", err
+	}
+	for _, r := range found.Requests {
+		if r.User != "" && r.Key != user && r.ID != user { // The lookup also matches API keys and requests.
+			return r.User, nil
+		}
+	}
+	err = fmt.Errorf("cannot search for related callers, because no gateway has reported a request from user %q", user)
+	return "", term.WithHint(err, words.ListRequests.With("--callers"))
+}
 
 // searchLike lists related callers, or makes a list of them. since is the flag as it was written.
 func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (err error) {

@@ -87,9 +87,10 @@ func (c *command) relatedCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "related ID", Short: "Find callers with a similar prompt, network or tools", Args: cobra.ArbitraryArgs,
 		Long: `Find the callers who share a trait with a request, signal, case, incident, correction, API key or
-pseudonym. A trait is a filter match, part of a prompt, tools, a network, an account attribute or a use case.
+user=NAME. A trait is a filter match, part of a prompt, tools, a network, an account attribute or a use case.
 For a public report, the search starts from the request that the reporter named.`,
 		Example: `  andon requests related i-7 --by prompt,network --since 24h
+  andon requests related user=a-901
   andon requests related i-7 --make-list campaign --reason "accounts of one campaign"`,
 	}
 	o := addRequestFlags(cmd, "since org by common common-text text-file incident make-list reason limit")
@@ -98,6 +99,9 @@ For a public report, the search starts from the request that the reporter named.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.like.Like.Like != "" || o.like.textFile != "" {
 			return c.listRequests(cmd, args, o)
+		}
+		if !slices.ContainsFunc(args, func(arg string) bool { return !isFilter(arg) }) && slices.ContainsFunc(args, namesCaller) {
+			return c.searchFromCaller(cmd, args, o)
 		}
 		if len(args) > 0 && kinds.Find(strings.ToLower(args[0])) != nil { // The name of a proxy's API key keeps its case.
 			args[0] = strings.ToLower(args[0])

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -57,6 +59,10 @@ func checkSearchFlags(cmd *cobra.Command, args []string, o *requestsOptions) (is
 
 // completeSearch fills in the search from the flags that it shares with other forms of the command.
 func (c *command) completeSearch(cmd *cobra.Command, o *requestsOptions) error {
+	canAsk := c.Interactive && c.Output != "json"
+	if !canAsk && strings.TrimSpace(o.like.Incident+o.like.reason) == "" {
+		return term.Usagef(`--incident i-1 --reason "find other agents that did this"`, "The flags --incident and --reason are required.")
+	}
 	if err := c.Need(&o.like.Incident, "--incident", "i-1"); err != nil {
 		return err
 	}
@@ -204,20 +210,7 @@ func (c *command) printMatches(result *api.TranscriptMatches, o *requestsOptions
 		}
 		return
 	}
-	rows := [][]string{{"TIME", "SESSION", "ORG", "KEY", "USER", "REQUEST", "EXCERPT"}}
-	if o.search.Question != "" {
-		rows[0][len(rows[0])-1] = "DETECTOR'S REASON"
-	}
-	for _, m := range result.Matches {
-		row := []string{c.Clock(m.At), m.Session, m.Org, m.Key, m.User, m.Request, m.Excerpt}
-		for i := range row {
-			row[i] = term.Dash(words.EscapeLine(row[i]))
-		}
-		rows = append(rows, row)
-	}
-	c.Printf("\n")
-	term.Table(c.Stdout, rows)
-	c.Printf("\n")
+	c.printMatchTable(result.Matches, o.search.Question != "")
 	read := readMatch(&result.Matches[0], &o.search)
 	if o.like.list != "" {
 		c.PrintHint("To read the first match: %s", read)
@@ -225,6 +218,55 @@ func (c *command) printMatches(result *api.TranscriptMatches, o *requestsOptions
 	}
 	c.PrintHint("To save these callers as a list, add --make-list NAME.")
 	c.PrintNext(read)
+}
+
+// maxUngroupedMatches is the number of matching sessions up to which each has its own row.
+const maxUngroupedMatches = 20
+
+// matchGroup is a row of the table of matches: one session, which stands for count sessions of its caller.
+type matchGroup struct {
+	order.TranscriptMatch
+	count int64
+}
+
+// groupMatches returns a group for each caller, or for each session if there are few.
+func groupMatches(matches []order.TranscriptMatch) (groups []matchGroup) {
+	positions := map[api.ListedCaller]int{}
+	for _, m := range matches {
+		caller := api.ListedCaller{Org: m.Org, Key: m.Key, User: m.User}
+		at, isKnown := positions[caller]
+		if isKnown && len(matches) > maxUngroupedMatches {
+			groups[at].count++
+			continue
+		}
+		positions[caller] = len(groups)
+		groups = append(groups, matchGroup{TranscriptMatch: m, count: 1})
+	}
+	return groups
+}
+
+// printMatchTable prints the sessions that a text or a question has found.
+func (c *command) printMatchTable(matches []order.TranscriptMatch, isQuestion bool) {
+	groups := groupMatches(matches)
+	rows := [][]string{{"MATCHES", "TIME", "SESSION", "ORG", "KEY", "USER", "REQUEST", "EXCERPT"}}
+	if isQuestion {
+		rows[0][len(rows[0])-1] = "DETECTOR'S REASON"
+	}
+	for _, g := range groups {
+		row := []string{words.Number(g.count), c.Clock(g.At), g.Session, g.Org, g.Key, g.User, g.Request, g.Excerpt}
+		for i := range row {
+			row[i] = term.Dash(words.EscapeLine(row[i]))
+		}
+		rows = append(rows, row)
+	}
+	if len(groups) < len(matches) {
+		c.Printf("They belong to %s. Each row shows one session of a caller. To list all sessions, add -o json.\n", words.Plural(int64(len(groups)), "caller"))
+	} else {
+		rows = slicesx.Map(rows, func(row []string) []string { return row[1:] })
+	}
+	c.Printf("\n")
+	term.Table(c.Stdout, rows)
+	c.Printf("\n")
 }
 
 // readMatch returns the command that shows a match's transcript.

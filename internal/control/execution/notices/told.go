@@ -212,7 +212,7 @@ func (l *toldList) newToldRow(kind, name string, messages []addressed, isRestric
 // suggestNotice gives the row of an untold party without a draft the command that writes one.
 func (l *toldList) suggestNotice(row *api.ToldRow, to []string) {
 	if row.Action == nil && row.State == api.ToldNothing && len(to) > 0 {
-		row.Action = words.SendNotice.New().ListFlag("to", to...).Flag("incident", l.Thread)
+		row.Action = words.SendNotice.New().ListFlag("to", to...).Flag("incident", l.Thread).Switch("preview")
 	}
 }
 

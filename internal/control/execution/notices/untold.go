@@ -70,7 +70,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	if len(waiting) > 0 && cl.Op.MayCall(ops.SendNotice.Spec) == nil {
 		v.OtherSteps = append(v.OtherSteps, api.Step{
 			Says:   "a restriction has ended since your last notice to " + words.Few(waiting, maxUntold) + ", but another still applies, so Andon sends no final notice",
-			Action: words.SendNotice.New().Flag("to", notice.Customers).Flag("incident", v.ID),
+			Action: words.SendNotice.New().Flag("to", notice.Customers).Flag("incident", v.ID).Switch("preview"),
 		})
 	}
 }
@@ -140,7 +140,7 @@ func (c *Service) addFirstNotices(cl *core.Call, v *api.Incident) {
 		}
 		v.Untold = append(v.Untold, untold)
 		if cl.Op.MayCall(ops.SendNotice.Spec) == nil {
-			action := send.Flag("incident", v.ID)
+			action := send.Flag("incident", v.ID).Switch("preview")
 			v.OtherSteps = append(v.OtherSteps, api.Step{Says: "the customer " + says, Action: action})
 		}
 	}

@@ -24,7 +24,7 @@ func TestUnreached_OffersOnlyWhatServesTheModel(t *testing.T) {
 	}
 	stop := &correction.Correction{ID: "c-1", Kind: correction.Stop, Scope: correction.Scope{Models: []string{"large"}}}
 	got := slicesx.Map(unreached.Find(stop, actuators, p).Offers, func(o api.UnreachedOffer) string { return o.Action.Command() })
-	want := []string{"andon actuators disable pool", "andon notices send --to research-chat,globex --incident c-1"}
+	want := []string{"andon actuators disable pool", "andon notices send --to research-chat,globex --incident c-1 --preview"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

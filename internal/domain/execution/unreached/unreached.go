@@ -107,7 +107,7 @@ func offerNotice(stop *correction.Correction, p *plan.Plan) []api.UnreachedOffer
 	}
 	return []api.UnreachedOffer{{
 		Says:   "To notify those who run " + strings.Join(words.FewItems(surfaces, 3), ", ") + " without a gateway",
-		Action: words.SendNotice.New().ListFlag("to", recipients...).Flag("incident", cmp.Or(stop.Incident, stop.ID)),
+		Action: words.SendNotice.New().ListFlag("to", recipients...).Flag("incident", cmp.Or(stop.Incident, stop.ID)).Switch("preview"),
 		Notify: recipients,
 	}}
 }
