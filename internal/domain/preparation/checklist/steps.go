@@ -73,12 +73,12 @@ func listFirstSteps(f *Facts) []api.SetupStep {
 		{Name: Provider, Title: "Connect a provider", Done: len(f.Models) > 0, Page: "/settings/models", Button: "View models"},
 		{
 			Name: Gateway, Title: "Start a gateway", Done: slices.ContainsFunc(f.Gateways, isConnected),
-			Action: words.CreateJoinToken.With("--gateway", "gw-1"), Page: "/gateways", Button: "View gateways",
+			Action: words.CreateJoinToken.New().Flag("gateway", "gw-1"), Page: "/gateways", Button: "View gateways",
 		},
 		{
 			Name: Key, Title: "Create an API key", Done: f.HasKey || f.HasRequest, // A proxy can identify callers too.
 			Advice: "Your applications use this key instead of the provider’s, so that Andon knows who is calling.",
-			Action: words.CreateKey.With("--help"), Page: "/settings/keys", Button: "View API keys",
+			Action: words.CreateKey.New().Switch("help"), Page: "/settings/keys", Button: "View API keys",
 		},
 		{Name: Request, Title: "Send your first request", Done: f.HasRequest},
 		checkPassword(&f.Reader),
@@ -105,7 +105,7 @@ func listResponseSteps(f *Facts) []api.SetupStep {
 		{
 			Name: EmergencyKey, Title: "Add an emergency key", Done: f.Prepared.EmergencyKeys > 0, Production: true, Need: "an emergency key",
 			Advice: "An emergency key lets you stop a model while the control plane is down.",
-			Action: words.CreateEmergencyKey.With("-f", EmergencyKeyFile),
+			Action: words.CreateEmergencyKey.New().Flag("f", EmergencyKeyFile),
 		},
 		alerts,
 	}
@@ -160,7 +160,7 @@ func checkHeartbeat(destinations []api.AlertEndpoint) api.SetupStep {
 	step := api.SetupStep{
 		Name: Heartbeat, Title: "Add a heartbeat", Production: true, Need: "a heartbeat",
 		Advice: "A destination of the kind heartbeat lets an outside monitor page you when Andon is down.",
-		Action: words.ListAlerts.With("create", "--help"), Page: alertsPage, Button: "Add heartbeat",
+		Action: words.ListAlerts.New().Operand("command", "create").Switch("help"), Page: alertsPage, Button: "Add heartbeat",
 	}
 	monitors := slicesx.Filter(destinations, func(d api.AlertEndpoint) bool { return d.Kind == api.AlertHeartbeat })
 	step.Done = slices.ContainsFunc(monitors, isWorking)
