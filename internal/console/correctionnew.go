@@ -134,7 +134,7 @@ func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
 	return send(v, request)
 }
 
-// noteOnCase records the correction on the case, which ends its alert. The correction is active even if this fails.
+// noteOnCase records the correction on the case, which marks it as triaged. The correction is active even if this fails.
 func (d *newCorrectionPage) noteOnCase(v *visit, made *api.Correction) {
 	note := api.TriageAssessment{Text: made.Title() + " (" + made.ID + "): " + made.Reason}
 	if _, err := send(v, ops.Send(ops.AssessCase, note, d.Case.ID)); err != nil {

@@ -12,7 +12,7 @@ import (
 	"andon/internal/ops"
 )
 
-// cases returns the new cases, and the assessed ones that have become worse or whose model is failing, stopped or back.
+// cases returns the new cases, and the assessed ones whose problem is not over or whose model is not back in use.
 func (m *maker) cases() (out []api.WaitingItem, err error) {
 	fresh, err := read(m, ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("order", "urgent"))
 	if err != nil {
@@ -21,7 +21,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	assessed, err := read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
 	for _, k := range assessed.Cases {
 		isStopped := k.Outage != nil && k.Outage.State == api.OutageStopped
-		if k.Worse || k.Outage.IsFailing() || isStopped || k.Outage.IsBack() {
+		if k.Problem.IsOngoing() || k.Worse || k.Outage.IsFailing() || isStopped || k.Outage.IsBack() {
 			out = append(out, m.newCaseItem(&k))
 		}
 	}
@@ -50,6 +50,10 @@ func (m *maker) newCaseItem(k *api.TriageCase) api.WaitingItem {
 	}
 	item.Route = findCaseRoute(k.ID, item.Action)
 	addCaseState(&item, k)
+	isToldByOutageOrAgent := k.Problem.IsOver() && (k.Outage != nil || item.Agent != nil && item.Agent.Stopped)
+	if k.Problem != nil && !isToldByOutageOrAgent {
+		item.Details = words.Join(". ", item.Details, k.Problem.Says)
+	}
 	m.noteOutage(&item, k.Outage)
 	if isHarming(k) {
 		item.Late = true
@@ -92,6 +96,8 @@ func addCaseState(item *api.WaitingItem, k *api.TriageCase) {
 		item.Late = true
 		item.Says = "Case " + k.ID + " has received a more severe signal since it was assessed: " + quoteHeadline(k)
 		item.Details = "The case has received a more severe signal since it was assessed"
+	case k.Status == incident.CaseTriaged:
+		item.Says = "Case " + k.ID + " is not over yet: " + quoteHeadline(k)
 	}
 	if len(k.Agents) == 0 || item.Action.Is(words.ListAgents) {
 		return
@@ -110,7 +116,7 @@ func isHarming(k *api.TriageCase) bool {
 	switch {
 	case k.Outage != nil:
 		return k.Outage.State == api.OutageFailing
-	case k.Quiet:
+	case k.Quiet, k.Problem.IsOver():
 		return false
 	case len(k.Agents) > 0:
 		return slices.ContainsFunc(k.Agents, func(a api.CaseAgent) bool { return !a.Stopped })

@@ -72,6 +72,7 @@ func laterEntries() []string {
 		`trigger.fired {"trigger":"t","subject":{"org":"acme","user":"eve"},"incident":"i-1","run":"r-1","correction":"c-1","why":"w"}`,
 		`trigger.updated {"trigger":"t","incident":"i-1","tenfold":true}`,
 		`paging.told {"case":"t-1","why":["tenfold"],"pages":[{"key":"t-1/1","person":"ann"}]}`,
+		`paging.problem {"case":"t-1","relapse":true,"alerts":true}`,
 		`paging.morning {"roster":"r","cases":["t-1"],"page":{"key":"k","person":"ann"}}`,
 		`filing.opened {"id":"f-1","incident":"MARKER","regime":{"name":"MARKER"},"report":"MARKER"}`,
 		`filing.reminded {"id":"f-1","incident":"MARKER","stage":"overdue"}`,

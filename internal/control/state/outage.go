@@ -62,7 +62,10 @@ var outageEvents = []declared{
 			record := s.Outages[b.Model]
 			record.EndedAt = e.At
 			record.Recovered = b.Recovered
-			return func() { s.Outages = copyWith(s.Outages, b.Model, record) }, nil
+			return func() {
+				s.Outages = copyWith(s.Outages, b.Model, record)
+				s.Triage().EndOutage(b.Case, b.Recovered, metaOf(e))
+			}, nil
 		},
 		Alert: func(_ *State, _ ledger.Entry, b outage.Ended) []Alert {
 			if b.Case == "" || !b.Recovered {

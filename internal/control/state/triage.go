@@ -13,7 +13,9 @@ func (s *State) Triage() *triage.State { return &s.Incident.triage }
 var triageEvents = func() (out []declared) {
 	for _, t := range triage.Types() {
 		out = append(out, &Event[triage.Event]{Type: t, Read: triage.Read, Text: triage.Event.Text,
-			About:    func(b triage.Event) Subject { return Subject{Case: triage.CaseOf(b)} },
+			About: func(b triage.Event) Subject {
+				return Subject{Case: triage.CaseOf(b), Inside: triage.ListConfidential(b)}
+			},
 			Mentions: func(b triage.Event) mention.Refs { return mention.Refs{Cases: triage.MentionedCases(b)} },
 			Fold: func(s *State, e ledger.Entry, b triage.Event, _ *order.Order) (func(), error) {
 				return s.Triage().Fold(s.Book(), metaOf(e), b)

@@ -170,11 +170,16 @@ func (c *Service) addState(op *state.Operator, shown []api.Agent) {
 }
 
 // listRefusing returns the active stops and blocks that refuse every request of the sessions or API keys that they name.
-func listRefusing(s *state.State, now time.Time) (refusing []*state.Record) {
+func listRefusing(s *state.State, now time.Time) []*state.Record {
 	_, allObserve := s.CountObserving()
 	if allObserve {
 		return nil
 	}
+	return listCallerStops(s, now)
+}
+
+// listCallerStops is listRefusing as if no gateway were in observe mode.
+func listCallerStops(s *state.State, now time.Time) (refusing []*state.Record) {
 	const callers = correction.DimSessions | correction.DimKeys | correction.DimOrgs
 	for _, r := range s.Unended {
 		refuses := r.Action() == correction.ActionBlock || r.Level() >= 2

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -12,6 +13,7 @@ import (
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -93,4 +95,40 @@ func opensCases(cfg *core.Config, s *state.State) bool {
 		}
 	}
 	return len(s.Points) > 0 && !cfg.NoDefaultCases
+}
+
+// FindStops returns the newest stop or block of each agent, or nil for an agent that has none. Unlike CaseAgent.Stopped,
+// it also counts corrections in observe mode, and those of a whole organization. The caller holds the lock of Core.
+func (c *Service) FindStops(s *state.State, agents []api.CaseAgent) []*state.Record {
+	now := c.EarliestNow()
+	shown := slicesx.Map(agents, func(a api.CaseAgent) api.Agent { return *a.Session() })
+	corrections := reaching(s, shown, now)
+	stops := listCallerStops(s, now)
+	return slicesx.Map(shown, func(a api.Agent) (newest *state.Record) {
+		a.Corrections = corrections[correction.Session{Org: a.Org, ID: a.ID}]
+		for _, r := range stops {
+			stopsOrg := r.Scope.HasOnly(correction.DimOrgs) && slices.Contains(r.Scope.Orgs, a.Org)
+			if (stopsOrg || refusesSession(&r.Correction, &a)) && (newest == nil || r.Position() > newest.Position()) {
+				newest = r
+			}
+		}
+		return newest
+	})
+}
+
+// FindLastActivity returns when one of some agents, or a direct subagent, was last seen. It is zero if none is known.
+func (c *Service) FindLastActivity(agents []api.CaseAgent) (last time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, a := range agents {
+		n := c.graph.nodes[correction.Session{Org: a.Org, ID: a.ID}]
+		if n == nil {
+			continue
+		}
+		last = timex.Later(last, n.last)
+		for _, child := range n.children {
+			last = timex.Later(last, child.last)
+		}
+	}
+	return last
 }

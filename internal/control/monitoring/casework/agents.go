@@ -20,20 +20,25 @@ const shownAgentSignals = 10
 // listAgents returns the agent sessions that a case is about, newest first. Only the signal log has their IDs, so the
 // list lacks those that were erased or have expired. The caller holds no lock.
 func (c *Service) listAgents(op *state.Operator, caseID string) (agents []api.CaseAgent, isShared bool) {
+	return c.listLatestAgents(op, caseID, shownAgentSignals)
+}
+
+// listLatestAgents is listAgents for a number of signals. If op is nil, Andon itself reads, and needs no findings.
+func (c *Service) listLatestAgents(op *state.Operator, caseID string, limit int) (agents []api.CaseAgent, isShared bool) {
 	var originals []string
 	showsFinding := map[string]bool{} // by the ID of the original signal
 	c.View(func(s *state.State) {
 		b := s.Book()
 		k := b.Case(caseID)
-		if !b.SeesCase(s.ReaderOf(op), k) || !defaultcase.IsAgentGroup(k.Key.Group) {
+		if op != nil && !b.SeesCase(s.ReaderOf(op), k) || !defaultcase.IsAgentGroup(k.Key.Group) {
 			return
 		}
 		isShared = defaultcase.IsSharedGroup(k.Key.Group)
 		for _, id := range slices.Backward(k.Signals) {
 			x := b.Signal(id)
-			if len(originals) < shownAgentSignals && defaultcase.IsCopy(x.By, x.Dedup) && x.Group == k.Key.Group {
+			if len(originals) < limit && defaultcase.IsCopy(x.By, x.Dedup) && x.Group == k.Key.Group {
 				originals = append(originals, x.Dedup)
-				showsFinding[x.Dedup] = isShared && b.SeesSignal(s.ReaderOf(op), x)
+				showsFinding[x.Dedup] = isShared && op != nil && b.SeesSignal(s.ReaderOf(op), x)
 			}
 		}
 	})

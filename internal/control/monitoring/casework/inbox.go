@@ -172,7 +172,7 @@ func (r *request) copies() (out []triage.Logged) {
 }
 
 func (r *request) draft(s *state.State, counts *triage.Counts, now time.Time, also Also) (drafts []core.Draft, err error) {
-	r.batch = triage.NewBatch(s.Book(), counts, r.sender, now)
+	r.batch = triage.NewBatch(s.Triage(), s.Book(), counts, r.sender, now)
 	for i := range r.all {
 		r.place(i, now)
 	}
@@ -194,7 +194,7 @@ const placedAtOnce = 128
 func (c *Inbox) onlyLogged(r *request) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
 		now := c.RecordTime(s)
-		r.batch = triage.NewBatch(s.Book(), c.Counts, r.sender, now)
+		r.batch = triage.NewBatch(s.Triage(), s.Book(), c.Counts, r.sender, now)
 		for i := range r.all {
 			if r.place(i, now); len(r.batch.Events) > 0 {
 				return false

@@ -20,6 +20,7 @@ import (
 type queue struct {
 	s      *state.State
 	counts *triage.Counts
+	op     *state.Operator
 	reader incident.Reader
 	now    time.Time
 }
@@ -32,7 +33,7 @@ func (c *Service) queueRoutes() []core.Route {
 }
 
 func (c *Service) queueFor(s *state.State, op *state.Operator) *queue {
-	return &queue{s, c.Inbox.Counts, s.ReaderOf(op), c.RecordTime(s)}
+	return &queue{s, c.Inbox.Counts, op, s.ReaderOf(op), c.RecordTime(s)}
 }
 
 // listCases lists triage cases.
@@ -138,6 +139,7 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 	v := api.TriageCase{ID: k.ID, Title: b.Headline(k), Status: k.Status, Severity: k.Severity, Owner: k.Owner, TLP: k.Marking.Label(), Exercise: k.Exercise, Incident: k.Incident, Closing: k.Closing,
 		OpenedAt: k.OpenedAt, OpenedBy: k.OpenedBy, ChangedAt: k.ChangedAt, ClosedAt: k.ClosedAt, Worse: len(k.Worse) > 0,
 		Count: int(a.Signals), Repeats: int(a.Repeats), Logged: a.Logged, FirstAt: a.First, LastAt: a.Last, Quiet: a.Quiet(q.now), LookedAt: k.LookedAt}
+	v.Problem = viewProblem(q.s, q.op, k.ID)
 	if k.Marking != nil {
 		v.Need = k.Marking.Need
 	}

@@ -49,7 +49,10 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service, signa
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Jobs: []core.Job{{Name: "counts of signals", Run: func(ctx context.Context) { c.Inbox.keepCounts(ctx) }}},
+		Jobs: []core.Job{
+			{Name: "counts of signals", Run: func(ctx context.Context) { c.Inbox.keepCounts(ctx) }},
+			{Name: "problems of cases", Run: c.watchProblems},
+		},
 		Routes: slices.Concat(
 			c.reporterRoutes(),
 			c.concernRoutes(),

@@ -79,7 +79,7 @@ func (j *caseJob) explainSignal(r *signallog.Record) incident.SignalSpec {
 		}
 		return j.agentGroups.Choose(s.Book(), own, &r.Subject)
 	})
-	return defaultcase.ExplainAgent(r.ID(), j.findApp(r), group, signal)
+	return defaultcase.ExplainAgent(r.ID(), j.findApp(r), own, group, signal)
 }
 
 func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) error {

@@ -110,7 +110,7 @@ func statusOf(s *state.State, k *incident.Case) report.Status {
 		k = s.Book().Case(k.Of)
 	}
 	switch {
-	case k == nil || k.Status == incident.CaseNew:
+	case k == nil || k.Status == incident.CaseNew && k.RenewedBy == "":
 		return report.StatusReceived
 	case k.Status == incident.CaseDone, k.Status == incident.CasePromoted && s.Book().Root(k.Incident).Status == incident.StatusClosed:
 		return report.StatusClosed

@@ -169,7 +169,9 @@ func (c *Service) finish(ctx context.Context, b evaluation.Finished) error {
 	drafts := []core.Draft{{Kind: evaluation.TypeFinished, Body: b}}
 	signals := c.signalsOf(b)
 	if signals == nil {
-		_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return drafts, nil })
+		_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+			return append(drafts, draftClosings(s, b)...), nil
+		})
 		return err
 	}
 	got, err := c.casework.Inbox.Receive(ctx, core.System, signals, func(*state.State, time.Time, []casework.Received) ([]core.Draft, error) { return drafts, nil })
@@ -179,6 +181,33 @@ func (c *Service) finish(ctx context.Context, b evaluation.Finished) error {
 		}
 	}
 	return err
+}
+
+// formatFailureTitle returns the title of the signals about an eval's failures. Stored signals have it, and only it tells
+// evals with the same name apart, so it must not change.
+func formatFailureTitle(k *evaluation.Case) string {
+	return "Eval " + k.Name + " of incident " + k.Incident + " failed"
+}
+
+// draftClosings closes the cases that have nothing but the earlier failures of a model that has now passed its eval.
+func draftClosings(s *state.State, b evaluation.Finished) (drafts []core.Draft) {
+	if b.State != evaluation.Passed {
+		return nil
+	}
+	eval := s.Evaluations.Get(b.ID)
+	isOther := func(id string) bool {
+		signal := s.Book().Signal(id)
+		return signal.By != core.System || signal.Title != formatFailureTitle(eval) || !slices.Contains(signal.Subject.Models, eval.Model)
+	}
+	for _, position := range s.Book().OpenCasePositions() {
+		k := s.Book().CaseAt(position)
+		isOfEval := k.Key.Type == signaltype.EvaluationFailed && len(k.Signals) > 0 && !slices.ContainsFunc(k.Signals, isOther)
+		if isOfEval && !s.Triage().IsKeptOpen(k.ID) {
+			closed := &incident.CaseClosed{Case: k.ID, Reason: incident.CloseNoAction, Text: "A fix has passed the eval."}
+			drafts = append(drafts, core.Draft{Kind: closed.Type(), Body: closed})
+		}
+	}
+	return drafts
 }
 
 // signalsOf returns a signal for each model that has failed a case. It has the marking of the case's file,
@@ -192,7 +221,7 @@ func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
 		}
 		add := func(model string) {
 			all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
-				Title: "Eval " + k.Name + " of incident " + k.Incident + " failed", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
+				Title: formatFailureTitle(k), Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
 				Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
 		}
 		// A first run that finds no fix to test only reproduces the incident, so it needs no triage.

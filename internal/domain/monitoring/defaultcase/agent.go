@@ -2,7 +2,10 @@ package defaultcase
 
 import (
 	"cmp"
+	"maps"
 	"strings"
+
+	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -101,8 +104,17 @@ func DescribeFinding(kind string, signalData []byte) string {
 	return signaltype.DescribeConduct(kind, data)
 }
 
-// ExplainAgent is Explain for a signal about an agent session, whose group has been chosen.
-func ExplainAgent(id, app, group string, x incident.SignalSpec) incident.SignalSpec {
+// agentField is the member of a copy's data that tells the agents of a shared case apart. It has a keyed hash.
+const agentField = "agent"
+
+// IdentifyFinding returns the same text for the copies in a case in which the same agent does the same kind of thing.
+func IdentifyFinding(x *incident.SignalSpec) string {
+	_, data := copySignal("", incident.SignalSpec{Data: x.Data})
+	return data[agentField] + " " + x.Type + " " + data["rule"]
+}
+
+// ExplainAgent is Explain for a signal about an agent session. group is what Choose has returned for own.
+func ExplainAgent(id, app, own, group string, x incident.SignalSpec) incident.SignalSpec {
 	hasSession := len(x.Subject.Sessions) > 0
 	x, data := copySignal(id, x)
 	x.Group = group
@@ -112,6 +124,9 @@ func ExplainAgent(id, app, group string, x incident.SignalSpec) incident.SignalS
 	x.Title = cleanLine("An agent of " + owner + " " + did)
 	if IsSharedGroup(group) {
 		x.Title = cleanLine("More agents of " + owner + " need attention, and one " + did)
+		withAgent := map[string]string{agentField: strings.TrimPrefix(own, sessionGroup)}
+		maps.Copy(withAgent, data)
+		x.Data, _ = json.Marshal(withAgent, json.Deterministic(true)) // The strings come from JSON, so this cannot fail.
 	}
 	switch x.Type {
 	case signaltype.SessionDangerous:

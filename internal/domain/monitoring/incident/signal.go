@@ -193,6 +193,7 @@ type SignalReceived struct {
 	AheadMS  int64  `json:"ahead_ms,omitzero"` // it was dated so far in the future, and observed_at was set to when it arrived
 	Follows  string `json:"follows,omitempty"` // if it opens its case: the earlier case with the same key
 	Overflow bool   `json:"overflow,omitzero"` // its sender has opened too many cases: see OverflowKey
+	Again    bool   `json:"again,omitzero"`    // it is a new finding in a case whose problem was acknowledged or over
 }
 
 // Type returns the entry's type.

@@ -39,6 +39,8 @@ type Case struct {
 	Worse []uint64 // entries of signals since its last assessment that were worse than all before and than its severity
 	named bool     // by the signal that opened it, not by an operator
 
+	RenewedBy string // the signal with the latest new finding; see Renew
+
 	position int // how many cases were opened before it
 }
 
@@ -50,19 +52,28 @@ func (b *Book) Headline(k *Case) string {
 	return k.Title
 }
 
-// FindMainSignal returns the first of a case's worst signals. It returns nil if an operator has named the case, or has
-// moved all its signals away.
+// FindMainSignal returns the first of a case's worst signals since its latest new finding. It returns nil if an
+// operator has named the case, or has moved all its signals away.
 func (b *Book) FindMainSignal(k *Case) *Signal {
 	if !k.named || len(k.Signals) == 0 {
 		return nil
 	}
-	worst := paged.Get(&b.signals, k.Signals[0])
-	for _, id := range k.Signals {
+	signals := k.Signals[max(0, slices.Index(k.Signals, k.RenewedBy)):]
+	worst := paged.Get(&b.signals, signals[0])
+	for _, id := range signals {
 		if s := paged.Get(&b.signals, id); s.Severity.Worse(worst.Severity) {
 			worst = s
 		}
 	}
 	return worst
+}
+
+// Renew makes an assessed case new again. signalID names the new finding, which becomes the headline, and may be empty.
+func (k *Case) Renew(signalID string) {
+	k.RenewedBy = cmp.Or(signalID, k.RenewedBy)
+	if k.Status == CaseTriaged {
+		k.Status = CaseNew
+	}
 }
 
 // noteWorse notes a signal that is worse than what is known of the case, since an operator has to look at
@@ -96,7 +107,8 @@ const MaxCaseSignals = 1000
 // IsOpen reports whether there is a case, and it is neither closed nor part of an incident.
 func (k *Case) IsOpen() bool { return k != nil && (k.Status == CaseNew || k.Status == CaseTriaged) }
 
-// HasClosedItself reports whether there is a case, and Andon has closed it because its outage was over.
+// HasClosedItself reports whether there is a case, and Andon has closed it because its outage was over or its
+// eval has passed.
 func (k *Case) HasClosedItself() bool {
 	return k != nil && k.Closing == CloseNoAction && k.ClosedBy == "control"
 }

@@ -29,6 +29,7 @@ type Activity struct {
 	QuietAt time.Time // QuietAt is when the case becomes quiet without more signals. It is zero if there are none.
 
 	entries, repeated int               // These count the signals and the repetitions in the ledger.
+	endsAt            time.Time         // endsAt is when the last signal ends. It is zero unless all have an end.
 	maxLevel          incident.Severity // maxLevel is the most severe Level among the signals.
 }
 
@@ -66,6 +67,7 @@ func (c *Counts) Activity(b *incident.Book, k *incident.Case) Activity {
 		a.QuietAt = a.Last.Add(pause)
 	}
 	if allEnded {
+		a.endsAt = lastEnd
 		a.QuietAt = timex.EarlierNonZero(a.QuietAt, timex.Later(lastEnd, a.Last))
 	}
 	return a

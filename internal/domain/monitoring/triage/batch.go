@@ -28,6 +28,7 @@ type Batch struct {
 	Events []incident.Event
 	Logged []Logged
 
+	state    *State
 	book     *incident.Book
 	counts   *Counts
 	meta     incident.Meta
@@ -44,6 +45,7 @@ type Batch struct {
 type batchCase struct {
 	id             string
 	acceptsSignals bool
+	renewedAt      incident.Severity // renewedAt is the level of the worst new finding in this batch, if any.
 	Activity
 }
 
@@ -56,8 +58,9 @@ type Placement struct {
 }
 
 // NewBatch returns an empty batch for a sender.
-func NewBatch(b *incident.Book, c *Counts, sender string, now time.Time) *Batch {
+func NewBatch(s *State, b *incident.Book, c *Counts, sender string, now time.Time) *Batch {
 	batch := &Batch{
+		state:   s,
 		book:    b,
 		counts:  c,
 		meta:    incident.Meta{At: now, Actor: sender},
@@ -69,8 +72,8 @@ func NewBatch(b *incident.Book, c *Counts, sender string, now time.Time) *Batch 
 	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if s := c.usage[sender]; now.Sub(s.since).Abs() < time.Hour {
-		batch.usage = s
+	if used := c.usage[sender]; now.Sub(used.since).Abs() < time.Hour {
+		batch.usage = used
 	}
 	return batch
 }
@@ -109,10 +112,20 @@ func (b *Batch) Add(spec *incident.SignalSpec) Placement {
 	}
 	worse := Level(spec.Severity).Worse(target.maxLevel) && target.entries < incident.MaxCaseSignals
 	repeats := b.findLoggedRepeat(target, spec)
+	if repeats == "" && b.isRenewal(target, spec) {
+		target.renewedAt = Level(spec.Severity)
+		return b.addToLedger(target, &incident.SignalReceived{SignalSpec: *spec, Again: true})
+	}
 	if worse || repeats == "" && target.entries < EntriesPerCase && b.usage.entries < EntriesPerHour {
 		return b.addToLedger(target, &incident.SignalReceived{SignalSpec: *spec})
 	}
 	return b.addToSignalLog(target, spec, repeats)
+}
+
+// isRenewal reports whether a signal is a new finding, which gets an entry even if its case has had EntriesPerCase.
+func (b *Batch) isRenewal(target *batchCase, spec *incident.SignalSpec) bool {
+	hasRoom := target.entries < incident.MaxCaseSignals && b.usage.entries < EntriesPerHour
+	return hasRoom && Level(spec.Severity).Worse(target.renewedAt) && b.state.isNewFinding(target, spec, b.meta)
 }
 
 // Count places a signal that only triggers need. The signal goes to the signal log and joins no case.

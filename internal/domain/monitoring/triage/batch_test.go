@@ -112,7 +112,7 @@ func TestASignalEnds(t *testing.T) {
 	x.Dedup, x.ObservedAt = "k", d.now
 	d.send(x)
 	d.wait(time.Minute)
-	b := NewBatch(d.book, d.counts, "op-9", d.now)
+	b := NewBatch(d.state, d.book, d.counts, "op-9", d.now)
 	if unknown := b.End("", "other", time.Time{}); unknown.Signal != "" {
 		t.Errorf("%+v", unknown)
 	}
@@ -137,7 +137,7 @@ func TestASignalThatFlapsIsBounded(t *testing.T) {
 	x.Dedup, x.ObservedAt, x.EndedAt = "k", d.now, d.now.Add(time.Hour)
 	for range 2 * EntriesPerHour {
 		d.wait(time.Millisecond)
-		b := NewBatch(d.book, d.counts, "op-9", d.now)
+		b := NewBatch(d.state, d.book, d.counts, "op-9", d.now)
 		b.Add(&x)
 		b.End("", "k", time.Time{})
 		d.commit(b)

@@ -57,6 +57,9 @@ func (s *State) listMessagesForCase(b *incident.Book, m incident.Meta, e inciden
 	if k == nil || k.Exercise || s.Muted(m.Seq) {
 		return nil
 	}
+	if m.Actor == "control" && e.Type() == "triage.closed" && isAboutEval(k) {
+		return []Message{{Event: EventCase, Key: k.ID, Text: "Case " + k.ID + " was closed, because " + endPhrases[EndFixed] + ".", Over: true}}
+	}
 	if m.Actor == "control" && (e.Type() == "triage.closed" || e.Type() == "triage.reopened") {
 		return nil // The entries of the outage itself alert about its end and about a relapse.
 	}
@@ -78,6 +81,8 @@ func (s *State) listMessagesForCase(b *incident.Book, m incident.Meta, e inciden
 		case worse && in == nil && !opensSevere:
 			text := "Case " + k.ID + " needs triage because its reported severity rose to " + string(reported) + "."
 			return []Message{{Event: EventCase, Key: k.ID, Text: text}}
+		case paged.Value(&s.renewals, m.Seq):
+			return []Message{{Event: EventCase, Key: k.ID, Text: "Case " + k.ID + " needs triage again, because there is a new finding."}}
 		case !worse && !opensSevere && (k.Entries[0] == m.Seq || e.Type() == "triage.reopened"):
 			text := "Case " + k.ID + " needs triage"
 			if k.Severity != "" {

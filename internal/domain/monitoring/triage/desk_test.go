@@ -106,7 +106,7 @@ func (d *desk) commit(b *Batch) {
 // send sends signals in one request.
 func (d *desk) send(all ...incident.SignalSpec) (out []Placement) {
 	d.t.Helper()
-	b := NewBatch(d.book, d.counts, "op-9", d.now)
+	b := NewBatch(d.state, d.book, d.counts, "op-9", d.now)
 	for i := range all {
 		if err := all[i].Check(d.now); err != nil {
 			d.t.Fatal(err)

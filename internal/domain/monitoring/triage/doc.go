@@ -7,6 +7,7 @@
 //   - A burst causes a bounded number of ledger entries, even if every signal has a new key. Every signal is counted
 //     exactly once.
 //   - A signal that is more severe than the others in its case always becomes a ledger entry.
+//   - Each case has one [Problem], which is open, acknowledged or over. A new finding after a response opens it again.
 //   - Alerts are about cases, never about single signals.
 //   - The limit on pages at night moves a page to another person or to the morning, but never drops it.
 //   - A mute suppresses only alerts, and lasts at most seven days. It never applies to SEV-1, SEV-2 or a case without

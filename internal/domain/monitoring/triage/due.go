@@ -141,7 +141,10 @@ func (s *State) buildDueAlert(situation *Situation, cs *caseState) *Told {
 		Reach:    breadth,
 		Deadline: deadline,
 	}
-	if m := s.findMute(k, cs, subject, situation.Now); m != nil {
+	if t.hasReason(WhyOpened) && cs.problem.Began == BeganFinding {
+		t.Level = cs.problem.Severity
+	}
+	if m := s.findMute(k, cs, subject, situation.Now); m != nil && !t.Level.Worse(m.Level) {
 		t.Mute = m.ID
 	}
 	return t

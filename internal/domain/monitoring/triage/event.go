@@ -51,7 +51,8 @@ const (
 
 var eventConstructors = map[string]func() Event{
 	"paging.told": func() Event { return new(Told) }, "paging.morning": func() Event { return new(Morning) },
-	"mute.created": func() Event { return new(Muted) }, "mute.ended": func() Event { return new(MuteEnded) },
+	"paging.problem": func() Event { return new(Observed) },
+	"mute.created":   func() Event { return new(Muted) }, "mute.ended": func() Event { return new(MuteEnded) },
 	"detector.flagged": func() Event { return new(Flagged) }, "detector.reviewed": func() Event { return new(Reviewed) },
 }
 
@@ -66,10 +67,21 @@ func Read(kind string, raw jsontext.Value) (Event, error) {
 
 // CaseOf returns the ID of the case that an event is about. It returns "" if the event is about no case or several.
 func CaseOf(e Event) string {
-	if t, ok := e.(*Told); ok {
-		return t.Case
+	switch e := e.(type) {
+	case *Told:
+		return e.Case
+	case *Observed:
+		return e.Case
 	}
 	return ""
+}
+
+// ListConfidential returns the incidents that a reader must be able to see to get the body of an event.
+func ListConfidential(e Event) []string {
+	if observed, ok := e.(*Observed); ok {
+		return observed.Incidents
+	}
+	return nil
 }
 
 // MentionedCases returns the cases in whose history an event appears, although it is not about them.

@@ -58,6 +58,7 @@ var endPhrases = map[string]string{
 type Problem struct {
 	Case     string
 	State    string
+	Harm     Harm
 	Severity incident.Severity // Severity is that of this episode, and is never empty.
 	Incident string            // Incident is the incident that the case is part of, in any state.
 
@@ -67,7 +68,7 @@ type Problem struct {
 	BeganEntry uint64
 	IsMuted    bool // A mute covered the case when the episode began.
 
-	By         string // By is the ID of the actor who acknowledged the episode or closed the case, if any.
+	By         string // By is the ID of the actor who closed the case, or else applied its action, or else assessed it.
 	Correction string // Correction is the correction that carries out the case's action, if any.
 	End        string // End says why the problem is over. A recovery or a closing replaces an earlier reason.
 
@@ -103,4 +104,25 @@ func (s *State) ListProblems(b *incident.Book) (problems []Problem) {
 		return cmp.Compare(incident.Number(a.Case), incident.Number(b.Case))
 	})
 	return problems
+}
+
+// Describe returns the state in one line, given the name of By. It returns "" if the case's status says as much.
+func (p *Problem) Describe(name string) string {
+	switch {
+	case p.End == EndAssessed && p.Correction != "":
+		return "Handled by " + name + ", who applied " + p.Correction
+	case p.End == EndAssessed, p.End == EndClosed:
+		return ""
+	case p.State == ProblemOver:
+		return "Over, because " + p.DescribeEnd()
+	case p.State == ProblemAcknowledged && p.Correction != "":
+		return "Acknowledged by " + name + ", who applied " + p.Correction
+	case p.State == ProblemAcknowledged:
+		return "Acknowledged by " + name
+	case p.Began == BeganFinding:
+		return "Open again, because there is a new finding"
+	case p.Began == BeganRelapse:
+		return "Open again, because the model's callers get errors"
+	}
+	return ""
 }

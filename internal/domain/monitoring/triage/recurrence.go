@@ -78,8 +78,7 @@ func (cs *caseState) detectRecurrence(b *incident.Book, k *incident.Case, signal
 		return
 	}
 	otherOngoing := slices.ContainsFunc(k.Signals, func(id string) bool {
-		end := b.Signal(id).EndedAt
-		return id != signal.ID && (end.IsZero() || end.After(m.At))
+		return id != signal.ID && isOngoing(b.Signal(id).EndedAt, m.At)
 	})
 	paused := m.At.Sub(cs.lastReceived) >= quietAfter && (cs.logged == 0 || cs.recurrence.burstEnded)
 	resolved, _ := in.Time("resolved_at")

@@ -22,6 +22,7 @@ type State struct {
 	firstSeen    map[fieldValue]time.Time
 	mutedEntries paged.Map[uint64, bool]     // A mute suppressed the alerts of these entries.
 	lateVerdicts paged.Map[uint64, bool]     // These entries judged a case that had closed itself, whose alert was already over.
+	renewals     paged.Map[uint64, bool]     // The signals of these entries made an assessed case new again.
 	endedPages   paged.Map[uint64, []string] // endedPages holds the keys of the pages that each entry ended.
 	endedAlerts  paged.Map[uint64, []string] // endedAlerts holds the unattended cases whose alerts each entry ended.
 
@@ -74,6 +75,7 @@ type caseState struct {
 	messages      int
 	recurrence    recurrence
 	problem       Problem
+	findings      []string // findings identifies what the agents of the case have done.
 
 	closedItself bool
 	isKeptOpen   bool     // An operator has reopened the case.
@@ -102,10 +104,14 @@ func (s *State) initMaps() {
 
 // Saw updates the state after the book has applied an event about a signal or a case.
 func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
-	if x, ok := e.(*incident.Opened); ok && opensUnattended(m, x) {
+	if x, ok := e.(*incident.Opened); ok {
 		for _, id := range x.Cases {
-			if cs := paged.Get(&s.cases, id); cs != nil {
+			cs := paged.Get(&s.cases, id)
+			if cs != nil && opensUnattended(m, x) {
 				cs.unattended = true
+			}
+			if cs != nil && m.ByOperator() {
+				cs.problem.acknowledge(m.Actor, m)
 			}
 		}
 	}
@@ -122,7 +128,7 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	cs := paged.Get(&s.cases, k.ID)
 	opened := cs == nil
 	if opened {
-		cs = &caseState{id: k.ID}
+		cs = &caseState{id: k.ID, problem: Problem{Case: k.ID}}
 		paged.Set(&s.cases, k.ID, cs)
 	}
 	cs.unattended = cs.unattended && !isTriageEvent(e) // Triage ends the case's alert.
@@ -130,16 +136,20 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		paged.Set(&s.lateVerdicts, m.Seq, new(true))
 	}
 	cs.closedItself = k.HasClosedItself()
+	levelBefore := cs.level
 	switch e := e.(type) {
 	case *incident.SignalReceived:
 		cs.detectRecurrence(b, k, signal, false, m)
 		s.recordSignal(k, cs, signal, signal.Weight, opened, m)
+		s.followSeverity(b, k, cs, levelBefore, m)
+		s.followFinding(k, cs, e, m)
 		if detector, ok := findDetector(e, m); ok {
 			cs.addRatedKind(detector)
 		}
 	case *incident.SignalRepeated:
 		cs.detectRecurrence(b, k, signal, true, m)
 		s.recordSignal(k, cs, signal, 0, false, m)
+		s.followSeverity(b, k, cs, levelBefore, m)
 	case *incident.SignalEnded:
 	case *incident.CaseFinding: // Loading a page can save a finding, so it acknowledges nothing.
 	case *incident.CaseOpened:
@@ -160,6 +170,7 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	default:
 		s.acknowledgePages(cs, m)
 	}
+	cs.followEvent(b, k, m, e)
 	s.refreshCase(b, k, cs)
 }
 
@@ -180,6 +191,7 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 					cs.unattended = false
 					s.acknowledgePages(cs, m)
 				}
+				cs.problem.followIncident(root, m)
 				s.refreshCase(b, b.Case(id), cs)
 			}
 		}
@@ -238,6 +250,11 @@ func (s *State) recordFirstSeen(at time.Time, field string, values ...string) {
 
 // addSignal adds a signal to the case, and reports whether the signal raises the case's level.
 func (cs *caseState) addSignal(signal *incident.Signal, weight int64) (rose bool) {
+	harm := classifyHarm(signal.By, signal.Type, signal.Dedup)
+	if len(cs.kinds) > 0 && harm != cs.problem.Harm {
+		harm = HarmUnobservable
+	}
+	cs.problem.Harm = harm
 	if kind := (Kind{signal.Source, signal.Type}); !slices.Contains(cs.kinds, kind) {
 		cs.kinds = append(cs.kinds, kind)
 		cs.addRatedKind(kind)

@@ -84,6 +84,7 @@ func (t *Told) prepareChange(s *State, b *incident.Book, m incident.Meta) (func(
 			return
 		}
 		if t.hasReason(WhyAgain) {
+			cs.followRecurrence(b, t, m)
 			cs.recurrence.since = time.Time{}
 			cs.recurrence.actedAt = time.Time{}
 			cs.recurrence.alertedAt = m.At
