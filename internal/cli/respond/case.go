@@ -161,6 +161,9 @@ const printedSignals = 10
 func (c *command) printCaseFacts(v *api.TriageCase) {
 	row := func(name, value string) { term.Row(c.Command, name, value) }
 	term.Row(c.Command, "Status", term.JoinTexts(", ", term.TextOf(words.Capital(v.Status)), term.TextOf(v.Severity)))
+	if v.Problem != nil {
+		row("Problem", v.Problem.Says)
+	}
 	row("Incident", v.Incident)
 	if origin := v.Key.DescribeOrigin(); origin == "" {
 		row("Grouped by", v.Key.Group)

@@ -218,7 +218,7 @@ func (b *Batch) loadCase(id string) *batchCase {
 	if target == nil {
 		k := b.book.Case(id)
 		target = &batchCase{id: id, Activity: b.counts.Activity(b.book, k)}
-		target.acceptsSignals = b.book.Active(k) && !target.hasExpired(b.meta.At)
+		target.acceptsSignals = b.book.Active(k) && !target.hasExpired(b.meta.At) && len(k.Signals) < incident.MaxCaseSignals
 		b.byID[id] = target
 	}
 	return target
