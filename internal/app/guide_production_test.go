@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,8 +41,9 @@ func TestGuide_GoToProduction(t *testing.T) {
 		g.writeFile("andon.yaml", strings.Replace(g.mustRun("cat andon.yaml"), "gateway:\n", trust, 1))
 	}
 	g.writeFile("routing-key.txt", strings.Repeat("a1", 16)+"\n")
+	g.writeFile("monitor-url.txt", webhook.URL+sink.HeartbeatPath+"\n")
 	useLocalPager := func(command string) string {
-		if strings.HasPrefix(command, "andon alerts create") {
+		if strings.HasPrefix(command, "andon alerts create pager") {
 			return command + " --url " + webhook.URL + "/v2/enqueue"
 		}
 		return command
@@ -68,7 +70,7 @@ func TestGuide_GoToProduction(t *testing.T) {
 			t.Errorf("the guide leaves this finding: %s", finding.Message)
 		}
 	}
-	if len(pager.Taken()) == 0 {
+	if !slices.ContainsFunc(pager.Taken(), func(q sink.Request) bool { return q.Type != "heartbeat" }) {
 		t.Error("the pager received no alert")
 	}
 	if status := g.mustRun("andon status"); strings.Contains(status, "next:") {

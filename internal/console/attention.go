@@ -157,7 +157,7 @@ func newAttentionRow(items []item, isTruncated bool) attentionRow {
 		Late:  slices.ContainsFunc(items, func(t item) bool { return t.Late }),
 	}
 	if len(items) == 1 {
-		row.Title = words.Join(" ", capital(kind.Noun), row.First.Case)
+		row.Title = words.Join(" ", kind.Headline, row.First.Case)
 	} else if isTruncated {
 		row.Title = "At least " + row.Title
 	}

@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/netproxy"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/webhook"
@@ -54,7 +55,7 @@ func (e AlertEndpoint) WithDefaults() AlertEndpoint {
 	case e.IsChat():
 		e.Events = alertevent.ForChats
 	case e.Kind == api.AlertPagerDuty:
-		e.Events = alertevent.ForPagers
+		e.Events = problem.ListPagedEvents()
 	default:
 		e.Events = alertevent.Default
 	}

@@ -51,8 +51,5 @@ var ForChats = []string{
 	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm, Access,
 }
 
-// ForPagers has the default events of PagerDuty, which gets Page instead of Case where a roster exists.
-var ForPagers = []string{Probe, Incident, Case, Alarm, Page, Gateway}
-
 // Resolvable has the events that PagerDuty can get, because a later alert ends them.
 var Resolvable = []string{Probe, Incident, Case, Alarm, Page, Pull, Failover, Actuator, Approval, Decision, Filing, Gateway}

@@ -11,7 +11,9 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -41,7 +43,7 @@ type Kind struct {
 	Severity incident.Severity // of a problem that has no severity of its own
 
 	Noun     string // names one problem, such as "held request"
-	Headline string // of a problem that has no title of its own; by default, the noun
+	Headline string // labels a single problem; by default, the noun
 	Topic    string // names its problems in the line of chores; by default, the noun's plural
 	Icon     string // the console's icon
 
@@ -105,4 +107,13 @@ func MarkChores(items []api.WaitingItem) {
 			item.Topic = cmp.Or(item.Topic, kind.Topic)
 		}
 	}
+}
+
+// ListPagedEvents returns the default events of a pager: those of the kinds that page, alarms, and the pages that
+// replace a case's alerts where a roster exists.
+func ListPagedEvents() []string {
+	return slicesx.Filter(alertevent.Resolvable, func(event string) bool {
+		isPaged := slices.ContainsFunc(table, func(kind *Kind) bool { return kind.Pages && kind.Event == event })
+		return isPaged || event == alertevent.Alarm || event == alertevent.Page
+	})
 }

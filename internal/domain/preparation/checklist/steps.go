@@ -135,7 +135,7 @@ func listTeamSteps(f *Facts) []api.SetupStep {
 		{
 			Name: Backup, Title: "Create a backup", Done: !f.Prepared.LastBackup.IsZero(), Production: true, Need: "a backup",
 			Advice: "A backup saves your audit log and signing keys. Create it on the control plane's machine.",
-			Action: words.CreateBackup.With(NameBackupFile(f.Now)),
+			Action: words.CreateBackup.New().Operand("file", NameBackupFile(f.Now)),
 		},
 		{
 			Name: Plan, Title: "Apply a response plan", Done: f.HasPlan, Need: "a plan",
