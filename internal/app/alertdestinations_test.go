@@ -135,7 +135,7 @@ func TestCluster_OnlyTheLeaderTakesClicks(t *testing.T) {
 		defer cancel()
 		return chat.Slack.Click(ctx, sink.SlackWorkspace, sink.SlackUser, button) == nil
 	})
-	standby.eventually("the message says who has the case", func() bool { return strings.Contains(findMessage().Text, "triaged by") })
+	standby.eventually("the message says who has the case", func() bool { return strings.Contains(findMessage().Text, "acknowledged case t-1") })
 }
 
 // describeApp returns the arguments that add the imitation as a Slack app.

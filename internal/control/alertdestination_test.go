@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -233,5 +234,24 @@ func TestDestinations_WithARosterPagerDutyGetsThePage(t *testing.T) {
 		pager.expectMessage(t, 3, `"severity":"critical"`)
 		w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
 		pager.expectMessage(t, 4, `"dedup_key":"page:t-1/1","event_action":"resolve"`)
+	})
+}
+
+func TestDestinations_AnUpgradeAdoptsPagesAndReopensNothing(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := logWorld(t)
+		pager := w.addDestination(api.AlertPagerDuty, false)
+		w.receiveSignals(1, dropSignal("run-17"), dropSignal("run-18"))
+		pager.awaitMessage(t, 4)
+		time.Sleep(time.Second)
+		w.stop()
+		files, err := filepath.Glob(filepath.Join(w.dir, "open-alerts", "*.json"))
+		must(t, err)
+		must(t, os.WriteFile(files[0], []byte(`{"keys":["page:t-1/1"]}`), 0o600)) // This is the format of release 0.5.
+		w.start()
+		time.Sleep(10 * time.Second)
+		w.ok(200, "POST", "/cases/t-1/close", `{"reason":"benign"}`, nil)
+		pager.expectMessage(t, 5, `"dedup_key":"page:t-1/1","event_action":"resolve"`)
 	})
 }

@@ -68,7 +68,7 @@ func hasName(all []controlconfig.AlertEndpoint, name string) bool {
 	return slices.ContainsFunc(all, func(e controlconfig.AlertEndpoint) bool { return e.Label() == name })
 }
 
-// OpenAlerts reads the destinations and their progress. A new one gets alerts from now on.
+// OpenAlerts reads the destinations and their progress. A new webhook gets alerts from now on.
 func (c *Service) OpenAlerts() (err error) {
 	if faults := controlconfig.CheckAlerts(c.Cfg.Alerts); len(faults) > 0 {
 		f := faults[0]
@@ -189,7 +189,7 @@ func (c *Service) openDestination(settings controlconfig.AlertEndpoint) *destina
 	}
 	e.read = next
 	e.saved = next
-	e.open = loadOpenAlerts(c.Cfg.Store, e.Name)
+	c.loadOpenAlerts(e, !known)
 	c.restoreHealth(e)
 	if e.hasLostSecret() {
 		e.recordFailedTest(c.Cfg.Now().UTC().Round(0), errSecretLost.Error())

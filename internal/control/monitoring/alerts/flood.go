@@ -39,15 +39,14 @@ type floodSummary struct {
 	worst []queued // the most severe of those that have not ended, the worst first
 }
 
-// add counts an alert. It keeps q, and not its description, because the summary is described when it is sent.
-func (s *floodSummary) add(q queued, described *queued) {
+// add counts a message.
+func (s *floodSummary) add(q queued) {
 	s.worst = slices.DeleteFunc(s.worst, func(named queued) bool { return named.what.Data.Key == q.what.Data.Key })
-	if q.what.Data.Over && !described.isHandled {
+	if q.what.Data.Over && !q.isHandled {
 		s.ended++
 		return
 	}
 	s.begun++
-	q.what.Data.Severity = described.what.Data.Severity
 	s.worst = append(s.worst, q)
 	slices.SortStableFunc(s.worst, func(a, b queued) int { return cmp.Compare(a.what.Data.Severity, b.what.Data.Severity) })
 	s.worst = s.worst[:min(len(s.worst), namedInSummary)]
@@ -65,11 +64,15 @@ func (c *Service) summarizeQueue(e *destination) {
 		first.summary = &floodSummary{}
 		e.queue = slices.Insert(e.queue, 0, *first)
 	}
-	for q := c.prepare(e, 1); q != nil; q = c.prepare(e, 1) {
-		e.queue[0].summary.add(e.queue[1], q)
+	for len(e.queue) > 1 {
+		q := c.prepare(e, 1)
+		if q == nil {
+			continue
+		}
+		e.queue[0].summary.add(*q)
 		e.recordOpen(q)
 		if e.hasCaseMessage(q) {
-			e.board.noteAlert(q.caseID, "")
+			e.board.noteAlert(q.caseID)
 		}
 		e.queue = slices.Delete(e.queue, 1, 2)
 	}
@@ -92,7 +95,8 @@ func (c *Service) describeSummary(e *destination, q queued) *queued {
 		q.remark = "The most severe:"
 	}
 	for _, named := range summary.worst {
-		q.remark += "\n• " + words.Clip(words.EscapeLine(e.formatTitle(c.describeCase(e, named))), maxSummaryLine)
+		named.isMarked = named.isMarked || c.describeCase(e, named).isMarked // It may have been marked meanwhile.
+		q.remark += "\n• " + words.Clip(words.EscapeLine(e.formatTitle(&named)), maxSummaryLine)
 	}
 	return &q
 }

@@ -173,8 +173,8 @@ func (c *Service) deleteAlert(cl *core.Call) (change api.AlertEndpointChange, er
 	}
 	data := alertData{Says: "Destination " + e.Name + " gets no more alerts from Andon, because " + c.nameOperator(cl) + " deleted it.", By: cl.Op.ID}
 	change.Message = e.sendOnce(context.WithoutCancel(cl.R.Context()), newMessage(typeDeleted, c.Cfg.Now(), data))
-	if e.Kind == api.AlertPagerDuty && len(e.open.Keys) > 0 {
-		change.Warnings = append(change.Warnings, "PagerDuty still has "+words.Plural(int64(len(e.open.Keys)), "open alert")+" from Andon, which you now have to resolve there.")
+	if e.Kind == api.AlertPagerDuty && e.open.countPages() > 0 {
+		change.Warnings = append(change.Warnings, "PagerDuty still has "+words.Plural(int64(e.open.countPages()), "open alert")+" from Andon, which you now have to resolve there.")
 	}
 	if !slices.ContainsFunc(c.listDestinations(), func(other *destination) bool { return !other.IsHeartbeat() }) {
 		change.Warnings = append(change.Warnings, "No alert destination is left, so Andon sends no alerts.")

@@ -15,7 +15,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
@@ -92,11 +91,23 @@ type queued struct {
 	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
 	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
 
-	checked  outage.Checked  // the result of test requests, if the alert reports one
-	upstream *fleet.Upstream // of the failing model that the alert is about; nil for a webhook and for other alerts
-	wasHeld  bool            // it has waited for the upstream's other models
+	checked outage.Checked // the result of test requests, if the alert reports one
+	wasHeld bool           // it has waited for the upstream's other models
+	backAt  time.Time      // it names all of the upstream's models that were back by this time
+
+	isCheck      bool        // it stands for whatever the destination has yet to hear about its case
+	problemID    string      // the problem of which the message tells, if any
+	told         toldProblem // what the destination knows of that problem once it has accepted the message
+	keys         []string    // the pages that the message acknowledges or resolves
+	acknowledges bool
+
+	attempts     int
+	refusals     int  // attempts that the destination answered with an error
+	isRejected   bool // the latest answer says that a retry will not help
+	wasOvertaken bool // the destination has accepted a later message
 
 	// How people read the alert, if that differs from what.Data.Says and a general link.
+	label     string // how the headline begins, if it reports progress
 	headline  string
 	remark    string
 	linkLabel string
@@ -257,7 +268,7 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	if data.Over {
 		q.isHandled = data.By != core.System && summary.Step != nil
 		if q.isHandled {
-			q.headline = "Being handled: " + q.headline
+			q.headline = handledLabel + q.headline
 		} else {
 			q.headline = labelEnd(&summary) + q.headline
 		}
@@ -265,7 +276,7 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		return &q
 	}
 	q.remark = words.Join("\n", "Case "+q.caseID, summary.OutageNote)
-	if q.event == alertevent.Page || q.isUpdate || e.open.has(data.Key) {
+	if !q.isCheck {
 		q.remark = data.Says // It says who is paged, or why the case comes up again.
 	}
 	if !q.isUpdate && !strings.Contains(data.Says, q.headline) {
@@ -285,9 +296,9 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 // labelEnd returns what precedes the headline of a case whose alert is over.
 func labelEnd(summary *triage.Summary) string {
 	if summary.Unrecovered {
-		return "Alert ended: "
+		return endedLabel
 	}
-	return "Resolved: "
+	return resolvedLabel
 }
 
 func (r *receiver) getsDetails(summary *triage.Summary) bool { return r.Details && !summary.Marked }

@@ -2,10 +2,13 @@ package alerts
 
 import (
 	"errors"
+	"reflect"
 	"slices"
+	"time"
 
-	"andon/api"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
 )
 
@@ -18,39 +21,120 @@ type openAlerts struct {
 	Keys       []string `json:"keys"`                // oldest first
 	Incomplete bool     `json:"incomplete,omitzero"` // some were forgotten, so any alert may be open
 
-	Upstreams map[string]*toldUpstream `json:"upstreams,omitempty"`
+	Problems map[string]toldProblem `json:"problems,omitempty"` // cases, and all that a pager has open; Keys lacks them
+	Returns  map[string]toldReturn  `json:"returns,omitempty"`  // by upstream
 
-	files store.Store
-	file  string
+	Unconfirmed map[string]string `json:"unconfirmed,omitempty"` // by key: the case of a trigger that may have arrived
+
+	Address  string `json:"address,omitempty"` // the destination's digest; "" in a file of release 0.5
+	IsBehind bool   `json:"behind,omitzero"`   // the destination may have missed alerts that are still open
+
+	hasChanged bool // since it was stored
 }
 
 func nameStateFile(destination, suffix string) string {
 	return "open-alerts/" + blob.Digest([]byte(destination))[:16] + suffix + ".json"
 }
 
-func loadOpenAlerts(files store.Store, destination string) *openAlerts {
-	open := &openAlerts{files: files, file: nameStateFile(destination, "")}
-	err := store.ReadJSON(files, open.file, open)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		open.Incomplete = true
+// loadOpenAlerts reads what a destination has been told. One that is new, or has a new address, knows nothing.
+func (c *Service) loadOpenAlerts(e *destination, isNew bool) {
+	e.open = &openAlerts{}
+	e.refusedChecks = map[string]time.Time{}
+	if !e.followsProblems() {
+		return
 	}
-	return open
+	err := store.ReadJSON(c.Cfg.Store, nameStateFile(e.Name, ""), e.open)
+	switch {
+	case err != nil && !errors.Is(err, store.ErrNotFound):
+		e.open = &openAlerts{Incomplete: true, IsBehind: true}
+	case e.open.Address != "" && e.open.Address != e.digest:
+		c.discardStateFiles(e.Name)
+		e.open = &openAlerts{IsBehind: true}
+	case e.open.Address == "" && (!isNew || err == nil):
+		return // See adoptReleasedAlerts.
+	}
+	if isNew || e.open.IsBehind {
+		e.fallBehind()
+	}
+	e.open.hasChanged = e.open.hasChanged || e.open.Address != e.digest
+	e.open.Address = e.digest
+	c.saveOpenAlerts(e)
 }
 
-func (o *openAlerts) has(key string) bool { return slices.Contains(o.Keys, key) }
+// adoptReleasedAlerts takes over from release 0.5, once the control plane is running.
+func (c *Service) adoptReleasedAlerts(e *destination) {
+	if !e.followsProblems() || e.open.Address != "" {
+		return
+	}
+	c.adoptCaseAlerts(e)
+	if e.isPager() {
+		c.adoptIncidentPages(e)
+	}
+	e.open.Address = e.digest
+	e.open.hasChanged = true
+}
+
+// has reports whether the destination has accepted an alert, and not its end.
+func (o *openAlerts) has(key string) bool {
+	told := o.Problems[key]
+	return told.isLive() || slices.Contains(o.Keys, key)
+}
+
+// countPages returns how many pages a pager has open.
+func (o *openAlerts) countPages() int {
+	keys := slices.Clone(o.Keys)
+	for _, told := range o.Problems {
+		keys = append(keys, told.Keys...)
+	}
+	return len(slicesx.SortUnique(keys))
+}
+
+// recordProblem notes what a destination knows of a problem. The zero value forgets the problem.
+func (o *openAlerts) recordProblem(id string, told toldProblem) {
+	if reflect.DeepEqual(o.Problems[id], told) {
+		return
+	}
+	o.hasChanged = true
+	if told.State == "" {
+		delete(o.Problems, id)
+		return
+	}
+	if o.Problems == nil {
+		o.Problems = map[string]toldProblem{}
+	}
+	o.Problems[id] = told
+}
+
+// recordReturn notes what a chat knows of an upstream's return.
+func (o *openAlerts) recordReturn(upstream string, told toldReturn) {
+	if o.Returns == nil {
+		o.Returns = map[string]toldReturn{}
+	}
+	o.Returns[upstream] = told
+	o.hasChanged = true
+}
 
 func (o *openAlerts) mayHave(key string) bool { return o.Incomplete || o.has(key) }
 
 // recordOpen notes that an alert has begun or ended.
 func (e *destination) recordOpen(q *queued) {
-	if q.isHandled && e.IsChat() {
-		return // A pager stops ringing, but a chat still has to hear how the problem ends.
+	if !e.followsProblems() {
+		return
 	}
 	o := e.open
-	o.recordUpstream(q)
+	o.hasChanged = true
+	e.sweptAt = time.Time{} // The problem may need a further message.
 	data := &q.what.Data
 	o.Keys = slices.DeleteFunc(o.Keys, func(key string) bool { return key == data.Key })
-	if !data.Over && (q.canEnd || data.Correction != "") {
+	switch {
+	case q.problemID != "":
+		o.recordProblem(q.problemID, q.told)
+		for _, key := range slices.Concat(q.keys, q.told.Keys) {
+			delete(o.Unconfirmed, key)
+		}
+	case !q.backAt.IsZero():
+		o.recordReturn(q.checked.Provider, toldReturn{BackAt: q.backAt})
+	case q.event != alertevent.Case && !data.Over && (q.canEnd || data.Correction != ""):
 		o.Keys = append(o.Keys, data.Key)
 	}
 	if len(o.Keys) > maxOpenAlerts {
@@ -69,18 +153,14 @@ func (c *Service) discardStateFiles(destination string) {
 	}
 }
 
-// rememberAccepted stores which alerts are open after the destination has accepted q.
-func (c *Service) rememberAccepted(e *destination, q *queued) {
-	if e.Kind == api.AlertWebhook {
-		return
-	}
-	e.recordOpen(q)
-	c.saveOpenAlerts(e)
-}
-
 // saveOpenAlerts stores what a destination has heard, for the next leader.
 func (c *Service) saveOpenAlerts(e *destination) {
-	err := store.WriteJSON(e.open.files, e.open.file, e.open)
+	hasUnsentSummary := len(e.queue) > 0 && e.queue[0].summary != nil // A crash must not lose what it stands for.
+	if !e.open.hasChanged || hasUnsentSummary {
+		return
+	}
+	err := store.WriteJSON(c.Cfg.Store, nameStateFile(e.Name, ""), e.open)
+	e.open.hasChanged = err != nil
 	if err != nil && c.Complaints.First("open alerts "+e.Name) {
 		c.Log.Error("cannot save which alerts are open, so some may not be resolved after a restart", "endpoint", e.Name, "error", err)
 	}

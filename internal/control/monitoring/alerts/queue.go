@@ -41,6 +41,14 @@ type destination struct {
 	saved uint64    // cursor on disk
 	until time.Time // nothing is sent before; monotonic, so that a clock that jumps delays no alert
 
+	failedAt   time.Time // when an attempt last failed
+	wasRefused bool      // the latest attempt was refused
+
+	sweptAt       time.Time            // when all problems were last checked
+	sweptSize     uint64               // how many entries had been read then
+	refusedChecks map[string]time.Time // by case: when a message about it was dropped
+	backlog       *backlog             // nil unless the destination is catching up
+
 	open  *openAlerts
 	flood floodLimit
 	board *board // nil unless it is a Slack app
@@ -73,6 +81,7 @@ type alertProgress struct {
 // waits for it.
 func (c *Service) deliver(ctx context.Context, e *destination) {
 	defer e.close()
+	c.adoptReleasedAlerts(e)
 	for wait := time.Duration(0); timex.Sleep(ctx, wait) == nil; {
 		wait = c.deliverSome(ctx, e)
 	}
@@ -88,11 +97,11 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 		return alertRetry
 	}
 	if c.alertOff(e) {
-		e.queue = nil
+		e.discardQueue()
 		e.note(func(p *alertProgress) { *p = alertProgress{accepted: p.accepted, last: p.last, givenUp: p.givenUp} })
 	}
 	if len(e.queue) == 0 {
-		if e.read >= e.saved+alertSkips {
+		if e.open.hasChanged || e.read >= e.saved+alertSkips {
 			c.saveCursor(e)
 		}
 		return alertPace
@@ -100,7 +109,7 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	if e.again.Swap(false) {
 		e.until = time.Time{}
 	}
-	if d := time.Until(e.until); d > 0 {
+	if d := time.Until(e.until); d > 0 && !e.hasUntriedOvertaker() {
 		return min(d, alertPace)
 	}
 	if e.flood.isQuiet(time.Now()) {
@@ -112,11 +121,11 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	if q == nil {
 		return 0
 	}
-	err := c.sendQueued(ctx, e, q)
+	err := c.sendQueued(ctx, e, 0, q)
 	var r *channel.Failure
 	switch {
 	case err == nil:
-		c.took(e, 1)
+		c.recordDelivery(e, 0, q)
 		return 0
 	case ctx.Err() != nil:
 		return 0
@@ -125,71 +134,91 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	}
 	tries := 0
 	e.note(func(p *alertProgress) { p.tries++; tries = p.tries })
-	// A message that the endpoint never accepts must not block all later ones: once the
-	// next one is accepted, this one is dropped.
-	if r != nil && r.Permanent && r.Status/100 == 4 && tries >= GiveUp && c.sendSecond(ctx, e) {
-		c.Log.Error("dropped an alert that the endpoint kept rejecting, because the endpoint accepted the next alert", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
-		e.note(func(p *alertProgress) { p.givenUp++ })
-		c.took(e, 2)
+	if first := &e.queue[0]; first.wasOvertaken && first.isRejected {
+		c.dropFirst(e, err)
+		return 0
+	}
+	if c.overtakeFirst(ctx, e, err) {
 		return 0
 	}
 	return c.failed(e, err, tries)
 }
 
-// sendQueued makes one attempt with an alert of the queue, and remembers what the destination has accepted.
-func (c *Service) sendQueued(ctx context.Context, e *destination, q *queued) error {
-	var err error
-	if e.hasCaseMessage(q) {
-		err = c.postCase(ctx, e, q)
-	} else {
-		_, err = e.send(ctx, q)
+// discardQueue drops the alerts of a disabled destination. A chat or a pager catches up when it is enabled again.
+func (e *destination) discardQueue() {
+	e.queue = nil
+	if e.followsProblems() {
+		e.fallBehind()
+	}
+}
+
+// sendQueued makes one attempt with the message for a place in the queue, and remembers the result.
+func (c *Service) sendQueued(ctx context.Context, e *destination, place int, q *queued) error {
+	c.notePossiblePage(e, q)
+	err := c.sendMessage(ctx, e, q)
+	item := &e.queue[place]
+	item.attempts++
+	e.wasRefused = err != nil && isRefusal(err)
+	item.isRejected = e.wasRefused && channel.AsFailure(err).Permanent && channel.AsFailure(err).Status/100 == 4
+	if e.wasRefused {
+		item.refusals++
 	}
 	if err != nil {
+		e.failedAt = c.Cfg.Now()
 		return err
 	}
 	if e.IsChat() {
 		e.flood.count(time.Now())
 	}
-	c.rememberAccepted(e, q)
+	e.recordOpen(q)
 	return nil
 }
 
-// prepare returns the alert at a place in the queue as it is sent now, or nil if the queue ends before that. It
-// removes the alerts at that place that the destination does not want.
-func (c *Service) prepare(e *destination, place int) *queued {
-	for place < len(e.queue) {
-		if e.queue[place].summary != nil {
-			return c.describeSummary(e, e.queue[place])
+// sendMessage makes one attempt. PagerDuty needs a request for each key, and repeating one does no harm.
+func (c *Service) sendMessage(ctx context.Context, e *destination, q *queued) error {
+	if e.hasCaseMessage(q) {
+		return c.postCase(ctx, e, q)
+	}
+	if len(q.keys) == 0 {
+		_, err := e.send(ctx, q)
+		return err
+	}
+	event := *q
+	for _, key := range q.keys {
+		event.what.Data.Key = key
+		if _, err := e.send(ctx, &event); err != nil {
+			return err
 		}
-		q := c.describeCase(e, e.queue[place])
-		if e.hasCaseMessage(q) && q.what.Data.Over { // The case's own message shows this.
-			e.board.noteAlert(q.caseID, q.text)
-			c.rememberAccepted(e, q)
-		} else if c.selectAlert(e, q) {
-			return q
-		}
-		e.queue = slices.Delete(e.queue, place, place+1)
 	}
 	return nil
 }
 
-// sendSecond reports whether the queue has a second alert, and the destination has accepted it.
-func (c *Service) sendSecond(ctx context.Context, e *destination) bool {
-	q := c.prepare(e, 1)
-	return q != nil && c.sendQueued(ctx, e, q) == nil
+// prepare returns the message for a place in the queue as it is sent now. If the destination needs none, it removes
+// the item and returns nil.
+func (c *Service) prepare(e *destination, place int) *queued {
+	q := c.chooseMessage(e, e.queue[place])
+	if q != nil && e.hasCaseMessage(q) && q.what.Data.Over { // The case's own message shows this.
+		e.board.noteProgress(q)
+		e.recordOpen(q)
+		q = nil
+	}
+	if q == nil {
+		e.queue = slices.Delete(e.queue, place, place+1)
+	}
+	return q
 }
 
-// took removes the first n alerts of the queue.
-func (c *Service) took(e *destination, n int) {
-	done := e.queue[n-1]
-	e.queue = e.queue[n:]
+// recordDelivery removes the item at a place in the queue, whose message the destination has accepted.
+func (c *Service) recordDelivery(e *destination, place int, done *queued) {
+	e.queue = slices.Delete(e.queue, place, place+1)
+	e.until = time.Time{}
 	now := c.Cfg.Now().UTC().Round(0)
 	recovered := false
 	e.note(func(p *alertProgress) {
 		recovered = !p.failing.IsZero()
 		*p = alertProgress{
 			accepted: true,
-			last:     &api.AlertDelivered{Entry: done.seq, Type: done.what.Type, At: now},
+			last:     &api.AlertDelivered{Entry: min(done.seq, e.read-1), Type: done.what.Type, At: now},
 			givenUp:  p.givenUp,
 			waiting:  len(e.queue),
 			more:     p.more && len(e.queue) > 0,
@@ -242,7 +271,7 @@ func (c *Service) turnOff(ctx context.Context, e *destination, why error) time.D
 	if err != nil {
 		return c.failed(e, errors.Join(why, err), 1)
 	}
-	e.queue = nil // they will never be accepted
+	e.discardQueue()
 	c.saveCursor(e)
 	return alertPace
 }
@@ -267,13 +296,39 @@ func (c *Service) alertOff(e *destination) bool {
 	})
 }
 
-// fillQueue queues an endpoint's new alerts, or else one that was held.
+// fillQueue queues an endpoint's new alerts. For a chat or a pager, it adds what the destination has yet to hear.
 func (c *Service) fillQueue(ctx context.Context, e *destination) error {
 	err := c.collectAlerts(ctx, e)
-	if err != nil || len(e.queue) > 0 {
-		return err
+	if err == nil && e.followsProblems() && !c.alertOff(e) {
+		c.sweepProblems(e)
+		if e.backlog != nil && len(e.queue) == 0 {
+			err = c.catchUp(ctx, e)
+		}
 	}
-	return c.releaseHeld(ctx, e)
+	e.note(func(p *alertProgress) {
+		p.waiting = len(e.queue)
+		p.more = len(e.queue) >= Queue
+	})
+	return err
+}
+
+// readEntries returns a range of the ledger, which must not be empty.
+func (c *Service) readEntries(ctx context.Context, from, to uint64) ([]ledger.Entry, error) {
+	chunk := make([]ledger.Entry, 0, to-from)
+	err := c.Cfg.Log.Read(ctx, from, to, func(x ledger.Entry) error {
+		chunk = append(chunk, x)
+		return ctx.Err()
+	})
+	if err == nil && len(chunk) == 0 {
+		err = errors.New("reading the audit log returned no entries, although the log is not empty")
+	}
+	return chunk, err
+}
+
+// listDueAlerts returns what an entry adds to a destination's queue. An entry that causes a panic is skipped.
+func (c *Service) listDueAlerts(ctx context.Context, x *ledger.Entry, e *destination) (all []queued, err error) {
+	c.Guard.Do("an alert of an entry", func() { all, err = c.listEntryAlerts(ctx, x, e) })
+	return e.replaceStateAlerts(x, all), err
 }
 
 // collectAlerts fills an endpoint's queue from the ledger.
@@ -285,37 +340,31 @@ func (c *Service) collectAlerts(ctx context.Context, e *destination) error {
 		if e.read >= size {
 			break
 		}
-		chunk := make([]ledger.Entry, 0, min(size-e.read, alertChunk))
-		err := c.Cfg.Log.Read(ctx, e.read, min(size, e.read+alertChunk), func(x ledger.Entry) error {
-			chunk = append(chunk, x)
-			return ctx.Err()
-		})
+		chunk, err := c.readEntries(ctx, e.read, min(size, e.read+alertChunk))
 		if err != nil {
 			return err
 		}
-		if len(chunk) == 0 {
-			return errors.New("reading the audit log returned no entries, although the log is not empty")
-		}
-		for i := range chunk {
-			var all []queued
-			c.Guard.Do("an alert of an entry", func() { all, err = c.listEntryAlerts(ctx, &chunk[i], e) }) // an entry that fails is skipped
+		for i := 0; i < len(chunk) && len(e.queue) < Queue; i++ {
+			all, err := c.listDueAlerts(ctx, &chunk[i], e)
 			if err != nil {
 				return err
 			}
-			e.queue = append(e.queue, all...)
-			if e.read = chunk[i].Seq + 1; len(e.queue) >= Queue {
-				break
+			for _, q := range all {
+				if e.backlog != nil {
+					e.backlog.noteAlert(&q)
+				}
+				e.queue = append(e.queue, q)
 			}
+			e.read = chunk[i].Seq + 1
 		}
 	}
-	more := len(e.queue) >= Queue
-	e.note(func(p *alertProgress) { p.waiting, p.more = len(e.queue), more })
 	return nil
 }
 
 // saveCursor stores what an endpoint has received. What cannot be stored is sent again
 // after a crash.
 func (c *Service) saveCursor(e *destination) {
+	c.saveOpenAlerts(e)
 	next := e.read
 	if len(e.queue) > 0 {
 		next = e.queue[0].seq

@@ -74,7 +74,9 @@ func (r *receiver) send(ctx context.Context, q *queued) (status int, err error) 
 		return r.sendToApp(ctx, q)
 	}
 	target := channel.Target{Kind: string(r.Kind), Address: r.URL, Secret: r.Secret}
-	return r.sender.SendCard(ctx, target, r.makeCard(q))
+	card := r.makeCard(q)
+	card.Acknowledges = q.acknowledges
+	return r.sender.SendCard(ctx, target, card)
 }
 
 // sendToApp posts a message without buttons. A test also checks the token with which the app receives clicks.

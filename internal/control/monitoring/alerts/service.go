@@ -1,8 +1,9 @@
 // Package alerts sends alerts about ledger entries to webhooks, chats and pagers, and warns of gaps in the on-call
 // rosters.
 //
-// Each destination reads the ledger at its own pace, so it gets its alerts at least once and in order, and one that
-// is down delays no other and no command. A destination's URL and secret enter no ledger entry, log or response.
+// A webhook gets the ledger's events, at least once and in order. A chat or a pager remembers what it has been told,
+// and is brought into line with the state of each problem. Each destination goes at its own pace, so one that is down
+// delays no other and no command. A destination's URL and secret enter no ledger entry, log or response.
 package alerts
 
 import (

@@ -31,6 +31,7 @@ type caseMessage struct {
 
 	Correction string `json:"correction"` // what a click has applied
 	Note       string `json:"note"`       // who has taken the case, or how it has ended
+	Label      string `json:"label"`      // what precedes the headline then
 
 	checked time.Time // when it was last compared with its case
 }
@@ -107,12 +108,27 @@ func (b *board) change(caseID string, edit func(*caseMessage)) caseMessage {
 	return *m
 }
 
-// noteAlert replaces the note of a case's message, and has the message checked again.
-func (b *board) noteAlert(caseID, note string) {
+// noteAlert removes the note of a case's message, and has the message checked again.
+func (b *board) noteAlert(caseID string) {
 	b.change(caseID, func(m *caseMessage) {
-		m.Note = note
+		m.Note = ""
+		m.Label = ""
 		m.IsFinal = false
 	})
+}
+
+// noteProgress shows on the messages of a problem's cases who has taken it, or how it has ended.
+func (b *board) noteProgress(q *queued) {
+	for caseID := range q.told.Episodes {
+		b.change(caseID, func(m *caseMessage) {
+			m.Note = q.remark
+			m.Label = q.label
+			m.IsFinal = false
+			if q.isMarked { // The note may be about another case of the same upstream.
+				m.Note = ""
+			}
+		})
+	}
 }
 
 func (b *board) remove(caseID string) {

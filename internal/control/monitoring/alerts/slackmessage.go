@@ -28,8 +28,12 @@ const (
 // postCase posts a case's message. A further alert about the case becomes a reply, because an edit notifies nobody.
 func (c *Service) postCase(ctx context.Context, e *destination, q *queued) error {
 	if m := e.board.findOrAdd(q.caseID); m.isPosted() {
-		e.board.noteAlert(m.Case, "")
-		return e.app.Reply(ctx, m.ID, e.makeCard(q))
+		e.board.noteAlert(m.Case)
+		err := e.app.Reply(ctx, m.ID, e.makeCard(q))
+		if err != nil && channel.AsFailure(err).Permanent { // For example, the thread is locked.
+			_, err = e.app.Post(ctx, e.makeCard(q))
+		}
+		return err
 	}
 	summary, _ := c.summarizeProblem(q.caseID) // The alert comes from the case, so that exists.
 	card := c.composeCaseCard(e, q.caseID, &summary)
@@ -127,10 +131,12 @@ func (m *caseMessage) renewButtons(summary *triage.Summary) {
 func (c *Service) composeCaseCard(e *destination, caseID string, summary *triage.Summary) *channel.Card {
 	m := e.board.change(caseID, func(m *caseMessage) { m.renewButtons(summary) })
 	q := &queued{isMarked: summary.Marked, headline: e.chooseHeadline(summary), linkLabel: summary.Label}
-	q.what.Data = alertData{Severity: summary.Severity, Link: c.Page(caseID), Over: summary.Step == nil}
-	if q.what.Data.Over {
-		q.headline = labelEnd(summary) + q.headline
+	label := m.Label
+	if summary.Step == nil {
+		label = labelEnd(summary)
 	}
+	q.headline = label + q.headline
+	q.what.Data = alertData{Severity: summary.Severity, Link: c.Page(caseID), Over: label != ""}
 	q.remark = words.Join("\n", cmp.Or(m.Note, "Case "+caseID), c.describeApplied(cmp.Or(summary.Stop, m.Correction)), summary.OutageNote)
 
 	var buttons []channel.Button
@@ -171,11 +177,9 @@ func (c *Service) describeApplied(id string) string {
 		if r == nil || s.RestrictedIncidents(id) != nil {
 			return ""
 		}
-		text := s.NameOf(r.CreatedBy) + " applied stop " + id
+		text := c.describeActLocked(s, r)
 		ending := ", which has ended."
 		if r.IsFailover() {
-			fallbacks := c.fleet.ModelNamesLocked().Catalog.FallbacksOf(&r.Correction)
-			text = s.NameOf(r.CreatedBy) + " failed over to " + cmp.Or(words.And(fallbacks), "the fallback") + " (" + id + ")"
 			ending = ". The failover has ended."
 		}
 		if r.Status(c.EarliestNow()).Ended() {
@@ -184,6 +188,19 @@ func (c *Service) describeApplied(id string) string {
 		if assessment := c.fleet.Assess(s, r); assessment != nil {
 			text += ". Verdict: " + string(assessment.Verdict)
 		}
-		return text + "." + c.describeDoubts(s, r)
+		return words.Join(" ", text+".", r.DescribeConfirmation()) + c.describeDoubts(s, r)
 	})
+}
+
+// describeActLocked says who has applied a correction. It names no caller.
+func (c *Service) describeActLocked(s *state.State, r *state.Record) string {
+	name := s.NameOf(r.CreatedBy)
+	switch {
+	case r.IsFailover():
+		fallbacks := c.fleet.ModelNamesLocked().Catalog.FallbacksOf(&r.Correction)
+		return name + " failed over to " + cmp.Or(words.And(fallbacks), "the fallback") + " (" + r.ID + ")"
+	case r.Kind == correction.Stop:
+		return name + " applied stop " + r.ID
+	}
+	return name + " applied correction " + r.ID
 }

@@ -24,6 +24,8 @@ type Card struct {
 	Resolves bool   // the problem is over
 	Urgency  Urgency
 
+	Acknowledges bool // someone has taken the problem, so PagerDuty stops escalating
+
 	Title     string
 	Text      string // optional
 	Link      string // to one of Andon's own pages; optional

@@ -53,13 +53,17 @@ type pagerDutyDetails struct {
 	Notice string `json:"notice,omitempty"`
 }
 
-// formatPagerDuty returns the event that opens or resolves the alert with the card's key.
+// formatPagerDuty returns the event that opens, acknowledges or resolves the alert with the card's key.
 func formatPagerDuty(card *Card, routingKey string) pagerDutyEvent {
 	event := pagerDutyEvent{RoutingKey: routingKey, DedupKey: card.Key, Action: "resolve"}
 	if len(card.Key) > maxPagerDutyKey {
 		event.DedupKey = blob.Digest([]byte(card.Key))
 	}
 	if card.Resolves {
+		return event
+	}
+	if card.Acknowledges {
+		event.Action = "acknowledge"
 		return event
 	}
 	event.Action = "trigger"

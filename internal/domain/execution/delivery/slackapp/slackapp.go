@@ -118,10 +118,8 @@ func (c *Client) explain(subject string, err error) error {
 	}
 	if refusal, ok := errors.AsType[slack.SlackErrorResponse](err); ok {
 		failure := &channel.Failure{Cause: "Slack refused " + subject, Reply: channel.Excerpt(refusal.Err, c.tokens)}
-		if slices.Contains([]string{"invalid_blocks", "msg_blocks_too_long", "msg_too_long", "cannot_reply_to_message"}, refusal.Err) {
-			failure.Permanent = true
-			failure.Status = http.StatusBadRequest // Slack answers 200, but only this message is at fault.
-		}
+		failure.Permanent = true
+		failure.Status = http.StatusBadRequest // Slack answers 200. Only the next message shows whether this one is at fault.
 		return failure
 	}
 	if limited, ok := errors.AsType[*slack.RateLimitedError](err); ok {

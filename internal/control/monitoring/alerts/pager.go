@@ -1,0 +1,271 @@
+package alerts
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
+	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// This file chooses when PagerDuty triggers, acknowledges and resolves.
+
+// rosterPatience is how long an urgent problem waits for a roster's page before it pages by itself.
+const rosterPatience = time.Minute
+
+// reconcilePager returns the next event about a problem, or nil.
+func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *queued {
+	k := c.findNewEpisode(e, p, &check)
+	if k != nil && c.pagesByItself(e, p, k) && !e.open.sharePage(p, k, k.Incident) {
+		p.noteAlert(k)
+		message := c.describeEpisode(e, p, k, check)
+		if k.Episode > 1 { // PagerDuty notifies nobody of a further trigger with an open key.
+			message.what.Data.Key += "/" + strconv.Itoa(k.Episode)
+		}
+		p.told.addKey(message.what.Data.Key)
+		return message
+	}
+	unconfirmed := e.open.listUnconfirmed(p, check.caseID)
+	if p.isOver() && (p.told.isLive() || len(unconfirmed) > 0) {
+		if p.told.isLive() {
+			p.told.State = triage.ProblemOver
+		}
+		p.told.Keys = slices.Concat(p.told.Keys, unconfirmed)
+		return e.open.replacePages(p.id, &p.told, nil, check)
+	}
+	if !p.told.isLive() {
+		return nil
+	}
+	if p.findAcknowledged() != nil {
+		p.told.State = triage.ProblemAcknowledged
+		check.acknowledges = true
+		check.keys = p.told.Keys
+		return &check
+	}
+	if k := p.findNewIncident(); k != nil {
+		p.told.Incident = k.Incident
+		shared := e.open.findPage(p.id, func(other toldProblem) bool {
+			return other.Incident == k.Incident && !p.told.Severity.Worse(other.Severity)
+		})
+		if shared != "" {
+			return e.open.replacePages(p.id, &p.told, []string{shared}, check)
+		}
+	}
+	return nil
+}
+
+// pagesByItself reports whether a case's episode pages without a roster. Where a roster has someone to page, its page
+// replaces that of the case.
+func (c *Service) pagesByItself(e *destination, p *comparison, k *caseProblem) bool {
+	kind := problem.Case
+	if k.model != "" {
+		kind = problem.Outage
+	}
+	if !kind.Pages || !slices.Contains(e.Events, kind.Event) || incident.Sev3.Worse(k.Severity) {
+		return false
+	}
+	hasRoster := slices.Contains(e.Events, alertevent.Page) &&
+		core.Read(c.Core, func(s *state.State) bool { return len(ListDuties(s, p.now)) > 0 })
+	if !hasRoster {
+		return true
+	}
+	isUrgent := !incident.Sev2.Worse(k.Severity) // A roster never postpones these.
+	return isUrgent && p.told.State != triage.ProblemOpen && !e.open.IsBehind && p.now.Sub(k.BeganAt) >= rosterPatience
+}
+
+// addKey notes an open page.
+func (t *toldProblem) addKey(key string) { t.Keys = slicesx.AppendUnique(slices.Clone(t.Keys), key) }
+
+// findPage returns the key of the latest open page of a matching problem other than id, or "".
+func (o *openAlerts) findPage(id string, matches func(toldProblem) bool) string {
+	for _, otherID := range slices.Sorted(maps.Keys(o.Problems)) {
+		other := o.Problems[otherID]
+		if otherID != id && len(other.Keys) > 0 && matches(other) {
+			return other.Keys[len(other.Keys)-1]
+		}
+	}
+	return ""
+}
+
+// sharePage lets a new case use the open page of an incident or of its automatic failover, and reports whether there
+// is one.
+func (o *openAlerts) sharePage(p *comparison, k *caseProblem, incidentID string) bool {
+	if k.Episode > 1 || p.told.isLive() {
+		return false
+	}
+	shared := o.findPage(p.id, func(other toldProblem) bool {
+		if p.upstream != nil && other.Upstream == p.upstream.Name {
+			return true
+		}
+		return incidentID != "" && other.Incident == incidentID && !k.Severity.Worse(other.Severity)
+	})
+	if shared == "" {
+		return false
+	}
+	p.noteAlert(k)
+	p.told.State = k.State // An earlier assessment must not silence the other page.
+	p.told.addKey(shared)
+	return true
+}
+
+// replacePages gives a problem other keys. It returns the event that resolves the pages that no problem needs any
+// longer, or nil if there are none.
+func (o *openAlerts) replacePages(id string, told *toldProblem, keys []string, q queued) *queued {
+	q.keys = slicesx.Filter(told.Keys, func(key string) bool {
+		return o.findPage(id, func(other toldProblem) bool { return slices.Contains(other.Keys, key) }) == ""
+	})
+	told.Keys = keys
+	if len(q.keys) == 0 {
+		return nil
+	}
+	q.what.Type = nameType(q.event, true)
+	q.what.Data.Over = true
+	return &q
+}
+
+// choosePagerEvent returns what a pager gets for an alert of the ledger, or nil.
+func (c *Service) choosePagerEvent(e *destination, q queued) *queued {
+	data := &q.what.Data
+	told, isKnown := e.open.Problems[data.Key]
+	switch {
+	case q.checked.Model != "": // The fallback serves the callers, so a test's result wakes nobody.
+		return nil
+	case q.caseID != "":
+		return c.chooseCasePage(e, q)
+	case data.Over && isKnown:
+		return e.attachProblem(e.open.replacePages(data.Key, &told, nil, q), data.Key, toldProblem{})
+	case data.Over && e.open.mayHave(data.Key):
+		return &q
+	case data.Over, !q.canEnd, incident.Sev3.Worse(data.Severity), q.onlyGrowth && isKnown, e.hasEndedUnsent(&q):
+		return nil
+	}
+	c.describeSubject(e, &q)
+	return c.choosePage(e, q, told)
+}
+
+// hasEndedUnsent reports whether an alert's problem began and ended while the destination was failing.
+func (e *destination) hasEndedUnsent(q *queued) bool {
+	mayHaveArrived := q.attempts > q.refusals
+	if mayHaveArrived || q.what.Timestamp.After(e.failedAt) {
+		return false
+	}
+	return slices.ContainsFunc(e.queue, func(later queued) bool {
+		return later.seq > q.seq && later.what.Data.Over && later.what.Data.Key == q.what.Data.Key
+	})
+}
+
+// choosePage returns the trigger for a problem without a case, such as an incident. It returns nil if another page
+// stands for that problem.
+func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued {
+	data := &q.what.Data
+	id := data.Key
+	var cases []string
+	c.View(func(s *state.State) {
+		if q.event == alertevent.Failover && data.Cause == order.CauseFailing {
+			told.Upstream = c.fleet.ModelNamesLocked().Models[data.Model].Upstream
+		}
+		if in := findIncidentOfKey(s, id); in != nil {
+			told.Incident = in.ID
+			cases = slices.Clone(in.Cases)
+			if in.Assumed { // Nobody has chosen its severity, so it must not outrank an outage.
+				data.Severity = incident.Sev3
+			}
+		}
+	})
+	if len(told.Keys) > 0 && !data.Severity.Worse(told.Severity) {
+		data.Key = told.Keys[len(told.Keys)-1] // This adds a line to the open page.
+		return e.attachProblem(&q, id, told)
+	}
+	if told.isLive() {
+		data.Key += "/" + string(data.Severity)
+	}
+	told.State = triage.ProblemOpen
+	told.Severity = data.Severity
+	shared := e.open.findPage(id, func(other toldProblem) bool {
+		hasCase := slices.ContainsFunc(cases, func(caseID string) bool { return other.Episodes[caseID] > 0 })
+		return (hasCase || told.Upstream != "" && other.Upstream == told.Upstream) && !told.Severity.Worse(other.Severity)
+	})
+	told.addKey(cmp.Or(shared, data.Key))
+	if shared != "" {
+		return e.attachProblem(nil, id, told)
+	}
+	return e.attachProblem(&q, id, told)
+}
+
+// findIncidentOfKey returns the incident whose alerts have a key, or nil.
+func findIncidentOfKey(s *state.State, key string) *incident.Incident {
+	id, isIncident := strings.CutPrefix(key, alertevent.Incident+":")
+	if !isIncident {
+		return nil
+	}
+	return s.Book().Incident(id)
+}
+
+// chooseCasePage returns the trigger for a roster's page, or for news that belongs on a case's open page, or nil.
+func (c *Service) chooseCasePage(e *destination, q queued) *queued {
+	p := c.compareProblem(e, q.caseID)
+	k := p.findCase(q.caseID)
+	if k == nil || !k.isLive() {
+		return nil
+	}
+	message := c.describeCase(e, q)
+	data := &message.what.Data
+	switch {
+	case data.Page == nil && len(p.told.Keys) > 0 && k.Episode <= p.told.Episodes[k.Case]:
+		data.Key = p.told.Keys[len(p.told.Keys)-1]
+	case data.Page == nil, incident.Sev3.Worse(data.Severity) && !data.Page.Wakes: // The plan can make a minor case urgent.
+		return nil
+	case e.open.sharePage(p, k, ""):
+		message = nil
+	default:
+		c.addUpstreamAdvice(e, p, message)
+		p.noteAlert(k)
+		p.told.addKey(data.Key)
+	}
+	return e.attachProblem(message, p.id, p.told)
+}
+
+// adoptIncidentPages notes the severity of the incidents that release 0.5 has paged for, so that a rise pages again.
+func (c *Service) adoptIncidentPages(e *destination) {
+	c.View(func(s *state.State) {
+		e.open.Keys = slices.DeleteFunc(e.open.Keys, func(key string) bool {
+			in := findIncidentOfKey(s, key)
+			if in != nil {
+				e.open.recordProblem(key, toldProblem{State: triage.ProblemOpen, Severity: in.Severity, Incident: in.ID, Keys: []string{key}})
+			}
+			return in != nil
+		})
+	})
+}
+
+// notePossiblePage stores the key of a case's trigger before it is sent. If the response is lost or the process dies,
+// and the problem ends before the next attempt, the page is still resolved.
+func (c *Service) notePossiblePage(e *destination, q *queued) {
+	isKnown := e.open.Unconfirmed[q.what.Data.Key] != "" || slices.Contains(e.open.Problems[q.problemID].Keys, q.what.Data.Key)
+	if !e.isPager() || q.told.Case == "" || len(q.keys) > 0 || isKnown {
+		return
+	}
+	if e.open.Unconfirmed == nil {
+		e.open.Unconfirmed = map[string]string{}
+	}
+	e.open.Unconfirmed[q.what.Data.Key] = q.caseID
+	e.open.hasChanged = true
+	c.saveOpenAlerts(e)
+}
+
+// listUnconfirmed returns the keys of a problem's triggers that may have arrived.
+func (o *openAlerts) listUnconfirmed(p *comparison, caseID string) []string {
+	return slicesx.Filter(slices.Sorted(maps.Keys(o.Unconfirmed)), func(key string) bool {
+		return o.Unconfirmed[key] == caseID || p.findCase(o.Unconfirmed[key]) != nil
+	})
+}
