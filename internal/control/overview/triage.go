@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/problem"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -34,7 +35,7 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 // newCaseItem returns the item of a case, with the case's own headline, severity and action.
 func (m *maker) newCaseItem(k *api.TriageCase) api.WaitingItem {
 	item := api.WaitingItem{
-		Kind:     "triage",
+		Kind:     problem.Case.Name,
 		ID:       k.ID,
 		Case:     k.ID,
 		Title:    k.Title,
@@ -83,7 +84,7 @@ func quoteHeadline(k *api.TriageCase) string {
 func addCaseState(item *api.WaitingItem, k *api.TriageCase) {
 	switch {
 	case k.Outage.IsFailing():
-		item.Kind = "outage"
+		item.Kind = problem.Outage.Name
 		item.ID = k.Outage.Model
 		item.Late = true
 		item.Says = k.Outage.Says + " (case " + k.ID + ")"

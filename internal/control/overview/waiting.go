@@ -354,11 +354,15 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 			Action: words.TestAlert.On(e.Name),
 			Route:  ops.TestAlert.Spec.RequestLine(e.Name),
 		}
+		messages := "Alerts"
+		if e.Kind == api.AlertHeartbeat {
+			messages = "Heartbeats"
+		}
 		switch e.State {
 		case "failing":
-			t.Says = fmt.Sprintf("Alerts to destination %s started failing %s. The last error was: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
+			t.Says = fmt.Sprintf("%s to destination %s started failing %s. The last error was: %s", messages, e.Name, words.Until(e.Failing, m.now), e.Error)
 		case "disabled":
-			t.Says = "Alerts to destination " + e.Name + " are disabled, because it responded with status 410 (Gone)"
+			t.Says = messages + " to destination " + e.Name + " are disabled, because it responded with status 410 (Gone)"
 		default:
 			if e.AppTrouble == "" {
 				continue
