@@ -26,7 +26,7 @@ type Agent struct {
 
 	App     string `json:"app,omitempty"`  // the application that its API key belongs to
 	Stopped bool   `json:"stopped"`        // an active stop or block names the session, an ancestor or its API key
-	Case    string `json:"case,omitempty"` // in lists: the case about it or its top session, unless that was closed before last_match
+	Case    string `json:"case,omitempty"` // in lists, and at the top of a tree: the case about it or its top session, unless that was closed before last_match
 
 	Steps      int64             `json:"steps"`               // recorded requests that a model worked on, including those of the sessions below it
 	Spend      float64           `json:"spend"`               // what these steps cost, in US dollars at the current prices

@@ -48,6 +48,11 @@ type ChangeDetail struct {
 	To             string       `json:"to,omitempty"`               // the new model version
 	Affected       *ChangeReach `json:"affected,omitzero"`          // only for a changed prompt or version
 	CannotRollBack string       `json:"cannot_roll_back,omitempty"` // why Andon cannot undo the change
+
+	HasLines        bool            `json:"has_lines,omitzero"`        // it has edited lines of a system prompt, and your role may read them
+	Before          *ChangeOutcomes `json:"before,omitzero"`           // in the hour before a changed prompt or version
+	After           *ChangeOutcomes `json:"after,omitzero"`            // in the hour after it, or until it was rolled back or undone
+	OutcomesPartial bool            `json:"outcomes_partial,omitzero"` // before and after lack some gateways' records, or some API keys
 }
 
 // ChangeReach counts the recorded requests that a model answered under a changed prompt or version.

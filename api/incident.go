@@ -325,6 +325,8 @@ type TriageCase struct {
 
 	Problem *CaseProblem `json:"problem,omitempty"` // whether it needs a person now; missing for an exercise
 
+	Evidence *CaseEvidence `json:"evidence,omitempty"` // not in lists
+
 	Agents []CaseAgent `json:"agents,omitempty"` // the agent session that it is about, or the sessions of the last 10 signals if several share it. In lists, only for open cases
 }
 

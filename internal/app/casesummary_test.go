@@ -34,7 +34,7 @@ type caseSite struct {
 	isBypassed atomic.Bool
 }
 
-func installCaseSite(t *testing.T) *caseSite {
+func installCaseSite(t *testing.T, changes ...func(*config.Config)) *caseSite {
 	s := &caseSite{provider: startMockProvider(t), alerts: newInbox(t)}
 	var tokens atomic.Int64
 	metrics := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -47,6 +47,9 @@ func installCaseSite(t *testing.T) *caseSite {
 	s.installation = install(t, func(c *config.Config) {
 		c.Control.Alerts = s.alerts.subscribeTo("case")
 		c.Control.Alerts[0].Details = true
+		for _, change := range changes {
+			change(c)
+		}
 		c.Control.UsageSources = []config.UsageSource{{
 			Name: "own", Type: "metrics", Upstream: "own", URLs: []string{metrics.URL}, Interval: time.Second, Delay: time.Second, Window: time.Hour,
 		}}

@@ -315,6 +315,11 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	rollBack := func(id, button, preview, correction string) {
 		w.open("/changes/" + id)
 		w.reads("globex")
+		w.reads("Hour before")
+		if preview == goodLine {
+			w.click(button, badLine)
+			w.look("change-lines")
+		}
 		w.click("Roll back", "Nothing changes yet")
 		w.click(button, preview)
 		w.look("rollback-" + correction)
@@ -330,7 +335,7 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	s.awaitOutput("andon changes", badVersion)
 	stop()
 	rollBack(changeInStatus.FindString(s.mustRun("andon changes show chat-large")), "Test earlier version", "answered a test request", "c-2")
-	w.finish(6)
+	w.finish(7)
 }
 
 func TestGuide_ARolledBackVersionIsRetired(t *testing.T) {

@@ -17,6 +17,7 @@ func recentChangeRoutes() []route {
 	return []route{
 		{"GET /changes", (*visit).recentChanges},
 		{"GET /changes/{id}", (*visit).recentChange},
+		{"POST /changes/{id}", (*visit).recentChange},
 	}
 }
 
@@ -85,6 +86,8 @@ type recentChangeData struct {
 	Customers             []api.AffectedOrg
 	OffersRollback        bool
 	RequestsLink, Command string
+	Lines                 excerptView
+	Incident              string // for which the reader has asked for the lines
 }
 
 var changeTitles = map[string]string{
@@ -107,6 +110,11 @@ func (v *visit) recentChange() error {
 		OffersRollback: change.OffersRollback(&detail),
 		RequestsLink:   requestFilter{Since: detail.At.UTC().Format(time.RFC3339)}.link(),
 		Command:        words.Command("changes", "show", detail.ID),
+	}
+	d.Incident = v.trimmedField("incident")
+	d.Lines.auditedRead, err = readIfPressed(v, "excerpt", ops.Send(ops.ReadChangedLines, api.ChangedLinesRead{Incident: d.Incident}, detail.ID))
+	if err != nil {
+		return err
 	}
 	if reach := detail.Affected; reach != nil {
 		d.Reach = change.DescribeReach(reach)

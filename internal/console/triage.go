@@ -18,6 +18,7 @@ func triageRoutes() []route {
 		{"GET /mutes", (*visit).mutes},
 		{"GET /triage", (*visit).triage},
 		{"GET /triage/{id}", (*visit).triageCase},
+		{"POST /triage/{id}", (*visit).triageCase},
 		{"POST /triage/{id}/{act}", postCaseAct},
 		{"POST /triage/reviews", postDetectorReview},
 		{"POST /mutes/{id}/end", postUnmute},
@@ -154,6 +155,7 @@ type caseData struct {
 	Form      incidentForm
 	Do        string // the form that is open
 	Findings  *findings
+	Shown     caseEvidence
 	Active    []api.IncidentCorrection // of its incident
 	Incidents []api.IncidentRow        // open ones, which it can join
 	Preview   *api.MutePreview
@@ -201,6 +203,10 @@ func showCase(v *visit, form incidentForm) error {
 		d.Do = v.r.URL.Query().Get("do")
 	}
 	d.Outdated = v.r.URL.Query().Has("outdated")
+	d.Shown, err = v.readCaseEvidence(&k)
+	if err != nil {
+		return err
+	}
 	if err := d.prepareStep(v); err != nil {
 		return err
 	}

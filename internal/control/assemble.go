@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/monitoring/caseevidence"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/detection"
@@ -88,6 +89,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
+	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Signals: c.signals, Traffic: c.traffic, Transcripts: c.transcripts}
+	c.casework.DescribeEvidence = c.caseEvidence.DescribeEvidence
 	c.changes.Inbox = c.casework.Inbox
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)

@@ -55,6 +55,7 @@ func (c *Control) allModules() []core.Module {
 		c.actuators.Module(),
 		c.sealing.Module(),
 		c.transcripts.Module(),
+		c.caseEvidence.Module(),
 		rollback.New(c.Core, c.changes, c.correct, c.fleet, c.probes, c.transcripts).Module(),
 		c.evidence.Module(),
 		c.retention.Module(),

@@ -36,6 +36,7 @@ import (
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/monitoring/caseevidence"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/detection"
@@ -83,6 +84,7 @@ type Control struct {
 	decide       *decide.Service
 	evidence     *evidence.Service
 	transcripts  *transcripts.Service
+	caseEvidence *caseevidence.Service
 	fleet        *fleet.Service
 	traffic      *traffic.Service
 	changes      *changes.Service

@@ -91,26 +91,43 @@ func (c *command) deadline(v *api.TriageCase) string {
 }
 
 func (c *command) caseShowCmd() *cobra.Command {
-	return &cobra.Command{
+	var wantsExcerpt bool
+	var read api.CaseExcerptRead
+	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show a case with its signals and the text of its public reports", Args: term.Exactly(1),
-		Example: "  andon cases show t-3",
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.showCase(cmd, args[0]) },
+		Long: `Show a case with its signals, its evidence and the text of its public reports.
+
+With --transcript, show the tool calls or the changed lines of a system prompt that gateways have
+reported for an open case. That needs no incident. The approval rules for transcripts apply, and the
+audit log records the read.`,
+		Example: "  andon cases show t-3\n  andon cases show t-3 --transcript",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if wantsExcerpt {
+				return c.showCaseExcerpt(cmd, args[0], read)
+			}
+			if read.Reason != "" {
+				return term.Usagef(words.ShowCase.On(args[0], "--transcript"), "The flag --reason applies only with --transcript.")
+			}
+			return c.showCase(cmd, args[0])
+		},
 	}
+	cmd.Flags().BoolVar(&wantsExcerpt, "transcript", false, "show the matched tool calls or the changed lines")
+	cmd.Flags().StringVar(&read.Reason, "reason", "", "reason for --transcript in the audit log (default: the case)")
+	return cmd
 }
 
 func (c *command) showCase(cmd *cobra.Command, id string) error {
 	return term.Run(c.Command, cmd, ops.Call(ops.GetTriageCase, id), func(v *api.TriageCase) error {
 		c.printTriage(v)
 		c.printExplanation(cmd, v)
+		c.printCaseEvidence(cmd.Context(), v)
 		namesRequest := c.printCaseReports(cmd, v)
 		if namesRequest && v.Status == incident.CaseNew && (v.Step == nil || v.Step.Action.Is(words.ShowCase, words.OpenIncident)) {
 			v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 		}
 		c.printCaseTimeline(v)
 		c.printContainment(cmd.Context(), v.Incident)
-		if len(v.Agents) > 0 {
-			c.PrintHint("To see what the agent did: %s", v.Agents[0].Session().ShowAction())
-		}
+		c.suggestEvidence(v)
 		c.printIncidentHint(v)
 		c.caseNext(v)
 		return nil
@@ -175,16 +192,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	} else if v.Bundle != "" {
 		term.Row(c.Command, "Bundle", words.ShowBundle.On(v.Bundle))
 	}
-	for _, agent := range v.Agents {
-		session := words.QuoteInput(agent.ID)
-		if agent.Finding != "" {
-			session += " " + agent.Finding
-		}
-		if agent.Stopped {
-			session += " (stopped)"
-		}
-		row("Agent session", session)
-	}
+	c.printCaseAgents(v)
 	if v.Follows != "" {
 		row("Previous case", v.Follows)
 	}

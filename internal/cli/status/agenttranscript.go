@@ -13,8 +13,9 @@ import (
 // suggestTranscript says how to read the transcript of a session. That is the next step, unless the session should be
 // stopped first.
 func (c *command) suggestTranscript(ctx context.Context, s *api.Agent) {
+	hasExcerpt := c.suggestExcerpt(ctx, s)
 	open, err := term.Fetch(ctx, c.Command, ops.Call(ops.ListIncidents).With("open", "true").With("kind", "all"))
-	if err != nil {
+	if err != nil || hasExcerpt && len(open.Incidents) == 0 {
 		return // The session was shown, and this is only a suggestion.
 	}
 	if len(open.Incidents) == 0 {
@@ -28,6 +29,19 @@ func (c *command) suggestTranscript(ctx context.Context, s *api.Agent) {
 	} else {
 		c.PrintNext(read)
 	}
+}
+
+// suggestExcerpt says how to read the matched commands on the session's case, and reports whether that is possible.
+func (c *command) suggestExcerpt(ctx context.Context, s *api.Agent) bool {
+	if s.Case == "" {
+		return false
+	}
+	k, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetTriageCase, s.Case))
+	if err != nil || !k.Evidence.OffersExcerpt() || k.Evidence.Excerpt != api.ExcerptCalls {
+		return false
+	}
+	c.PrintHint("To read the matched commands: %s", words.ShowCase.On(k.ID, "--transcript"))
+	return true
 }
 
 // chooseIncident returns the open incident of a correction that names the session, or else the newest one.

@@ -17,17 +17,48 @@ import (
 const shownCustomers = 10
 
 func (c *command) showChangeCmd() *cobra.Command {
+	var wantsLines bool
+	var read api.ChangedLinesRead
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show a change, and who got it", Args: cobra.ExactArgs(1),
 		Long: `Show a change. For a system prompt or a model version, Andon counts the requests, users and
-customers that got it, across all models. Requests that a rollback has repaired do not count.`,
-		Example: `  andon changes show ch-41`,
+customers that got it, across all models. Requests that a rollback has repaired do not count. Andon also
+compares the failed requests of the hours before and after the change.`,
+		Example: `  andon changes show ch-41
+  andon changes show ch-41 --transcript`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if wantsLines {
+				return c.showChangedLines(cmd, args[0], read)
+			}
+			if read != (api.ChangedLinesRead{}) {
+				return term.Usagef(words.ShowChange.On(args[0], "--transcript"), "The flags --incident and --reason apply only with --transcript.")
+			}
 			return term.Run(c.Command, cmd, ops.Call(ops.GetChange, args[0]), c.printChange)
 		},
 	}
+	cmd.Flags().BoolVar(&wantsLines, "transcript", false, "show the changed lines of a system prompt")
+	cmd.Flags().StringVar(&read.Reason, "reason", "", "reason for --transcript in the audit log (default: the change)")
+	cmd.Flags().StringVar(&read.Incident, "incident", "", "ID of an open incident, if --transcript needs approval")
 	term.SetKind(cmd, kinds.Change)
 	return cmd
+}
+
+// showChangedLines prints a change with the lines that it has added to a system prompt, or removed.
+func (c *command) showChangedLines(cmd *cobra.Command, id string, read api.ChangedLinesRead) error {
+	v, err := term.Fetch(cmd.Context(), c.Command, ops.Call(ops.GetChange, id))
+	if err != nil {
+		return err
+	}
+	err = term.Run(c.Command, cmd, ops.Send(ops.ReadChangedLines, read, v.ID), func(excerpt *api.Excerpt) error {
+		c.Printf("%s  %s\n", v.ID, c.Cut(v.Says, 1000))
+		c.PrintOutcomes(&v)
+		c.PrintExcerpt(excerpt)
+		if change.OffersRollback(&v) {
+			c.PrintHint("To undo the change: %s", words.Rollback.On(v.ID))
+		}
+		return nil
+	})
+	return c.RepeatAfterApproval(cmd, err)
 }
 
 func (c *command) printChange(v *api.ChangeDetail) error {
@@ -38,6 +69,7 @@ func (c *command) printChange(v *api.ChangeDetail) error {
 	term.Row(c.Command, "Correction", v.Correction)
 	term.Row(c.Command, "API keys", words.Few(v.Keys, 20))
 	term.Row(c.Command, "Status", change.DescribeStatus(v.RecentChange))
+	c.PrintOutcomes(v)
 	if v.Affected != nil {
 		c.printAffected(v.Affected)
 	}
@@ -50,6 +82,9 @@ func (c *command) printChange(v *api.ChangeDetail) error {
 	case v.GoneBack && v.Rollback != "":
 		c.PrintNext(words.Lift.On(v.Rollback, "--reason", change.LiftReason))
 	default:
+		if v.HasLines {
+			c.PrintHint("To read the changed lines: %s", words.ShowChange.On(v.ID, "--transcript"))
+		}
 		if change.OffersRollback(v) {
 			c.PrintHint("To undo the change: %s", words.Rollback.On(v.ID))
 		}

@@ -77,6 +77,10 @@ func (c *command) printExplainedRequest(e *api.Request) error {
 		c.Printf("\n")
 		c.printCorrections(c.Stdout, e.Corrections)
 	}
+	if len(e.Decisions) > 0 && e.Decisions[0].User != "" {
+		unmask := words.Unmask.With(order.Pseudonym(e.Decisions[0].User), "--reason", "investigate request "+e.Decisions[0].RequestID)
+		c.PrintHint("To see the user's name: %s", unmask)
+	}
 	if len(e.Decisions) > 0 && e.Decisions[0].Session != "" {
 		session := api.Agent{ID: e.Decisions[0].Session, Org: e.Decisions[0].Org}
 		c.PrintHint("To see what its agent session has done: %s", session.ShowAction())

@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
@@ -55,20 +56,23 @@ func (c *Service) NameCaseGroup(org, id string) string {
 func (c *Service) DescribeForCase(op *state.Operator, sessions []api.CaseAgent) []api.CaseAgent {
 	var tops []api.Agent
 	findings := map[correction.Session][]string{}
+	users := map[correction.Session]string{}
 	for _, s := range sessions {
 		top := api.Agent{ID: c.findTop(s.Org, s.ID), Org: s.Org, Key: s.Key}
 		if !slices.ContainsFunc(tops, func(a api.Agent) bool { return a.ID == top.ID && a.Org == top.Org }) {
 			tops = append(tops, top)
 		}
 		name := correction.Session{Org: top.Org, ID: top.ID}
+		users[name] = cmp.Or(users[name], s.User)
 		if !slices.Contains(findings[name], s.Finding) {
 			findings[name] = append(findings[name], s.Finding)
 		}
 	}
 	c.addState(op, tops)
 	return slicesx.Map(tops, func(a api.Agent) api.CaseAgent {
-		finding := words.Join(", and ", findings[correction.Session{Org: a.Org, ID: a.ID}]...)
-		return api.CaseAgent{ID: a.ID, Org: a.Org, Key: a.Key, Stopped: a.Stopped, Finding: finding}
+		name := correction.Session{Org: a.Org, ID: a.ID}
+		finding := words.Join(", and ", findings[name]...)
+		return api.CaseAgent{ID: a.ID, Org: a.Org, Key: a.Key, Stopped: a.Stopped, Finding: finding, App: a.App, User: users[name]}
 	})
 }
 

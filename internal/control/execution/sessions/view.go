@@ -193,6 +193,7 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 	v.Unknown = append(v.Unknown, counted.listGaps()...)
 	v.Recorded = len(c.ListRecording()) > 0 && c.mayReadTranscripts(cl.Op)
 	c.addState(cl.Op, v.Sessions)
+	c.addCases(cl.Op, &api.AgentList{Agents: v.Sessions[:min(len(v.Sessions), 1)]})
 	return v, nil
 }
 

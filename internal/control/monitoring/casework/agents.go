@@ -51,6 +51,9 @@ func (c *Service) listLatestAgents(op *state.Operator, caseID string, limit int)
 			continue
 		}
 		agent := api.CaseAgent{ID: about.Sessions[0], Org: pickOnly(about.Orgs), Key: pickOnly(about.Keys)}
+		if op != nil && op.MayCall(ops.ListRequests.Spec) == nil {
+			agent.User = pickOnly(about.Users)
+		}
 		if showsFinding[id] {
 			agent.Finding = defaultcase.DescribeFinding(about.Type, about.Data)
 		}

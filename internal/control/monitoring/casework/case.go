@@ -33,6 +33,7 @@ func (c *Service) readCase(cl *core.Call, id string) (api.TriageCase, error) {
 	if err != nil {
 		return api.TriageCase{}, err
 	}
+	v.Evidence = c.DescribeEvidence(cl.Op, id)
 	var latest []seek
 	c.View(func(s *state.State) {
 		k := s.Book().Case(id)

@@ -14,7 +14,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 )
 
-// SeesAct reports whether an operator may see a request for approval. One about a decision,
+// SeesAct reports whether an operator may see a request for approval. One about a case, a decision,
 // or about an incident's legal hold, is visible only to those who may see that incident.
 func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 	if op == nil || p == nil {
@@ -26,6 +26,8 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 	switch h := s.Retention.Hold(p.Subject); {
 	case p.Do == advisory.Act:
 		return !s.HiddenFrom(op, p.Subject)
+	case s.Book().Case(p.Subject) != nil:
+		return s.Book().SeesCase(s.ReaderOf(op), s.Book().Case(p.Subject))
 	case p.Do == DoesDecide:
 		return correct.SeesDecision(s, op, s.Decision.All.Get(p.Subject))
 	case p.Do == evaluation.Act, p.Do == evaluation.ReplaceAct:

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/syncx"
 )
@@ -30,6 +31,9 @@ type Service struct {
 
 	// Sessions describes the agents that cases are about. It has to be set before the routes are served.
 	Sessions *sessions.Service
+
+	// DescribeEvidence says what an operator can read about a case. It has to be set before the routes are served.
+	DescribeEvidence func(op *state.Operator, caseID string) *api.CaseEvidence
 
 	// AuthorizeDownload refuses the file with a digest if it needs more than access to its incident. It is called without locks.
 	AuthorizeDownload func(cl *core.Call, incidentID, digest string) error

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
+	"andon/internal/ops"
 	"andon/ledger"
 )
 
@@ -101,6 +102,7 @@ func (c *Service) getChange(cl *core.Call) (api.ChangeDetail, error) {
 		return api.ChangeDetail{}, err
 	}
 	v := api.ChangeDetail{Models: t.Models, From: t.Version.From, To: t.Version.To, CannotRollBack: t.ExplainNoRollback()}
+	v.HasLines = t.HasLines() && cl.Op.MayCall(ops.ReadChangedLines.Spec) == nil
 	v.Keys = slices.DeleteFunc(t.ListKeys(), func(key string) bool { return key == "" })
 	c.View(func(s *state.State) {
 		v.RecentChange = c.viewTrace(&t, c.mapRollbacks(s, cl.Op))
@@ -109,7 +111,11 @@ func (c *Service) getChange(cl *core.Call) (api.ChangeDetail, error) {
 		return v, nil
 	}
 	affected, err := c.CountAffected(cl.R.Context(), t)
+	if err != nil {
+		return api.ChangeDetail{}, err
+	}
 	v.Affected = &affected
+	err = c.traffic.AddOutcomes(cl.R.Context(), &t, &v)
 	return v, err
 }
 

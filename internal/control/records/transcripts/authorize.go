@@ -1,6 +1,8 @@
 package transcripts
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -11,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/ops"
 )
 
 // doGrant is the action that an approval carries out.
@@ -22,7 +25,7 @@ type Use = disclosure.TranscriptsUsed
 // Authorize decides whether the caller may use transcripts, and writes the use to the ledger. Return nothing from a
 // transcript unless it returns nil. If others have to approve first, it asks them and returns a *core.PendingError.
 func (c *Service) Authorize(cl *core.Call, use Use) error {
-	if use.Incident == "" && use.Kind != disclosure.UseLines {
+	if use.Incident == "" && use.Case == "" && use.Kind != disclosure.UseLines {
 		return api.BadField("incident", "You can use transcripts only for an open incident. Pass its ID. To list incidents, run: andon incidents list")
 	}
 	if err := api.ReasonGiven(use.Reason); err != nil {
@@ -42,35 +45,79 @@ func (c *Service) Authorize(cl *core.Call, use Use) error {
 // draftUse drafts the entry for a use. If no approval covers the use although one is needed, it drafts a request for
 // approval instead, unless one is open, and returns its ID.
 func (c *Service) draftUse(s *state.State, op *state.Operator, use Use, now time.Time) (drafts []core.Draft, approval string, err error) {
-	if use.Incident == "" {
+	if use.Incident == "" && use.Case == "" {
 		drafts, err = draftUseWithoutIncident(s, op, use)
 		return drafts, "", err
 	}
-	use.Incident, err = findOpenIncident(s, op, use.Incident)
+	question, err := resolveUse(s, op, &use)
 	if err != nil {
 		return nil, "", err
 	}
-	question := authority.Question{Act: authority.Transcripts, Severity: core.SeverityOfIncident(s, use.Incident)}
 	needs, err := core.Require(s, op, question)
 	if err != nil {
 		return nil, "", err
 	}
-	if needs.Approvals == 0 || s.Disclosures.MayUseTranscripts(op.ID, use.Incident, now) {
+	isGranted := s.Disclosures.MayUseTranscripts(op.ID, use.Incident, now) || s.Disclosures.MayUseTranscripts(op.ID, use.Case, now)
+	if needs.Approvals == 0 || isGranted {
 		return []core.Draft{{Kind: disclosure.TypeTranscriptsUsed, Body: use}}, "", nil
 	}
-	if id := findOpenRequest(s, op, use.Incident); id != "" {
+	subject := cmp.Or(use.Case, use.Incident)
+	if id := findOpenRequest(s, op, subject); id != "" {
 		return nil, id, nil
+	}
+	grant := disclosure.TranscriptsGranted{For: op.ID, Case: use.Case, Reason: use.Reason}
+	says := "read the matched calls or changed lines of case "
+	if use.Case == "" {
+		grant.Incident = use.Incident
+		says = "read, search and replay transcripts for incident "
 	}
 	return c.DraftAct(s, op, core.Wanted{
 		Question: question,
 		Do:       doGrant,
-		Subject:  use.Incident,
-		Says:     "read, search and replay transcripts for incident " + use.Incident + " for 24 hours",
+		Subject:  subject,
+		Says:     says + subject + " for 24 hours",
 		Reason:   use.Reason,
-		What:     disclosure.TranscriptsGranted{For: op.ID, Incident: use.Incident, Reason: use.Reason},
+		What:     grant,
 
 		Independent: func(jsontext.Value) bool { return true }, // The open requests are those of other operators.
 	}, now)
+}
+
+// resolveUse checks that the case or incident of a use is open, sets the incident that the use belongs to now, and returns
+// the question for the approval rules.
+func resolveUse(s *state.State, op *state.Operator, use *Use) (question authority.Question, err error) {
+	question.Act = authority.Transcripts
+	if use.Case != "" {
+		k := s.Book().Case(use.Case)
+		if !s.Book().SeesCase(s.ReaderOf(op), k) {
+			return question, api.NewProblem("not_found", incident.DescribeMissing("case", use.Case))
+		}
+		if !s.Book().Active(k) {
+			return question, api.BadField("case", "You can read the commands or lines of case "+k.ID+" only while the case or its incident is open. Reopen it first.")
+		}
+		question.Severity = slices.Index(incident.Severities, k.Severity) + 1
+		use.Incident = k.Incident
+	}
+	if use.Incident != "" {
+		use.Incident, err = findOpenIncident(s, op, use.Incident)
+		question.Severity = core.SeverityOfIncident(s, use.Incident)
+	}
+	return question, err
+}
+
+// CheckCase returns an error unless an operator may read the excerpt of a case, or ask for approval to do so.
+func (c *Service) CheckCase(op *state.Operator, caseID string) error {
+	if op.MayCall(ops.ReadCaseExcerpt.Spec) != nil {
+		return api.NewProblem("not_authorised", "Your role may not read commands or the lines of prompts. Ask an operator who may read transcripts.")
+	}
+	return core.Read(c.Core, func(s *state.State) error {
+		question, err := resolveUse(s, op, &Use{Case: caseID})
+		if err != nil {
+			return err
+		}
+		_, err = core.Require(s, op, question)
+		return err
+	})
 }
 
 // draftUseWithoutIncident drafts the entry for a read of changed lines, unless the read needs approval.
@@ -86,10 +133,10 @@ func draftUseWithoutIncident(s *state.State, op *state.Operator, use Use) ([]cor
 	return []core.Draft{{Kind: disclosure.TypeTranscriptsUsed, Body: use}}, nil
 }
 
-// findOpenRequest returns the ID of the operator's open request for the transcripts of an incident, or "".
-func findOpenRequest(s *state.State, op *state.Operator, incident string) string {
+// findOpenRequest returns the ID of the operator's open request for the transcripts of an incident or a case, or "".
+func findOpenRequest(s *state.State, op *state.Operator, subject string) string {
 	for _, id := range s.Open[state.OpenApproval].IDs() {
-		if p := s.Approval(id); p.Do == doGrant && p.By == op.ID && p.Subject == incident {
+		if p := s.Approval(id); p.Do == doGrant && p.By == op.ID && p.Subject == subject {
 			return id
 		}
 	}

@@ -119,7 +119,7 @@ func (b Exported) Text() string {
 type Log struct {
 	unmasked    recent
 	lookedUp    recent
-	transcripts recent // holds incidents in place of users
+	transcripts recent // holds incidents and cases in place of users
 	erased      []order.ErasedUser
 }
 

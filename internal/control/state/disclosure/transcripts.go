@@ -1,6 +1,7 @@
 package disclosure
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -24,15 +25,19 @@ const (
 	UseLines  UseKind = "lines" // the changed lines of a system prompt, which come from gateways' memory
 )
 
-// TranscriptsGranted says that others have approved an operator's use of transcripts in an incident, for Shown.
+// TranscriptsGranted says that others have approved an operator's use of transcripts in an incident or a case, for Shown.
 type TranscriptsGranted struct {
 	For      string `json:"for"` // the operator
 	Incident string `json:"incident"`
+	Case     string `json:"case,omitempty"` // instead of Incident
 	Reason   string `json:"reason"`
 }
 
 // Text describes the entry.
 func (b TranscriptsGranted) Text() string {
+	if b.Case != "" {
+		return b.For + " may read the matched calls or changed lines of case " + b.Case + " for 24 hours: " + b.Reason
+	}
 	return b.For + " may read transcripts for incident " + b.Incident + " for 24 hours: " + b.Reason
 }
 
@@ -42,6 +47,7 @@ type TranscriptsUsed struct {
 	Kind     UseKind `json:"kind"`
 	Of       string  `json:"of,omitempty"` // what was used, such as "session run-17"
 	Incident string  `json:"incident"`
+	Case     string  `json:"case,omitempty"` // set if only the excerpt of this case was read
 	Reason   string  `json:"reason"`
 }
 
@@ -64,10 +70,10 @@ func (b TranscriptsUsed) Text() string {
 
 // GrantTranscripts folds an entry.
 func (l *Log) GrantTranscripts(e ledger.Entry, b TranscriptsGranted) (apply func(), err error) {
-	return func() { l.transcripts.add(b.For, b.Incident, e.At, Shown) }, nil
+	return func() { l.transcripts.add(b.For, cmp.Or(b.Case, b.Incident), e.At, Shown) }, nil
 }
 
-// MayUseTranscripts reports whether an approval covers an operator and an incident.
-func (l *Log) MayUseTranscripts(operator, incident string, now time.Time) bool {
-	return slices.Contains(l.transcripts.within(operator, now, Shown), incident)
+// MayUseTranscripts reports whether an approval covers an operator, and the incident or case with an ID.
+func (l *Log) MayUseTranscripts(operator, id string, now time.Time) bool {
+	return slices.Contains(l.transcripts.within(operator, now, Shown), id)
 }

@@ -90,6 +90,9 @@ func (t Trace) findKey(key string) int {
 // IsTraceable reports whether request records can show who got the change.
 func (t Trace) IsTraceable() bool { return t.Version.To != "" || len(t.Keys) > 0 }
 
+// HasLines reports whether the change has edited known lines of a system prompt.
+func (t Trace) HasLines() bool { return len(t.Keys) > 0 && len(t.Edit.Added)+len(t.Edit.Removed) > 0 }
+
 // ExplainNoRollback says why Andon cannot undo the change. It returns "" if a rollback can be tried.
 func (t Trace) ExplainNoRollback() string {
 	switch {
