@@ -45,6 +45,7 @@ func TestNews_EveryChatAndPagerHidesAMarkedIncident(t *testing.T) {
 		w.open(`{"title":"Zebra again","severity":"SEV-1","marking":{"tlp":"RED"}}`)
 		w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r"}`)
 		w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`)
+		w.good(tokens["com"], "POST", "/corrections/c-1/lift?break_glass=true", `{"reason":"cannot wait"}`, nil)
 		time.Sleep(time.Minute)
 		for _, r := range []*received{chat, late, secondPager} {
 			r.expectToHaveRead(t, []string{"confidential news"}, "Zebra", "sim-large", "was opened", "needs approval")

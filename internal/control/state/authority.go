@@ -57,7 +57,8 @@ var authorityEvents = []declared{
 		},
 		Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
-			return []Alert{{Event: alertevent.Glass, Text: "Operator " + s.NameOf(e.Actor) + " used break-glass to bypass the approval rules and " + s.AsksTo(b.Asked()) + ".", Detail: b.Says, Alarm: true}}
+			return []Alert{{Event: alertevent.Glass, Text: "Operator " + s.NameOf(e.Actor) + " used break-glass to bypass the approval rules and " + s.AsksTo(b.Asked()) + ".", Detail: b.Says, Alarm: true,
+				Subjects: b.Asked().SubjectIDs()}}
 		}},
 	&Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed,
 		Mentions: func(b entry.ReviewedBody) mention.Refs { return mention.Refs{Review: b.ID} },

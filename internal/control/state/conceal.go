@@ -86,7 +86,7 @@ func (s *State) MarkAlerts(alerts []Alert) []Alert {
 	for i := range alerts {
 		a := &alerts[i]
 		var records []string
-		for _, id := range append(strings.Fields(a.Key), a.Correction, a.About) { // A key can be "task i-1 k-1".
+		for _, id := range slices.Concat(strings.Fields(a.Key), a.Subjects, []string{a.Correction, a.About}) { // A key can be "task i-1 k-1".
 			records = append(records, s.listSubjects(id)...)
 		}
 		a.Marked = slices.ContainsFunc(records, s.IsMarked)

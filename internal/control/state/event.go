@@ -59,6 +59,8 @@ type Alert struct {
 	Filing     string // id, if it is about one
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
+	Subjects []string // further records that the text describes; their incidents mark the alert, too
+
 	Page  *triage.Page // whom it is for, with alertevent.Page
 	Count int          // of held requests, with alertevent.Hold
 
