@@ -106,6 +106,8 @@ type queued struct {
 	isRejected   bool // the latest answer says that a retry will not help
 	wasOvertaken bool // the destination has accepted a later message
 
+	batch accessBatch
+
 	// How people read the alert, if that differs from what.Data.Says and a general link.
 	label     string // how the headline begins, if it reports progress
 	headline  string

@@ -122,6 +122,9 @@ func TestAccess_AChatHearsWhoDidWhat(t *testing.T) {
 			r.runCommand(step[0] + " --reason test --yes")
 			r.expectMessages(10*time.Second, step[1:]...)
 		}
+		r.runCommand("stop sim-large --reason test --yes")
+		r.runCommand("stop sim-small --reason test --yes")
+		r.expectMessages(10*time.Second, " stopped sim-small (c-6).")
 		isAccess := func(m sink.Request) bool { return m.Type == "alert.access" }
 		if len(r.Pager.Taken()) > 0 || slices.ContainsFunc(r.Alerts.Taken(), isAccess) {
 			r.t.Errorf("the news reached the pager or the webhook: %s", r.Pager.PagerDuty.String())

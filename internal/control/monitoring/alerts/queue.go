@@ -117,6 +117,9 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 		e.note(func(p *alertProgress) { p.next = e.flood.quietUntil.UTC().Round(0) })
 		return alertPace
 	}
+	if e.gatherAccessAlerts(time.Now()) {
+		return alertPace
+	}
 	q := c.prepare(e, 0)
 	if q == nil {
 		return 0

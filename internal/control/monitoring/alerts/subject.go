@@ -22,6 +22,8 @@ func (c *Service) describeSubject(e *destination, q *queued) {
 		q.isMarked = q.isMarked || s.MarkAlerts([]state.Alert{*a})[0].Marked
 		switch {
 		case q.isMarked:
+		case a.Event == alertevent.Access:
+			q.remark = q.batch.describe(s)
 		case a.Filing != "":
 			q.remark = describeFiling(s, a.Filing, e.Details)
 		case a.Hold != nil:
