@@ -48,7 +48,7 @@ func (r redactor) redactText(label, text string, nesting int) string {
 	if len(text) < minSecret {
 		return text
 	}
-	redacted := secrets.ReplaceValues(label, text)
+	redacted := sensitive.ReplacePasswords(label, secrets.ReplaceValues(label, text))
 	if len(text) >= minRemembered && redacted == text {
 		r[strings.TrimSpace(text)] = true // Steps are trimmed.
 	}
