@@ -51,3 +51,48 @@ func TestPasskey_StaysDeletedAfterARestore(t *testing.T) {
 		w.good("", "POST", "/session", sign(kept), nil)
 	})
 }
+
+func TestPasskey_ThePasswordThatItReplacedStaysUnusableAfterARestore(t *testing.T) {
+	t.Parallel()
+	for _, isRequired := range []bool{true, false} {
+		bubble.Run(t, func(t *testing.T) {
+			const origin = "https://andon.acme.example"
+			const password = "a heron counts nine spoons"
+			file := filepath.Join(t.TempDir(), "revocations")
+			w := newWorld(t, func(c *core.Config) {
+				c.Revocations = file
+				c.Passkeys = passkey.Verifier{}
+				c.URL = origin
+				c.RequirePasskey = isRequired
+			})
+			token := w.hire("bea", "responder").Token
+			w.passwd(token, password)
+			w.passwd(w.hire("cem", "responder").Token, password)
+			w.clock = &clock{now: time.Now()}
+			restore := w.backedUp(t)
+
+			w.clock.advance(time.Minute)
+			var session api.Session
+			w.good("", "POST", "/session", login("bea", password), &session)
+			var options api.PasskeyRegistration
+			w.good(session.Token, "POST", "/passkeys/registration", "", &options)
+			w.good(session.Token, "POST", "/passkeys", jsonText(passkeytest.New(origin).Register("laptop", options)), nil)
+			w.clock.advance(time.Minute)
+			restore()
+
+			w.good("", "POST", "/session", login("cem", password), nil)
+			if !isRequired {
+				w.good("", "POST", "/session", login("bea", password), nil)
+				return
+			}
+			w.fails("login_failed", "", "POST", "/session", login("bea", password))
+
+			// A password that is newer than the lost passkey outlasts the next restore.
+			w.clock.advance(time.Minute)
+			w.passwd(token, password+" again")
+			restore = w.backedUp(t)
+			restore()
+			w.good("", "POST", "/session", login("bea", password+" again"), nil)
+		})
+	}
+}

@@ -20,17 +20,30 @@ type Revocation struct {
 }
 
 var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
-	entry.TypePassword, entry.TypePasswordGone, entry.TypePasskeyDeleted, entry.TypeAPIRevoked, entry.TypeCredRevoked, entry.TypeJoinRevoked}
+	entry.TypePassword, entry.TypePasswordGone, entry.TypePasskey, entry.TypePasskeyDeleted, entry.TypeAPIRevoked, entry.TypeCredRevoked, entry.TypeJoinRevoked}
 
 // IsRevocation reports whether entries of a type are revocations.
 func IsRevocation(entryType string) bool { return slices.Contains(revoking, entryType) }
 
-func (s *State) noteRevocation(e ledger.Entry) {
+// FindRevoked returns the ID of what an entry takes access from, or "" if it is no revocation. A new passkey counts for
+// its operator, because it ends the use of their password where passkeys are required.
+func FindRevoked(e ledger.Entry) string {
 	var subject struct {
-		ID string `json:"id"`
+		ID       string `json:"id"`
+		Operator string `json:"operator"`
 	}
-	if IsRevocation(e.Type) && json.Unmarshal(e.Body, &subject) == nil {
-		s.Revocations = append(s.Revocations, Revocation{e.Seq, e.At, s.AccessCreated(subject.ID)})
+	if !IsRevocation(e.Type) || json.Unmarshal(e.Body, &subject) != nil {
+		return ""
+	}
+	if e.Type == entry.TypePasskey {
+		return subject.Operator
+	}
+	return subject.ID
+}
+
+func (s *State) noteRevocation(e ledger.Entry) {
+	if id := FindRevoked(e); id != "" {
+		s.Revocations = append(s.Revocations, Revocation{e.Seq, e.At, s.AccessCreated(id)})
 	}
 }
 

@@ -124,6 +124,7 @@ func (c *Service) revocationOf(s *state.State, e ledger.Entry) (r revocation, ok
 		return r, false
 	}
 	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
+	r.ID = state.FindRevoked(e)
 	r.Created = s.AccessCreated(r.ID) // no other command runs, so the state can be read
 	return r, e.Type != entry.TypeJoinRevoked || !r.Created.IsZero()
 }
@@ -246,6 +247,11 @@ func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) 
 		}
 		d.Body = entry.EnrolledBody{ID: r.ID, Token: r.Token}
 	case entry.TypePassword: // the new one is not in the backup
+		d.Kind = entry.TypePasswordGone
+	case entry.TypePasskey: // The passkey is not in the backup, so the old password could register another one.
+		if !op.Active() || op.PasswordAt.After(r.At) {
+			return nil, nil
+		}
 		d.Kind = entry.TypePasswordGone
 	case entry.TypeCredRevoked:
 		d.Body = entry.CredRevokedBody{ID: r.ID, Gateway: r.Gateway, Reason: reason}

@@ -70,6 +70,9 @@ func (c *Service) takeRevocations(ctx context.Context, records []order.Erasure) 
 func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 	ctx = context.WithValue(ctx, skipHearingKey{}, true) // they go before commands that wait for gateways
 	for _, r := range list {
+		if r.Type == entry.TypePasskey && !c.Cfg.RequirePasskey {
+			continue // The password has worked all along.
+		}
 		entries, err := c.Execute(ctx, core.System, r.repeat)
 		if err != nil {
 			restoredAt := core.Read(c.Core, func(s *state.State) time.Time {
