@@ -51,6 +51,8 @@ func DescribePauseDeadline(h *order.Hold, now time.Time) string {
 func DescribePauseMatch(h *order.Hold) string {
 	const again = " If you allow the session, its next tool calls are reviewed again."
 	switch {
+	case h.Erased:
+		return "The steps were erased with the data of their end user." + again
 	case h.Score != nil:
 		return "The detector gave the new steps a score of " + strconv.FormatFloat(*h.Score, 'g', 3, 64) + "."
 	case len(h.Steps) > 0:

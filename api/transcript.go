@@ -90,6 +90,8 @@ type EvidenceTranscript struct {
 	Erased  string   `json:"erased,omitempty" enum:"retention,user"` // why the file was deleted: under a retention rule, or with an end user's data
 
 	Encrypted bool `json:"encrypted,omitzero"` // reading it needs a gateway with the transcript key; false if release 0.4 took or supplied it
+
+	SystemPrompts bool `json:"system_prompts,omitzero"` // the file has recent system prompts of the snapshot's models, instead of a session
 }
 
 // The values of EvidenceTranscript.Erased.

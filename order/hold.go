@@ -70,6 +70,7 @@ type Hold struct {
 
 	Outcome string `json:"outcome,omitempty"` // how the hold ended; only in the gateway's last message
 	Hidden  bool   `json:"hidden,omitzero"`   // the reader may not see the content, and so cannot allow the request; only in the API
+	Erased  bool   `json:"erased,omitzero"`   // the content was erased with the data of its end user; only in the API
 }
 
 // Marked is an excerpt in three parts.
@@ -81,6 +82,17 @@ func (h Hold) Marked() Marked {
 		return Marked{Before: h.Excerpt}
 	}
 	return Marked{h.Excerpt[:h.MatchFrom], h.Excerpt[h.MatchFrom:h.MatchTo], h.Excerpt[h.MatchTo:]}
+}
+
+// DescribeHidden says why the reader cannot see a held request that is Hidden.
+func (h Hold) DescribeHidden() string {
+	switch {
+	case h.Erased:
+		return "You cannot read or allow this request, because its text was erased with the data of its end user."
+	case h.Excerpt == "": // A restricted incident leaves a placeholder.
+		return "You cannot read this request, because you may neither decide on held requests nor read transcripts."
+	}
+	return "You cannot read or allow this request, because its filter belongs to a restricted incident."
 }
 
 // DescribeLockout warns of the lockout that follows unless an operator allows the call. It returns "" if none follows.

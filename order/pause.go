@@ -12,6 +12,9 @@ const (
 	SubjectPauses = "andon.pauses" // gateway → control: request PauseSync → PauseSyncReply
 )
 
+// FeatureTextUsers is in Beat.Features of a gateway that names the end users of paused sessions and system prompts.
+const FeatureTextUsers = "text_users"
+
 // The limits of pauses.
 const (
 	MaxPauses     = 4096    // at a gateway, and in an installation
@@ -72,6 +75,7 @@ const (
 	DetailNone    PauseDetail = iota
 	DetailHistory             // the steps of a later request, because a restart has lost the match
 	DetailMatch               // the steps that matched, and the detector's score and reason
+	DetailErased              // nothing, because the session's end user was erased
 )
 
 // PauseSteps is what operators see of a paused session. It is kept only in memory.
@@ -81,6 +85,7 @@ type PauseSteps struct {
 	Score  float64     `json:"score,omitzero"`
 	Reason string      `json:"reason,omitempty"`
 	Steps  []HoldStep  `json:"steps"`
+	Users  []string    `json:"users,omitempty"` // the pseudonyms of the request's end users
 }
 
 // Size returns about how many bytes the steps take. s may be nil.

@@ -192,4 +192,8 @@ type SnapshotPrompt struct {
 	Last   time.Time `json:"last_seen"`      // to the second
 	Text   string    `json:"text,omitempty"` // JSON as it was sent; "" if texts are not stored, or there was no space
 	Why    string    `json:"why,omitempty"`  // why there is no text
+
+	// Users has the pseudonyms of the end users who first sent it. Only a gateway with FeatureTextUsers that records
+	// transcripts sets it.
+	Users *[]string `json:"users,omitzero"`
 }

@@ -281,6 +281,13 @@ func TestCopies_InEvalsAreErasedOnceTheyGateNothing(t *testing.T) {
 	})
 }
 
+// addUnrecordedPrompt connects a gateway without transcripts, whose system prompt snapshots keep in their document.
+func (w *world) addUnrecordedPrompt() {
+	g := w.gate("gw-2", true)
+	g.snapshots(honest("gw-2", "another system prompt"))
+	g.beat()
+}
+
 func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
@@ -301,6 +308,7 @@ func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 		})
 		expect(otherTranscriptUser)
 
+		w.addUnrecordedPrompt()
 		w.snapshotRun17()
 		w.ok(201, "POST", "/evaluations", replayFirstRequest, nil)
 		w.create(blockInIncident) // The evals gate its restoration.
@@ -319,7 +327,7 @@ func TestCopies_AnErasureNamesWhatRemains(t *testing.T) {
 		})
 		must(t, err)
 		w.clock.advance(10 * time.Minute) // The gateway's lease ends.
-		expect(transcriptUser, "gateway gw-1", "system_prompts e-1", "eval ev-2", "pause h-1")
+		expect(transcriptUser, "gateway gw-1,gw-2", "system_prompts e-1", "eval ev-2", "pause h-1")
 	})
 }
 
@@ -328,6 +336,7 @@ func TestCopies_AnErasureThatNeedsApprovalNamesWhatWillRemain(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w, _ := newCopyWorld(t)
 		w.addCopyGate("gw-1", "key 1", nil)
+		w.addUnrecordedPrompt()
 		w.snapshotRun17()
 		w.rules(house, nil)
 		w.prove(w.token)

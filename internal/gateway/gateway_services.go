@@ -87,7 +87,7 @@ func (g *Gateway) openServices() error {
 func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
-		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools)
+		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers)
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,
 		Boot:     g.boot,
@@ -275,6 +275,7 @@ func (g *Gateway) newResponder() *questions.Responder {
 		Boot:          g.boot,
 		Version:       Version,
 		StoresPrompts: g.cfg.SystemPrompts != sysprompt.Off,
+		IsRecording:   g.cfg.Record.Transcripts.On(),
 		Gateway:       view{g},
 		Agent:         g.agent,
 		History:       &g.captures,

@@ -3,6 +3,8 @@ package gateway
 import (
 	"context"
 	"path/filepath"
+	"strconv"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/gateway/transcript"
@@ -46,10 +48,14 @@ func (g *Gateway) startTranscripts(ctx context.Context) {
 	}
 }
 
-// eraseUsers removes users, who are given by their pseudonyms, from the request history, the system prompts and the
-// transcripts.
+// eraseUsers removes users, who are given by their pseudonyms, from the request history, the system prompts, the
+// paused sessions and the transcripts.
 func (g *Gateway) eraseUsers(users map[uint64]bool) {
 	g.recorder.Erase(users)
+	g.pauses.Erase(func(pseudonym string) bool {
+		number, err := strconv.ParseUint(strings.TrimPrefix(pseudonym, "~"), 16, 64)
+		return err == nil && users[number]
+	})
 	isErased := func(name string) bool { return users[g.pseudo.Number(correction.FoldUser(name))] }
 	for _, m := range g.catalog().Indexed {
 		m.Prompts.Erase(isErased)

@@ -135,7 +135,7 @@ func (x *exchange) newPauseMatch(c *call, rule *correction.Rule) pause.Match {
 	if correction.IsDerivedSession(mark.Session) { // Its page has to exist, even in its first step.
 		x.g.lineage.Note(order.SessionLink{Org: mark.Org, ID: mark.Session, Key: mark.Key, Model: mark.Model}, c.began)
 	}
-	return pause.Match{Pause: mark, HoldFor: rule.Filter().HoldTime()}
+	return pause.Match{Pause: mark, HoldFor: rule.Filter().HoldTime(), Users: x.g.pseudo.OfUsers(c.req.Users)}
 }
 
 // findPause returns the pause of the request's session, or of a session that started it. It returns nil if there is none.
@@ -167,7 +167,7 @@ func (x *exchange) awaitResumption(c *call, rl *ruleset.Ruleset) *reason {
 		if rule == nil {
 			continue // The filter has just ended.
 		}
-		x.g.pauses.OfferSteps(p, x.readRecentSteps)
+		x.g.pauses.OfferSteps(p, x.g.pseudo.OfUsers(c.req.Users), x.readRecentSteps)
 		ctx, cancel := context.WithCancel(x.r.Context())
 		if x.hook != nil {
 			cancel()

@@ -19,7 +19,8 @@ var ListHolds = declare[None, api.HoldList](Spec{
 	ID:      "listHolds",
 	Summary: "List requests that a content filter is holding for an operator's decision",
 	Details: "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then " +
-		"refused. It is also refused when the filter ends. Its content is not stored. The hold of an agent session that a session filter has paused " +
+		"refused. It is also refused when the filter ends. Its content is not stored, and only operators who may decide it or read transcripts get its text. " +
+		"The hold of an agent session that a session filter has paused " +
 		"stays in the list for 24 hours longer. Only operators who may decide it get its score, reason and steps, and the audit log records " +
 		"that they have read them.",
 	Permission: mayReadHolds,

@@ -193,6 +193,7 @@ func (c *command) printEvidence(v *api.EvidenceView, next *words.Action) {
 		c.Printf("  Missing from %s: %s (%s)\n", point, m.What, term.Prose(m.Why))
 	}
 	c.printEvidenceTranscripts(v.Transcripts)
+	c.printEvidencePrompts(v.Transcripts)
 	if v.Redacted != nil {
 		c.Printf("  The system prompts were %s.\n", erasureWords(v.Redacted))
 	}
@@ -206,9 +207,32 @@ func (c *command) printEvidence(v *api.EvidenceView, next *words.Action) {
 	c.PrintNext(next)
 }
 
+// printEvidencePrompts counts the system prompts that a snapshot keeps as transcripts.
+func (c *command) printEvidencePrompts(files []api.EvidenceTranscript) {
+	var kept, erased int
+	for _, file := range files {
+		switch {
+		case !file.SystemPrompts:
+		case file.Erased != "":
+			erased += file.Steps
+		default:
+			kept += file.Steps
+		}
+	}
+	if kept > 0 {
+		c.Printf("  System prompts: %d. To read them, add --transcript.\n", kept)
+	}
+	if erased > 0 {
+		c.Printf("  Erased system prompts: %d\n", erased)
+	}
+}
+
 // printEvidenceTranscripts lists the files in which a snapshot keeps transcripts.
 func (c *command) printEvidenceTranscripts(files []api.EvidenceTranscript) {
 	for _, file := range files {
+		if file.SystemPrompts {
+			continue
+		}
 		session := file.Session
 		if file.Org != "" {
 			session += " (" + file.Org + ")"

@@ -82,7 +82,7 @@ func (c *command) printHold(h *order.Hold) {
 	c.Printf("%s  Filter %s is holding %s %s (org %s). %s %s.\n",
 		h.ID, h.Correction, held, h.DescribeModel(), term.Dash(h.Org), ending, words.Until(h.Until, c.Now()))
 	if h.Hidden {
-		c.Printf("  You cannot read or allow this request, because its filter belongs to a restricted incident.\n")
+		c.Printf("  %s\n", h.DescribeHidden())
 		return
 	}
 	c.printExcerpt(h)

@@ -41,4 +41,6 @@ type EvidenceSealedBody struct {
 	Missing  []api.EvidenceGap `json:"missing,omitempty"`
 
 	Transcripts []api.EvidenceTranscript `json:"transcripts,omitempty"`
+
+	PromptsErasable bool `json:"prompts_erasable,omitzero"` // all its system prompts are in Transcripts, which name their end users
 }

@@ -62,7 +62,10 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 		if h.Hidden { // Nobody can allow what they cannot read.
 			t.Action, t.Route = t.OrAction, t.OrRoute
 			t.OrAction, t.OrRoute = nil, ""
-			t.Says = t.Summary + " (only an operator who can see its incident can allow it)"
+			t.Says = t.Summary
+		}
+		if h.Hidden && t.Yours && !h.Erased {
+			t.Says += " (only an operator who can see its incident can allow it)"
 		}
 		then := "If you allow the held request, it continues. If you reject it or nobody decides in time, it is refused"
 		setEffect(&t, what+" is held", ". ", words.Join(" ", then, m.inFull("", h.Correction)))

@@ -44,7 +44,8 @@ type Evidence struct {
 	Filing string // if the document is a filing, which has no prompts
 	From   uint64 // first entry of the command that waits for it
 
-	HasFailed bool // the ledger has a failed attempt to take it
+	HasFailed       bool // the ledger has a failed attempt to take it
+	PromptsErasable bool // erasing an end user erases their system prompts in it
 }
 
 var evidenceEvents = []declared{
@@ -194,6 +195,7 @@ func foldEvidenceSealed(s *State, e ledger.Entry, b entry.EvidenceSealedBody, _ 
 		x.State, x.SHA256, x.Size, x.SealedAt, x.Entry = EvidenceIsSealed, b.SHA256, b.Size, e.At.UTC(), e.Seq
 		x.Asked, x.Answered, x.Missing, x.Filing = b.Asked, b.Answered, b.Missing, b.Filing
 		x.Transcripts = b.Transcripts
+		x.PromptsErasable = b.PromptsErasable
 		s.Evidence.indexSealed(x)
 		s.Evidence.Due = slices.DeleteFunc(s.Evidence.Due, func(d *Evidence) bool { return d == x })
 	}, nil

@@ -195,6 +195,9 @@ func (t *Table) adopt(saved []order.SavedPause) (isComplete bool) {
 		p.isSaved = true
 		p.subagents = s.Subagents
 		p.savedHas = s.Has
+		if s.Has == order.DetailErased {
+			t.eraseStepsLocked(p)
+		}
 		if s.Refused {
 			t.decideLocked(p, Refused)
 		}

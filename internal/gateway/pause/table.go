@@ -7,7 +7,7 @@
 //   - Only a decision with the control plane's signature ends a pause, and it names that one pause. Unsigned messages can
 //     only add pauses, or refuse their requests.
 //   - The calls that matched pass only if the operator could see them.
-//   - Steps and reasons are only in memory, and go only to the control plane.
+//   - Steps and reasons are only in memory, and go only to the control plane. Erasing their end user drops them.
 //   - Finding a request's pause takes no lock.
 package pause
 
@@ -86,6 +86,7 @@ type Match struct {
 	Score   float64
 	Reason  string
 	Steps   []order.HoldStep
+	Users   []string // the pseudonyms of the request's end users
 }
 
 // Open returns a table with the pauses that the gateway has stored.
@@ -130,7 +131,7 @@ func (t *Table) join(mark order.Pause, m Match) (p *Pause, isNew bool) {
 	if p == nil {
 		return nil, false
 	}
-	t.setStepsLocked(p, &order.PauseSteps{ID: p.ID, Detail: order.DetailMatch, Score: m.Score, Reason: m.Reason, Steps: m.Steps})
+	t.setStepsLocked(p, &order.PauseSteps{ID: p.ID, Detail: order.DetailMatch, Score: m.Score, Reason: m.Reason, Steps: m.Steps, Users: m.Users})
 	t.indexLocked()
 	return p, true
 }
@@ -216,7 +217,7 @@ func (t *Table) Find(org, session string) *Pause {
 }
 
 // OfferSteps gives operators something to judge by if a restart has lost the steps that matched.
-func (t *Table) OfferSteps(p *Pause, read func() []order.HoldStep) {
+func (t *Table) OfferSteps(p *Pause, users []string, read func() []order.HoldStep) {
 	needsSteps := func() bool { return p.steps == nil && !p.isDecided && p.savedHas == order.DetailNone }
 	t.mu.Lock()
 	isNeeded := needsSteps()
@@ -224,7 +225,7 @@ func (t *Table) OfferSteps(p *Pause, read func() []order.HoldStep) {
 	if !isNeeded {
 		return
 	}
-	steps := &order.PauseSteps{ID: p.ID, Detail: order.DetailHistory, Steps: read()}
+	steps := &order.PauseSteps{ID: p.ID, Detail: order.DetailHistory, Steps: read(), Users: users}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if needsSteps() && len(steps.Steps) > 0 {

@@ -10,6 +10,9 @@ import (
 	"hash"
 	"net/netip"
 	"sync"
+
+	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // Pseudonyms replaces end users and addresses in everything that a gateway stores or reports.
@@ -80,6 +83,11 @@ func (p *Pseudonyms) Of(name string) string {
 	binary.BigEndian.PutUint64(raw[:], p.number(name))
 	hex.Encode(b[1:], raw[:])
 	return string(b[:])
+}
+
+// OfUsers returns the pseudonyms of a request's end users, as erasures name them.
+func (p *Pseudonyms) OfUsers(names []string) []string {
+	return slicesx.Map(names, func(name string) string { return p.Of(correction.FoldUser(name)) })
 }
 
 // ID identifies the key: pseudonyms with equal IDs can be compared.

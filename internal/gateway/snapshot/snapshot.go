@@ -39,6 +39,7 @@ type Collector struct {
 	Boot          string // identifies this process of the gateway
 	Version       string // of the program
 	StoresPrompts bool
+	IsRecording   bool // the gateway records transcripts
 
 	Gateway    Gateway
 	Agent      *follow.Agent
@@ -210,9 +211,13 @@ func (d *draft) addPrompts() {
 		return
 	}
 	room := d.ask.Bytes - len(rest) - promptReserve
+	var pseudonymize func([]string) []string
+	if d.IsRecording {
+		pseudonymize = d.Pseudonyms.OfUsers
+	}
 	for _, m := range d.catalog.Models {
 		if d.wantsModel(m) {
-			d.out.Prompts = append(d.out.Prompts, m.Prompts.Report(m.Name, &room))
+			d.out.Prompts = append(d.out.Prompts, m.Prompts.Report(m.Name, &room, pseudonymize))
 		}
 	}
 }

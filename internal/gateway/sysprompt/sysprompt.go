@@ -217,8 +217,8 @@ func (p *Store) Erase(isErased func(user string) bool) {
 var escapedSpace = regexp.MustCompile(`\\[nrt]`)
 
 // Report returns the prompts, the most used first. It reduces room by their size, and leaves
-// texts out that exceed it.
-func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
+// texts out that exceed it. Unless pseudonymize is nil, it names their users.
+func (p *Store) Report(model string, room *int, pseudonymize func(users []string) []string) order.SnapshotPrompts {
 	out := order.SnapshotPrompts{Model: model, Seen: p.seen.Load(), Unknown: p.unknown.Load(), Evicted: p.evicted.Load(), Prompts: []order.SnapshotPrompt{}}
 	known := slices.Collect(maps.Values(*p.known.Load()))
 	slices.SortFunc(known, func(a, b *prompt) int {
@@ -227,6 +227,9 @@ func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
 	for _, x := range known {
 		v := order.SnapshotPrompt{SHA256: x.sum, Bytes: x.bytes, Cut: x.bytes > maxPromptText, API: x.api, Count: x.count.Load(),
 			First: x.first, Last: time.Unix(x.last.Load(), 0).UTC(), Text: string(x.text), Why: x.why}
+		if pseudonymize != nil {
+			v.Users = new(pseudonymize(x.users))
+		}
 		for _, name := range sensitive.Names {
 			if detect.Builtin(name).FindCategories(escapedSpace.ReplaceAll(x.text, []byte("\n"))) != nil {
 				v.Text, v.Why = "", "the detector "+name+" found a value in the system prompt that must not be stored"

@@ -43,7 +43,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	budget := 8 << 20
-	r := p.Report("m", &budget)
+	r := p.Report("m", &budget, nil)
 	if len(r.Prompts) > maxPrompts || r.Seen != 4*each+2 || r.Unknown < 4*each-1000 {
 		t.Errorf("%d prompts, %d seen, %d unknown", len(r.Prompts), r.Seen, r.Unknown)
 	}
@@ -64,7 +64,7 @@ func TestAMillionSystemPromptsAreBounded(t *testing.T) {
 		t.Errorf("%d bytes are taken", MaxBytes-left)
 	}
 	budget = 1 << 20
-	r = p.Report("m", &budget)
+	r = p.Report("m", &budget, nil)
 	whole, cut := 0, 0
 	for _, x := range r.Prompts {
 		if x.Text != "" {
@@ -93,7 +93,7 @@ func TestSystemPromptsWithoutRoom(t *testing.T) {
 	p.one("a", []byte("123456789"), nil, time.Now())
 	p.one("a", []byte("12"), nil, time.Now())
 	budget := 1 << 20
-	r := p.Report("m", &budget)
+	r := p.Report("m", &budget, nil)
 	texts := 0
 	for _, x := range r.Prompts {
 		if x.Text != "" {
@@ -129,7 +129,7 @@ func TestReport_OmitsSensitiveTexts(t *testing.T) {
 		room.Store(1 << 20)
 		p := New("texts", &room)
 		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), nil, time.Now())
-		if got := p.Report("m", new(1<<20)).Prompts[0]; got.Text != "" || !strings.Contains(got.Why, name) {
+		if got := p.Report("m", new(1<<20), nil).Prompts[0]; got.Text != "" || !strings.Contains(got.Why, name) {
 			t.Errorf("%+v", got)
 		}
 	}

@@ -83,6 +83,9 @@ func checkReadable(s *state.State, op *state.Operator, h *heldRequest) error {
 	if s.HiddenFrom(op, h.Correction) {
 		return api.NewProblem("forbidden", "You cannot allow held request "+h.ID+", because its filter belongs to a restricted incident and you cannot read the request. Reject it, or ask an operator who can read it.")
 	}
+	if isRequestErased(s, &h.Hold) {
+		return api.NewProblem("forbidden", "You cannot allow held request "+h.ID+", because its text was erased with the data of its end user. Reject it, or let it expire.")
+	}
 	return nil
 }
 

@@ -44,6 +44,7 @@ func (c *Service) onReport(m bus.Msg) {
 		return // No report ends a pause.
 	}
 	report.Hidden = false
+	report.Erased = false
 	report.Paused = false
 	report.Score = nil
 	report.Reason = ""

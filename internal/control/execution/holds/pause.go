@@ -36,11 +36,11 @@ func (c *Service) findHold(s *state.State, id string) *heldRequest {
 	if !isPaused || !isUndecidedPause(s.Holds.Get(id)) {
 		return c.reports.find(id)
 	}
-	steps := c.steps.get(id)
+	steps := c.findSteps(s, &p)
 	h := &heldRequest{period: entry.HoldPeriod{Since: p.Since, Until: p.Until}, heard: c.Cfg.Now()}
 	h.Hold = order.Hold{ID: id, Gateway: p.Gateway, RequestID: p.RequestID, Correction: p.Correction, Direction: "output",
 		Since: p.Since, Until: p.Until, Model: p.Model, Org: p.Org, Key: p.Key, Session: p.Session,
-		Paused: true, Reason: steps.Reason, Steps: steps.Steps}
+		Paused: true, Reason: steps.Reason, Steps: steps.Steps, Erased: steps.Detail == order.DetailErased}
 	if steps.Detail == order.DetailMatch {
 		h.Score = new(steps.Score)
 	}

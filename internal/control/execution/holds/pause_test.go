@@ -246,7 +246,7 @@ func TestPause_NothingLoosensIt(t *testing.T) {
 		d.Service = holds.New(d.Core, d.gateways)
 		g := d.startGateway("old", d.t.TempDir())
 		d.expectPaused(true, "run-1", g)
-		g.OfferSteps(g.Find("acme", "run-1"), func() []order.HoldStep { return []order.HoldStep{{Kind: "user", Text: "go on"}} })
+		g.OfferSteps(g.Find("acme", "run-1"), nil, func() []order.HoldStep { return []order.HoldStep{{Kind: "user", Text: "go on"}} })
 		d.sync(g)
 		if h := d.list().Holds[0]; h.ID != p.ID || h.Score != nil || len(h.Steps) != 1 {
 			d.t.Fatalf("the hold is %+v", h)

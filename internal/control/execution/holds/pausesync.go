@@ -172,6 +172,9 @@ func (c *Service) recordPauses(pauses []order.Pause) {
 func (c *Service) takeSteps(s *state.State, request *order.PauseSync) {
 	for _, steps := range request.Steps {
 		record := s.Holds.Get(steps.ID)
+		if isUndecidedPause(record) && steps.Detail == order.DetailErased {
+			c.steps.put(order.PauseSteps{ID: steps.ID, Detail: order.DetailErased})
+		}
 		if !isUndecidedPause(record) || steps.Size() > order.MaxPauseSteps || c.steps.isFull() {
 			continue
 		}
@@ -203,9 +206,9 @@ func sortPauses(pauses []order.Pause) []order.Pause {
 func (c *Service) listSavedPauses(s *state.State) (saved []order.SavedPause) {
 	isFull := c.steps.isFull()
 	for _, p := range sortPauses(s.ListPauses()) {
-		one := order.SavedPause{Pause: p, Refused: !isUndecidedPause(s.Holds.Get(p.ID)), Has: c.steps.get(p.ID).Detail}
+		one := order.SavedPause{Pause: p, Refused: !isUndecidedPause(s.Holds.Get(p.ID)), Has: c.findSteps(s, &p).Detail}
 		if isFull { // Gateways would send their steps in vain.
-			one.Has = order.DetailMatch
+			one.Has = max(one.Has, order.DetailMatch)
 		}
 		saved = append(saved, one)
 	}

@@ -87,7 +87,6 @@ func compareStatuses(a, b api.HoldStatus) int {
 
 func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 	list := api.HoldList{Holds: []order.Hold{}}
-	mayDecide := cl.Op.MayCall(ops.ReleaseHold.Spec) == nil
 	wantsSteps := parseWantedSteps(cl.Query().Get("steps"))
 	c.View(func(s *state.State) {
 		for _, h := range c.listWaiting(s) {
@@ -95,22 +94,7 @@ func (c *Service) listHolds(cl *core.Call) (api.HoldList, error) {
 				h.Reason = ""
 				h.Steps = nil
 			}
-			if !mayDecide || s.HiddenFrom(cl.Op, h.Correction) {
-				h.Hidden = h.Paused
-				h.Score = nil
-				h.Reason = ""
-				h.Steps = nil
-			}
-			if s.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
-				h.Hidden = true
-				h.Excerpt = state.HiddenText
-				h.MatchFrom = 0
-				h.MatchTo = 0
-				h.Tool = ""
-				h.Arguments = ""
-				h.Rules = nil
-				h.Command = ""
-			}
+			conceal(s, cl.Op, &h.Hold)
 			list.Holds = append(list.Holds, h.Hold)
 		}
 		for id := range s.Holds.Unended {

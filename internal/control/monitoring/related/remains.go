@@ -7,6 +7,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // maxNamedCopies is how many IDs the sentence about a remaining copy names.
@@ -20,7 +21,7 @@ func (c *Service) listRemainingCopies(s *state.State, op *state.Operator, user s
 		c.findAbsentGateways(),
 		findSystemPrompts(s, op, user),
 		findReplays(s, op, user),
-		findPausedSessions(s),
+		c.findPausedSessions(s),
 		[]api.RemainingCopy{outside},
 	)
 }
@@ -42,7 +43,7 @@ func (c *Service) findAbsentGateways() []api.RemainingCopy {
 	return []api.RemainingCopy{{Kind: api.RemainsAtGateway, IDs: absent, Detail: detail}}
 }
 
-// findSystemPrompts reports that snapshots have system prompts. A snapshot does not say whose they are, so any may have
+// findSystemPrompts reports that snapshots have system prompts without saying whose they are, so any may have
 // the user's. Those that were taken for the user's sessions are named.
 func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
 	hasPrompts := func(id string) bool {
@@ -54,7 +55,7 @@ func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.Re
 			continue
 		}
 		x := s.Evidence.Find(listed.ID)
-		if x.State == state.EvidenceIsSealed && x.Filing == "" {
+		if x.State == state.EvidenceIsSealed && x.Filing == "" && !x.PromptsErasable {
 			isAnyLeft = true
 			break
 		}
@@ -65,7 +66,7 @@ func findSystemPrompts(s *state.State, op *state.Operator, user string) []api.Re
 	var ids []string
 	isOfUser := func(file api.EvidenceTranscript) bool { return slices.Contains(file.Users, user) }
 	for x := range s.Evidence.WithTranscripts() {
-		if hasPrompts(x.ID) && slices.ContainsFunc(x.Transcripts, isOfUser) && !s.HiddenFrom(op, s.IncidentOfEvidence(x)) {
+		if hasPrompts(x.ID) && !x.PromptsErasable && slices.ContainsFunc(x.Transcripts, isOfUser) && !s.HiddenFrom(op, s.IncidentOfEvidence(x)) {
 			ids = append(ids, x.ID)
 		}
 	}
@@ -107,11 +108,18 @@ func findReplays(s *state.State, op *state.Operator, user string) (copies []api.
 	return copies
 }
 
-// findPausedSessions names all pauses. A pause does not say who its session's user is.
-func findPausedSessions(s *state.State) []api.RemainingCopy {
+// findPausedSessions names all pauses while an older gateway may have supplied their steps, because it does not say
+// whose they are. The caller holds mu.
+func (c *Service) findPausedSessions(s *state.State) []api.RemainingCopy {
+	hasOlderGateway := false
+	for _, gateway := range c.fleet.Points {
+		hasOlderGateway = hasOlderGateway || !slices.Contains(gateway.Features, order.FeatureTextUsers)
+	}
 	var ids []string
 	for _, p := range s.ListPauses() {
-		ids = append(ids, p.ID)
+		if hasOlderGateway || c.fleet.Points[p.Gateway] == nil {
+			ids = append(ids, p.ID)
+		}
 	}
 	if len(ids) == 0 {
 		return nil

@@ -349,6 +349,7 @@ func (c *Service) seal(ctx context.Context, actor string, b *entry.EvidenceBody,
 	answers, gaps := c.askPoints(ctx, b, prompts)
 	doc := c.document(ctx, b, first, answers, gaps)
 	kept := c.keepTranscripts(ctx, b)
+	isErasable := c.protectPrompts(ctx, doc, kept)
 	doc.Transcripts = kept.files
 	doc.Missing = SortGaps(append(doc.Missing, kept.gaps...))
 	out, err := c.storeDocument(b.ID, doc)
@@ -356,6 +357,7 @@ func (c *Service) seal(ctx context.Context, actor string, b *entry.EvidenceBody,
 		c.dropUnsealed(kept)
 		return nil, err
 	}
+	out.PromptsErasable = isErasable
 	due := b.ID
 	isDrafted := false
 	_, err = c.Execute(ctx, actor, func(s *state.State, now time.Time) ([]core.Draft, error) {

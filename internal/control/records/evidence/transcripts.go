@@ -181,10 +181,17 @@ func splitBySession(steps []order.TranscriptStep) (parts [][]order.TranscriptSte
 
 // keepFile stores the steps of one session, unless the snapshot has them already. If it cannot, it says why.
 func (c *Service) keepFile(steps []order.TranscriptStep, users []string, kept *keptTranscripts) (why string) {
-	file := api.EvidenceTranscript{Org: steps[0].Org, Session: steps[0].Session, Users: users, Steps: len(steps), Encrypted: kept.key != nil}
+	file := api.EvidenceTranscript{Org: steps[0].Org, Session: steps[0].Session, Users: users}
 	if slices.ContainsFunc(kept.files, func(f api.EvidenceTranscript) bool { return f.Org == file.Org && f.Session == file.Session }) {
 		return ""
 	}
+	return c.storeFile(file, steps, kept)
+}
+
+// storeFile writes steps to disk, and adds their file to the snapshot. If it cannot, it says why.
+func (c *Service) storeFile(file api.EvidenceTranscript, steps []order.TranscriptStep, kept *keptTranscripts) (why string) {
+	file.Steps = len(steps)
+	file.Encrypted = kept.key != nil
 	kept.listBytes += len(core.Body(file)) + 100 // for the hash and the size
 	if kept.listBytes > maxTranscriptsList {
 		return "the snapshot has no room for more sessions"

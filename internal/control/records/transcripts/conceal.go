@@ -66,7 +66,9 @@ func listNamedInHidden(s *state.State, op *state.Operator) (sessions []correctio
 			continue
 		}
 		for _, file := range x.Transcripts {
-			sessions = append(sessions, correction.Session{Org: file.Org, ID: file.Session})
+			if !file.SystemPrompts {
+				sessions = append(sessions, correction.Session{Org: file.Org, ID: file.Session})
+			}
 		}
 	}
 	return sessions

@@ -33,11 +33,16 @@ var ErrOlderGateways = errors.New("the gateways are too old to encrypt a transcr
 
 // CreateSnapshotKey gets a new key from a gateway, preferably from one that has recorded the transcript.
 func (c *Service) CreateSnapshotKey(ctx context.Context, all *Collected) (*SnapshotKey, error) {
-	key, gaps := c.askForKey(ctx, order.TranscriptAsk{NewKey: true}, all.gateways)
+	return c.CreateKeyAt(ctx, all.gateways)
+}
+
+// CreateKeyAt gets a new key for a snapshot, preferably from one of the gateways that have supplied its text.
+func (c *Service) CreateKeyAt(ctx context.Context, gateways []string) (*SnapshotKey, error) {
+	key, gaps := c.askForKey(ctx, order.TranscriptAsk{NewKey: true}, gateways)
 	if key != nil {
 		return key, nil
 	}
-	if !slices.ContainsFunc(all.gateways, c.mayHaveSnapshotKeys) {
+	if !slices.ContainsFunc(gateways, c.mayHaveSnapshotKeys) {
 		return nil, ErrOlderGateways
 	}
 	return nil, errors.New("no gateway could encrypt it (" + describeKeyGaps(gaps) + ")")

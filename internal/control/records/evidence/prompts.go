@@ -1,0 +1,135 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/records/transcripts"
+	"andon/internal/control/state"
+	"andon/internal/lib/sensitive"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// At a gateway that records transcripts, a system prompt is a step of a transcript. So its copy in a snapshot is
+// encrypted, read and erased like a transcript, and the document has only its digest.
+
+// promptsSession is in place of a session's ID in the files with system prompts.
+const promptsSession = "system-prompts"
+
+// recordedPrompt is a system prompt from a gateway that records transcripts.
+type recordedPrompt struct {
+	text    string
+	model   string
+	gateway string
+	reports []*order.SnapshotPrompt // in the document, of any gateway
+}
+
+// listUsers returns the end users who first sent the prompt at each gateway.
+func (p *recordedPrompt) listUsers() (users []string) {
+	for _, report := range p.reports {
+		if report.Users != nil {
+			users = append(users, *report.Users...)
+		}
+	}
+	return slicesx.SortUnique(users)
+}
+
+// isErased reports whether one of the prompt's users was erased, which its gateway did not know yet.
+func (p *recordedPrompt) isErased(erasures map[string]time.Time) bool {
+	return slices.ContainsFunc(p.reports, func(report *order.SnapshotPrompt) bool {
+		return report.Users != nil && slices.ContainsFunc(*report.Users, func(user string) bool { return report.First.Before(erasures[user]) })
+	})
+}
+
+// explain notes in the document why it lacks the prompt's text.
+func (p *recordedPrompt) explain(why string) {
+	for _, report := range p.reports {
+		report.Why = why
+	}
+}
+
+// takeRecordedPrompts removes the texts that any of these gateways has reported from the document, and returns them.
+func (d *Doc) takeRecordedPrompts(recording []string) (prompts []*recordedPrompt) {
+	byDigest := map[string]*recordedPrompt{}
+	for _, answer := range d.Points {
+		for _, model := range answer.Prompts {
+			for i := range model.Prompts {
+				report := &model.Prompts[i]
+				p := byDigest[report.SHA256]
+				if p == nil {
+					p = &recordedPrompt{model: model.Model}
+					byDigest[report.SHA256] = p
+				}
+				p.reports = append(p.reports, report)
+				text := d.Texts[report.SHA256]
+				isRecorded := report.Users != nil || slices.Contains(recording, answer.Gateway)
+				if text != "" && isRecorded {
+					p.text = text
+					p.gateway = answer.Gateway
+					prompts = append(prompts, p)
+					delete(d.Texts, report.SHA256)
+				}
+			}
+		}
+	}
+	return prompts
+}
+
+// protectPrompts moves the recorded system prompts from the document to encrypted files, one for each end user. It
+// reports whether erasing a user then leaves none of their prompts in the snapshot.
+func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTranscripts) (isErasable bool) {
+	recording := c.fleet.ListRecording()
+	prompts := doc.takeRecordedPrompts(recording)
+	isErasable = len(recording) > 0 && len(doc.Texts) == 0
+	erasures := core.Read(c.Core, func(s *state.State) map[string]time.Time { return s.Disclosures.MapErasures() })
+	byUsers := map[string][]*recordedPrompt{}
+	for _, p := range prompts {
+		switch {
+		case len(kept.files) > 0:
+			p.explain("the snapshot has only the system prompts in its sessions' transcripts")
+		case p.isErased(erasures):
+			p.explain("its end user was erased")
+		default:
+			users := strings.Join(p.listUsers(), " ")
+			byUsers[users] = append(byUsers[users], p)
+			namesUsers := slices.ContainsFunc(p.reports, func(report *order.SnapshotPrompt) bool { return report.Users != nil })
+			isErasable = isErasable && namesUsers
+		}
+	}
+	var keyErr error
+	if len(byUsers) > 0 && kept.key == nil {
+		ctx, cancel := context.WithTimeout(ctx, 2*Time)
+		defer cancel()
+		kept.key, keyErr = c.transcripts.CreateKeyAt(ctx, slicesx.Map(prompts, func(p *recordedPrompt) string { return p.gateway }))
+	}
+	for _, users := range slices.Sorted(maps.Keys(byUsers)) {
+		why := "the text is with the snapshot's transcripts"
+		if failure := c.keepPrompts(byUsers[users], kept, keyErr); failure != "" {
+			why = "system prompts were left out, because " + failure
+			kept.addGap("", why)
+		}
+		for _, p := range byUsers[users] {
+			p.explain(why)
+		}
+	}
+	return isErasable
+}
+
+// keepPrompts stores prompts that have the same users in one file. If it cannot, it says why.
+func (c *Service) keepPrompts(prompts []*recordedPrompt, kept *keptTranscripts, keyErr error) (why string) {
+	if keyErr != nil && !errors.Is(keyErr, transcripts.ErrOlderGateways) { // An upgrade that is not finished must not lose evidence.
+		return keyErr.Error()
+	}
+	steps := slicesx.Map(prompts, func(p *recordedPrompt) order.TranscriptStep {
+		text := sensitive.ReplacePasswords("", p.text)
+		return order.TranscriptStep{At: p.reports[0].First, Session: promptsSession, Model: p.model, Kind: "system", Text: text}
+	})
+	return c.storeFile(api.EvidenceTranscript{Session: promptsSession, SystemPrompts: true, Users: prompts[0].listUsers()}, steps, kept)
+}
