@@ -94,6 +94,9 @@ type EvidenceTranscript struct {
 	SystemPrompts bool `json:"system_prompts,omitzero"` // the file has recent system prompts of the snapshot's models, instead of a session
 }
 
+// SystemPromptsSession is in place of a session's ID in a snapshot's files with system prompts, and in their steps.
+const SystemPromptsSession = "system-prompts"
+
 // The values of EvidenceTranscript.Erased.
 const (
 	ErasedByRetention = "retention"

@@ -108,7 +108,9 @@ func printSteps(c *term.Command, t *api.Transcript) {
 			continue
 		}
 		// After a failover, one request has a withheld response and a served one.
-		if previous == nil || step.Request != previous.Request || step.Outcome != previous.Outcome {
+		if step.Session == api.SystemPromptsSession && step.Request == "" {
+			c.Printf("%s  First request to %s with this system prompt\n", step.At.Local().Format(time.DateTime), term.Tidy(step.Model))
+		} else if previous == nil || step.Request != previous.Request || step.Outcome != previous.Outcome {
 			printRequestHeading(c, step, previous == nil)
 		}
 		c.PrintTranscriptStep(step.Kind, step.Tool, step.Text, describeMarks(step))

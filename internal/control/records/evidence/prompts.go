@@ -20,9 +20,6 @@ import (
 // At a gateway that records transcripts, a system prompt is a step of a transcript. So its copy in a snapshot is
 // encrypted, read and erased like a transcript, and the document has only its digest.
 
-// promptsSession is in place of a session's ID in the files with system prompts.
-const promptsSession = "system-prompts"
-
 // recordedPrompt is a system prompt from a gateway that records transcripts.
 type recordedPrompt struct {
 	text    string
@@ -129,7 +126,7 @@ func (c *Service) keepPrompts(prompts []*recordedPrompt, kept *keptTranscripts, 
 	}
 	steps := slicesx.Map(prompts, func(p *recordedPrompt) order.TranscriptStep {
 		text := sensitive.ReplacePasswords("", p.text)
-		return order.TranscriptStep{At: p.reports[0].First, Session: promptsSession, Model: p.model, Kind: "system", Text: text}
+		return order.TranscriptStep{At: p.reports[0].First, Session: api.SystemPromptsSession, Model: p.model, Kind: "system", Text: text}
 	})
-	return c.storeFile(api.EvidenceTranscript{Session: promptsSession, SystemPrompts: true, Users: prompts[0].listUsers()}, steps, kept)
+	return c.storeFile(api.EvidenceTranscript{Session: api.SystemPromptsSession, SystemPrompts: true, Users: prompts[0].listUsers()}, steps, kept)
 }
