@@ -92,7 +92,7 @@ func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
 		w.expectMessages(w.Chat, 1, "is failing")
 		w.expectMessages(w.Chat, 1, "east is back")
 		w.expectMessages(w.Chat, 1, "Resolved: the outage of provider east")
-		w.expectMessages(w.Chat, 3, "")
+		w.expectMessages(w.Chat, 9, "") // It also hears of three failovers and their ends.
 		w.expectMessages(w.Alerts, 2, "needs triage")
 		w.expectMessages(w.Alerts, 3, "test requests in a row")
 		w.expectPatterns(w.run("status"), `Last 5 minutes: \d+ requests, \d+ errors`)
@@ -234,5 +234,19 @@ func TestUpstream_PageStaysOpenForAModelThatCannotMove(t *testing.T) {
 		w.expect(200, 12, embed("vectors"))
 		w.expectMessages(w.Pager, 1, "pagerduty.trigger")
 		w.expectMessages(w.Pager, 1, "pagerduty.resolve")
+	})
+}
+
+func TestUpstream_AFallbackThatBreaksPagesOnce(t *testing.T) {
+	play(t, threeAtEast, func(t *testing.T, w *world) {
+		w.east.Fail("large", sim.Overloaded)
+		w.sendInTurn(40*time.Second, "large")
+		w.run("failover large")
+		w.sendInTurn(30*time.Second, "large")
+		w.west.SetTraits("spare", sim.Traits{RejectsTemperature: true})
+		w.expect(400, 15, chat("large", temperature))
+		if pager := &w.Pager.PagerDuty; pager.CountWakeUps() != 2 || len(pager.ListOpen()) != 1 {
+			t.Errorf("want a resolved page for the outage and an open one for its fallback:\n%s", pager)
+		}
 	})
 }

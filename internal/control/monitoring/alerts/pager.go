@@ -97,13 +97,14 @@ func (o *openAlerts) findPage(id string, matches func(toldProblem) bool) string 
 	return ""
 }
 
-// sharePage lets a new case use the open page of an incident or of its automatic failover, and reports whether there
-// is one.
+// sharePage lets a new case use the open page of an incident or of its automatic failover, and a relapse that of its
+// failing fallback. It reports whether there is such a page.
 func (o *openAlerts) sharePage(p *comparison, k *caseProblem, incidentID string) bool {
-	if k.Episode > 1 || p.told.isLive() {
-		return false
-	}
 	shared := o.findPage(p.id, func(other toldProblem) bool {
+		if k.Episode > 1 || p.told.isLive() {
+			isSameRelapse := k.Began == triage.BeganRelapse && other.IsRelapse && other.Entry > p.told.Entry
+			return isSameRelapse && p.upstream != nil && other.Upstream == p.upstream.Name
+		}
 		if p.upstream != nil && other.Upstream == p.upstream.Name {
 			return true
 		}
@@ -174,6 +175,11 @@ func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued
 		if q.event == alertevent.Failover && data.Cause == order.CauseFailing {
 			told.Upstream = c.fleet.ModelNamesLocked().Models[data.Model].Upstream
 		}
+		if r := s.Correction(data.Correction); q.event == alertevent.Probe && s.Alert.FailingFallbacks[data.Correction] && r != nil && len(r.Scope.Models) > 0 {
+			told.Upstream = c.fleet.ModelNamesLocked().Models[r.Scope.Models[0]].Upstream
+			told.IsRelapse = true
+			told.Entry = q.seq
+		}
 		if in := findIncidentOfKey(s, id); in != nil {
 			told.Incident = in.ID
 			cases = slices.Clone(in.Cases)
@@ -192,11 +198,15 @@ func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued
 	told.State = triage.ProblemOpen
 	told.Severity = data.Severity
 	shared := e.open.findPage(id, func(other toldProblem) bool {
+		if told.IsRelapse {
+			return other.IsRelapse && other.Case != "" && other.State == triage.ProblemOpen && other.Upstream == told.Upstream
+		}
 		hasCase := slices.ContainsFunc(cases, func(caseID string) bool { return other.Episodes[caseID] > 0 })
 		return (hasCase || told.Upstream != "" && other.Upstream == told.Upstream) && !told.Severity.Worse(other.Severity)
 	})
-	told.addKey(cmp.Or(shared, data.Key))
-	if shared != "" {
+	data.Key = cmp.Or(shared, data.Key)
+	told.addKey(data.Key)
+	if shared != "" && !told.IsRelapse { // Why a fallback fails is worth a line on the open page.
 		return e.attachProblem(nil, id, told)
 	}
 	return e.attachProblem(&q, id, told)

@@ -36,6 +36,8 @@ type toldProblem struct {
 	Upstream string   `json:"upstream,omitempty"`
 	Models   []string `json:"models,omitempty"` // those that the latest advice covered
 	Moved    int      `json:"moved,omitzero"`   // how many models had a failover then
+
+	IsRelapse bool `json:"relapse,omitzero"` // the latest page says that callers get errors despite a response
 }
 
 // isLive reports whether the destination has heard of the problem, and not of its end.
@@ -194,6 +196,7 @@ func (p *comparison) noteAlert(k *caseProblem) {
 	p.told.Entry = k.BeganEntry
 	p.told.State = triage.ProblemOpen
 	p.told.End = ""
+	p.told.IsRelapse = k.Began == triage.BeganRelapse
 	p.told.Incident = k.Incident
 	if p.upstream != nil {
 		p.told.Upstream = p.upstream.Name

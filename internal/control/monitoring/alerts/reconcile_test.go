@@ -46,7 +46,7 @@ func (r *newsReader) expectNoError(err error) {
 // fireAlert reports a problem from a monitoring system. Each source has its own case.
 func (r *newsReader) fireAlert(source, severity string) {
 	r.t.Helper()
-	r.postJSON("/signals", fmt.Sprintf(`{"type":"alert.firing","source":%q,"title":"Trouble","severity":%q,"dedup":%q}`, source, severity, source+severity))
+	r.postJSON("/signals", fmt.Sprintf(`{"type":"alert.firing","source":%q,"title":"Trouble","severity":%q,"dedup_key":%q}`, source, severity, source+severity))
 }
 
 // expectPages checks the key and the status of every page that has woken someone.
