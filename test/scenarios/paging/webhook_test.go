@@ -24,6 +24,9 @@ type recordedStep struct {
 // variableFields may have other values: they are sentences for people, times, or positions in the audit log.
 var variableFields = []string{".timestamp", ".data.says", ".data.entry"}
 
+// outageKey is the key of the story's outage. The manual lists as a change that an outage of most requests is SEV-2.
+const outageKey = "case:t-6"
+
 // recordedURL is the control plane's address in the recording.
 const recordedURL = "http://127.0.0.1:28401"
 
@@ -37,6 +40,9 @@ func TestWebhook_GetsWhatRelease05Sent(t *testing.T) {
 		w := startWorld(t, 1)
 		began := time.Now()
 		for line := range strings.Lines(strings.ReplaceAll(string(recording), recordedURL, apptest.ControlURL)) {
+			if strings.Contains(line, outageKey) {
+				line = strings.ReplaceAll(line, `"SEV-3"`, `"SEV-2"`)
+			}
 			released := decode[recordedStep](t, []byte(line))
 			seen := len(w.Alerts.Taken())
 			w.playStoryLine(released.Step, began)
