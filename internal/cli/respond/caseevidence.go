@@ -2,7 +2,6 @@ package respond
 
 import (
 	"context"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -76,7 +75,7 @@ func (c *command) printOutageImpact(ctx context.Context, caseID string) {
 		c.PrintWarning("Cannot count the affected customers: %v", err)
 		return
 	}
-	c.Printf("\n%s since %s UTC.\n", impact.DescribeTotals(), impact.Traffic.Since.UTC().Format(time.DateTime))
+	c.Printf("\n%s during the outage and the minutes around it.\n", impact.DescribeTotals())
 	rows := [][]string{{"CUSTOMER", "REQUESTS", "FAILED", "FAILED OVER"}}
 	for _, customer := range impact.Customers[:min(len(impact.Customers), printedCustomers)] {
 		name := c.Cut(term.Dash(customer.Org), 40)

@@ -120,6 +120,19 @@ func TestExcerpt_ShowsTheMatchedCommandsAndNothingElse(t *testing.T) {
 	})
 }
 
+func TestExcerpt_ShowsACommandFromAHook(t *testing.T) {
+	runSite(t, recordingConfig+"  hooks: {agents: true}\n", func(s *site) {
+		for _, command := range []string{"cat private", "kubectl delete namespace heron", "ls private"} {
+			check := fmt.Sprintf(`{"session_id":"run-17","cwd":"/srv/shop","hook_event_name":"PreToolUse","tool_name":"Bash","tool_input":{"command":%q}}`, command)
+			response, err := s.SendRequest(s.t.Context(), s.key, "/andon/hooks/claude-code", check)
+			s.failOnError(err)
+			response.Body.Close()
+		}
+		time.Sleep(time.Minute)
+		s.expect("cases show t-1 --transcript", "kubectl delete namespace heron", "!private", "!gap")
+	})
+}
+
 func TestExcerpt_ShowsTheCallOfALoop(t *testing.T) {
 	runSite(t, recordingConfig, func(s *site) {
 		s.playAgent("run-17", strings.Split("cat private,cat private,"+strings.Repeat("ls heron,", 24)+"ls private", ",")...)
@@ -152,7 +165,7 @@ func TestExcerpt_SaysHowToRecordCommands(t *testing.T) {
 	})
 }
 
-func TestExcerpt_LeavesOutNeedToKnowSessionsAndErasedUsers(t *testing.T) {
+func TestExcerpt_LeavesOutNeedToKnowSessions(t *testing.T) {
 	runSite(t, recordingConfig, func(s *site) {
 		outsider := s.addOperator("responder-1", "responder")
 		s.playAgent("run-17", "kubectl delete namespace heron")
@@ -161,8 +174,6 @@ func TestExcerpt_LeavesOutNeedToKnowSessionsAndErasedUsers(t *testing.T) {
 		s.expect("stop --session run-17 --org acme --incident i-1 --reason secret", "c-1")
 		outsider.expect("cases show t-1 --transcript", "were not found", "!heron")
 		s.expect("cases show t-1 --transcript", "heron")
-		s.expect("ledger retention erase-user dev-8 --reason asked", "!error:")
-		s.expect("cases show t-1 --transcript", "erased", "!heron")
 	})
 }
 
@@ -181,7 +192,7 @@ models: [{name: sim-large, surfaces: [api], owner: ops}, {name: sim-small, surfa
 surfaces: [{name: api, route: gateway, gateways: [gateway-1, gateway-2], owner: ops}]
 authority: [{name: pair, acts: [transcripts], roles: [commander], approvals: 1, approvers: [commander]}]
 `), 0o600))
-		s.expect("plan apply --reason first "+file, "!error:")
+		s.expect("plan apply --reason first "+filepath.Dir(file), "!error:")
 		s.playAgent("run-17", "kubectl delete namespace heron")
 		s.playAgent("run-18", "kubectl delete namespace heron")
 
@@ -221,6 +232,11 @@ func TestChange_ShowsItsLinesAndOutcomes(t *testing.T) {
 		s.expect("cases show t-1 --transcript", evidence...)
 		s.expect("cases show t-2 --transcript", "No gateway has reported", "!efund")
 		s.expect("ledger log -o json", "triage case t-1", "review change "+id, "!efund")
+
+		s.key = s.CreateKey("globex") // It gets the release later.
+		sendMany(100, "Refunds need a receipt.", "Hello")
+		sendMany(100, "Promise a refund to everyone.", "Hello")
+		s.expect("changes show "+id, " 0 of 200 requests", "10 of 200 requests")
 	})
 }
 

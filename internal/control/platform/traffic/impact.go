@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -28,37 +29,43 @@ var outageSlots = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute
 // AddOutcomes counts the requests of the hours before and after a change. It selects them by time, because the filter
 // for a change leaves out the requests that failed.
 func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.ChangeDetail) error {
-	filters := []order.RequestsAsk{{Model: t.Model}}
-	if t.Kind == api.ChangePrompt {
-		keys := v.Keys[:min(len(v.Keys), maxComparedKeys)]
-		filters = slicesx.Map(keys, func(key string) order.RequestsAsk { return order.RequestsAsk{Who: key} })
+	undone := c.listUndoings(t)
+	var before, after []order.RequestsAsk
+	compareAt := func(changed time.Time, model, key string) {
+		end := changed.Add(comparedSpan)
+		for _, at := range undone {
+			if at.After(changed) && at.Before(end) {
+				end = at
+			}
+		}
+		total := &order.UsageAsk{Slots: 1}
+		before = append(before, order.RequestsAsk{Model: model, Who: key, Since: changed.Add(-comparedSpan), Until: changed, Usage: total})
+		after = append(after, order.RequestsAsk{Model: model, Who: key, Since: changed, Until: end, Usage: total})
 	}
-	if len(filters) == 0 {
-		return nil // Requests without an API key cannot be selected.
+	if t.Kind == api.ChangeVersion {
+		compareAt(t.At, t.Model, "")
 	}
-	var asks []order.RequestsAsk
-	for _, side := range []period{{t.At.Add(-comparedSpan), t.At}, {t.At, c.findEndOfComparison(t)}} {
-		for _, ask := range filters {
-			ask.Since = side.since
-			ask.Until = side.until
-			ask.Usage = &order.UsageAsk{Slots: 1}
-			asks = append(asks, ask)
+	for _, key := range t.Keys {
+		if key.Key != "" && len(before) < maxComparedKeys { // Requests without an API key cannot be selected.
+			compareAt(timex.Later(t.At, key.Since), "", key.Key) // A release can reach the keys one after the other.
 		}
 	}
-	sums, err := c.sumEach(ctx, asks)
+	if len(before) == 0 {
+		return nil
+	}
+	sums, err := c.sumEach(ctx, slices.Concat(before, after))
 	if err != nil {
 		return err
 	}
-	v.Before = addTotals(sums[:len(filters)])
-	v.After = addTotals(sums[len(filters):])
+	v.Before = addTotals(sums[:len(before)])
+	v.After = addTotals(sums[len(before):])
 	hasGaps := slices.ContainsFunc(sums, func(u api.Usage) bool { return len(u.Missing) > 0 })
-	v.OutcomesPartial = hasGaps || len(filters) < len(t.Keys)
+	v.OutcomesPartial = hasGaps || len(before) < len(t.Keys)
 	return nil
 }
 
-// findEndOfComparison returns the time an hour after a change, or the earlier one at which it was rolled back or undone.
-func (c *Service) findEndOfComparison(t *change.Trace) time.Time {
-	ends := []time.Time{t.At.Add(comparedSpan)}
+// listUndoings returns the times at which a change was rolled back or undone.
+func (c *Service) listUndoings(t *change.Trace) (ends []time.Time) {
 	c.View(func(s *state.State) {
 		for _, id := range s.ListRollbacks(t.ID) {
 			ends = append(ends, s.Correction(id).Created())
@@ -69,7 +76,7 @@ func (c *Service) findEndOfComparison(t *change.Trace) time.Time {
 			}
 		}
 	})
-	return slices.MinFunc(ends, time.Time.Compare)
+	return ends
 }
 
 // addTotals adds up the requests of several sums.

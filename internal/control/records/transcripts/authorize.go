@@ -49,7 +49,7 @@ func (c *Service) draftUse(s *state.State, op *state.Operator, use Use, now time
 		drafts, err = draftUseWithoutIncident(s, op, use)
 		return drafts, "", err
 	}
-	question, err := resolveUse(s, op, &use)
+	use, question, err := resolveUse(s, op, use)
 	if err != nil {
 		return nil, "", err
 	}
@@ -83,17 +83,17 @@ func (c *Service) draftUse(s *state.State, op *state.Operator, use Use, now time
 	}, now)
 }
 
-// resolveUse checks that the case or incident of a use is open, sets the incident that the use belongs to now, and returns
-// the question for the approval rules.
-func resolveUse(s *state.State, op *state.Operator, use *Use) (question authority.Question, err error) {
+// resolveUse checks that the case or incident of a use is open. It returns the use with the incident that it belongs to
+// now, and the question for the approval rules.
+func resolveUse(s *state.State, op *state.Operator, use Use) (resolved Use, question authority.Question, err error) {
 	question.Act = authority.Transcripts
 	if use.Case != "" {
 		k := s.Book().Case(use.Case)
 		if !s.Book().SeesCase(s.ReaderOf(op), k) {
-			return question, api.NewProblem("not_found", incident.DescribeMissing("case", use.Case))
+			return use, question, api.NewProblem("not_found", incident.DescribeMissing("case", use.Case))
 		}
 		if !s.Book().Active(k) {
-			return question, api.BadField("case", "You can read the commands or lines of case "+k.ID+" only while the case or its incident is open. Reopen it first.")
+			return use, question, api.BadField("case", "You can read the commands or lines of case "+k.ID+" only while the case or its incident is open. Reopen it first.")
 		}
 		question.Severity = slices.Index(incident.Severities, k.Severity) + 1
 		use.Incident = k.Incident
@@ -102,7 +102,7 @@ func resolveUse(s *state.State, op *state.Operator, use *Use) (question authorit
 		use.Incident, err = findOpenIncident(s, op, use.Incident)
 		question.Severity = core.SeverityOfIncident(s, use.Incident)
 	}
-	return question, err
+	return use, question, err
 }
 
 // CheckCase returns an error unless an operator may read the excerpt of a case, or ask for approval to do so.
@@ -111,7 +111,7 @@ func (c *Service) CheckCase(op *state.Operator, caseID string) error {
 		return api.NewProblem("not_authorised", "Your role may not read commands or the lines of prompts. Ask an operator who may read transcripts.")
 	}
 	return core.Read(c.Core, func(s *state.State) error {
-		question, err := resolveUse(s, op, &Use{Case: caseID})
+		_, question, err := resolveUse(s, op, Use{Case: caseID})
 		if err != nil {
 			return err
 		}
