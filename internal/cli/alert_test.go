@@ -78,7 +78,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 			on("GET /alerts", 500, `{"title":"Something went wrong inside","status":500,"code":"internal"}`)
 		r := f.run(t, "status", "--chores")
 		r.want(t, 0,
-			"a-2 needs your approval: lift c-1, due in 2h", "next: andon approvals approve a-2",
+			"a-2 needs your approval: lift c-1, due in 2h\n      andon approvals approve a-2", "next: andon incidents show i-2",
 			"a-1 has 0 of 2 approvals: lift c-9, waiting for bea, due in 30m\n      andon approvals show a-1",
 			"a-3 has 1 of 1 approvals",
 			"! Correction c-1 needs 1 more confirmation (approver), due 60m ago\n      andon corrections confirm c-1", "! Reminder...c-2 is still needed",
@@ -114,7 +114,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 			OnCall []string
 			Unread []string `json:"unread"`
 		}
-		if err := json.Unmarshal([]byte(r.out), &got); err != nil || len(got.Points) != 3 || len(got.Waiting) != 16 || len(got.Unread) != 1 || got.Waiting[0].ID != "a-2" || !got.Waiting[0].Yours {
+		if err := json.Unmarshal([]byte(r.out), &got); err != nil || len(got.Points) != 3 || len(got.Waiting) != 16 || len(got.Unread) != 1 || got.Waiting[1].ID != "a-2" || !got.Waiting[1].Yours {
 			t.Errorf("%v %d %+v", err, len(got.Waiting), got)
 		}
 	})
@@ -152,8 +152,8 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 			on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 		r := f.run(t, "status")
 		first := "  A request to sim-large for organization acme is held for review by correction c-3, expires in 100s\n" +
-			"      andon approvals held\n      andon approvals held allow h-a-1\n      or andon approvals held reject h-a-1\n"
-		if !strings.HasPrefix(r.out, "Needs your attention\n! two histories\n"+first+"  A response from sim-large is held") {
+			"      andon approvals held allow h-a-1\n      or andon approvals held reject h-a-1\n"
+		if !strings.HasPrefix(r.out, "Needs your attention\n"+first+"  A response from sim-large is held") {
 			t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 		}
 		r.wantGolden(t, 0)

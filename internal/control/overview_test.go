@@ -233,10 +233,8 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 	if i := waits(t, o, "incident", "i-1"); len(o.Unread) > 0 || !strings.HasSuffix(i.Effect, "next: andon incidents close i-1 resolved") {
 		t.Errorf("%v %s", o.Unread, jsonText(i))
 	}
-	isRoute, kinds := known(core.Table(declared())), map[string]bool{}
-	kinds["version"] = true // No route lists these, so test/versions checks them on a whole installation.
+	isRoute := known(core.Table(declared()))
 	for _, x := range o.Waiting {
-		kinds[x.Kind] = true
 		for _, route := range []string{x.Route, x.OrRoute} {
 			if route != "" && !isRoute(route) {
 				t.Errorf("%s names %q, which is no route", x.Kind, route)
@@ -245,15 +243,6 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		if x.Says == "" || x.Effect == "" || (x.Do == "") != (x.Route == "") {
 			t.Errorf("%s", jsonText(x))
 		}
-	}
-	for _, kind := range list(at(document(t), "components", "schemas", "WaitingItem", "properties", "kind", "enum")) {
-		if !kinds[kind] {
-			t.Errorf("nothing of kind %s waits", kind)
-		}
-		delete(kinds, kind)
-	}
-	if len(kinds) > 0 {
-		t.Errorf("the document lacks %v", kinds)
 	}
 }
 

@@ -187,6 +187,9 @@ func accessSince(l *api.RecoveredList) string {
 
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	l, err := read(m, ops.Call(ops.ListRecovered))
+	if len(l.Recovered) > 0 {
+		m.incompleteUntil = l.RestoredAt
+	}
 	if l.RevocationsError != "" {
 		says := "Andon cannot write its revocations file, so restoring a backup would bring revoked access back. Repair the disk, or set control.erasures to a writable file"
 		t := api.WaitingItem{Kind: problem.Control.Name, Late: true, Says: says}

@@ -11,6 +11,7 @@ import (
 
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
+	"andon/internal/sim/sink"
 	"andon/order"
 )
 
@@ -49,7 +50,7 @@ func TestProblems_UnrecordedEmergencyOrder(t *testing.T) {
 		must(t, err)
 		in := apptest.Start(t, apptest.Options{})
 		in.RollOut(apptest.DefaultConfig + fmt.Sprintf("  emergency_trust: [%q]\n", key.Public().String())) // Only the gateway restarts.
-		runCommand(t, in, "emergency", "sign", "--key", keyFile, "--stop", "L3", "--model", "sim-large", "--reason", "harmful", "-f", orderFile)
+		runCommand(t, in, "emergency", "sign", "--key", keyFile, "--stop", "L3", "--model", "sim-large", "--reason", "harmful", "--for", "5m", "-f", orderFile)
 		runCommand(t, in, "emergency", "send", orderFile, "--to", "http://"+in.ListGateways()[0]+":8081")
 		time.Sleep(time.Minute)
 
@@ -58,11 +59,10 @@ func TestProblems_UnrecordedEmergencyOrder(t *testing.T) {
 		expectTexts(t, runCommand(t, in, "status"), warning, "gateway.emergency_trust")
 		expectTexts(t, showPage(t, forwardTo(in), "/"), warning, "gateway.emergency_trust")
 
-		in.RestartControl()
-		time.Sleep(time.Minute)
+		time.Sleep(10 * time.Minute)
 		status := runCommand(t, in, "status")
 		if strings.Contains(status, warning) {
-			t.Errorf("the control plane trusts the key now, but the status is:\n%s", status)
+			t.Errorf("the order has expired, but the status is:\n%s", status)
 		}
 	})
 }
@@ -84,14 +84,13 @@ func TestSetup_TheCLIAndTheConsoleShowOneChecklist(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := apptest.Start(t, apptest.Options{})
-		monitor := bubble.NewServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-		defer monitor.Close()
+		const monitor = "http://127.0.0.1:9000" + sink.HeartbeatPath // This is in.Alerts, on the control plane's host.
 		runCommand(t, in, "operators", "create", "lead-1", "--role", "commander")
 		expectTexts(t, runCommand(t, in, "status"), "andon operators passwd", "needs an emergency key", "a backup, a plan and a heartbeat.")
 		expectTexts(t, showPage(t, forwardTo(in), "/setup"),
 			"You have no password", "andon emergency keygen -f emergency.key", "andon backups create", `small" href="/settings/channels">Add heartbeat`)
 
-		runCommand(t, in, "alerts", "create", "monitor", "--kind", "heartbeat", "--url", monitor.URL)
+		runCommand(t, in, "alerts", "create", "monitor", "--kind", "heartbeat", "--url", monitor)
 		expectTexts(t, runCommand(t, in, "status"), "a backup and a plan.")
 		expectTexts(t, showPage(t, forwardTo(in), "/setup"), `link" href="/settings/channels">Add heartbeat`)
 	})

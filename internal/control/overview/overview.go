@@ -44,6 +44,8 @@ type maker struct {
 	current api.PlanVersion
 	staff   *api.OperatorList // nil until it is read
 
+	incompleteUntil time.Time // when a backup was restored, while changes that it lacks wait to be adopted
+
 	forked []string // gateways that report a fork of the ledger
 
 	ranks map[itemKey]problem.Rank // of the items whose rank differs from that of their kind
@@ -291,7 +293,8 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		Since:    i.OpenedAt,
 		Chore:    i.Status == incident.StatusResolved && i.Again == "",
 	}
-	if i.Again != "" || !i.Status.Contained() && i.InForce == 0 {
+	mayLackCorrections := i.OpenedAt.Before(m.incompleteUntil) // The recovered ones may be containing it.
+	if i.Again != "" || !i.Status.Contained() && i.InForce == 0 && !mayLackCorrections {
 		m.noteHarm(&t)
 	}
 	if i.Kind == incident.Exercise {

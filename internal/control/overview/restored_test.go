@@ -19,7 +19,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 	}
 	for restoredAt, want := range map[time.Time][]string{
 		{}:  {"andon backups restore --help", "andon ledger witnesses"},
-		now: {"", "andon operators", "andon gateways", "andon ledger witnesses"},
+		now: {"", "andon operators", "andon alerts list", "andon gateways", "andon ledger witnesses"},
 	} {
 		o, err := overview.Make(fakeOverviewSource(func(_ string, into any) error {
 			switch v := into.(type) {

@@ -89,7 +89,7 @@ func listFirstSteps(f *Facts) []api.SetupStep {
 func checkPassword(reader *api.Operator) api.SetupStep {
 	step := api.SetupStep{
 		Name: Password, Title: "Set your password", Done: len(reader.Factors) > 0, Optional: reader.Kind == "api_token",
-		Advice: "With a password, you can log in as " + reader.Name + " from any browser, such as your phone's.",
+		Advice: "With a password, you can log in as " + words.QuoteInput(reader.Name) + " from any browser, including on a phone.",
 		Action: words.SetPassword.With(), Page: "/settings/password", Button: "Set password",
 	}
 	if !step.Done {
