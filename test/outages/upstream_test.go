@@ -92,7 +92,7 @@ func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
 		w.expectMessages(w.Chat, 1, "is failing")
 		w.expectMessages(w.Chat, 1, "east is back")
 		w.expectMessages(w.Chat, 1, "Resolved: the outage of provider east")
-		w.expectMessages(w.Chat, 9, "") // It also hears of three failovers and their ends.
+		w.expectMessages(w.Chat, 5, "") // It also hears who ran the two commands.
 		w.expectMessages(w.Alerts, 2, "needs triage")
 		w.expectMessages(w.Alerts, 3, "test requests in a row")
 		w.expectPatterns(w.run("status"), `Last 5 minutes: \d+ requests, \d+ errors`)
