@@ -271,7 +271,7 @@ func TestGatewaysInTrouble(t *testing.T) {
 		w.c.Update(func(*state.State) {
 			w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
 		})
-		if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "twins gw-1"}) {
+		if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "none_left gw-1", "twins gw-1"}) {
 			t.Fatal(got)
 		}
 		w.restart() // all entries can be replayed

@@ -142,7 +142,8 @@ func TestFailingFallback_AlertReachesChatsAndPagers(t *testing.T) {
 		action := words.Failover.With("sim-large", "--org", "acme")
 		w.writeEntry(entry.TypeFallbackFailing, entry.FallbackBody{Correction: stop.ID, Doubt: doubt, Action: action})
 		pager.expectMessage(t, 3, doubt)
-		chat.expectMessage(t, 2, "andon failover sim-large --org acme")
+		chat.expectMessage(t, 2, "stopped sim-large")
+		chat.expectMessage(t, 3, "andon failover sim-large --org acme")
 		if pager.countMessages("acme") > 0 {
 			t.Error("a destination without details got the name of a customer")
 		}

@@ -42,7 +42,7 @@ func TestAlerts(t *testing.T) {
 		{`{url: "https://hooks.example.com/", secret: "whsec_c2hvcnQ="}`, "control.alerts[0].secret: the signing secret has 5 bytes"},
 		{`{url: "https://hooks.example.com/", secret: "${NOT_SET}"}`, "the environment variable NOT_SET is not set"},
 		{`{url: "https://hooks.example.com/"}`, "control.alerts[0].secret: the signing secret is missing"},
-		{`{url: "https://hooks.example.com/", secret: "` + secret + `", events: [pulls]}`, `control.alerts[0].events: "pulls" is not an event that Andon sends alerts for; allowed: pull, glass`},
+		{`{url: "https://hooks.example.com/", secret: "` + secret + `", events: [pulls]}`, `control.alerts[0].events: "pulls" is not an event that Andon sends alerts for; allowed: problems, changes, tasks, security, readiness, case, page`},
 		{`{uri: "https://hooks.example.com/"}`, "unknown field"},
 	} {
 		_, err := load(t, "control:\n  alerts:\n    - "+tc.line+"\n")

@@ -95,7 +95,9 @@ func (c *Service) describeStart(stop *correction.Correction, r *state.Record) st
 	if !stop.SelectsOnlyModels() {
 		return act + " for some callers"
 	}
-	if stop.Except != nil && len(r.Held) == 0 { // Dependent systems are excepted only because they have their own stops.
+	allVersions := *stop
+	allVersions.Scope.Versions = nil
+	if !allVersions.CoversWholeModels() && len(r.Held) == 0 { // Dependent systems are excepted only because they have their own stops.
 		return act + ", with exceptions"
 	}
 	return act
@@ -120,6 +122,10 @@ func describeEnd(s *state.State, x *ledger.Entry, stop *correction.Correction) s
 	act += nameStopped(stop) + " (" + stop.ID + ")"
 	if len(remaining) == 0 {
 		return act
+	}
+	isIndependent := func(other *correction.Correction) bool { return s.Correction(other.ID).KeptBy == "" }
+	if !slices.ContainsFunc(remaining, isIndependent) {
+		return act + ", but what is faulty or untested stays stopped"
 	}
 	ids := slicesx.Map(remaining, func(other *correction.Correction) string { return other.ID })
 	return act + ", but access is still restricted by " + words.Few(slicesx.SortUnique(ids), 3)
