@@ -209,3 +209,33 @@ func TestProblem_ANewCommandAlertsInsideAnIncident(t *testing.T) {
 		w.expectPages(0, 2)
 	})
 }
+
+func TestProblem_IsOverWhileAnAutomaticFailoverWorks(t *testing.T) {
+	config := strings.Replace(apptest.DefaultConfig, "name: sim-large,", "name: sim-large, fallback: sim-small, on_failing: fallback,", 1)
+	runShift(t, config, func(w *shift) {
+		w.Provider.Fail("sim-large", sim.Overloaded)
+		w.sendTraffic(150)
+		w.expectProblem("t-1", "new over served")
+		w.RestartControl()
+		w.sendTraffic(30)
+		w.expectProblem("t-1", "new over served")
+		w.Provider.Fail("sim-small", sim.Overloaded)
+		w.sendTraffic(60)
+		w.expectProblem("t-1", "new open")
+	})
+}
+
+func TestProblem_ARollbackHandlesAChangedVersion(t *testing.T) {
+	configure := func(settings string) string {
+		return strings.Replace(apptest.DefaultConfig, "name: sim-large,", "name: sim-large, "+settings+",", 1)
+	}
+	runShift(t, configure("version: v1, upstream_model: v1"), func(w *shift) {
+		w.sendTraffic(20)
+		w.RollOut(configure("version: v2, upstream_model: v2, versions: [{version: v1}]"))
+		w.sendTraffic(40)
+		w.expectProblem("t-1", "new open")
+		w.run("changes list")
+		w.run("rollback ch-1 --reason test")
+		w.expectProblem("t-1", "new over assessed c-1")
+	})
+}
