@@ -108,3 +108,16 @@ func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
 		}
 	})
 }
+
+func TestNoticePreview_AsksForTheOrganizationOnlyIfItIsMissing(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		for flags, want := range map[string]bool{"": true, "--org acme": false} {
+			f := newFake(t).on("POST /notices/preview", 200, `{"warnings":["Check the text."]}`)
+			r := f.run(t, strings.Fields("notices send --to desk@acme.example --preview "+flags)...)
+			if r.code != 0 || strings.Contains(r.out, "add --org") != want {
+				t.Errorf("%+v", r)
+			}
+		}
+	})
+}

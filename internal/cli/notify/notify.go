@@ -171,7 +171,7 @@ func (c *command) sendNotice(cmd *cobra.Command, o sendOptions) (err error) {
 	}
 	if o.preview {
 		return term.Run(c.Command, cmd, ops.Send(ops.PreviewNotice, o.notice), func(p *api.NoticePreview) error {
-			c.printPreview(p)
+			c.printPreview(p, o.notice.Org)
 			c.PrintNext(term.RepeatCommand(cmd, c.Args, nil, "preview"))
 			return nil
 		})
@@ -210,9 +210,9 @@ func (c *command) printAllSent(ctx context.Context, first *api.Notice, shown boo
 	return nil
 }
 
-func (c *command) printPreview(p *api.NoticePreview) {
+func (c *command) printPreview(p *api.NoticePreview, org string) {
 	remarks := append(listQuestions(p), "This is a preview. Nothing was sent.")
-	c.Printf("%s%s\n", previewText(p), term.ProseLines(strings.Join(remarks, "\n")))
+	c.Printf("%s%s\n", previewText(p, org), term.ProseLines(strings.Join(remarks, "\n")))
 }
 
 func (c *command) asks(yes bool) bool { return c.Interactive && !yes && c.Output != "json" }
@@ -231,7 +231,7 @@ func (c *command) confirmNew(ctx context.Context, b api.NewNotice) (string, erro
 	if err != nil {
 		return "", err
 	}
-	c.Eprintf("%s", previewText(&p))
+	c.Eprintf("%s", previewText(&p, b.Org))
 	if !c.Confirm(question(listQuestions(&p))) {
 		return "", errNotSent
 	}

@@ -91,11 +91,11 @@ func troubles(all []api.NoticeDelivery) term.Text {
 	return term.JoinTexts("", lines...)
 }
 
-// describeWarnings returns the warnings of a notice. They come from the disclosure check if it is public, and are
-// otherwise about addresses whose organization is unknown.
-func describeWarnings(warnings []string, public bool) term.Text {
+// describeWarnings returns the warnings of a notice. Unless its audience is known, because it is public or
+// names its organization, they may be about an address whose organization is unknown.
+func describeWarnings(warnings []string, isAudienceKnown bool) term.Text {
 	lines := slicesx.Map(warnings, func(w string) term.Text { return term.Textf("%s %s\n", term.Warning, w) })
-	if len(lines) > 0 && !public {
+	if len(lines) > 0 && !isAudienceKnown {
 		lines = append(lines, term.Textf("hint: To name the organization, add --org.\n"))
 	}
 	return term.JoinTexts("", lines...)
@@ -111,11 +111,11 @@ func listQuestions(p *api.NoticePreview) []string {
 }
 
 // previewText returns all notices of a preview.
-func previewText(p *api.NoticePreview) term.Text {
-	parts := []term.Text{describePreview(p)}
+func previewText(p *api.NoticePreview, org string) term.Text {
+	parts := []term.Text{describePreview(p, org)}
 	needsMailServer := p.NeedsMailServer
 	for _, other := range p.Others {
-		parts = append(parts, describePreview(&other))
+		parts = append(parts, describePreview(&other, org))
 		needsMailServer = needsMailServer || other.NeedsMailServer
 	}
 	if needsMailServer {
@@ -124,7 +124,7 @@ func previewText(p *api.NoticePreview) term.Text {
 	return term.JoinTexts("\n", parts...)
 }
 
-func describePreview(p *api.NoticePreview) term.Text {
+func describePreview(p *api.NoticePreview, org string) term.Text {
 	head := quoted(p.Subject, p.Text) + "\n" + words.Capital(p.Kind) + " notice "
 	text := head + audience(p.Recipients, p.Audience, p.Public)
 	if len(p.ByAudience) > 1 || p.Public && p.Recipients > 0 {
@@ -146,7 +146,7 @@ func describePreview(p *api.NoticePreview) term.Text {
 	if p.Needs > 1 {
 		approval = term.Textf("A second operator must approve this notice before it is sent.\n")
 	}
-	return term.Textf("%s\n%s%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public), untold(p.Untold, namesInNotice),
+	return term.Textf("%s\n%s%s%s%s%s", term.Lines(text), describeWarnings(p.Warnings, p.Public || org != ""), untold(p.Untold, namesInNotice),
 		describeAudienceGap(p.AudienceGap), troubles(p.Trouble), approval)
 }
 
