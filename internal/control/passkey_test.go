@@ -59,15 +59,17 @@ func TestPasskey_ThePasswordThatItReplacedStaysUnusableAfterARestore(t *testing.
 			const origin = "https://andon.acme.example"
 			const password = "a heron counts nine spoons"
 			file := filepath.Join(t.TempDir(), "revocations")
+			hasOperators := false // Creating one would need a passkey.
 			w := newWorld(t, func(c *core.Config) {
 				c.Revocations = file
 				c.Passkeys = passkey.Verifier{}
 				c.URL = origin
-				c.RequirePasskey = isRequired
+				c.RequirePasskey = isRequired && hasOperators
 			})
 			token := w.hire("bea", "responder").Token
 			w.passwd(token, password)
 			w.passwd(w.hire("cem", "responder").Token, password)
+			hasOperators = true
 			w.clock = &clock{now: time.Now()}
 			restore := w.backedUp(t)
 

@@ -19,7 +19,7 @@ var (
 )
 
 // sample has the seeds that make test plays.
-var sample = []uint64{1, 2, 3, 4, 5, 6}
+var sample = []uint64{1, 2, 3, 4, 5, 6, 10, 13}
 
 // randomSteps is how many steps a scenario has before it ends all harm. They take less than the hour after which a
 // quiet agent's page ends.

@@ -14,6 +14,7 @@ import (
 )
 
 const config = `
+control: {url: "` + apptest.ControlURL + `"}
 gateway:
   hooks: {agents: true}
   upstreams: [{name: sim, wire: all, base_url: "` + apptest.ProviderURL + `"}]
@@ -80,10 +81,8 @@ func (w *world) sendAlert(status, severity string, began time.Time) {
 
 // listCases returns the IDs of the cases that an operator can assess.
 func (w *world) listCases() (ids []string) {
-	for _, c := range fetch(w, ops.Call(ops.ListCases)).Cases {
-		if c.Incident == "" {
-			ids = append(ids, c.ID)
-		}
+	for _, c := range fetch(w, ops.Call(ops.ListCases).With("status", "open")).Cases {
+		ids = append(ids, c.ID)
 	}
 	return ids
 }
