@@ -89,7 +89,7 @@ func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTransc
 	byUsers := map[string][]*recordedPrompt{}
 	for _, p := range prompts {
 		switch {
-		case len(kept.files) > 0:
+		case kept.isForSessions:
 			p.explain("the snapshot has only the system prompts in its sessions' transcripts")
 		case p.isErased(erasures):
 			p.explain("its end user was erased")

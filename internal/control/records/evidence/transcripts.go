@@ -90,7 +90,8 @@ type keptTranscripts struct {
 	listBytes int // of files, as JSON
 	erasures  int // how many users had been erased before the gateways were asked
 
-	key *transcripts.SnapshotKey // nil until a gateway has supplied it
+	key           *transcripts.SnapshotKey // nil until a gateway has supplied it
+	isForSessions bool                     // the snapshot names sessions, whether or not it has got their transcripts
 }
 
 func (k *keptTranscripts) addGap(gateway, why string) {
@@ -111,7 +112,8 @@ func (c *Service) keepTranscripts(ctx context.Context, b *entry.EvidenceBody) *k
 		sessions = listSessions(s, b)
 		kept.erasures = len(s.Disclosures.Erasures())
 	})
-	if len(sessions) == 0 {
+	kept.isForSessions = len(sessions) > 0
+	if !kept.isForSessions {
 		return kept
 	}
 	if len(c.fleet.ListRecording()) == 0 {
