@@ -36,7 +36,7 @@ func TestCase_FromTheAlertToTheCommandAndTheStopInTwoTaps(t *testing.T) {
 		t.Fatalf("the alert has no link to its case: %s", readAlerts())
 	}
 
-	desk := person(t, s.a.ControlURL(), s.a.control.LocalLink("lead-1", false))
+	desk := person(t, s.a.ControlURL(), s.a.control.LocalLink(firstOperator, false))
 	desk.open(link + "?show=excerpt")
 	desk.reads("Show the commands") // A link reads nothing.
 	desk.clicks("Show the commands")
@@ -65,6 +65,10 @@ func TestCase_FromTheAlertToTheCommandAndTheStopInTwoTaps(t *testing.T) {
 	phone.clicks("Stop this agent")
 	phone.reads("View agent")
 	s.eventually("the agent is stopped", func() bool { return sendStep() == http.StatusServiceUnavailable })
+	phone.open(link)
+	phone.clicks("Show the user's name")
+	phone.reads("you need the role auditor or administrator")
+	phone.reads("Show the commands")
 	if strings.Contains(readAlerts(), destroyedStack) {
 		t.Errorf("an alert has the command: %s", readAlerts())
 	}

@@ -35,6 +35,10 @@ func readIfPressed[T any](v *visit, button string, request ops.Request[T]) (read
 		read.Approval = waiting.Approval.ID
 		return read, nil
 	}
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Code == "not_authorised" { // The reader still needs the page.
+		read.Wrong = p.Detail
+		return read, nil
+	}
 	if p := unanswerable(err); p != nil {
 		read.Wrong = explained(p)
 		return read, nil

@@ -11,13 +11,12 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/timex"
 	"andon/order"
 )
 
 const (
 	comparedSpan    = time.Hour       // on each side of a change
-	maxComparedKeys = 10              // each costs two questions to every gateway
+	maxComparedKeys = 10              // each costs three questions to every gateway
 	outageMargin    = 5 * time.Minute // is shown before and after an outage
 	maxOutageSlots  = 60
 	sumsAtOnce      = 8
@@ -29,29 +28,25 @@ var outageSlots = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute
 // AddOutcomes counts the requests of the hours before and after a change. It selects them by time, because the filter
 // for a change leaves out the requests that failed.
 func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.ChangeDetail) error {
+	subjects := []order.RequestsAsk{{Model: t.Model}}
+	if t.Kind == api.ChangePrompt {
+		keys := v.Keys[:min(len(v.Keys), maxComparedKeys)]
+		subjects = slicesx.Map(keys, func(key string) order.RequestsAsk { return order.RequestsAsk{Who: key} })
+	}
+	if len(subjects) == 0 {
+		return nil // Requests without an API key cannot be selected.
+	}
 	undone := c.listUndoings(t)
 	var before, after []order.RequestsAsk
-	compareAt := func(changed time.Time, model, key string) {
+	for i, changed := range c.findArrivals(ctx, t, subjects) {
 		end := changed.Add(comparedSpan)
 		for _, at := range undone {
 			if at.After(changed) && at.Before(end) {
 				end = at
 			}
 		}
-		total := &order.UsageAsk{Slots: 1}
-		before = append(before, order.RequestsAsk{Model: model, Who: key, Since: changed.Add(-comparedSpan), Until: changed, Usage: total})
-		after = append(after, order.RequestsAsk{Model: model, Who: key, Since: changed, Until: end, Usage: total})
-	}
-	if t.Kind == api.ChangeVersion {
-		compareAt(t.At, t.Model, "")
-	}
-	for _, key := range t.Keys {
-		if key.Key != "" && len(before) < maxComparedKeys { // Requests without an API key cannot be selected.
-			compareAt(timex.Later(t.At, key.Since), "", key.Key) // A release can reach the keys one after the other.
-		}
-	}
-	if len(before) == 0 {
-		return nil
+		before = append(before, askForTotal(subjects[i], period{changed.Add(-comparedSpan), changed}))
+		after = append(after, askForTotal(subjects[i], period{changed, end}))
 	}
 	sums, err := c.sumEach(ctx, slices.Concat(before, after))
 	if err != nil {
@@ -62,6 +57,36 @@ func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.Chang
 	hasGaps := slices.ContainsFunc(sums, func(u api.Usage) bool { return len(u.Missing) > 0 })
 	v.OutcomesPartial = hasGaps || len(before) < len(t.Keys)
 	return nil
+}
+
+// findArrivals returns when a change reached each API key or model, because a release can reach keys one after the other.
+func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []order.RequestsAsk) []time.Time {
+	arrivals := slices.Repeat([]time.Time{t.At}, len(subjects))
+	if len(subjects) == 1 {
+		return arrivals
+	}
+	var workers guard.Group
+	for i, ask := range subjects {
+		workers.Go(func() {
+			ask.Change = t.BuildFilter(nil)
+			ask.Oldest = true
+			ask.Limit = 2
+			page, err := c.list(ctx, ask, true)
+			if err == nil && len(page.Requests) > 0 {
+				arrivals[i] = page.Requests[0].At
+			}
+		})
+	}
+	workers.Wait()
+	return arrivals
+}
+
+// askForTotal returns the question that adds up the selected requests of a period.
+func askForTotal(ask order.RequestsAsk, p period) order.RequestsAsk {
+	ask.Since = p.since
+	ask.Until = p.until
+	ask.Usage = &order.UsageAsk{Slots: 1}
+	return ask
 }
 
 // listUndoings returns the times at which a change was rolled back or undone.
