@@ -226,6 +226,7 @@ func TestUpstream_PageStaysOpenForAModelThatCannotMove(t *testing.T) {
 		w.expect(503, 4, embed("vectors"))
 		w.expectRefusal("failover east", "--upstream east")
 		w.expectPatterns(w.run("failover --upstream east"), "Skipped vectors")
+		w.sendInTurn(6*time.Second, "large", "small")
 		fetch(w, ops.Send(ops.AssessCase, api.TriageAssessment{Text: "Failed over."}, "t-1"))
 		w.expect(503, 24, embed("vectors"))
 		w.expectMessages(w.Pager, 0, "pagerduty.resolve")
