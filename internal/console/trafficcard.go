@@ -362,7 +362,12 @@ func newUsageChart(name string, u *api.Usage, corrections []api.Correction) *tim
 			series("Input", idle, func(r *api.UsageRow) float64 { return float64(r.InputTokens) }))
 	case "spend":
 		chart := newLineChart("Spend per "+nameSlot(slot), u.From, slot, func(n float64) string { return "$" + abbreviateCount(n) }, corrections,
-			series("", idle, func(r *api.UsageRow) float64 { return *cmp.Or(r.Cost, &unknown) }))
+			series("", idle, func(r *api.UsageRow) float64 {
+				if r.Cost == nil && r.Unpriced == 0 { // No request was billable, as during an outage.
+					return idle
+				}
+				return *cmp.Or(r.Cost, &unknown)
+			}))
 		chart.formatExact = func(n float64) string { return dollars(&n) }
 		return chart
 	}
