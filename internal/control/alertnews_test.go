@@ -121,3 +121,19 @@ func TestNews_ACrashingGatewayPagesUntilItIsStable(t *testing.T) {
 		}
 	})
 }
+
+func TestNews_AnExpiryIsNotCalledResolvedInAChat(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		w := logWorld(t)
+		chat := w.addDestination(api.AlertSlack, false)
+		webhook := w.addDestination(api.AlertWebhook, false)
+		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"1h","reason":"r"}`)
+		for _, step := range []time.Duration{50 * time.Minute, 15 * time.Minute, time.Minute} {
+			w.clock.advance(step)
+			time.Sleep(time.Minute)
+		}
+		chat.expectToHaveRead(t, []string{"expires at", "has ended"}, "Resolved: Correction")
+		webhook.expectToHaveRead(t, []string{"has ended", "Resolved: Correction c-1 has expired"})
+	})
+}

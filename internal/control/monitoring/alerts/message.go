@@ -15,6 +15,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
@@ -84,6 +85,7 @@ type queued struct {
 	event      string
 	caseID     string // the case that the alert is about, if any
 	canEnd     bool   // a later alert with the same key will end this one
+	isExpiry   bool   // it ends the warning of an expiry, because the correction has expired
 	onlyGrowth bool
 	isMarked   bool
 	isUpdate   bool          // the text has news about a case that its headline lacks
@@ -182,6 +184,7 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
 	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, isMarked: a.Marked, text: a.Text}
 	q.source = a
+	q.isExpiry = x.Type == entry.TypeExpired && a.Event == alertevent.Ending
 	data := alertData{
 		Entry:      new(x.Seq),
 		Key:        keyOf(a, x.Seq),

@@ -200,6 +200,10 @@ func (c *Service) sendMessage(ctx context.Context, e *destination, q *queued) er
 // the item and returns nil.
 func (c *Service) prepare(e *destination, place int) *queued {
 	q := c.chooseMessage(e, e.queue[place])
+	if q != nil && q.isExpiry && e.IsChat() { // An expiry resolves nothing, and the next reminder reports it.
+		e.recordOpen(q)
+		q = nil
+	}
 	if q != nil && e.hasCaseMessage(q) && q.what.Data.Over { // The case's own message shows this.
 		e.board.noteProgress(q)
 		e.recordOpen(q)
