@@ -297,6 +297,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	if f := v.Params.Filter; f != nil && f.Like != "" { // Unlike other corrections, this filter expires without --for.
 		o.Result += " The filter expires " + words.Until(v.ExpiresAt, c.Now()) + "."
 	}
+	if v.IsFailover() && !v.ExpiresAt.IsZero() {
+		o.Result += " The failover expires " + words.Until(v.ExpiresAt, c.Now()) + ", even if the provider is still failing."
+	}
 	o.Details = func() {
 		if v.OtherTraffic != "" {
 			c.Printf("%s\n", term.Tidy(v.OtherTraffic))

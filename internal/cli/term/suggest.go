@@ -25,7 +25,8 @@ var meant = map[string][]string{
 	"roll-back": {"rollback"},
 	"init":      {"config init", "plan init"},
 	"usage":     {"traffic"}, "stats": {"traffic"}, "why": {"explain"}, "health": {"status"},
-	"ack": {"notices ack"}, "related": {"requests related ID"}, "triage": {"cases"},
+	"ack": {"notices ack", "cases assess ID"}, "acknowledge": {"cases assess ID", "notices ack"},
+	"related": {"requests related ID"}, "triage": {"cases"},
 	"exempt": {"corrections except"}, "allowlist": {"allow-only"}, "api-keys": {"keys"},
 	"fail-over": {"failover"}, "fallback": {"failover"},
 	"spend": {"requests list --callers", "limit key=KEY --spend 50/1d --preview"}, "budget": {"limit key=KEY --spend 50/1d --preview"},
@@ -101,6 +102,7 @@ func resemblesMoved(typed string, cmd *cobra.Command) bool {
 var guessedVerbs = map[string]string{
 	"new": "create", "open": "create", "get": "show", "view": "show", "describe": "show", "edit": "update",
 	"delete": "revoke", "rm": "revoke", "remove": "revoke", "deny": "decline", "resolve": "status", "exempt": "except",
+	"ack": "assess", "acknowledge": "assess",
 }
 
 // resembles reports whether a typed word is the beginning or a misspelling of a name, and not its opposite.
