@@ -249,7 +249,9 @@ func TestOutage_ShowsItsErrorsAndCustomers(t *testing.T) {
 			s.sendChat("", "Be brief.", "Hello")
 			time.Sleep(time.Second)
 		}
-		s.expect("cases show t-1", "60 of 61 requests failed", "globex", "!acme")
+		s.expect("failover sim-large --to sim-small --for 1h", "The failover expires in ")
+		time.Sleep(time.Minute) // Andon's test requests fail meanwhile, and must not count.
+		s.expect("cases show t-1", "The last test request", "60 of 61 requests failed", "globex", "!acme")
 		impact, err := ops.Do(s.t.Context(), s.Operator, ops.Call(ops.GetOutageImpact, "t-1"))
 		s.failOnError(err)
 		failed := impact.Traffic.Models[0].Failed

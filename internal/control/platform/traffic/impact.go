@@ -114,15 +114,21 @@ func addTotals(sums []api.Usage) *api.ChangeOutcomes {
 	return total
 }
 
-// MeasureOutage counts what the callers of an outage's models got, by time and by customer.
+// MeasureOutage counts what the callers of an outage's models got, by time and by customer. It leaves out Andon's own
+// test requests, which keep failing while a fallback serves every caller.
 func (c *Service) MeasureOutage(ctx context.Context, o *api.Outage) (api.OutageImpact, error) {
 	models := slicesx.AppendUnique(slices.Clone(o.Models), o.Model)
 	impact := api.OutageImpact{Traffic: frameOutage(o, c.Cfg.Now())}
 	traffic := &impact.Traffic
 	var asks []order.RequestsAsk
-	for _, usage := range []order.UsageAsk{{Slot: traffic.Slot, Slots: traffic.Slots()}, {By: "org", Slots: 1}} {
+	bySlot := &order.UsageAsk{Slot: traffic.Slot, Slots: traffic.Slots()}
+	byOrg := &order.UsageAsk{By: "org", Slots: 1}
+	for _, ask := range []order.RequestsAsk{{Usage: bySlot}, {Usage: bySlot, Org: order.EvalOrg}, {Usage: byOrg}} {
+		ask.Since = traffic.Since
+		ask.Until = traffic.Until
 		for _, model := range models {
-			asks = append(asks, order.RequestsAsk{Model: model, Since: traffic.Since, Until: traffic.Until, Usage: &usage})
+			ask.Model = model
+			asks = append(asks, ask)
 		}
 	}
 	sums, err := c.sumEach(ctx, asks)
@@ -130,6 +136,7 @@ func (c *Service) MeasureOutage(ctx context.Context, o *api.Outage) (api.OutageI
 		return api.OutageImpact{}, err
 	}
 	for i, model := range models {
+		subtractOutcomes(sums[i].Rows, sums[len(models)+i].Rows)
 		traffic.Models = append(traffic.Models, countBySlot(model, sums[i].Rows, traffic))
 	}
 	for _, sum := range sums {
@@ -138,7 +145,7 @@ func (c *Service) MeasureOutage(ctx context.Context, o *api.Outage) (api.OutageI
 			traffic.Missing = slicesx.AppendUnique(traffic.Missing, gap)
 		}
 	}
-	addCustomers(&impact, sums[len(models):])
+	addCustomers(&impact, sums[2*len(models):])
 	return impact, nil
 }
 
@@ -157,6 +164,19 @@ func frameOutage(o *api.Outage, now time.Time) api.Traffic {
 	}
 	first := last.Add(-min(span, maxOutageSlots*slot))
 	return api.Traffic{Since: first.UTC().Truncate(slot), Until: last.UTC().Truncate(slot).Add(slot), Slot: int(slot.Seconds())}
+}
+
+// subtractOutcomes removes the outcomes of some requests from the rows of the same slots.
+func subtractOutcomes(rows, excluded []api.UsageRow) {
+	for _, part := range excluded {
+		i := slices.IndexFunc(rows, func(row api.UsageRow) bool { return row.At.Equal(part.At) })
+		if i < 0 {
+			continue
+		}
+		for outcome, requests := range rows[i].Outcomes {
+			rows[i].Outcomes[outcome] = max(0, requests-part.Outcomes[outcome]) // The part may have been counted later.
+		}
+	}
 }
 
 // countBySlot turns one model's rows for the slots of a frame into a list for each outcome.
@@ -186,6 +206,10 @@ func addCustomers(impact *api.OutageImpact, sums []api.Usage) {
 		impact.Failed += sum.Total.Failed
 		impact.Truncated = impact.Truncated || sum.Truncated
 		for _, row := range sum.Rows {
+			if row.Name == order.EvalOrg {
+				impact.Requests -= row.Requests
+				impact.Failed -= row.Failed
+			}
 			customer := customers[row.Name]
 			customer.Org = row.Name
 			customer.Requests += row.Requests
