@@ -32,7 +32,6 @@ var allowedSearches = map[string][]string{
 		"internal/lib/detect/parameters.go lengthError",
 		"trigger/when.go compileWhen",
 	},
-	"it compares an action's argument with the constant from which it was made": {},
 	"it only avoids saying the same words twice": {
 		"internal/cli/status/statuswaiting.go findDetails",
 		"internal/control/monitoring/alerts/message.go describeCase",
