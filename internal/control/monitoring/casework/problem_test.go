@@ -234,8 +234,7 @@ func TestProblem_ARollbackHandlesAChangedVersion(t *testing.T) {
 		w.RollOut(configure("version: v2, upstream_model: v2, versions: [{version: v1}]"))
 		w.sendTraffic(40)
 		w.expectProblem("t-1", "new open")
-		w.run("changes list")
-		w.run("rollback ch-1 --reason test")
+		w.run("rollback sim-large --reason test")
 		w.expectProblem("t-1", "new over assessed c-1")
 	})
 }
