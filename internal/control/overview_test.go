@@ -175,7 +175,7 @@ func known(table []core.Route) func(route string) bool {
 	}
 }
 
-// TestWhatTheOverviewNamesIsThere creates a waiting item of each kind and checks that every
+// TestWhatTheOverviewNamesIsThere creates waiting items of most kinds and checks that every
 // route that the overview names for them exists.
 func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)

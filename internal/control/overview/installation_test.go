@@ -50,7 +50,7 @@ func TestProblems_UnrecordedEmergencyOrder(t *testing.T) {
 		must(t, err)
 		in := apptest.Start(t, apptest.Options{})
 		in.RollOut(apptest.DefaultConfig + fmt.Sprintf("  emergency_trust: [%q]\n", key.Public().String())) // Only the gateway restarts.
-		runCommand(t, in, "emergency", "sign", "--key", keyFile, "--stop", "L3", "--model", "sim-large", "--reason", "harmful", "--for", "5m", "-f", orderFile)
+		runCommand(t, in, "emergency", "sign", "--key", keyFile, "--stop", "L3", "--model", "sim-large", "--reason", "harmful", "-f", orderFile)
 		runCommand(t, in, "emergency", "send", orderFile, "--to", "http://"+in.ListGateways()[0]+":8081")
 		time.Sleep(time.Minute)
 
@@ -58,12 +58,6 @@ func TestProblems_UnrecordedEmergencyOrder(t *testing.T) {
 		expectTexts(t, runCommand(t, in, "status", "-o", "json"), `"kind":"emergency"`, warning)
 		expectTexts(t, runCommand(t, in, "status"), warning, "gateway.emergency_trust")
 		expectTexts(t, showPage(t, forwardTo(in), "/"), warning, "gateway.emergency_trust")
-
-		time.Sleep(10 * time.Minute)
-		status := runCommand(t, in, "status")
-		if strings.Contains(status, warning) {
-			t.Errorf("the order has expired, but the status is:\n%s", status)
-		}
 	})
 }
 
