@@ -203,7 +203,7 @@ func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
 			"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests related ID", "audit": "andon ledger log",
 			"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
 			"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
-			"cases ack t-1": "andon cases assess", "cases acknowledge t-1": "andon cases assess", "acknowledge t-1": "andon cases assess",
+			"cases ack t-1": "andon cases assess", "cases acknowledge t-1": "andon cases assess",
 			"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",
 		} {
 			f.run(t, strings.Fields(typed)...).want(t, 2, "try: "+want)

@@ -115,7 +115,7 @@ var caseVerbs = []recordVerb{
 	{use: "take ID SIGNAL…", short: "Move signals into a case",
 		example: "  andon cases take t-3 s-8 s-9",
 		args:    []string{"signals…"}, op: ops.GroupSignals.Spec},
-	{use: "assess ID [TEXT]", short: "Acknowledge a case and record your assessment",
+	{use: "assess ID [TEXT]", short: "Record your assessment, which acknowledges a case",
 		example: `  andon cases assess t-3 "the same caller as in t-1" --severity 2 --owner lead-1`,
 		args:    []string{"text"}, op: ops.AssessCase.Spec,
 		flags: []recordFlag{{name: "severity", field: "severity", help: "severity from SEV-1 (worst) to SEV-4", read: readSeverity}, {name: "owner", field: "owner", help: "operator who investigates the case, by name or ID"}}},

@@ -25,7 +25,7 @@ var meant = map[string][]string{
 	"roll-back": {"rollback"},
 	"init":      {"config init", "plan init"},
 	"usage":     {"traffic"}, "stats": {"traffic"}, "why": {"explain"}, "health": {"status"},
-	"ack": {"notices ack", "cases assess ID"}, "acknowledge": {"cases assess ID", "notices ack"},
+	"ack":     {"notices ack", "cases assess ID"},
 	"related": {"requests related ID"}, "triage": {"cases"},
 	"exempt": {"corrections except"}, "allowlist": {"allow-only"}, "api-keys": {"keys"},
 	"fail-over": {"failover"}, "fallback": {"failover"},
