@@ -59,9 +59,12 @@ type Point struct {
 	Emergencies []string  `json:"emergencies,omitempty"`    // emergency orders that it enforces and that are not in the ledger yet
 	Foreign     bool      `json:"foreign_orders,omitempty"` // it enforces orders that this control plane's ledger does not have
 	RefusesKey  bool      `json:"refuses_key,omitzero"`     // it trusts only signing keys that the restored ledger does not have, so it gets no new orders
-	Duplicate   bool      `json:"duplicate,omitzero"`       // two processes use this name
-	Error       string    `json:"error,omitempty"`
-	StandIns    []string  `json:"stand_ins,omitempty"` // corrections of which it enforces an equally strict or stricter form, since it runs an earlier release
+
+	UpstreamsDown bool `json:"upstreams_down,omitzero"` // error says only that upstreams cannot be reached
+
+	Duplicate bool     `json:"duplicate,omitzero"` // two processes use this name
+	Error     string   `json:"error,omitempty"`
+	StandIns  []string `json:"stand_ins,omitempty"` // corrections of which it enforces an equally strict or stricter form, since it runs an earlier release
 
 	Mode      string           `json:"mode" enum:"enforce,observe"` // observe: it records what corrections would do, and enforces none
 	Endpoints []order.Endpoint `json:"endpoints"`                   // how requests reach it, and what it can enforce there, taking its last check into account

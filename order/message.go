@@ -36,6 +36,9 @@ type Beat struct {
 	Notice      string   `json:"notice,omitempty"`      // another problem there, which does not prevent it from enforcing orders
 	Models      []string `json:"models,omitempty"`
 
+	// UpstreamsDown is set if Notice says only that upstreams cannot be reached. Older gateways do not send it.
+	UpstreamsDown bool `json:"upstreams_down,omitzero"`
+
 	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
 	Crashes int `json:"crashes,omitzero"`
 

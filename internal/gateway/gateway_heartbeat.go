@@ -22,6 +22,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	b.Live = int64(g.live.len())
 	b.Probing = g.probes.announced
 	b.Notice = g.notice()
+	b.UpstreamsDown = b.Notice != "" && b.Notice == k.DescribeUnreachable(time.Now())
 	b.Escaped = g.restartCheck.ListEscaped()
 	b.Knows = &order.Knows{
 		Identity:   g.cfg.Identity.Mode,

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
 	"andon/internal/sim"
 	"andon/internal/sim/sink"
@@ -249,5 +250,17 @@ func TestUpstream_AFallbackThatBreaksPagesOnce(t *testing.T) {
 		if pager := &w.Pager.PagerDuty; pager.CountWakeUps() != 2 || len(pager.ListOpen()) != 1 {
 			t.Errorf("want a resolved page for the outage and an open one for its fallback:\n%s", pager)
 		}
+	})
+}
+
+func TestUpstream_AnUnreachableProviderIsNotBlamedOnTheGateway(t *testing.T) {
+	play(t, threeAtEast, func(t *testing.T, w *world) {
+		w.sendInTurn(6*time.Second, "large", "spare")
+		bubble.Hosts(t).Cut("gateway-1", "east")
+		bubble.Hosts(t).Cut("gateway-2", "east")
+		w.sendInTurn(50*time.Second, "large")
+		w.run("failover large --to spare --reason outage")
+		w.sendInTurn(10*time.Second, "large")
+		w.expectPatterns(w.run("status --all"), `(?s)t-1.*could not reach upstream east`)
 	})
 }

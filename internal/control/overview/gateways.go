@@ -66,6 +66,8 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Error != "" && m.listedFork(&p):
 			continue
+		case p.UpstreamsDown && p.State != "stale": // It is not late, so the case about the outage comes first.
+			t.Says = "Gateway " + p.Name + " reports an error: " + p.Error
 		case p.Error != "":
 			t.Says, t.Late = "Gateway "+p.Name+" reports an error: "+p.Error, true
 			if p.Error == p.SplitView {

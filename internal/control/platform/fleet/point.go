@@ -71,37 +71,38 @@ type Point struct {
 	entry.PointBody
 	Known bool // the ledger has its current description
 
-	boot        string
-	bootSeen    time.Time // when that process first reported
-	crashes     int       // reported
-	former      string    // boot id of the previous process
-	Twins       time.Time // when two processes were last seen under this name
-	Revision    uint64    // enforced revision, as reported
-	Live        int64
-	selfStale   bool // it reports that it has no lease
-	emergencies []string
-	Heard       bool                      // everything it holds is in this ledger; anything else was recovered
-	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
-	Returned    time.Time                 // see ListReturned
-	Forgotten   []string                  // corrections that it enforces and this ledger does not have
-	escaped     []string                  // reported: corrections that no longer apply to one of its models
-	Lists       map[string]order.ListHeld // reported
-	Detectors   []string                  // reported
-	Reviewers   []string                  // reported: the detectors that can review sessions
-	Versions    map[string][]string       // reported, by model
-	names       []order.ModelNames        // reported, of its models
-	shadows     map[string]int64          // reported: requests that corrections in shadow mode would have affected
-	hitsServed  bool                      // the gateway was in observe mode when it counted hits
-	hits        map[string]order.Hits     // the same for all corrections, counted since started
-	started     time.Time                 // zero: an older gateway, which does not count them
-	Monitors    []order.Monitor           // reported
-	Unpriced    []string                  // reported: models without a price
-	Knows       *order.Knows              // reported: what it knows about its callers; nil: nothing
-	Probing     *order.Probing            // reported: how probes reach it; nil: it must get none
-	Trusts      []string                  // reported: ids of the keys whose orders it accepts
-	Stages      map[string]order.Stage    // of its last heartbeat, by name; never changed in place
-	Err         string
-	notice      string // reported: any other problem
+	boot          string
+	bootSeen      time.Time // when that process first reported
+	crashes       int       // reported
+	former        string    // boot id of the previous process
+	Twins         time.Time // when two processes were last seen under this name
+	Revision      uint64    // enforced revision, as reported
+	Live          int64
+	selfStale     bool // it reports that it has no lease
+	emergencies   []string
+	Heard         bool                      // everything it holds is in this ledger; anything else was recovered
+	Unrecorded    bool                      // it was refused, since the ledger does not have its credential
+	Returned      time.Time                 // see ListReturned
+	Forgotten     []string                  // corrections that it enforces and this ledger does not have
+	escaped       []string                  // reported: corrections that no longer apply to one of its models
+	Lists         map[string]order.ListHeld // reported
+	Detectors     []string                  // reported
+	Reviewers     []string                  // reported: the detectors that can review sessions
+	Versions      map[string][]string       // reported, by model
+	names         []order.ModelNames        // reported, of its models
+	shadows       map[string]int64          // reported: requests that corrections in shadow mode would have affected
+	hitsServed    bool                      // the gateway was in observe mode when it counted hits
+	hits          map[string]order.Hits     // the same for all corrections, counted since started
+	started       time.Time                 // zero: an older gateway, which does not count them
+	Monitors      []order.Monitor           // reported
+	Unpriced      []string                  // reported: models without a price
+	Knows         *order.Knows              // reported: what it knows about its callers; nil: nothing
+	Probing       *order.Probing            // reported: how probes reach it; nil: it must get none
+	Trusts        []string                  // reported: ids of the keys whose orders it accepts
+	Stages        map[string]order.Stage    // of its last heartbeat, by name; never changed in place
+	Err           string
+	notice        string // reported: any other problem
+	upstreamsDown bool   // reported: the notice says only that upstreams cannot be reached
 
 	failovers     []order.Failover      // reported
 	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
@@ -244,6 +245,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	if !slices.Contains(b.Features, order.FeatureProbes) {
 		p.Probing = nil
 	}
+	p.upstreamsDown = b.UpstreamsDown
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.Reviewers = b.Reviewers[:min(len(b.Reviewers), len(b.Detectors))]
@@ -368,6 +370,7 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
+	v.UpstreamsDown = v.Error == "" && p.upstreamsDown
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p), stageNotice(s, p))
 	c.describeAbilities(s, p, &v)
 	v.StandIns = standIns(s, p)
