@@ -3,9 +3,12 @@ package fault_test
 import (
 	"encoding/json"
 	"fmt"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 
+	"andon/internal/lib/testx"
 	"andon/internal/wire"
 	"andon/internal/wire/eventstream"
 	"andon/internal/wire/fault"
@@ -154,6 +157,20 @@ func TestFault_IsOpening(t *testing.T) {
 		if fault.IsOpening([]byte(data)) != want {
 			t.Errorf("%s: want %v", data, want)
 		}
+	}
+}
+
+// Every stream's first events are checked for content.
+func TestFault_HasContentDoesNotAllocate(t *testing.T) {
+	info, ok := debug.ReadBuildInfo()
+	if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("the race detector empties pools at random")
+	}
+	data := []byte(`{"type":"message_start","message":{"id":"m","role":"assistant","content":[],"usage":{"input_tokens":1}}}`)
+	event := fmt.Appendf(nil, "event: message_start\ndata: %s\n\n", data)
+	allocations := testx.AllocsPerRun(t, 100, func() { fault.HasContent(event, data) })
+	if allocations > 0 {
+		t.Errorf("one event takes %v allocations, want none", allocations)
 	}
 }
 

@@ -2,7 +2,6 @@ package fault
 
 import (
 	"bytes"
-	"strings"
 
 	"andon/internal/wire/scan"
 )
@@ -17,7 +16,7 @@ func IsOpening(data []byte) bool {
 		return false
 	}
 	o := opening{s: s}
-	o.readValue("", 0)
+	o.readValue(nil, 0)
 	return s.End() == nil && (o.announces || !o.hasContent)
 }
 
@@ -39,29 +38,30 @@ type opening struct {
 	hasContent bool
 }
 
-// readValue reads the value of a member. The elements of a list have the list's name.
-func (o *opening) readValue(name string, depth int) {
+// readValue reads the value of a member. The elements of a list have the list's name. Names stay bytes, because
+// every stream passes through here and strings would be allocated.
+func (o *opening) readValue(name []byte, depth int) {
 	s := o.s
 	switch kind := s.Kind(); {
 	case depth > maxDepth:
 		o.hasContent = true
 		s.Skip()
-	case name == "usage" || name == "usageMetadata" || name == "prompt_filter_results" || name == "content_filter_results":
+	case isMetadata(name):
 		s.Skip()
 	case kind == '"':
 		o.readText(name, s.Word(), depth)
 	case kind == '[':
 		s.Elements(func() { o.readValue(name, depth+1) })
-	case kind == 't' && name == "done":
+	case kind == 't' && string(name) == "done":
 		o.hasContent = true
 		s.Skip()
 	default:
-		s.Members(func(member []byte) { o.readValue(string(member), depth+1) })
+		s.Members(func(member []byte) { o.readValue(member, depth+1) })
 	}
 }
 
-func (o *opening) readText(name, text string, depth int) {
-	switch name {
+func (o *opening) readText(name []byte, text string, depth int) {
+	switch string(name) {
 	case "type", "event_type":
 		if depth == 1 && (text == "response.created" || text == "response.queued" || text == "response.in_progress" || isPingName(text)) {
 			o.announces = true
@@ -80,13 +80,22 @@ func (o *opening) readText(name, text string, depth int) {
 	}
 }
 
-func isLabel(name string) bool {
-	switch name {
+// isMetadata reports whether nothing inside a member is output of the model.
+func isMetadata(name []byte) bool {
+	switch string(name) {
+	case "usage", "usageMetadata", "prompt_filter_results", "content_filter_results":
+		return true
+	}
+	return false
+}
+
+func isLabel(name []byte) bool {
+	switch string(name) {
 	case "id", "object", "role", "phase", "provider", "model", "modelVersion", "system_fingerprint", "service_tier",
 		"created", "created_at", "createTime", "updated", "encrypted_content", "obfuscation", "p": // The last two are padding.
 		return true
 	}
-	return strings.HasSuffix(name, "_id") || strings.HasSuffix(name, "Id")
+	return bytes.HasSuffix(name, []byte("_id")) || bytes.HasSuffix(name, []byte("Id"))
 }
 
 // HasContent reports whether an event is more than a ping or an announcement. data is the event's data, if it has any.
