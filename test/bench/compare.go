@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"andon/internal/lib/slicesx"
@@ -14,9 +15,10 @@ import (
 
 // A comparison runs every row with both builds in each pass. It makes fewestPasses, which is the
 // least at which a difference can be significant, and more while they fit into comparisonTime.
+// A noisy row needs many: single runs of "stop" differ by a factor of two.
 const (
 	fewestPasses   = 7
-	mostPasses     = 15
+	mostPasses     = 60
 	comparisonTime = 8 * time.Minute
 )
 
@@ -218,9 +220,22 @@ func chanceOfRanks(as, bs []float64) float64 {
 			}
 		}
 	}
-	n, m := len(as), len(bs)
-	// orders[u] becomes the number of orders of all values in which the first sample wins u pairs:
-	// the coefficients of the Gaussian binomial, the product of (1-q^(m+i))/(1-q^i) for i up to n.
+	pairs := float64(len(as) * len(bs))
+	fewerWins := int(math.Ceil(min(wins, pairs-wins)))
+	orders := countOrders(len(as), len(bs))
+	return min(1, 2*orders[fewerWins]/orders[len(orders)-1])
+}
+
+// countedOrders has the results of countOrders, by its arguments.
+var countedOrders sync.Map
+
+// countOrders returns, at index u, in how many orders of n and m values the first sample wins at most u pairs.
+func countOrders(n, m int) []float64 {
+	if known, ok := countedOrders.Load([2]int{n, m}); ok {
+		return known.([]float64)
+	}
+	// The counts for exactly u pairs are the coefficients of the Gaussian binomial, which is the product of
+	// (1-q^(m+i))/(1-q^i) for i up to n.
 	orders := make([]float64, n*m+1)
 	orders[0] = 1
 	for i := 1; i <= n; i++ {
@@ -231,12 +246,9 @@ func chanceOfRanks(as, bs []float64) float64 {
 			orders[u] += orders[u-i]
 		}
 	}
-	var tail, all float64
-	for u, count := range orders {
-		all += count
-		if float64(u) <= math.Ceil(min(wins, float64(n*m)-wins)) {
-			tail += count
-		}
+	for u := 1; u <= n*m; u++ {
+		orders[u] += orders[u-1]
 	}
-	return min(1, 2*tail/all)
+	countedOrders.Store([2]int{n, m}, orders)
+	return orders
 }

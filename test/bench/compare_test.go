@@ -108,6 +108,28 @@ func TestEqualBuildsRarelyDiffer(t *testing.T) {
 	}
 }
 
+// A comparison of one row must have enough runs to find a slowdown of 1.4 times in noise like that of the row "stop".
+func TestNoisySlowdownIsFound(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	draw := func(typical float64) []float64 {
+		runs := make([]float64, mostPasses)
+		for i := range runs {
+			runs[i] = typical * math.Exp(0.3*random.NormFloat64())
+		}
+		return runs
+	}
+	found := 0
+	for range 100 {
+		verdict, _ := judgeDifference(draw(1), draw(1.4), false)
+		if verdict == worseThan {
+			found++
+		}
+	}
+	if found < 95 {
+		t.Errorf("%d of 100 comparisons find the slowdown, want at least 95", found)
+	}
+}
+
 func TestBuildsTakeTurns(t *testing.T) {
 	for name, c := range map[string]struct {
 		fails   string // the build whose third run fails
