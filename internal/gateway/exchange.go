@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
@@ -65,6 +66,9 @@ type exchange struct {
 	rt   wire.Route
 	env  wire.Envelope
 	body []byte
+
+	claim     budget.Claim // for all that the request buffers
+	bodyBytes int          // the part of claim that is for the body and its copies
 
 	modelHash uint64       // of env.Model, which points into the body
 	released  releasedBody // see releaseBody

@@ -16,6 +16,7 @@ import (
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/conduct"
@@ -89,6 +90,7 @@ type Gateway struct {
 	// The running requests.
 	requests  atomic.Uint64 // how many have begun
 	live      *registry
+	budget    *budget.Budget // for the bytes that they buffer; nil in a probe's sandbox
 	deadlines deadlines
 	holds     hold.Calls
 	hookWait  time.Duration // see maxHookWait
@@ -188,6 +190,7 @@ func create(cfg Config) (*Gateway, error) {
 		uploads:         identity.NewUploadTokens(),
 		countryHeader:   http.CanonicalHeaderKey(cfg.CountryHeader),
 		live:            new(registry),
+		budget:          budget.New(budget.LimitFor(int64(cfg.MaxBody))),
 		hookWait:        maxHookWait,
 		limits:          limit.New(),
 		sessions:        newSessions(),

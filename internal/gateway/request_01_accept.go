@@ -88,6 +88,7 @@ func (x *exchange) end() {
 		abort := x.gaveUp(c, p)
 		g.live.remove(c)
 		g.guard.Do("end of a request", x.finish)
+		x.claim.Release()
 		if abort != nil {
 			panic(abort)
 		}
@@ -98,6 +99,7 @@ func (x *exchange) end() {
 	if s := x.signals.sample; s != nil {
 		s.End()
 	}
+	x.claim.Release()
 	x.free()
 }
 
@@ -166,6 +168,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	if p = g.identityHeaders.CheckUserNames(r.Header); p != nil {
 		return p
 	}
+	x.claim = g.openClaim(r, c.caller)
 	c.wire, c.route, c.userAgent = x.wr, x.rt, first(r.Header["User-Agent"])
 	c.client = *http.NewResponseController(x.w)
 	if p = x.upgrade(c); p != nil {

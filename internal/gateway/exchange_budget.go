@@ -1,0 +1,42 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"time"
+
+	"andon/internal/gateway/budget"
+	"andon/internal/gateway/identity"
+	"andon/internal/wire"
+)
+
+// codeOverloaded is the error code of a request for which the budget for buffered bytes has no room.
+const codeOverloaded = "andon_overloaded"
+
+// overloaded returns the error for a request beyond the budget.
+func overloaded() *wire.Problem {
+	return &wire.Problem{Status: http.StatusServiceUnavailable, Code: codeOverloaded, Title: "Gateway overloaded", Retry: true, RetryAfter: time.Second,
+		Detail: "The gateway has no memory left for this request, because it is handling too much data at once. Send the request again shortly."}
+}
+
+// openClaim returns an empty claim on the budget. A caller who is nil or has no name is known by its address.
+func (g *Gateway) openClaim(r *http.Request, caller *identity.Caller) budget.Claim {
+	if caller != nil {
+		if name := cmp.Or(caller.Key, caller.Org, caller.User); name != "" {
+			return g.budget.Open(name)
+		}
+	}
+	address := g.proxies.FindCallerAddress(r).As16()
+	return g.budget.Open(string(address[:]))
+}
+
+// growClaim adds n bytes to the request's claim. It reports false if the budget has no room after a brief wait, or if
+// the call is ended meanwhile.
+func (x *exchange) growClaim(n int) bool {
+	if x.claim.TryGrow(n) {
+		return true
+	}
+	ctx, stop := x.call.wait(x.r.Context())
+	defer stop()
+	return x.claim.Grow(ctx, n)
+}
