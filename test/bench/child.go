@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -62,6 +63,21 @@ func (b *bench) start(name string, env []string, path string, args ...string) (*
 	return b.launch(name, cmd)
 }
 
+// startLimited runs a command that trusts the run's certificate. Unless dataLimit is 0, the kernel refuses it more
+// bytes of memory than that, as with `prlimit --data`.
+func (b *bench) startLimited(name string, dataLimit int, command ...string) (*child, error) {
+	if dataLimit > 0 {
+		script := fmt.Sprintf(`ulimit -d %d && exec "$@"`, dataLimit>>10)
+		command = append([]string{"sh", "-c", script, "sh"}, command...)
+	}
+	return b.start(name, append(os.Environ(), b.trustVariable()), command[0], command[1:]...)
+}
+
+// nameFolder returns an unused path for a child's data.
+func (b *bench) nameFolder(role string) string {
+	return filepath.Join(b.dir, fmt.Sprintf("%s-%d", role, b.count.Add(1)))
+}
+
 // startIsolated is like start, in a new network namespace whose loopback is down.
 func (b *bench) startIsolated(name, path string, args ...string) (*child, error) {
 	attr, err := ownNetwork()
@@ -109,6 +125,11 @@ func (b *bench) launch(name string, cmd *exec.Cmd) (*child, error) {
 // self runs this program in a role with configuration cfg, and decodes what it reports when it
 // is ready into hello. Andon's own roles run in the program of the build that is measured.
 func (b *bench) self(role string, cfg, hello any) (*child, error) {
+	return b.startRole(role, 0, cfg, hello)
+}
+
+// startRole is self with a data limit, as in startLimited.
+func (b *bench) startRole(role string, dataLimit int, cfg, hello any) (*child, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", role, err)
@@ -116,7 +137,7 @@ func (b *bench) self(role string, cfg, hello any) (*child, error) {
 	if isAndon(role) {
 		exe = b.with.roles
 	}
-	c, err := b.start(role, append(os.Environ(), b.trustVariable()), exe, childArg, role)
+	c, err := b.startLimited(role, dataLimit, exe, childArg, role)
 	if err != nil {
 		return nil, err
 	}
@@ -152,6 +173,15 @@ func (c *child) ask(question, answer any) error {
 }
 
 func (c *child) pid() int { return c.cmd.Process.Pid }
+
+// readPeakMemory returns the highest resident memory that the child has had, in bytes.
+func (c *child) readPeakMemory() (float64, error) {
+	var kib float64
+	if _, err := fmt.Sscanf(first(fmt.Sprintf("/proc/%d/status", c.pid()), "VmHWM"), "%g kB", &kib); err != nil {
+		return 0, fmt.Errorf("cannot read the peak memory of %s, because it has ended or this system is not Linux", c.name)
+	}
+	return kib * 1024, nil
+}
 
 // stop ends the child and the processes that it started, and waits until they are gone.
 func (c *child) stop() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -41,14 +42,7 @@ func controlRole(cfg jsontext.Value) (any, func(), error) {
 	if err := json.Unmarshal(cfg, &c); err != nil {
 		return nil, nil, err
 	}
-	if err := os.MkdirAll(c.Data, 0o700); err != nil {
-		return nil, nil, err
-	}
-	note, _, err := ledger.LoadOrCreateSigner(filepath.Join(c.Data, "ledger.key"), "bench.example/andon")
-	if err != nil {
-		return nil, nil, err
-	}
-	record, err := ledger.OpenSQLite(filepath.Join(c.Data, "ledger.db"), note)
+	record, err := openLedger(c.Data)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -90,6 +84,21 @@ func controlRole(cfg jsontext.Value) (any, func(), error) {
 	}, nil
 }
 
+// ledgerOrigin is the name of every ledger in a run.
+const ledgerOrigin = "bench.example/andon"
+
+// openLedger opens or creates the ledger in a control plane's folder.
+func openLedger(data string) (ledger.Log, error) {
+	if err := os.MkdirAll(data, 0o700); err != nil {
+		return nil, err
+	}
+	signer, _, err := ledger.LoadOrCreateSigner(filepath.Join(data, "ledger.key"), ledgerOrigin)
+	if err != nil {
+		return nil, err
+	}
+	return ledger.OpenSQLite(filepath.Join(data, "ledger.db"), signer)
+}
+
 // realPlane is a control plane in its own process, and a connection to its API.
 type realPlane struct {
 	hello   controlHello
@@ -101,9 +110,14 @@ type realPlane struct {
 // control starts a control plane and puts n scoped corrections in force through its API, one by
 // one.
 func (b *bench) control(n int) (*realPlane, error) {
+	return b.startControl(b.nameFolder("control"), n)
+}
+
+// startControl is control with a folder that may have a ledger already.
+func (b *bench) startControl(data string, n int) (*realPlane, error) {
 	p := &realPlane{}
 	var err error
-	if p.child, err = b.self("control", controlConfig{Data: filepath.Join(b.dir, fmt.Sprintf("control-%d", b.count.Add(1)))}, &p.hello); err != nil {
+	if p.child, err = b.self("control", controlConfig{Data: data}, &p.hello); err != nil {
 		return nil, err
 	}
 	if p.api, err = dialPlaintext(p.hello.Addr); err != nil {
@@ -158,7 +172,7 @@ func (p *realPlane) lift(id string) error {
 
 // enforced waits until the control plane reports that every gateway enforces a correction.
 func (p *realPlane) enforced(id string, gateways int) error {
-	req := fmt.Appendf(nil, "GET /api/v1/corrections/%s HTTP/1.1\r\nHost: control\r\nAuthorization: Bearer %s\r\n\r\n", id, p.hello.Token)
+	req := p.formatRequest(http.MethodGet, "/api/v1/corrections/"+id)
 	var c struct {
 		Effect struct {
 			Enforcing int `json:"enforcing"`
@@ -170,6 +184,11 @@ func (p *realPlane) enforced(id string, gateways int) error {
 		}
 	}
 	return fmt.Errorf("%s is enforced by %d gateways of %d", id, c.Effect.Enforcing, gateways)
+}
+
+// formatRequest returns the bytes of an API request without a body.
+func (p *realPlane) formatRequest(method, path string) []byte {
+	return fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: control\r\nAuthorization: Bearer %s\r\n\r\n", method, path, p.hello.Token)
 }
 
 // ask sends a request to the API, and reads an answer of success into out.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -31,6 +30,8 @@ type gatewayConfig struct {
 	Trust    order.PublicKey `json:"trust"`
 	Hooks    bool            `json:"hooks,omitzero"`
 	Records  bool            `json:"records,omitzero"`
+
+	DataLimit int `json:"-"` // in bytes; the parent sets it, so that it also holds for older builds
 }
 
 // gatewayRole runs one Andon gateway as `andon gateway` does: callers have keys, and orders
@@ -89,9 +90,9 @@ func (b *bench) gateway(p *realPlane, name, provider string) (*target, error) {
 
 // startGateway is gateway with further settings in cfg.
 func (b *bench) startGateway(p *realPlane, cfg gatewayConfig, name, provider string) (*target, error) {
-	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(strings.ReplaceAll(name, " ", "-")), provider, filepath.Join(b.dir, fmt.Sprintf("gateway-%d", b.count.Add(1)))
+	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(strings.ReplaceAll(name, " ", "-")), provider, b.nameFolder("gateway")
 	var h at
-	c, err := b.self("gateway", cfg, &h)
+	c, err := b.startRole("gateway", cfg.DataLimit, cfg, &h)
 	if err != nil {
 		return nil, err
 	}

@@ -87,6 +87,7 @@ func provide(c net.Conn) {
 		case isAgent:
 			err = provideStream(c, pause)
 		default:
+			time.Sleep(pause)
 			_, err = c.Write(fixedAnswer)
 		}
 		if err != nil {

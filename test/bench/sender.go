@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -125,4 +127,39 @@ func (s *sender) send(watch func(part []byte, after time.Duration)) error {
 		err = fmt.Errorf("a stream had %d events instead of %d", e.n, s.events)
 	}
 	return err
+}
+
+// expectStatus sends a short chat request with an API key, and checks the response's status.
+func expectStatus(t *target, key string, want int) error {
+	c, err := t.dial()
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	status, body, err := c.exchange(request(chatPath, key, smallBody()))
+	if err == nil && status != want {
+		return fmt.Errorf("a request got status %d instead of %d: %s", status, want, body)
+	}
+	return err
+}
+
+// callInParallel sends n different requests over several connections. Each must get status 200.
+func callInParallel(t *target, connections, n int, makeRequest func(i int) []byte) error {
+	errs := make([]error, connections)
+	var wg sync.WaitGroup
+	for worker := range connections {
+		wg.Go(func() {
+			c, err := t.dial()
+			if err != nil {
+				errs[worker] = err
+				return
+			}
+			defer c.close()
+			for i := worker; i < n && errs[worker] == nil; i += connections {
+				errs[worker] = c.call(makeRequest(i), nil)
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
 }

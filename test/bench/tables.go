@@ -13,6 +13,12 @@ const (
 	firstEvent     = "added time to the first event, p50"
 	eventDelay     = "delay of an event, p99"
 	streamMemory   = "memory per open stream"
+	largeMemory    = "peak memory above idle"
+	overloadMemory = "peak memory in an overload"
+	overloadStop   = "a stop in an overload, p50"
+	keyGatewayCPU  = "gateway's CPU per new key"
+	keyControlCPU  = "control plane's CPU per new key"
+	stopAfterKeys  = "a stop after 200 revocations, p50"
 	streamsEnded   = " streams ended, p99" // follows their number
 	providerClosed = "all closed at the provider"
 	hookMedian     = "time that a check adds, p50"
@@ -69,6 +75,25 @@ var publishedTables = []publishedTable{
 	{page: manualPage, name: "throughput", heading: "Requests per second", contenders: columns, lines: listWorkloads(requestRate, digits)},
 	{page: manualPage, name: "memory", heading: "Memory", contenders: columns, lines: []tableLine{
 		{"For each of 3,000 open streams", "memory", streamMemory, size},
+	}},
+	{page: manualPage, name: "sizing", heading: "Peak resident memory", contenders: []string{andon}, lines: []tableLine{
+		{"An idle gateway with 1,000 API keys", "sizing", gatewayIdle, mebibytes},
+		{"After 262,144 short chats have filled its request history", "sizing", gatewayRecords, mebibytes},
+		{"Also with 100,000 API keys", "sizing", gatewayKeys, mebibytes},
+		{"Also with 3,000 open streams", "sizing", gatewayStreams, mebibytes},
+		{"Also with 100 requests of 20 MB at once", "sizing", overloadMemory, mebibytes},
+		{"A control plane with 1,000 API keys", "sizing", controlFewKeys, mebibytes},
+		{"A control plane with 100,000 API keys", "sizing", controlManyKeys, mebibytes},
+	}},
+	{page: manualPage, name: "large", heading: "Requests of 20 MB", contenders: []string{andon}, hasRatio: true, lines: []tableLine{
+		{"Added memory for one request", "large", largeMemory, size},
+		{"Peak memory with 100 at once, under a limit of 1 GiB", "overload", overloadMemory, mebibytes},
+		{"Time to stop a model meanwhile, median", "overload", overloadStop, milliseconds},
+	}},
+	{page: manualPage, name: "keys", heading: "With 100,000 API keys", contenders: []string{andon}, hasRatio: true, lines: []tableLine{
+		{"A gateway's CPU time for a new key", "keys", keyGatewayCPU, milliseconds},
+		{"The control plane's CPU time for a new key", "keys", keyControlCPU, milliseconds},
+		{"Time to stop a model right after 200 revocations, median", "keys", stopAfterKeys, milliseconds},
 	}},
 	{page: manualPage, name: "list", heading: "Replacing a blocklist of 5 million users", contenders: []string{andon}, hasRatio: true, lines: []tableLine{
 		{"Time from upload to enforcement", "list", listDelay, nanoseconds},
