@@ -71,6 +71,8 @@ type Point struct {
 	Limits    string           `json:"limits,omitempty"`            // a sentence about what it cannot enforce; missing: it can enforce every correction
 	Check     *GatewayCheck    `json:"check,omitempty"`             // missing: no conformance check has passed through it
 
+	Overload *order.Overload `json:"overload,omitempty"` // missing: it has refused no request for lack of memory in the last five minutes
+
 	LimitsHarmless bool `json:"limits_harmless,omitzero"` // only its hooks have limits, and these affect no active correction
 
 	Transcripts bool `json:"transcripts,omitzero"` // it records transcripts

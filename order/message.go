@@ -39,6 +39,8 @@ type Beat struct {
 	// UpstreamsDown is set if Notice says only that upstreams cannot be reached. Older gateways do not send it.
 	UpstreamsDown bool `json:"upstreams_down,omitzero"`
 
+	Overload *Overload `json:"overload,omitempty"` // nil: there was none within OverloadWindow, or the gateway is older
+
 	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
 	Crashes int `json:"crashes,omitzero"`
 

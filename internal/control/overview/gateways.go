@@ -43,7 +43,7 @@ func listDownGateways(s *state.State) (items []api.WaitingItem) {
 
 // gateways are gateways in trouble.
 func (m *maker) gateways() (out []api.WaitingItem) {
-	out = slices.Clone(m.downGateways)
+	out = slices.Concat(m.downGateways, listOverloads(m.out.Points))
 	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == problem.Backup.Name })
 	for _, p := range m.out.Points {
 		t := api.WaitingItem{

@@ -55,6 +55,7 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 			{Name: "gw-1", State: "synced", Emergencies: []string{"e-1"}, Endpoints: []order.Endpoint{order.NewAgentHooks(true)}},
 			{Name: "gw-2", State: "stale", LastSeen: earlier},
 		}
+		r.Points[0].Overload = &order.Overload{Requests: 3, MaxBuffered: 256 << 20}
 	case *api.CorrectionList:
 		v := addTo(&r.Corrections)
 		v.Correction = correction.Correction{ID: "c-1", Kind: correction.Use, Params: correction.Params{Filter: &correction.Filter{}}}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/record"
+	"andon/internal/lib/memlimit"
 	"andon/internal/lib/slicesx"
 )
 
@@ -81,6 +82,10 @@ type Gateway struct {
 	Lease time.Duration `yaml:"lease"`
 	// The largest request body that is accepted, 1KiB to 1GiB.
 	MaxBody Size `yaml:"max_body"`
+	// How much memory all requests and responses may take together. Beyond it, requests wait briefly and then get
+	// status 503. With 0, it is a quarter of the smallest of `GOMEMLIMIT`, the cgroup's limit, the process's data limit
+	// and physical memory. A value that is too small for one request of `max_body` is raised. A change needs a restart.
+	MaxBuffered Size `yaml:"max_buffered"`
 	// The URL of a page that explains your restrictions, such as a status page. Refusals link to it.
 	NoticeURL string `yaml:"notice_url"`
 	// The URL of a page where callers can appeal a restriction. Refusals link to it, and replace
@@ -401,4 +406,12 @@ func (g *Gateway) RecoveryCheckInterval() time.Duration {
 		return 0
 	}
 	return interval
+}
+
+// BufferLimit returns max_buffered or its default, in bytes. The budget raises it if a request of max_body needs more.
+func (g *Gateway) BufferLimit() int64 {
+	if g.MaxBuffered > 0 {
+		return int64(g.MaxBuffered)
+	}
+	return memlimit.Find() / 4
 }

@@ -5,7 +5,7 @@
 // default, because it would be collected too often. A rebuild of the state cache is the opposite case: it has little
 // live memory and produces gigabytes of garbage.
 //
-// The package does nothing if the environment variable GOGC is set.
+// The package leaves the heap's growth alone if the environment variable GOGC is set.
 package headroom
 
 import (
@@ -15,6 +15,8 @@ import (
 	"runtime/metrics"
 	"sync"
 	"sync/atomic"
+
+	"andon/internal/lib/memlimit"
 )
 
 const (
@@ -32,8 +34,10 @@ var (
 	relaxing  atomic.Int32 // the calls of Relax that have not ended
 )
 
-// Limit collects a large heap earlier, for the rest of the process's life.
+// Limit collects a large heap earlier, for the rest of the process's life. It also collects before the process runs out
+// of memory.
 func Limit() {
+	memlimit.SetSoftLimit()
 	isLimited.Store(true)
 	startAdjusting()
 }

@@ -104,6 +104,7 @@ type Point struct {
 	notice        string // reported: any other problem
 	upstreamsDown bool   // reported: the notice says only that upstreams cannot be reached
 
+	overload      *order.Overload       // reported, and never changed in place
 	failovers     []order.Failover      // reported
 	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
 	modeChanges   []order.ModeChange    // reported
@@ -205,6 +206,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 		c.addPoint(p)
 	}
 	p.crashes = b.Crashes
+	p.overload = b.Overload
 	if p.boot != b.Boot {
 		p.bootSeen = now
 	}
@@ -371,6 +373,7 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
 	v.UpstreamsDown = v.Error == "" && p.upstreamsDown
+	v.Overload = p.overload
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p), stageNotice(s, p))
 	c.describeAbilities(s, p, &v)
 	v.StandIns = standIns(s, p)

@@ -52,6 +52,10 @@ var (
 		List: words.ListGateways.With(), Page: "/gateways", link: linkBelow("/gateways/"),
 		Headline: "A gateway keeps crashing", Severity: incident.Sev2, Event: alertevent.Gateway, Pages: true,
 	})
+	Overload = declare(Kind{
+		Name: "overload", Rank: RankDegraded, Noun: "overloaded gateway", Icon: "server",
+		List: words.ListGateways.With(), Page: "/gateways", link: linkBelow("/gateways/"),
+	})
 	Gateway = declare(Kind{
 		Name: "gateway", Rank: RankOther, Noun: "gateway problem", Icon: "server",
 		List: words.ListGateways.With(), Page: "/gateways", link: linkBelow("/gateways/"),
