@@ -108,6 +108,8 @@ type exchange struct {
 	tools     *calledtools.Capture // the response from its first tool call on; nil: it has none
 	recording *recording           // nil: its text is not recorded
 
+	responseBytes int // the part of claim that is for the response; see coverResponse
+
 	// Memory for the response.
 	buf       []byte      // what was read from the provider
 	head      []byte      // what the gateway writes itself, such as an error

@@ -136,6 +136,10 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.Title = titleOf(p.Status)
 		if why == &shuttingDown {
 			p.Title, p.RetryAfter, p.Retry = "Gateway shutting down", time.Second, true
+		} else if why == &noRoom {
+			p = overloaded()
+			p.RequestID = c.id
+			p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)
 		} else if why == &repairedOnRetry {
 			p.Title, p.Retry = "Retry needed", true
 		} else if p.Status == http.StatusServiceUnavailable {

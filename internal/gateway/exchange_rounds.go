@@ -210,8 +210,8 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		return false
 	}
 	x.release()
-	if why == nil && c.why.Load() == &shuttingDown || x.outcome.hasResponded() {
-		x.cutUnanswered(c, cmp.Or(why, c.why.Load())) // No other round can follow.
+	if last := cmp.Or(why, c.why.Load()); last == &shuttingDown || last == &noRoom || x.outcome.hasResponded() {
+		x.cutUnanswered(c, last) // No other round can follow.
 		return false
 	}
 	if why == nil && x.job.work != nil && x.job.kind != job.Response {

@@ -139,6 +139,7 @@ type Gateway struct {
 	unknownModels     record.NameSet
 	unknownRoutes     record.NameSet
 	anonymous         warning.Recent // about a trusted proxy that sends no identity
+	overloads         warning.Overloads
 	wrongGuardrailKey warning.Recent
 	rejectedFrames    warning.Recent // about requests to Anthropic's hook
 
@@ -190,7 +191,7 @@ func create(cfg Config) (*Gateway, error) {
 		uploads:         identity.NewUploadTokens(),
 		countryHeader:   http.CanonicalHeaderKey(cfg.CountryHeader),
 		live:            new(registry),
-		budget:          budget.New(budget.LimitFor(int64(cfg.MaxBody))),
+		budget:          budget.New(cfg.findBudget()),
 		hookWait:        maxHookWait,
 		limits:          limit.New(),
 		sessions:        newSessions(),

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/record"
@@ -53,6 +54,15 @@ type Config struct {
 
 // Bus is the part of *bus.Bus that a gateway uses.
 type Bus = follow.Bus
+
+// findBudget returns the size of the budget for buffered bytes, which is always enough for one request of max_body.
+func (c *Config) findBudget() int64 {
+	least := budget.LimitFor(int64(c.MaxBody))
+	if c.ExtProc.Listen != "" || c.Guardrail.Key != "" || c.Hooks.Agents || c.Hooks.Anthropic.On() {
+		least *= 2 // These endpoints keep the message in which a request has arrived.
+	}
+	return max(c.BufferLimit(), least)
+}
 
 func (c *Config) check() error {
 	var errs []error

@@ -23,6 +23,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	b.Probing = g.probes.announced
 	b.Notice = g.notice()
 	b.UpstreamsDown = b.Notice != "" && b.Notice == k.DescribeUnreachable(time.Now())
+	b.Overload = g.reportOverload()
 	b.Escaped = g.restartCheck.ListEscaped()
 	b.Knows = &order.Knows{
 		Identity:   g.cfg.Identity.Mode,
@@ -56,6 +57,16 @@ func (e enforcer) Describe(b *order.Beat) {
 	repeatFor := 2*g.cfg.Lease + 10*time.Second
 	b.Served = g.versions.Report(!b.Stale, repeatFor)
 	b.PromptChanges = g.promptChanges.Report(time.Now(), !b.Stale, repeatFor)
+}
+
+// reportOverload returns the current overload or nil, and logs the beginning of one.
+func (g *Gateway) reportOverload() *order.Overload {
+	stats := g.budget.Stats()
+	overload, isNew := g.overloads.Report(stats.Refused, stats.Limit, time.Now())
+	if isNew {
+		g.log.Warn("the gateway refuses requests, because its memory for them is used up; add gateways, or raise gateway.max_buffered", "max_buffered", stats.Limit)
+	}
+	return overload
 }
 
 // littleRoom is the free disk space below which the gateway reports a problem, in bytes.

@@ -78,6 +78,10 @@ func newMetrics(g *Gateway) *metrics {
 	reg.MustRegister(m.assumedRates)
 	gauge("andon_works_running", "Background jobs that are running at providers: batches, fine-tuning jobs and background responses.", func() float64 { return float64(g.jobs.Count()) })
 	gauge("andon_live_requests", "Requests that the gateway is handling right now.", func() float64 { return float64(g.live.len()) })
+	gauge("andon_gateway_buffered_bytes", "Bytes of the budget (gateway.max_buffered) that requests and responses use right now.", func() float64 { return float64(g.budget.Stats().Used) })
+	gauge("andon_gateway_buffered_limit_bytes", "Size of the budget for requests and responses (gateway.max_buffered), in bytes.", func() float64 { return float64(g.budget.Stats().Limit) })
+	reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "andon_gateway_overloaded_total", Help: "Requests that the gateway refused or ended because the budget (gateway.max_buffered) had no room."},
+		func() float64 { return float64(g.budget.Stats().Refused) }))
 	gauge("andon_revision", "Revision of the policy that the gateway enforces, or -1 if it has none. Compare it with andon_control_revision.", func() float64 {
 		if rl := g.current.Load(); rl != nil {
 			return float64(rl.Revision)

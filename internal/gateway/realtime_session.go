@@ -119,7 +119,11 @@ var sessionFailed = reason{status: http.StatusInternalServerError, code: "intern
 // side ended; nil if this gateway has ended the call.
 func (s *socket) fromProvider() error {
 	for {
-		kind, data, err := s.up.Read(context.Background())
+		kind, data, err := s.readProviderEvent()
+		if err == errNoRoom {
+			s.c.mark(cut, &noRoom)
+			return nil
+		}
 		if err != nil {
 			var closed websocket.CloseError
 			if errors.As(err, &closed) && s.x.answer.filtered() && s.c.state.Load() == running {
@@ -252,8 +256,14 @@ func (s *socket) tell(p *wire.Problem, event string) {
 
 // fromClient decides the client's events and forwards them to the provider.
 func (s *socket) fromClient() {
+	var claim eventClaim
+	defer s.releaseClientEvent(&claim)
 	for {
-		kind, data, err := s.client.Read(context.Background())
+		kind, data, err := s.readClientEvent(&claim)
+		if err == errNoRoom {
+			s.tell(overloaded(), "")
+			continue
+		}
 		if err != nil {
 			s.c.depart()
 			return

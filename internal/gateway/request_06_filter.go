@@ -65,6 +65,16 @@ func (ps *promptStage) screen(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	caller := clean.Caller{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users)}
+	copyBytes := toClaimed(len(x.body)) // for the decoded text, which patterns and detectors get
+	if !x.claim.Grow(ctx, copyBytes) {
+		x.noteDisconnect(c)
+		return &noRoom, ""
+	}
+	releaseCopy := func() {
+		x.claim.Shrink(copyBytes)
+		copyBytes = 0
+	}
+	defer releaseCopy()
 	for {
 		_, hit, _ := p.Hold.InputFrom(ctx, caller, x.wr, x.rt, x.body)
 		if hit == nil {
@@ -94,6 +104,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset.Ruleset) (*reason, string) {
 		}
 	}
 	out, hit, redacted := p.Main.InputFrom(ctx, caller, x.wr, x.rt, x.body)
+	releaseCopy()
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
 		if isQuiet(rule) {

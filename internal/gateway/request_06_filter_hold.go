@@ -157,6 +157,7 @@ func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) {
 	}
 	ctx, stop := c.wait(ctx)
 	defer stop()
+	defer x.yieldWhileHeld(c)()
 	// If it is not reached, the filter applies to another model that the request names. The active
 	// policy may be newer than the one that the call was decided under.
 	reached := x.filterApplies(g.current.Load(), c, id) || x.under != nil && x.filterApplies(x.under, c, id)

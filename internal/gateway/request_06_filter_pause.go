@@ -188,6 +188,7 @@ func (x *exchange) waitForPause(ctx context.Context, c *call, p *pause.Pause) (p
 	ctx, stop := c.wait(ctx)
 	defer stop()
 	defer x.noteDisconnect(c)
+	defer x.yieldWhileHeld(c)()
 	return x.g.pauses.Wait(ctx, p)
 }
 

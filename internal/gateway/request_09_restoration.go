@@ -193,7 +193,7 @@ func (rs *restorationStage) end(c *call) {
 	case record.Refused, record.Limited:
 		last = stage.Refused
 	case record.Cut:
-		if last = stage.Cut; x.outcome.code == shuttingDown.code { // This says nothing about the model.
+		if last = stage.Cut; x.outcome.code == shuttingDown.code || x.outcome.code == noRoom.code { // This says nothing about the model.
 			last = stage.Left
 		}
 	case record.Failed:

@@ -250,7 +250,7 @@ func (r *relay) readOpening() *failover.Opening {
 	if interval := x.g.cfg.KeepAlive; interval > 0 && !x.hasEarlyKeepAlives() {
 		within = min(within, interval)
 	}
-	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within)
+	opening := failover.ReadOpening(r.conn, x.wr, x.rt, within, x.tryCoverResponse)
 	r.conn = opening
 	return opening
 }

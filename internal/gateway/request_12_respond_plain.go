@@ -39,6 +39,10 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	x.beginRecordedResponse(c, resp)
 	err = a.read()
 	x.tally.unused = a.whole && upstream.RefusedUnused(resp.StatusCode, a.body)
+	if err == errNoRoom {
+		conn.Close()
+		return x.deny(c, &noRoom, "")
+	}
 	if err != nil {
 		conn.Close()
 		return x.answerFailure(c, retryableFailure("upstream_broke_off", "The provider closed the connection before its response was complete."))
@@ -118,15 +122,22 @@ func (a *plainAnswer) enough() int {
 	return len(x.buf)
 }
 
-// read reads into x.buf until the answer ends or there is enough. The end is no error.
+// read reads into x.buf until the answer ends or there is enough. The end is no error. If the budget has no room,
+// it returns errNoRoom, or stops early if the rest can be passed on unread.
 func (a *plainAnswer) read() (err error) {
 	x := a.x
+	if !x.tryCoverResponse(cap(x.buf)) {
+		x.buf = nil // It was left by an earlier request.
+	}
 	x.grow(32 << 10)
 	x.buf = x.buf[:cap(x.buf)]
 	n := 0
 	for enough := a.enough(); err == nil && n < enough; {
-		if n == len(x.buf) {
-			x.buf = append(x.buf, make([]byte, n)...)
+		if n == len(x.buf) && !a.growBuffer(enough) {
+			if a.needsWhole() {
+				return errNoRoom
+			}
+			break
 		}
 		var k int
 		x.beginWait(a.c)
@@ -299,7 +310,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 		x.recordDecision(c, order.ActionClamped, ids)
 	}
 	x.sendHead(c, a.resp, int64(len(out)))
-	x.w.Write(out)
+	x.writeBody(c, out)
 	x.outcome.end(resultOK)
 	return true
 }
@@ -321,13 +332,18 @@ func (a *plainAnswer) sendInPieces() {
 			x.tally.text.AddBytes(n)
 		}
 		x.deadline(c)
-		if _, err := x.w.Write(x.buf[:n]); err != nil {
+		if err := x.writeBody(c, x.buf[:n]); err != nil {
 			c.depart()
 			a.broken()
 			return
 		}
 		if err == io.EOF {
 			break
+		}
+		if len(x.buf) > freeBytes {
+			a.body = nil
+			x.buf = make([]byte, freeBytes)
+			x.tryCoverResponse(freeBytes)
 		}
 		n, err = a.conn.Read(x.buf)
 		if err != nil && err != io.EOF || c.state.Load() != running {

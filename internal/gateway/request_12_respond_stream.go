@@ -138,6 +138,8 @@ func (r *relay) run() bool {
 		switch {
 		case x.answer.hit != nil && c.state.Load() == running:
 			return r.refuseHit(x.answer.hit)
+		case err == errNoRoom && c.state.Load() == running:
+			return r.refuse(&noRoom, "")
 		case err == nil && c.state.Load() == running:
 		case err == io.EOF && c.state.CompareAndSwap(running, done):
 			return r.complete()
@@ -158,6 +160,9 @@ func (r *relay) read() (int, error) {
 	if r.held == 0 && !r.conn.Buffered() {
 		r.releaseBulkBuffer()
 		giveBack(&x.buf)
+	}
+	if !r.coverBuffers(cap(x.buf)) {
+		return 0, errNoRoom
 	}
 	if r.conn.Wait() != nil {
 		return 0, errCut // a stop ends thousands at once: they need no buffer for that
@@ -301,7 +306,7 @@ func (r *relay) send(events []byte, before *wire.Framer) {
 }
 
 // hold moves x.buf[from:to] to the start of x.buf, and makes room for more. It returns err, the
-// error of the last read, unless the event is too large.
+// error of the last read, unless the event is too large or the budget has no room for it.
 func (r *relay) hold(from, to int, err error) error {
 	buf := r.x.buf
 	if r.held = copy(buf, buf[from:to]); r.held < len(buf) || err != nil {
@@ -310,7 +315,10 @@ func (r *relay) hold(from, to int, err error) error {
 	if len(buf) >= maxEvent {
 		return errors.New("an event in the provider's stream exceeds 16 MiB")
 	}
-	r.x.buf = append(buf, make([]byte, len(buf))...)
+	if !r.coverBuffers(2 * len(buf)) {
+		return errNoRoom
+	}
+	r.x.resizeBuffer(2 * len(buf))
 	return nil
 }
 
@@ -364,6 +372,9 @@ func (r *relay) pass(events []byte) bool {
 		x.timing.First = c.measureAge()
 	}
 	x.deadline(c)
+	if x.responseBytes > 0 {
+		defer x.yieldWhileWriting(c)()
+	}
 	openai.Follow(x.rt, &c.stands, events, first)
 	if _, err := x.w.Write(events); err != nil {
 		c.depart()

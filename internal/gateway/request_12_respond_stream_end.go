@@ -33,7 +33,7 @@ func (r *relay) complete() bool {
 		x.outcome.noteIncomplete()
 	}
 	x.sendHead(r.c, r.resp, -1)
-	x.w.Write(x.buf[:r.held])
+	x.writeBody(r.c, x.buf[:r.held])
 	r.releaseBulkBuffer()
 	x.outcome.end(resultOK)
 	return true

@@ -12,6 +12,7 @@ const (
 	CodeInvalidKey        = "invalid_api_key"
 	CodeStale             = "andon_stale"
 	CodeShuttingDown      = "andon_shutting_down"
+	CodeOverloaded        = "andon_overloaded"
 	CodeRepaired          = "conversation_repaired"
 	CodeHolderUnavailable = "conversation_unavailable"
 	CodeTimeout           = "upstream_timeout"
@@ -27,6 +28,7 @@ var descriptions = map[string]string{
 	CodeStale: "The request failed with error " + CodeStale + ", because the gateway had lost contact with its control plane. " +
 		"See the model's on_stale setting.",
 	CodeShuttingDown: "The gateway shut down before the request was complete. See gateway.drain_timeout.",
+	CodeOverloaded:   "The gateway had no memory left for the request or its response. See gateway.max_buffered.",
 	CodeRepaired: "The provider rejected the signed reasoning of earlier turns. " +
 		"This endpoint cannot resend a request, so the client was told to retry.",
 	CodeHolderUnavailable: "The conversation is stored with another model, which could not serve the request.",
@@ -73,7 +75,7 @@ func FromRecord(gateway, requestID string, r *order.RecordedRequest) *order.Deci
 		ServedBy:    r.ServedBy,
 		Hook:        r.Hook,
 	}
-	if r.Code == CodeShuttingDown { // The record has the status with which a stream began, not that of its error.
+	if r.Code == CodeShuttingDown || r.Code == CodeOverloaded { // The record has the status with which a stream began, not that of its error.
 		d.Status = http.StatusServiceUnavailable
 	}
 	switch {

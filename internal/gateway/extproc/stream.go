@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/upstream"
 )
 
@@ -33,6 +34,11 @@ type Stream struct {
 	content []byte // the request's body; in observability mode, its latest part
 	unread  []byte // the part of content that the handler has not read
 	whole   bool   // no more of the request's body will arrive
+
+	claim         *budget.Claim // nil: the request's body draws on no budget
+	claimed       int           // the part of claim that is for content
+	isOverloaded  bool
+	messageHeader [5]byte // gRPC's flag for compression, and the length
 
 	messages chan message  // nil until watch; closed when Envoy has closed the stream
 	released chan struct{} // closed when the handler has returned
@@ -158,7 +164,7 @@ func (s *Stream) receiveContent() error {
 		}
 	}
 	var m message
-	switch err := s.rpc.RecvMsg(&m); {
+	switch err := s.receiveWithinBudget(&m); {
 	case err != nil:
 		return errClosed
 	case m.phase == requestBody: // A buffered body is whole even without end_of_stream, because trailers may follow.
@@ -224,6 +230,7 @@ func (s *Stream) RoundTrip(_ context.Context, req *upstream.Outbound) (upstream.
 	if s.send(answer) != nil {
 		return nil, nil, s.depart()
 	}
+	s.releaseContent()
 	s.watch()
 	resp, err := body.receiveHeaders()
 	if err != nil {

@@ -28,7 +28,8 @@ type Opening struct {
 	// Flooded means that events without content have filled the buffer.
 	Flooded bool
 
-	limit   int // of held, in bytes
+	limit   int                 // of held, in bytes
+	hasRoom func(size int) bool // reports whether held may grow to this size
 	held    []byte
 	err     error      // with which the stream ends after held
 	pending chan chunk // the result of the read in progress; nil: there is none
@@ -40,8 +41,9 @@ type chunk struct {
 }
 
 // ReadOpening reads a stream until it has content or an error, for at most the given time and maxHeldBytes.
-func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Duration) *Opening {
-	o := &Opening{Body: body, limit: maxHeldBytes}
+// It stops earlier if hasRoom refuses the size that its buffer would have.
+func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Duration, hasRoom func(size int) bool) *Opening {
+	o := &Opening{Body: body, limit: maxHeldBytes, hasRoom: hasRoom}
 	timer := time.NewTimer(within)
 	defer timer.Stop()
 	o.readEvents(w, rt, timer.C)
@@ -50,8 +52,8 @@ func ReadOpening(body upstream.Body, w wire.Wire, rt wire.Route, within time.Dur
 
 // AwaitContent is ReadOpening without a time limit, so only Interrupt ends the wait. It holds more for a large request,
 // because each of OpenAI's first three events can repeat most of it.
-func AwaitContent(body upstream.Body, w wire.Wire, rt wire.Route, requestSize int) *Opening {
-	o := &Opening{Body: body, limit: maxHeldBytes + 3*requestSize}
+func AwaitContent(body upstream.Body, w wire.Wire, rt wire.Route, requestSize int, hasRoom func(size int) bool) *Opening {
+	o := &Opening{Body: body, limit: maxHeldBytes + 3*requestSize, hasRoom: hasRoom}
 	o.readEvents(w, rt, nil)
 	return o
 }
@@ -78,7 +80,7 @@ func (o *Opening) readEvents(w wire.Wire, rt wire.Route, timeUp <-chan time.Time
 		o.Ended = len(rest) == 0 || rt.Frames || o.err != io.EOF || o.passEvent(w, rt, &framer, rest)
 		return
 	}
-	o.Flooded = start > o.limit-maxHeldBytes/2 // Otherwise one large event, such as an image, has filled the buffer.
+	o.Flooded = len(o.held) >= o.limit && start > o.limit-maxHeldBytes/2 // Otherwise one large event, such as an image, has filled the buffer.
 }
 
 // passEvent judges an event, and reports whether it has neither content nor an error.
@@ -111,7 +113,7 @@ func (o *Opening) ReadRestOfError() {
 // readMore adds the next bytes to held. It reports false at the end of the stream and at the limits. A Body has no
 // deadlines, so another goroutine reads. If the time is up first, Wait takes that goroutine's result later.
 func (o *Opening) readMore(timeUp <-chan time.Time) bool {
-	if o.err != nil || len(o.held) >= o.limit {
+	if o.err != nil || len(o.held) >= o.limit || !o.hasRoom(len(o.held)+readSize) {
 		return false
 	}
 	if timeUp == nil {

@@ -31,7 +31,7 @@ func (b fakeBody) Interrupt()   { b.interrupt() }
 
 func readChatOpening(body upstream.Body, within time.Duration) *Opening {
 	w, rt, _ := wires.Match("POST", "/v1/chat/completions", "", func(string) string { return "" })
-	return ReadOpening(body, w, rt, within)
+	return ReadOpening(body, w, rt, within, hasRoom)
 }
 
 func TestOpening_JudgesAndReturnsTheWholeStream(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAwaitContent_TellsAFloodFromALargeEvent(t *testing.T) {
 		{"a large request", pings + contentEvent, maxHeldBytes, false},
 		{"a large event", roleEvent + strings.Replace(contentEvent, "Hello", large, 1), 0, false},
 	} {
-		o := AwaitContent(fakeBody{Reader: strings.NewReader(c.stream)}, w, rt, c.requestSize)
+		o := AwaitContent(fakeBody{Reader: strings.NewReader(c.stream)}, w, rt, c.requestSize, hasRoom)
 		if o.Flooded != c.flooded || len(o.Held()) > maxHeldBytes+3*c.requestSize+readSize {
 			t.Errorf("%s: it holds %d bytes, and Flooded is %v", c.name, len(o.Held()), o.Flooded)
 		}
@@ -104,3 +104,5 @@ func TestOpening_HoldsForALimitedTime(t *testing.T) {
 	silent, _ := io.Pipe()
 	readChatOpening(fakeBody{silent, func() { silent.Close() }}, time.Millisecond).Close() // This must not hang.
 }
+
+func hasRoom(int) bool { return true }
