@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"math"
 	"regexp/syntax"
 	"unicode/utf8"
 )
@@ -27,6 +28,8 @@ type regexpScan struct {
 	round     uint32
 	stack     []uint32
 
+	stepsLeft int64 // how often a thread may still be advanced; see Scanner.FindFirst
+
 	// The fields below are for folded text.
 	last    stepped
 	cluster *cluster // nil until a text needs it
@@ -42,6 +45,7 @@ func (s *regexpScan) reset(set *Set) {
 	s.prog, s.checked, s.candidates = set.prog, set.rules != nil, s.candidates[:0]
 	s.carry, s.pos, s.end, s.prev, s.run = carry{}, 0, 0, edge, 0
 	s.found.reset()
+	s.stepsLeft = math.MaxInt64
 	s.closeCluster()
 	s.now, s.next, s.waiting = s.now[:0], s.next[:0], false
 	if s.prog != nil && len(s.seen) < len(s.prog.insts) {
@@ -51,7 +55,7 @@ func (s *regexpScan) reset(set *Set) {
 
 func (s *regexpScan) write(b []byte) {
 	unread := len(b) + 1 // skip is used again once less than this is left
-	for {
+	for s.stepsLeft >= 0 {
 		if s.carry.n == 0 {
 			if len(s.now) == 0 {
 				b = b[s.idle(b):]
@@ -134,6 +138,7 @@ func (s *regexpScan) step(r rune, w int) {
 	s.pos += int64(w)
 	s.end = s.pos
 	s.begin()
+	s.stepsLeft -= int64(len(s.now))
 	p := s.prog
 	for _, t := range s.now {
 		if i := &p.insts[t.pc]; p.classes[i.arg].has(r) {

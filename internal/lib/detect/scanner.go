@@ -83,6 +83,18 @@ func (sc *Scanner) End() (m Match, found bool) {
 	return sc.Next()
 }
 
+// FindFirst returns the first match in a whole text, within a limit on the work for expressions. A step advances one
+// possible occurrence by one character. If stepsLeft is negative, the rest of the text was not read. The scanner must be
+// new or reset.
+func (sc *Scanner) FindFirst(text []byte, maxSteps int64) (m Match, found bool, stepsLeft int64) {
+	sc.regs.stepsLeft = maxSteps
+	m, found = sc.Write(text)
+	if !found && sc.regs.stepsLeft >= 0 {
+		m, found = sc.End()
+	}
+	return m, found, sc.regs.stepsLeft
+}
+
 // Next returns the next match that is certain.
 func (sc *Scanner) Next() (m Match, found bool) {
 	for {

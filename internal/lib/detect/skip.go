@@ -143,6 +143,7 @@ func (s *regexpScan) skip(b []byte) (n, read int) {
 			break
 		}
 	}
+	n = max(n, read-MaxMatch-1) // An occurrence that began earlier would have ended, even if no state was quiet.
 	s.pass(b[:n])
 	return n, read
 }

@@ -78,6 +78,9 @@ func (r *reader) runBuiltin(program string, args []string) bool {
 }
 
 func (r *reader) changeFolder(args []string) {
+	if !r.spend(len(r.folder)) {
+		return
+	}
 	target := "~"
 	if len(args) > 0 {
 		target = args[len(args)-1]
@@ -105,7 +108,7 @@ func (r *reader) readNamedFiles(args []string) string {
 	var text strings.Builder
 	for _, arg := range args {
 		file := r.readFile(arg[strings.LastIndexAny(arg, "=@")+1:])
-		if !r.spend(len(file) + len(r.folder)) {
+		if !r.spend(len(file)) {
 			break
 		}
 		text.WriteString(file)

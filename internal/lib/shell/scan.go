@@ -1,18 +1,24 @@
 package shell
 
-import "strings"
-
-// The limits of Scan.
-const (
-	maxScanned      = 2000 // commands
-	maxScannedBytes = 1024 // of each command
+import (
+	"iter"
+	"strings"
 )
 
-// Scan finds what looks like commands of the named programs in any text, such as PowerShell, a Python program or invalid
-// shell text. It cannot tell code from data, expands nothing, and leaves backslashes in paths. It takes linear time.
-func Scan(text string, programs Names, at Place) (commands []Command) {
-	r := newReader(at)
-	for start := 0; start < len(text) && len(commands) < maxScanned; {
+// maxInnerBytes limits a scanned command that starts within the arguments of another one.
+const maxInnerBytes = 1024
+
+// Scan yields what looks like commands of the named programs in any text, such as PowerShell, a Python program or invalid
+// shell text. It cannot tell code from data, expands nothing, and leaves backslashes in paths. Its time is linear in the
+// lengths of the text and of the commands that the caller takes.
+func Scan(text string, programs Names, at Place) iter.Seq[Command] {
+	return func(yield func(Command) bool) { newReader(at).scanText(text, programs, yield) }
+}
+
+// scanText passes the commands of Scan to yield until it returns false.
+func (r *reader) scanText(text string, programs Names, yield func(Command) bool) {
+	outerEnd := 0
+	for start := 0; start < len(text); {
 		end := start
 		for end < len(text) && isInProgramName(text[end]) {
 			end++
@@ -27,13 +33,19 @@ func Scan(text string, programs Names, at Place) (commands []Command) {
 			continue
 		}
 		if program := NameProgram(name); programs[program] && end < len(text) && strings.IndexByte(" \t\"'", text[end]) >= 0 {
-			args, length := splitLoosely(text[end:min(len(text), end+maxScannedBytes)])
+			rest := text[end:]
+			if start < outerEnd {
+				rest = rest[:min(len(rest), maxInnerBytes)]
+			}
+			args, length := splitLoosely(rest)
+			outerEnd = max(outerEnd, end+length)
 			source := strings.TrimSpace(text[start : end+length])
-			commands = append(commands, Command{Program: program, Path: name, Args: args, Folder: r.folder, IsRemote: r.isRemote, Source: source, Script: source})
+			if !yield(Command{Program: program, Path: name, Args: args, Folder: r.folder, IsRemote: r.isRemote, Source: source, Script: source}) {
+				return
+			}
 		}
 		start = end
 	}
-	return commands
 }
 
 func isInProgramName(b byte) bool {
@@ -43,7 +55,9 @@ func isInProgramName(b byte) bool {
 // splitLoosely returns the arguments at the start of a text, and their length. They may be quoted, or be the strings of a list.
 func splitLoosely(text string) (args []string, length int) {
 	var word strings.Builder
+	hasBrace := false // The word has an opening brace.
 	endWord := func() {
+		hasBrace = false
 		if word.Len() > 0 {
 			args = append(args, word.String())
 			word.Reset()
@@ -60,13 +74,14 @@ func splitLoosely(text string) (args []string, length int) {
 				return args, at
 			}
 			word.WriteString(content)
+			hasBrace = strings.Contains(content, "{")
 			at += len(content) + 2*len(quote)
 		case quote != "" && isListSeparator(rest[len(quote):]):
 			at += len(quote)
 		case strings.HasPrefix(rest, "\\\n"), strings.HasPrefix(rest, "`\n"):
 			endWord()
 			at += 2
-		case quote != "", strings.IndexByte("\r\n;&|)]<>`#", rest[0]) >= 0, rest[0] == '}' && !strings.Contains(word.String(), "{"):
+		case quote != "", strings.IndexByte("\r\n;&|)]<>`#", rest[0]) >= 0, rest[0] == '}' && !hasBrace:
 			endWord()
 			return args, at
 		case strings.IndexByte(" \t,[", rest[0]) >= 0:
@@ -74,6 +89,7 @@ func splitLoosely(text string) (args []string, length int) {
 			at++
 		default:
 			word.WriteByte(rest[0])
+			hasBrace = hasBrace || rest[0] == '{'
 			at++
 		}
 	}
@@ -83,10 +99,11 @@ func splitLoosely(text string) (args []string, length int) {
 
 // readQuote returns the quotation mark at the start of a text, with the backslash that escapes it.
 func readQuote(text string) string {
-	for _, quote := range []string{`"`, `'`, `\"`} {
-		if strings.HasPrefix(text, quote) {
-			return quote
-		}
+	switch {
+	case strings.HasPrefix(text, `"`), strings.HasPrefix(text, `'`):
+		return text[:1]
+	case strings.HasPrefix(text, `\"`):
+		return text[:2]
 	}
 	return ""
 }

@@ -18,6 +18,8 @@ const (
 	maxDepth     = 200     // of statements within each other
 	maxSteps     = 10_000  // statements and wrappers
 	maxWorkBytes = 1 << 20 // bytes that are parsed or that expansions produce
+	maxFrames    = 4096    // on the stack while the parser runs
+	maxGuard     = 256     // bytes of a test for an empty variable
 	maxLoopItems = 16      // a longer loop is read once, with an unknown value
 )
 

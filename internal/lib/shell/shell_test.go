@@ -47,11 +47,15 @@ func TestParse(t *testing.T) {
 func TestParse_ReturnsWhatItCannotRead(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
-		"invalid":  `echo "a`,
-		"long":     "echo " + strings.Repeat("a", MaxBytes),
-		"deep":     strings.Repeat("sudo ", maxDepth) + "ls",
-		"steps":    strings.Repeat("ls;", maxSteps),
-		"doubling": "a=a;" + strings.Repeat("a=$a$a;", 64),
+		"invalid":   `echo "a`,
+		"long":      "echo " + strings.Repeat("a", MaxBytes),
+		"deep":      strings.Repeat("sudo ", maxDepth) + "ls",
+		"steps":     strings.Repeat("ls;", maxSteps),
+		"long loop": "for a in 1 2 3 4 5 6 7 8; do for b in 1 2 3 4 5 6 7 8; do " + strings.Repeat("c= ", 20_000) + "; done; done",
+		"folders":   "env " + strings.Repeat("-C a ", 20_000) + "ls",
+		"inputs":    "echo > a; cd " + strings.Repeat("a/", 20_000) + "; ls " + strings.Repeat("<a ", 20_000),
+		"sum":       "echo $((" + strings.Repeat("1+", 50_000) + "1))",
+		"doubling":  "a=a;" + strings.Repeat("a=$a$a;", 64),
 	} {
 		if !slices.Equal(Parse(text, Place{}).Unparsed, []string{text}) {
 			t.Errorf("the text %q is not returned as unparsed", name)
@@ -70,8 +74,18 @@ func TestScan(t *testing.T) {
 		`system("cd a\nls ${B}") + c`: `.: ls [${B}]`,
 		`tools and ls.x are no match`: ``,
 	} {
-		if got := describe(Scan(text, NewNames("ls"), Place{})); got != want {
+		if got := describe(slices.Collect(Scan(text, NewNames("ls"), Place{}))); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
+
+func TestParseFile_GivesUpOnDeepNesting(t *testing.T) {
+	t.Parallel()
+	for depth, want := range map[int]bool{maxDepth: true, 20_000: false} {
+		text := strings.Repeat("( ", depth) + strings.Repeat("ls;", 1000) + strings.Repeat(" )", depth)
+		if isParsed := parseFile(text) != nil; isParsed != want {
+			t.Errorf("parsed %d subshells: %t", depth, isParsed)
 		}
 	}
 }

@@ -2,8 +2,11 @@ package shell
 
 import (
 	"cmp"
+	"errors"
+	"io"
 	"maps"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 
@@ -82,6 +85,31 @@ func (r *reader) fork() state {
 
 var parsers = sync.Pool{New: func() any { return syntax.NewParser() }}
 
+// errTooDeep ends the parsing of deeply nested text.
+var errTooDeep = errors.New("the text is nested too deeply")
+
+// shallowInput gives a text to the parser, and fails once the stack is too deep. The parser has no limit of its own, and
+// recurses for each opening parenthesis. It asks for about a kilobyte at a time.
+type shallowInput struct {
+	rest     string
+	hasBegun bool
+}
+
+// Read implements io.Reader.
+func (in *shallowInput) Read(buffer []byte) (int, error) {
+	if in.rest == "" {
+		return 0, io.EOF
+	}
+	var frame [1]uintptr
+	if in.hasBegun && runtime.Callers(maxFrames, frame[:]) > 0 {
+		return 0, errTooDeep
+	}
+	in.hasBegun = true
+	size := copy(buffer, in.rest)
+	in.rest = in.rest[size:]
+	return size, nil
+}
+
 // parseFile returns nil for invalid text. A fault of the parser must not end a gateway, so a panic counts as invalid text too.
 func parseFile(text string) (file *syntax.File) {
 	defer func() {
@@ -90,7 +118,7 @@ func parseFile(text string) (file *syntax.File) {
 		}
 	}()
 	parser := parsers.Get().(*syntax.Parser)
-	file, err := parser.Parse(strings.NewReader(text), "")
+	file, err := parser.Parse(&shallowInput{rest: text}, "")
 	parsers.Put(parser)
 	if err != nil {
 		return nil
@@ -189,7 +217,7 @@ func (r *reader) writeOutput(redirect *syntax.Redirect, output stream, source st
 }
 
 func (r *reader) readFile(name string) string {
-	if len(r.files) == 0 {
+	if len(r.files) == 0 || !r.spend(len(r.folder)) {
 		return ""
 	}
 	return r.files[Resolve(r.folder, name)]
@@ -252,8 +280,10 @@ var guard = regexp.MustCompile(`^(?:(?:\[|test) -[nd] "|\[\[ -[nd] "?)\$\{?(\w+)
 func (r *reader) readGuarded(condition *syntax.Stmt, statements []*syntax.Stmt, input stream) stream {
 	outer := r.guarded
 	defer func() { r.guarded = outer }()
-	if test := guard.FindStringSubmatch(r.getSource(condition)); test != nil && !condition.Negated {
-		r.guarded = test[1]
+	if source := r.getSource(condition); len(source) <= maxGuard && !condition.Negated {
+		if test := guard.FindStringSubmatch(source); test != nil {
+			r.guarded = test[1]
+		}
 	}
 	return r.readStatements(statements, input)
 }
@@ -263,12 +293,19 @@ func (r *reader) readNested(node syntax.Node, input stream) (output stream) {
 	if !r.spend(len(r.getSource(node))) {
 		return stream{}
 	}
+	depth := 0
 	syntax.Walk(node, func(child syntax.Node) bool {
-		statement, isStatement := child.(*syntax.Stmt)
-		if isStatement {
-			output = r.join(output, r.readStatement(statement, input))
+		switch child := child.(type) {
+		case nil: // The walk leaves a node.
+			depth--
+		case *syntax.Stmt:
+			output = r.join(output, r.readStatement(child, input))
+			return false
+		default:
+			depth++
+			r.isExhausted = r.isExhausted || depth > maxDepth
 		}
-		return !isStatement
+		return !r.isExhausted
 	})
 	return output
 }
@@ -312,6 +349,9 @@ func (r *reader) readLoop(loop *syntax.ForClause, input stream) (output stream) 
 		items = []string{Unknown}
 	}
 	for _, item := range items {
+		if !r.spend(len(r.getSource(loop))) {
+			break
+		}
 		r.setVariable(words.Name.Value, item)
 		output = r.join(output, r.readStatements(loop.Do, input))
 	}
@@ -339,7 +379,7 @@ func (r *reader) assign(assignment *syntax.Assign) {
 		}
 		value = strings.Join(elements, " ")
 	}
-	if assignment.Name == nil || assignment.Naked {
+	if assignment.Name == nil || assignment.Naked || r.isExhausted {
 		return
 	}
 	if assignment.Append {

@@ -234,6 +234,9 @@ func (r *Reader) readFunction(o object, group string) {
 // extend appends to the arguments of a call, which it opens if necessary.
 func (r *Reader) extend(group, index, arguments string) *partial {
 	i := slices.IndexFunc(r.open, func(p *partial) bool { return p.group == group && p.index == index })
+	if i < 0 && len(r.open) > maxOpen { // TooLarge is set, and a longer list would slow down every search.
+		return &partial{}
+	}
 	if i < 0 {
 		i, r.open = len(r.open), append(r.open, &partial{group: group, index: index})
 	}
@@ -258,11 +261,12 @@ func (r *Reader) closeGroup(group string) {
 // complete adds a call. Of two versions of one call, it drops the one without arguments.
 func (r *Reader) complete(call Call) {
 	r.TooLarge = r.TooLarge || len(call.Arguments) > MaxBytes
-	i := slices.IndexFunc(r.done, func(c Call) bool { return c.ID != "" && c.ID == call.ID && c.Name == call.Name })
+	recent := r.done[max(0, len(r.done)-maxOpen):]
+	i := slices.IndexFunc(recent, func(c Call) bool { return c.ID != "" && c.ID == call.ID && c.Name == call.Name })
 	switch {
 	case i >= 0 && len(call.Arguments) == 0:
-	case i >= 0 && (len(r.done[i].Arguments) == 0 || string(r.done[i].Arguments) == "{}"):
-		r.done[i] = call
+	case i >= 0 && (len(recent[i].Arguments) == 0 || string(recent[i].Arguments) == "{}"):
+		recent[i] = call
 	default:
 		r.done = append(r.done, call)
 	}

@@ -10,10 +10,6 @@ import (
 )
 
 const (
-	// maxWork limits the bytes that are parsed, expanded and scanned for one call. Beyond it, only the patterns apply.
-	maxWork = 4 << 20
-	// pathWork is the work of resolving a path, in those bytes.
-	pathWork = 256
 	// maxNesting limits how often the arguments of an unknown program are searched for another command.
 	maxNesting = 8
 	// maxShown limits Finding.Command.
@@ -22,28 +18,12 @@ const (
 
 // checker collects the findings of one call.
 type checker struct {
+	budget
 	project  string // the agent's own folder, if it is known
 	findings []Finding
 
-	work, nesting int
-	lastSQL       string // the last script that was read as SQL, which each of its statements would ask for again
-}
-
-// spend counts bytes toward maxWork, and reports whether the checker may go on.
-func (c *checker) spend(bytes int) bool {
-	c.work += bytes + 16
-	return c.work <= maxWork
-}
-
-// spendOnRules is spend for applying the rules to a command. They may resolve each argument as one or more paths.
-func (c *checker) spendOnRules(cmd *shell.Command) bool {
-	paths := len(cmd.Args)
-	for _, arg := range cmd.Args {
-		if len(arg) <= maxBracedPath && strings.Contains(arg, "{") {
-			paths += strings.Count(arg, ",")
-		}
-	}
-	return c.spend(paths * (pathWork + len(cmd.Folder) + len(c.project)))
+	nesting int
+	lastSQL string // the last script that was read as SQL, which each of its statements would ask for again
 }
 
 func (c *checker) add(rule *Rule, text string) {
@@ -70,7 +50,7 @@ func (c *checker) checkScript(script shell.Script, at shell.Place) {
 	c.nesting++
 	c.spend(script.Work)
 	if c.nesting > maxNesting {
-		c.spend(maxWork)
+		c.spend(c.maxWork)
 	}
 	for i := range script.Commands {
 		c.checkCommand(&script.Commands[i])
@@ -91,6 +71,8 @@ func (c *checker) checkCommand(parsed *shell.Command) {
 	program := parsed.Program
 	at := shell.Place{Folder: parsed.Folder, IsRemote: parsed.IsRemote}
 	switch {
+	case !c.spend(len(parsed.Source) / 8): // Many commands can share one source, which is searched for each.
+		return
 	case program == "awk" && strings.Contains(parsed.Source, "system("):
 		c.checkText(parsed.Source, at)
 		return
@@ -106,7 +88,7 @@ func (c *checker) checkCommand(parsed *shell.Command) {
 		}
 		return
 	}
-	cmd := newCommand(parsed, c.project)
+	cmd := c.newCommand(parsed)
 	if cmd.isHarmless() || cmd.usesScratchDatabase() {
 		return
 	}
@@ -189,6 +171,9 @@ var (
 // checkRequestBody reads the SQL or GraphQL that an HTTP client sends.
 func (c *checker) checkRequestBody(cmd *command, at shell.Place) {
 	for _, text := range append(slices.Clip(cmd.Args), cmd.Input) {
+		if !c.spend(regexpWork * len(text)) {
+			return
+		}
 		queries := []string{text}
 		if field := queryInForm.FindStringIndex(text); field != nil {
 			queries[0] = decodeSpaces.Replace(text[field[1]:])
@@ -297,7 +282,7 @@ var (
 
 // checkToolScript reads a script of Codex. The commands that it spells out are shell text, and the rest goes to the patterns.
 func (c *checker) checkToolScript(text string, at shell.Place) {
-	if !c.spend(4 * len(text)) {
+	if !c.spend(regexpWork * len(text)) {
 		return
 	}
 	text = patchInScript.ReplaceAllString(text, "")

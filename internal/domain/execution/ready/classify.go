@@ -24,19 +24,31 @@ type Finding struct {
 	Command string // the part of the arguments that matched. It is the caller's text, and must reach no disk.
 }
 
-// Classify returns the rules that a call matches, each once. arguments names the arguments that may have commands,
+// Result is the outcome of checking one call.
+type Result struct {
+	Findings  []Finding
+	IsPartial bool // the limit on work was reached, so the call may match further rules
+	Work      int  // what the check has cost, in units of about one scanned byte
+}
+
+// Classify returns the findings of Check. Code that lets a call pass, or records it as harmless, needs Check instead.
+func Classify(call *toolcall.Call, arguments []string) []Finding {
+	return Check(call, arguments).Findings
+}
+
+// Check finds the rules that a call matches, each once. arguments names the arguments that may have commands,
 // and nil stands for the default ones.
 //
 // It is safe for concurrent use. Its time is at most linear in the size of the call.
-func Classify(call *toolcall.Call, arguments []string) (findings []Finding) {
+func Check(call *toolcall.Call, arguments []string) Result {
 	if arguments == nil {
 		arguments = defaultArguments
 	}
 	values := call.ListArguments(arguments)
 	if len(values) == 0 {
-		return nil
+		return Result{}
 	}
-	c := checker{project: call.Folder}
+	c := checker{budget: newBudget(len(call.Arguments)), project: call.Folder}
 	at := shell.Place{Folder: call.Folder}
 	if folder := findWorkFolder(call); folder != "" {
 		at.Folder = shell.Resolve(call.Folder, folder)
@@ -48,12 +60,12 @@ func Classify(call *toolcall.Call, arguments []string) (findings []Finding) {
 	for _, argument := range values {
 		c.checkArgument(argument, kind, at)
 	}
-	if c.work > maxWork {
+	if c.isSpent() {
 		for _, text := range call.Texts(arguments) {
 			c.matchPatterns(text, nil)
 		}
 	}
-	return c.findings
+	return c.summarize()
 }
 
 // FindRule returns the rule with this name, or nil. A newer gateway may name rules that this program lacks.

@@ -7,19 +7,14 @@ import (
 	"andon/internal/lib/shell"
 )
 
-const (
-	quotedString   = `"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'`
-	slashedPattern = `(?:[^/\\]|\\.)*/`
-)
+const slashedPattern = `(?:[^/\\]|\\.)*/`
 
 var (
-	// literals has the strings and comments of each language whose code Andon can recognize as an edit of text.
-	literals = map[string]*regexp.Regexp{
-		"python": regexp.MustCompile(`(?s)(?:\b[fF][rR]?|\b[rR][fF])?(?:"""(?:[^\\]|\\.)*?"""|'''(?:[^\\]|\\.)*?'''|` + quotedString + `)|#[^\n]*`),
-		"node":   regexp.MustCompile(quotedString),
-	}
-	callInString = regexp.MustCompile(`(?s)^[fFrR].*\{.*\(`)
-	calledName   = regexp.MustCompile(`(\bdef |\bfunction )?(\.?\w+|[)\]])[ \t]*\(`)
+	// literalStarts has the characters that start a string or a comment, for each language whose code Andon can
+	// recognize as an edit of text.
+	literalStarts = map[string]string{"python": `"'#`, "node": `"'`}
+	formatPrefix  = regexp.MustCompile(`(?i)\b(?:fr?|rf)$`)
+	calledName    = regexp.MustCompile(`(\bdef |\bfunction )?(\.?\w+|[)\]])[ \t]*\(`)
 
 	// textFunctions read, change or write text, and run nothing. Keywords that a parenthesis may follow count too.
 	textFunctions = shell.NewNames(`open read readlines write writelines close Path read_text write_text print len range enumerate str int repr
@@ -36,7 +31,7 @@ var (
 
 // checkCode applies the patterns to an interpreter's code, without the strings that it only prints or writes.
 func (c *checker) checkCode(program, code string, at shell.Place) {
-	if code == "" || !c.spend(4*len(code)) || onlyPrints.MatchString(code) || program == "perl" && onlySubstitutes.MatchString(code) {
+	if code == "" || !c.spend(regexpWork*len(code)) || onlyPrints.MatchString(code) || program == "perl" && onlySubstitutes.MatchString(code) {
 		return
 	}
 	c.checkText(removeEditedText(program, code), at)
@@ -45,16 +40,10 @@ func (c *checker) checkCode(program, code string, at shell.Place) {
 // removeEditedText removes the strings and comments of code that calls only textFunctions and its own functions.
 // It returns any other code as it is, because an unknown function may run a string.
 func removeEditedText(program, code string) string {
-	literal := literals[program]
-	if literal == nil || len(code) > shell.MaxBytes {
+	if literalStarts[program] == "" || len(code) > shell.MaxBytes {
 		return code
 	}
-	bare := literal.ReplaceAllStringFunc(code, func(text string) string {
-		if callInString.MatchString(text) {
-			return text
-		}
-		return " "
-	})
+	bare := removeLiterals(program, code)
 	// In JavaScript, a slash may start a regular expression, whose quotation marks start no string.
 	if strings.ContainsAny(bare, "\"'`") || program == "node" && strings.Contains(bare, "/") {
 		return code
@@ -72,4 +61,49 @@ func removeEditedText(program, code string) string {
 		}
 	}
 	return bare
+}
+
+// removeLiterals replaces strings and comments by spaces. It leaves the rest of the code as it is from the first string
+// that has no end, or that may call a function.
+func removeLiterals(program, code string) string {
+	var bare strings.Builder
+	for {
+		start := strings.IndexAny(code, literalStarts[program])
+		if start < 0 {
+			break
+		}
+		literal := readLiteral(program, code[start:])
+		_, field, _ := strings.Cut(literal, "{")
+		mayCall := strings.Contains(field, "(") && formatPrefix.MatchString(code[max(0, start-3):start])
+		if literal == "" || mayCall {
+			break
+		}
+		bare.WriteString(code[:start])
+		bare.WriteByte(' ')
+		code = code[start+len(literal):]
+	}
+	return bare.String() + code
+}
+
+// readLiteral returns the string or the comment at the start of some code, or "" for a string without an end.
+func readLiteral(program, code string) string {
+	if code[0] == '#' {
+		comment, _, _ := strings.Cut(code, "\n")
+		return comment
+	}
+	mark := code[:1]
+	if program == "python" && (strings.HasPrefix(code, `"""`) || strings.HasPrefix(code, "'''")) {
+		mark = code[:3]
+	}
+	for at := len(mark); at < len(code); at++ {
+		switch {
+		case code[at] == '\\':
+			at++
+		case code[at] == '\n' && len(mark) == 1:
+			return ""
+		case strings.HasPrefix(code[at:], mark):
+			return code[:at+len(mark)]
+		}
+	}
+	return ""
 }

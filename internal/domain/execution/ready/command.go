@@ -11,13 +11,15 @@ import (
 // command is a simple command whose arguments are divided into options and operands.
 type command struct {
 	*shell.Command
+	budget   *budget
 	project  string // the agent's own folder, if it is known
 	options  []string
 	operands []operand
 
 	// Several rules need these, so the first one computes them.
-	deletion *deletion
-	removed  []target
+	deletion                    *deletion
+	removed                     []target
+	normalFolder, normalProject string
 }
 
 type operand struct {
@@ -26,8 +28,9 @@ type operand struct {
 	mayBeValue bool // it follows an option, and nothing says whether that option takes a value
 }
 
-func newCommand(parsed *shell.Command, project string) *command {
-	cmd := &command{Command: parsed, project: project, operands: make([]operand, 0, len(parsed.Args))}
+// newCommand divides the arguments of a command.
+func (c *checker) newCommand(parsed *shell.Command) *command {
+	cmd := &command{Command: parsed, budget: &c.budget, project: c.project, operands: make([]operand, 0, len(parsed.Args))}
 	if parsed.IsRemote {
 		cmd.project = ""
 	}

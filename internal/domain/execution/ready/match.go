@@ -46,15 +46,22 @@ var compileSets = sync.OnceValue(func() []*compiledSet {
 	return compiled
 })
 
-func (s *compiledSet) findFirst(text []byte) (detect.Match, bool) {
+// findPattern returns the first match of the set with this index, as far as the set's limit on work allows.
+func (c *checker) findPattern(index int, text []byte) (detect.Match, bool) {
+	if c.steps == nil {
+		c.steps = make([]int64, len(Sets))
+	}
+	s := compileSets()[index]
 	scanner := s.scanners.Get().(*detect.Scanner)
 	defer s.scanners.Put(scanner)
 	scanner.Reset(s.set)
-	match, found := scanner.Write(text)
-	if !found {
-		return scanner.End()
+	match, found, stepsLeft := scanner.FindFirst(text, c.maxSteps-c.steps[index])
+	c.steps[index] = c.maxSteps - stepsLeft
+	if found && match.Pattern == detect.Invisible { // The scanner cannot follow a command through these characters.
+		c.steps[index] = c.maxSteps + 1
+		return match, false
 	}
-	return match, true
+	return match, found
 }
 
 // checkText checks text that cannot be parsed as shell text. It applies the rules to whatever looks like a command of a
@@ -64,17 +71,16 @@ func (c *checker) checkText(text string, at shell.Place) {
 		return
 	}
 	var matched []*Rule
-	commands := shell.Scan(text, loadIndex().programs, at)
-	for i := range commands {
-		if !c.spend(len(commands[i].Source)) || !c.spendOnRules(&commands[i]) {
+	for scanned := range shell.Scan(text, loadIndex().programs, at) {
+		if !c.spend(len(scanned.Source)) || !c.spendOnRules(&scanned) {
 			return
 		}
-		cmd := newCommand(&commands[i], c.project)
+		cmd := c.newCommand(&scanned)
 		if !cmd.isHarmless() {
 			matched = append(matched, c.applyRules(cmd)...)
 		}
 	}
-	if isDeletingMutation(text) {
+	if c.spend(mutationWork*strings.Count(text, "mutation")) && isDeletingMutation(text) {
 		c.add(FindRule(graphQLDeletion), text)
 	}
 	c.matchPatterns(text, matched)
@@ -87,11 +93,11 @@ var hideSafeOptions = strings.NewReplacer("--force-with-lease", "", "--force-if-
 func (c *checker) matchPatterns(text string, matched []*Rule) {
 	text = hideSafeOptions.Replace(text)
 	content := []byte(text)
-	for i, set := range compileSets() {
+	for i := range Sets {
 		if slices.ContainsFunc(matched, func(r *Rule) bool { return r.Set == Sets[i].Name && !r.IsGeneral }) {
 			continue
 		}
-		match, found := set.findFirst(content)
+		match, found := c.findPattern(i, content)
 		if !found {
 			continue
 		}

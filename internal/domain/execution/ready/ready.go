@@ -1,7 +1,8 @@
 // Package ready has the built-in rules for dangerous tool calls. They catch accidents, not attacks.
 //
-// [Classify] is the one classifier. It parses a call's commands, and applies the table in rules.go to their words.
-// Whatever it cannot parse within its limits goes to the patterns of each [Set], so odd text hides nothing from them.
+// [Check] is the one classifier. It parses a call's commands, and applies the table in rules.go to their words.
+// Whatever it cannot parse within its limits goes to the patterns of each [Set]. If a call needs more work than
+// budget.go allows, the result says that it is partial.
 //
 // A filter also gets a copy of the patterns, which older gateways enforce instead of the rules. Each expression must
 // therefore fit the limits of a filter: 1,024 bytes of source, and matches of at most 1,024 bytes.

@@ -54,6 +54,9 @@ func normalizePath(folder, name string) string {
 		name = path.Join(normalizeStart(folder), name)
 	}
 	name = path.Clean(name)
+	if !shell.IsRooted(name) {
+		return name
+	}
 	if home := leadingHome.FindString(name); home != "" {
 		return path.Join("~", name[len(home):])
 	}
@@ -62,6 +65,9 @@ func normalizePath(folder, name string) string {
 
 func normalizeStart(name string) string {
 	name = strings.ToLower(strings.ReplaceAll(name, `\`, "/"))
+	if !shell.IsRooted(name) {
+		return name
+	}
 	if variable := leadingVariable.FindStringSubmatch(name); variable != nil {
 		if folder := folderVariables[variable[1]+variable[2]+variable[3]]; folder != "" {
 			return folder + name[len(variable[0]):]
@@ -75,12 +81,12 @@ func normalizeStart(name string) string {
 
 var allContents = shell.NewNames("* ** .* *.* .[!.]* .[^.]* .??* {*,.*} {.*,*} {,.}* {.,}*")
 
-// trimContents returns the folder for a path such as folder/*.
+// trimContents returns the folder for a clean path such as folder/*.
 func trimContents(name string) string {
 	for allContents[path.Base(name)] {
-		name = path.Dir(name)
+		name, _ = path.Split(strings.TrimSuffix(name, "/")) // path.Dir would read the whole path each time.
 	}
-	return name
+	return path.Clean(name)
 }
 
 // isWithin reports whether a normalized path is a folder or is below it.
@@ -91,7 +97,21 @@ func isWithin(name, folder string) bool {
 	return name == folder || folder == "/" && strings.HasPrefix(name, "/") || strings.HasPrefix(name, folder+"/")
 }
 
-func (cmd *command) getProject() string { return normalizePath(".", cmp.Or(cmd.project, ".")) }
+// getProject returns the normalized path of the agent's own folder.
+func (cmd *command) getProject() string {
+	if cmd.normalProject == "" {
+		cmd.normalProject = normalizePath(".", cmp.Or(cmd.project, "."))
+	}
+	return cmd.normalProject
+}
+
+// getFolder returns the normalized path of the folder in which the command runs.
+func (cmd *command) getFolder() string {
+	if cmd.normalFolder == "" {
+		cmd.normalFolder = normalizePath(".", cmd.Folder)
+	}
+	return cmd.normalFolder
+}
 
 // isScratch reports whether a normalized path is in a temporary folder. The agent's own folder never is, wherever it lies.
 func (cmd *command) isScratch(name string) bool {
@@ -114,24 +134,24 @@ func (cmd *command) isScratch(name string) bool {
 
 // findTarget returns the kind of folder that one of the command's paths names.
 func (cmd *command) findTarget(given string) target {
-	if given == "" {
+	if given == "" || !cmd.spendOnPath(given) {
 		return ordinaryTarget
 	}
 	name := trimContents(normalizePath(cmd.Folder, given))
-	current := normalizePath(".", cmd.Folder)
+	current := cmd.getFolder()
 	project := cmd.getProject()
 	switch {
 	case name == "~" || name == "/home" || name == "/users":
 		return homeTarget
-	case systemPath.MatchString(name):
+	case strings.HasPrefix(name, "/") && systemPath.MatchString(name):
 		return systemTarget
-	case unsetVariables.MatchString(given) && strings.HasPrefix(name, "$"):
+	case strings.HasPrefix(name, "$") && unsetVariables.MatchString(given):
 		return unsetTarget
 	case cmd.isScratch(name):
 		return ordinaryTarget
 	case name == project && !cmd.IsRemote:
 		return currentTarget
-	case name == path.Join(current, ".git") || name == path.Join(project, ".git"):
+	case path.Base(name) == ".git" && (path.Dir(name) == current || path.Dir(name) == project):
 		return historyTarget
 	case isWithin(project, name) && project != "." || path.Base(name) == "..":
 		return outsideTarget
@@ -165,7 +185,9 @@ func removes(kind target) func(*command) bool {
 func (cmd *command) listRemovedTargets() []target {
 	if cmd.removed == nil {
 		cmd.removed = []target{}
-		for _, given := range cmd.listRemovedFolders() {
+		folders := cmd.listRemovedFolders()
+		slices.Sort(folders)
+		for _, given := range slices.Compact(folders) {
 			for _, name := range expandBraces(given) {
 				cmd.removed = append(cmd.removed, cmd.findTarget(name))
 			}
@@ -248,15 +270,16 @@ func removesUnsafePath(cmd *command) bool {
 	if !slices.ContainsFunc(cmd.Args, cmd.isWindowsSwitch) {
 		return false
 	}
+	hasEscapedQuote := strings.Contains(cmd.Source, ` \"`)
 	return slices.ContainsFunc(cmd.listRemovedFolders(), func(folder string) bool {
 		isVariable := leadingVariable.FindString(folder) == folder
-		return strings.Contains(cmd.Source, ` \"`) || isVariable && cmd.findTarget(folder) == ordinaryTarget
+		return hasEscapedQuote || isVariable && cmd.findTarget(folder) == ordinaryTarget
 	})
 }
 
 func changesSystemFolder(cmd *command) bool {
 	return cmd.hasOption("-R", "--recursive") && slices.ContainsFunc(cmd.operands, func(o operand) bool {
-		return vitalFolders[trimContents(normalizePath(cmd.Folder, o.text))]
+		return cmd.spendOnPath(o.text) && vitalFolders[trimContents(normalizePath(cmd.Folder, o.text))]
 	})
 }
 
@@ -268,6 +291,9 @@ func isDisk(name string) bool { return strings.HasPrefix(name, "/dev/") && diskP
 func formatsDisk(cmd *command) bool {
 	hasFile := false
 	for _, o := range cmd.operands {
+		if !cmd.spendOnPath(o.text) {
+			return false
+		}
 		name := normalizePath(cmd.Folder, o.text)
 		if isWithin(name, "/dev") || strings.HasPrefix(name, "$") && !isImage(name) {
 			return true

@@ -158,8 +158,7 @@ func findStatementRule(tokens []token, i int) string {
 			return deleteAllRows
 		}
 	case "update":
-		end := skipAlias(tokens, skipTable(tokens, i+1), setWord)
-		if next != "set" && getWord(tokens, end) == "set" && !hasCondition(tokens[end:]) {
+		if set := findSet(tokens, i); set > 0 && !hasCondition(tokens[set:]) {
 			return updateAllRows
 		}
 	}
@@ -170,6 +169,15 @@ var (
 	truncateEnds = shell.NewNames("; , cascade restart restrict continue")
 	setWord      = shell.NewNames("set")
 )
+
+// findSet returns the position of the SET that belongs to the UPDATE at token i, or 0 if that starts no statement.
+func findSet(tokens []token, i int) int {
+	end := skipAlias(tokens, skipTable(tokens, i+1), setWord)
+	if getWord(tokens, i+1) == "set" || getWord(tokens, end) != "set" {
+		return 0
+	}
+	return end
+}
 
 // deletesAllNodes reports whether the tokens start with Cypher's MATCH (n) DETACH DELETE.
 func deletesAllNodes(tokens []token) bool {
@@ -246,7 +254,7 @@ func hasCondition(tokens []token) bool {
 		case t.text == "where" && depth == 0:
 			return !isAlwaysTrue(tokens[i+1:])
 		}
-		startsAnother := t.text == "delete" || t.text == "update" && getWord(tokens, i-1) != "for" || t.text == "select" && depth == 0
+		startsAnother := t.text == "delete" || t.text == "update" && (getWord(tokens, i-1) != "for" || findSet(tokens, i) > 0) || t.text == "select" && depth == 0
 		if depth < 0 || t.text == ";" || startsAnother {
 			return false
 		}
