@@ -77,6 +77,8 @@ type Point struct {
 
 	Transcripts bool `json:"transcripts,omitzero"` // it records transcripts
 
+	UncheckedCalls order.UncheckedCalls `json:"unchecked_calls,omitzero"` // tool calls of the last hour that it has not fully checked
+
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger
 	SplitView string `json:"split_view,omitempty"`      // how the ledger that it has seen differs from this one; it continues to enforce
 

@@ -23,7 +23,7 @@ type CalledTool struct {
 	Name      string   `json:"name"`
 	Matched   []string `json:"matched"`            // the sets of built-in patterns that its arguments matched
 	Rules     []string `json:"rules,omitempty"`    // the names of the built-in rules that they matched
-	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large
+	Unchecked bool     `json:"unchecked,omitzero"` // the gateway was too busy to check the arguments, or they were too large or too complex
 	Result    string   `json:"result,omitempty"`   // refused, held or allowed; missing if Andon did not intervene, or if the gateway is older
 }
 
@@ -197,4 +197,10 @@ func (s *SessionTotal) Merge(other *SessionTotal) {
 	slices.SortFunc(s.Tools, func(a, b ToolTotal) int {
 		return cmp.Or(cmp.Compare(b.Matched, a.Matched), cmp.Compare(b.Calls, a.Calls), strings.Compare(a.Name, b.Name))
 	})
+}
+
+// UncheckedCalls counts the tool calls of the last hour whose arguments a gateway has not fully checked for its record.
+type UncheckedCalls struct {
+	Count   int64  `json:"count"`
+	Request string `json:"request,omitempty"` // the ID of the latest request with such a call
 }

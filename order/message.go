@@ -44,6 +44,9 @@ type Beat struct {
 	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
 	Crashes int `json:"crashes,omitzero"`
 
+	// UncheckedCalls is zero if the gateway has checked all recent tool calls. Older gateways do not send it.
+	UncheckedCalls UncheckedCalls `json:"unchecked_calls,omitzero"`
+
 	// Older gateways send neither of these. They enforce, and have one proxy with all capabilities.
 	Mode      string     `json:"mode,omitempty"`      // ModeEnforce or ModeObserve
 	Endpoints []Endpoint `json:"endpoints,omitempty"` // at most MaxEndpoints

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/conduct"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
@@ -95,7 +94,7 @@ func (x *exchange) watchDelivered(step *conduct.Step, data []byte) {
 	if step == nil || x.g.recorder == nil {
 		return
 	}
-	capture := calledtools.NewCapture(&x.g.toolBudget)
+	capture := x.newCapture()
 	capture.Add(data)
 	for _, hit := range x.answer.allowed.Calls {
 		capture.SetResult(hit.Call, order.CallAllowed)

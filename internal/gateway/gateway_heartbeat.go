@@ -46,6 +46,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		b.Knows.TranscriptStore = g.transcripts.ID()
 	}
 	k.Describe(b)
+	b.UncheckedCalls = g.recorder.ReportUnchecked()
 	b.Output = g.reportOutput()
 	if waiting := g.waiting.Load(); waiting != nil {
 		b.Waiting = *waiting

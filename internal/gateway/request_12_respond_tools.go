@@ -22,9 +22,16 @@ func (x *exchange) recordsTools() bool { return x.g.recorder != nil && x.generat
 // captureTools returns the copy of the response's tool calls, which it creates on first use.
 func (x *exchange) captureTools() *calledtools.Capture {
 	if x.tools == nil {
-		x.tools = calledtools.NewCapture(&x.g.toolBudget)
+		x.tools = x.newCapture()
 	}
 	return x.tools
+}
+
+// newCapture returns an empty copy of tool calls, which counts toward the caller's share of their memory.
+func (x *exchange) newCapture() *calledtools.Capture {
+	capture := calledtools.NewCapture(&x.g.toolBudget)
+	capture.SetCaller(calledtools.Caller{Org: x.call.req.Org, Key: x.call.req.Key})
+	return capture
 }
 
 // dropTools forgets the tool calls of a response that is not recorded.

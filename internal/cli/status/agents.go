@@ -307,7 +307,7 @@ func (c *command) printToolTotals(s *api.Agent) {
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
 	if unchecked > 0 {
-		c.PrintWarning("The arguments of %s were not checked, because they were too large or a gateway was too busy.", words.Plural(unchecked, "call"))
+		c.PrintWarning("The arguments of %s were not checked, because they were too large or too complex, or a gateway was too busy.", words.Plural(unchecked, "call"))
 	}
 	if s.Incomplete > 0 {
 		c.PrintWarning("The table lacks some tool calls of %s, because there were too many to record.", words.Plural(s.Incomplete, "step"))

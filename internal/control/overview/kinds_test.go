@@ -56,6 +56,7 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 			{Name: "gw-2", State: "stale", LastSeen: earlier},
 		}
 		r.Points[0].Overload = &order.Overload{Requests: 3, MaxBuffered: 256 << 20}
+		r.Points[0].UncheckedCalls.Count = 3
 	case *api.CorrectionList:
 		v := addTo(&r.Corrections)
 		v.Correction = correction.Correction{ID: "c-1", Kind: correction.Use, Params: correction.Params{Filter: &correction.Filter{}}}

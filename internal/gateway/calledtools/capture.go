@@ -5,13 +5,14 @@
 //
 // Guarantees:
 //   - Arguments stay in memory, and only until the capture is released. No result contains or points into them.
-//   - Memory is bounded for each response and for all of them together. A call whose arguments did not fit is
-//     marked as unchecked, and a list that lacks a call is marked as incomplete.
+//   - Memory is bounded for each response, for each caller and in total, and so is the work for one response. A call
+//     beyond a bound is marked as unchecked, and a list that lacks a call is marked as incomplete.
 package calledtools
 
 import (
 	"bytes"
 	"crypto/sha256"
+	"hash/maphash"
 	"strings"
 	"sync/atomic"
 
@@ -28,22 +29,23 @@ const (
 	maxFolder   = 4 << 10  // of a working folder; a longer one counts as unknown
 )
 
-// Budget counts the memory of a gateway's captures. The zero value is ready, and safe for concurrent use.
-type Budget struct{ used atomic.Int64 }
+// Caller is whose tool calls are checked. It has no user or session, because a client can invent any number of those.
+type Caller struct{ Org, Key string }
 
-// reserveBytes counts more memory as used, and reports whether it fits.
-func (b *Budget) reserveBytes(size int) bool {
-	if b.used.Add(int64(size)) > maxTotal {
-		b.used.Add(-int64(size))
-		return false
-	}
-	return true
+// shareFactor is how many times the free memory one caller may hold. A lone caller thus leaves a quarter for others.
+const shareFactor = 3
+
+// Budget counts the memory of a gateway's captures. The zero value is ready, and safe for concurrent use.
+type Budget struct {
+	used   atomic.Int64
+	shares [4096]atomic.Int64 // the same by a hash of the caller, which needs no lock
 }
 
 // Capture is a copy of a response from its first tool call on. It is not safe for concurrent use.
 type Capture struct {
 	budget   *Budget
 	reserved int
+	share    *atomic.Int64 // what its caller holds; nil if it has none
 
 	data []byte
 	ends []int // where each event ends in data
@@ -59,6 +61,12 @@ type Capture struct {
 
 // NewCapture returns an empty capture, which has to be released.
 func NewCapture(budget *Budget) *Capture { return &Capture{budget: budget} }
+
+// SetCaller limits the capture to a caller's share of the budget. Call it before Add.
+func (c *Capture) SetCaller(caller Caller) {
+	shares := &c.budget.shares
+	c.share = &shares[maphash.Comparable(seed, caller)%uint64(len(shares))]
+}
 
 // MayBeginCall reports whether a response or an event may name a tool that it calls. Some built-in tools have only a type.
 func MayBeginCall(data []byte) bool {
@@ -125,17 +133,30 @@ func (c *Capture) reserve(size int) bool {
 		return true
 	}
 	more := max(size-c.reserved, reserveStep)
-	if size > maxResponse || !c.budget.reserveBytes(more) {
+	if size > maxResponse {
 		return false
 	}
-	c.reserved += more
+	if !c.countBytes(more) {
+		c.countBytes(-more)
+		return false
+	}
 	return true
+}
+
+// countBytes changes the capture's reservation, and reports whether the budget and the caller's share have room for it.
+func (c *Capture) countBytes(change int) bool {
+	c.reserved += change
+	free := maxTotal - c.budget.used.Add(int64(change))
+	if c.share == nil {
+		return free >= 0
+	}
+	return c.share.Add(int64(change)) <= shareFactor*free
 }
 
 // Release drops the copy and returns its memory to the budget. c may be nil.
 func (c *Capture) Release() {
 	if c != nil {
-		c.budget.used.Add(-int64(c.reserved))
+		c.countBytes(-c.reserved)
 		*c = Capture{budget: c.budget}
 	}
 }

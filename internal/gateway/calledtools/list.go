@@ -15,6 +15,10 @@ import (
 const (
 	maxRead      = 1024      // calls of one response that are looked at
 	maxNameBytes = 256 << 10 // that ListNames reads
+
+	// Work, in the units of ready.Result.
+	maxWork   = 16 << 20 // after which the remaining calls of a response stay unchecked
+	eventWork = 512      // of decoding an event, besides its bytes
 )
 
 // List has the tool calls of one response, in their order.
@@ -22,6 +26,9 @@ type List struct {
 	Calls      []order.CalledTool // at most order.MaxCalledTools; those with matches are kept first
 	Incomplete bool               // the response had more
 	IsRepeat   bool               // the session's previous response had the same calls; see Repeats
+
+	Unchecked int // calls that were not fully checked, also beyond Calls; those that were not even read count as one
+	Work      int // what the list has cost, in the units of ready.Result
 
 	// Hashes has the result of loops.HashCall for each call, also of those that Calls has no room for.
 	// It is nil if some arguments were not read. Hashes are comparable only within this process, and are never stored.
@@ -63,6 +70,7 @@ type lister struct {
 
 	calls  step.Calls
 	hashes []uint64
+	work   int // of the checks
 }
 
 func (l *lister) readEvent(data []byte) {
@@ -80,12 +88,14 @@ func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
 		l.hashes = append(l.hashes, loops.HashCall(seed, call.Name, call.Arguments))
 	}
 	tool := order.CalledTool{Name: shortenName(call.Name), Unchecked: true, Result: l.capture.findResult(digest)}
-	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes {
+	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes || l.work > maxWork {
 		return tool
 	}
-	tool.Unchecked = !l.hasAllArguments
 	call.Folder = l.capture.folder
-	for _, finding := range ready.Classify(call, nil) { // A finding's command must not get into the result.
+	result := ready.Check(call, nil)
+	l.work += result.Work
+	tool.Unchecked = !l.hasAllArguments || result.IsPartial
+	for _, finding := range result.Findings { // A finding's command must not get into the result.
 		tool.Rules = append(tool.Rules, finding.Rule.Name)
 		if !slices.Contains(tool.Matched, finding.Rule.Set) {
 			tool.Matched = append(tool.Matched, finding.Rule.Set)
@@ -97,10 +107,17 @@ func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
 // finish drops the last calls without a match until the list fits into a record.
 func (l *lister) finish(lacksCalls bool) List {
 	found := l.calls.Finish()
+	unchecked := 0
+	if lacksCalls || len(found) >= maxRead {
+		unchecked++
+	}
 	found = found[:min(len(found), maxRead)]
 	var calls []order.CalledTool
 	for i := range found {
 		calls = append(calls, l.checkCall(&found[i]))
+		if calls[i].Unchecked {
+			unchecked++
+		}
 	}
 	if last := len(calls) - 1; l.capture.isLastRefused && last >= 0 && calls[last].Result == "" && !lacksCalls {
 		calls[last].Result = order.CallRefused
@@ -116,6 +133,8 @@ func (l *lister) finish(lacksCalls bool) List {
 		Calls:      slices.Clone(calls[:min(len(calls), order.MaxCalledTools)]),
 		Incomplete: lacksCalls || total > order.MaxCalledTools,
 		Hashes:     l.hashes,
+		Unchecked:  unchecked,
+		Work:       l.work + len(l.capture.data) + eventWork*len(l.capture.ends),
 	}
 }
 

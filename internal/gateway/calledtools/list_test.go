@@ -71,3 +71,26 @@ func TestCalledTools_SharedMemoryIsBounded(t *testing.T) {
 		t.Errorf("after a release, the call became %q", got)
 	}
 }
+
+func TestCalledTools_OneCallerLeavesMemoryForOthers(t *testing.T) {
+	t.Parallel()
+	budget := new(calledtools.Budget)
+	block := make([]byte, 1<<20)
+	for range 70 {
+		c := calledtools.NewCapture(budget)
+		c.SetCaller(calledtools.Caller{Org: "acme"})
+		c.Add(block)
+	}
+	if got := listCalls(captureCalls(budget, "bash", "terraform destroy").Check().Calls); got != "bash (called terraform destroy)" {
+		t.Errorf("another caller's call became %q", got)
+	}
+}
+
+func TestCalledTools_CallsOfAResponseShareALimitOnWork(t *testing.T) {
+	t.Parallel()
+	doubling := "a=aaaaaaaa;" + strings.Repeat("a=$a$a;", 100)
+	list := captureCalls(new(calledtools.Budget), slices.Repeat([]string{"bash", doubling}, 500)...).Check()
+	if list.Calls[0].Unchecked || list.Unchecked < 450 || list.Work > 20<<20 {
+		t.Errorf("%d calls are unchecked after %d units of work", list.Unchecked, list.Work)
+	}
+}

@@ -26,7 +26,7 @@ type builtinRules struct {
 type Commands struct {
 	Folder string // where the agent would run the calls; "" if that is not known
 
-	findings map[[sha256.Size]byte][]ready.Finding
+	results map[[sha256.Size]byte]ready.Result
 }
 
 // With returns a guard that uses the commands of one response.
@@ -40,22 +40,22 @@ func (g *Guard) With(commands *Commands) *Guard {
 }
 
 // classify returns the rules that a call matches. c may be nil.
-func (c *Commands) classify(call *toolcall.Call, arguments []string) []ready.Finding {
+func (c *Commands) classify(call *toolcall.Call, arguments []string) ready.Result {
 	if c == nil {
-		return ready.Classify(call, arguments)
+		return ready.Check(call, arguments)
 	}
 	call.Folder = c.Folder
 	key := identifyQuestion(call, arguments)
-	findings, isKnown := c.findings[key]
+	result, isKnown := c.results[key]
 	if isKnown {
-		return findings
+		return result
 	}
-	if c.findings == nil || len(c.findings) == maxRemembered { // A realtime session goes on calling tools.
-		c.findings = map[[sha256.Size]byte][]ready.Finding{}
+	if c.results == nil || len(c.results) == maxRemembered { // A realtime session goes on calling tools.
+		c.results = map[[sha256.Size]byte]ready.Result{}
 	}
-	findings = ready.Classify(call, arguments)
-	c.findings[key] = findings
-	return findings
+	result = ready.Check(call, arguments)
+	c.results[key] = result
+	return result
 }
 
 func identifyQuestion(call *toolcall.Call, arguments []string) (key [sha256.Size]byte) {
@@ -68,14 +68,15 @@ func identifyQuestion(call *toolcall.Call, arguments []string) (key [sha256.Size
 	return key
 }
 
-// find returns what a call matches in the filter's sets.
-func (b *builtinRules) find(call *toolcall.Call, commands *Commands) (found []ready.Finding) {
-	for _, finding := range commands.classify(call, b.arguments) {
+// find returns what a call matches in the filter's sets, and whether the check has stopped at its limit on work.
+func (b *builtinRules) find(call *toolcall.Call, commands *Commands) (found []ready.Finding, isPartial bool) {
+	result := commands.classify(call, b.arguments)
+	for _, finding := range result.Findings {
 		if slices.Contains(b.sets, finding.Rule.Set) {
 			found = append(found, finding)
 		}
 	}
-	return found
+	return found, result.IsPartial
 }
 
 // ListRules returns the names of the built-in rules that have matched.

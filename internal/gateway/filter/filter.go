@@ -106,7 +106,7 @@ const (
 	Tool       Cause = "tool"       // the answer calls a forbidden tool
 	Failed     Cause = "failed"     // a classifier has failed, and FailOpen is not set
 	Unreadable Cause = "unreadable" // the data cannot be parsed
-	TooMuch    Cause = "too_much"   // more has to be held back than is allowed
+	TooMuch    Cause = "too_much"   // more has to be held back or checked than is allowed
 )
 
 // Hit is a match. It contains text only for a buffered tool call.

@@ -114,8 +114,9 @@ func (g *Guard) matchCall(call *toolcall.Call) *Hit {
 			continue
 		}
 		var findings []ready.Finding
+		isPartial := false
 		if r.builtin != nil {
-			findings = r.builtin.find(call, g.commands)
+			findings, isPartial = r.builtin.find(call, g.commands)
 		}
 		pattern, match, found := r.findInCall(call)
 		if !found && findings != nil {
@@ -128,6 +129,9 @@ func (g *Guard) matchCall(call *toolcall.Call) *Hit {
 			hit.Call = call
 			hit.Match = match
 			return hit
+		}
+		if isPartial {
+			return g.hit(i, TooMuch, wire.PieceToolArguments)
 		}
 	}
 	return nil

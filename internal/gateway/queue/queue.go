@@ -1,7 +1,7 @@
 // Package queue passes items from requests to a worker.
 //
-// Adding takes no lock and never waits for the worker. It fails only if the queue is full, however
-// many requests add at the same time.
+// Adding to a Queue takes no lock and never waits for the worker. It fails only if the queue is full, however
+// many requests add at the same time. Fair is for work of which one caller could otherwise take it all.
 package queue
 
 import (

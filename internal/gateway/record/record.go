@@ -133,7 +133,8 @@ type Recorder struct {
 	wake  chan struct{}
 	lost  atomic.Int64 // number of calls that could not be recorded
 
-	unchecked chan *uncheckedCall
+	unchecked *queue.Fair[calledtools.Caller, uncheckedCall]
+	missed    missedChecks
 	checking  sync.Mutex          // held while a call is taken from unchecked and recorded; no request takes it
 	repeats   calledtools.Repeats // guarded by checking
 
@@ -181,7 +182,7 @@ func New(cfg Config, names *Pseudonyms) *Recorder {
 	}
 	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
 		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
-	r.unchecked = make(chan *uncheckedCall, maxUnchecked)
+	r.unchecked = queue.NewFair[calledtools.Caller, uncheckedCall](maxUnchecked, turnWork)
 	if cfg.Dir != "" {
 		r.open()
 	}

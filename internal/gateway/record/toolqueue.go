@@ -11,6 +11,9 @@ import (
 // maxUnchecked is how many calls can wait for their tool calls to be checked.
 const maxUnchecked = 1024
 
+// turnWork is the work that a caller gets in each turn, in the units of calledtools.List.Work.
+const turnWork = 64 << 10
+
 // uncheckedCall is a call with the copy of its tool calls.
 type uncheckedCall struct {
 	call    Call
@@ -20,29 +23,32 @@ type uncheckedCall struct {
 }
 
 // AddWithTools records a call once a worker has checked its tool calls, and releases the capture. It never waits for
-// that worker: if too many calls do, it records the tools as unchecked.
+// that worker: if too many calls do, the caller with the most of them has one recorded as unchecked.
 func (r *Recorder) AddWithTools(c *Call, capture *calledtools.Capture) {
-	r.queueCheck(&uncheckedCall{call: *c, capture: capture})
+	r.queueCheck(calledtools.Caller{Org: c.Request.Org, Key: c.Request.Key}, &uncheckedCall{call: *c, capture: capture})
 }
 
 // CheckWithoutRecord is AddWithTools for tool calls that are not recorded now. The callback of CheckTools gets a call
-// that has only its step and its tools.
+// that has only its ID, its step and its tools.
 func (r *Recorder) CheckWithoutRecord(step *conduct.Step, capture *calledtools.Capture) {
-	r.queueCheck(&uncheckedCall{call: Call{Step: step}, capture: capture, skipsRecord: true})
+	caller := calledtools.Caller{Org: step.Org, Key: step.Key}
+	r.queueCheck(caller, &uncheckedCall{call: Call{ID: step.Request, Step: step}, capture: capture, skipsRecord: true})
 }
 
-func (r *Recorder) queueCheck(waiting *uncheckedCall) {
+// queueCheck lets a call wait for its caller's turn.
+func (r *Recorder) queueCheck(caller calledtools.Caller, waiting *uncheckedCall) {
 	r.checksBegun.Add(1)
-	select {
-	case r.unchecked <- waiting:
-	default:
-		r.addListed(waiting, waiting.capture.ListNames())
+	if dropped := r.unchecked.Add(caller, waiting); dropped != nil {
+		r.addListed(dropped, dropped.capture.ListNames())
 	}
 }
 
 func (r *Recorder) addListed(u *uncheckedCall, tools calledtools.List) {
 	u.capture.Release()
 	u.call.Tools = tools
+	if tools.Unchecked > 0 {
+		r.missed.add(tools.Unchecked, u.call.ID, r.cfg.Now())
+	}
 	if !u.skipsRecord {
 		r.Add(&u.call)
 	}
@@ -76,26 +82,26 @@ func (r *Recorder) CheckTools(ctx context.Context, onChecked func(*Call)) {
 func (r *Recorder) checkNext(ctx context.Context, onChecked func(*Call)) {
 	r.checking.Lock()
 	defer r.checking.Unlock()
-	select {
-	case <-ctx.Done():
-	case u := <-r.unchecked:
-		tools := calledtools.List{Incomplete: true}
-		defer func() { // Even after a panic, the call is recorded.
-			r.addListed(u, tools)
-			onChecked(&u.call)
-		}()
-		tools = u.capture.Check()
-		origin := calledtools.Origin{Org: u.call.Request.Org, Session: u.call.Session, IsHook: u.call.Hook != ""}
-		tools.IsRepeat = r.repeats.Note(origin, &tools)
+	u := r.unchecked.Await(ctx)
+	if u == nil {
+		return
 	}
+	tools := calledtools.List{Incomplete: true, Unchecked: 1, Work: turnWork}
+	defer func() { // Even after a panic, the call is recorded.
+		r.unchecked.Charge(tools.Work)
+		r.addListed(u, tools)
+		onChecked(&u.call)
+	}()
+	tools = u.capture.Check()
+	origin := calledtools.Origin{Org: u.call.Request.Org, Session: u.call.Session, IsHook: u.call.Hook != ""}
+	tools.IsRepeat = r.repeats.Note(origin, &tools)
 }
 
 // addUnchecked records the calls that still wait when the gateway stops.
 func (r *Recorder) addUnchecked() {
 	r.checking.Lock()
 	defer r.checking.Unlock()
-	for len(r.unchecked) > 0 {
-		u := <-r.unchecked
+	for u := r.unchecked.Take(); u != nil; u = r.unchecked.Take() {
 		r.addListed(u, u.capture.ListNames())
 	}
 }

@@ -107,6 +107,7 @@ type Point struct {
 	overload      *order.Overload       // reported, and never changed in place
 	failovers     []order.Failover      // reported
 	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
+	unchecked     order.UncheckedCalls  // reported
 	modeChanges   []order.ModeChange    // reported
 	Refused       uint64                // revision that it refused last
 	Diverged      bool                  // it has another hash for its revision than this ledger
@@ -256,6 +257,10 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.shadows, p.hits, p.started, p.hitsServed = b.Shadows, b.Hits, b.Started, d.Observes
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
+	p.unchecked = b.UncheckedCalls
+	if len(p.unchecked.Request) > maxNotice {
+		p.unchecked.Request = ""
+	}
 	p.Output = b.Output
 	if p.Output != nil && len(p.Output.Models) > order.MaxModelOutputs {
 		p.Output = nil
@@ -376,6 +381,9 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	v.Overload = p.overload
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p), stageNotice(s, p))
 	c.describeAbilities(s, p, &v)
+	if now.Sub(p.Seen) < time.Hour { // The report covers an hour.
+		v.UncheckedCalls = p.unchecked
+	}
 	v.StandIns = standIns(s, p)
 	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !s.Adopted[id] })
 	return v

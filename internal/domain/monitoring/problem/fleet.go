@@ -25,6 +25,7 @@ func FindInFleet(gateways []api.Point, corrections []api.Correction) []api.Waiti
 		FindIneffectiveExceptions(corrections),
 		findMissingHooks(gateways),
 		findOlderRules(gateways, corrections),
+		findUncheckedCalls(gateways),
 	)
 }
 
@@ -130,6 +131,38 @@ func findOlderRules(gateways []api.Point, corrections []api.Correction) []api.Wa
 	}
 	says := "An older version of the built-in rules is still used by " + words.Few(ids, maxNames) + ". " + RenewalAdvice
 	return []api.WaitingItem{{Kind: OlderRules.Name, ID: ids[0], Says: says}}
+}
+
+// findUncheckedCalls returns one item for the recent tool calls that gateways have not fully checked.
+func findUncheckedCalls(gateways []api.Point) []api.WaitingItem {
+	var names []string
+	var total int64
+	var largest order.UncheckedCalls
+	for i := range gateways {
+		report := gateways[i].UncheckedCalls
+		if report.Count > 0 {
+			names = append(names, gateways[i].Name)
+			total += report.Count
+		}
+		if report.Count > largest.Count {
+			largest = report
+		}
+	}
+	if total == 0 {
+		return nil
+	}
+	item := api.WaitingItem{
+		Kind:    UncheckedCalls.Name,
+		Says:    words.Plural(total, "tool call") + " went unchecked on " + words.Few(names, maxNames) + " in the last hour, so Andon may have missed a dangerous command",
+		Details: "The arguments were too large or too complex, or a caller sent more calls than the gateway could check",
+		Action:  UncheckedCalls.List,
+		Route:   ops.ListPoints.Spec.RequestLine(),
+	}
+	if largest.Request != "" {
+		item.Details += ". To find the caller, see request " + largest.Request
+		item.Action = words.ExplainRequest.On(largest.Request)
+	}
+	return []api.WaitingItem{item}
 }
 
 // IsOlderGateway reports whether a gateway runs an earlier release than this program.

@@ -87,6 +87,10 @@ var (
 		Name: "agent", Rank: RankHarm, Noun: "agent session", Icon: "agent",
 		List: words.ListAgents.With(), Page: "/agents", link: linkBelow("/agents/"),
 	})
+	UncheckedCalls = declare(Kind{
+		Name: "unchecked-calls", Rank: RankDegraded, Noun: "detection gap", Icon: "agent",
+		List: words.ListAgents.With(), Page: "/agents",
+	})
 	Incident = declare(Kind{
 		Name: "incident", Rank: RankOther, Noun: "open incident", Icon: "alert",
 		List: words.ListIncidents.With(), Page: "/incidents", link: kinds.Incident.Link, HandledBy: ops.SetStatus.Spec,
