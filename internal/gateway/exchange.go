@@ -69,6 +69,8 @@ type exchange struct {
 
 	claim     budget.Claim // for all that the request buffers
 	bodyBytes int          // the part of claim that is for the body and its copies
+	largeWait *time.Timer  // see limitLargeWait; nil for most requests
+	blocked   *reason      // why its large body was not read; nil: it was
 
 	modelHash uint64       // of env.Model, which points into the body
 	released  releasedBody // see releaseBody
@@ -145,6 +147,9 @@ func (x *exchange) connectStages() {
 // free makes the exchange available to a later request. Everything is reset to zero, except memory that
 // is worth reusing. A stage that has such memory returns it from its method emptied.
 func (x *exchange) free() {
+	if x.largeWait != nil {
+		x.largeWait.Stop()
+	}
 	x.reclaimBody()
 	if cap(x.body) > keepBytes {
 		x.env = wire.Envelope{} // its strings refer to the body

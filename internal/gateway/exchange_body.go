@@ -1,8 +1,10 @@
 package gateway
 
 import (
+	"time"
 	"weak"
 
+	"andon/internal/gateway/intake"
 	"andon/internal/wire"
 )
 
@@ -38,6 +40,10 @@ func (x *exchange) releaseBody(c *call) {
 	x.env.Facts = facts
 	x.body = nil
 	x.rewrite.body = nil
+	if x.answer.review == nil { // That stage keeps the body.
+		x.claim.Shrink(x.bodyBytes)
+		x.bodyBytes = 0
+	}
 }
 
 // reclaimBody gives the released memory back to an exchange whose request has ended. The memory must not be reused
@@ -49,4 +55,56 @@ func (x *exchange) reclaimBody() {
 	} else if x.released.small != nil {
 		x.body = x.released.small
 	}
+}
+
+// maxLargeWait is how long a large request keeps its memory while its provider sends nothing. It is also the largest
+// value of answer_within.
+const maxLargeWait = time.Hour
+
+// claimOutgoing makes the request's claim cover what stays in memory while the provider works: the body, its rewritten
+// form, and outgoing if that is a further copy. It reports false if the budget has no room.
+func (x *exchange) claimOutgoing(outgoing []byte) bool {
+	if !sharesMemory(outgoing, x.rewrite.body) && cap(x.rewrite.body) > keepBytes {
+		x.rewrite.body = nil // It was only a step towards outgoing, or is from an earlier attempt.
+	}
+	need := cap(x.body) + cap(x.rewrite.body)
+	if !sharesMemory(outgoing, x.body) && !sharesMemory(outgoing, x.rewrite.body) {
+		need += len(outgoing)
+	}
+	x.provider.hasAwaitedBudget = !x.claim.TryGrow(need - x.bodyBytes)
+	if x.provider.hasAwaitedBudget && !x.growClaim(need-x.bodyBytes) {
+		return false
+	}
+	x.claim.Shrink(x.bodyBytes - need)
+	x.bodyBytes = need
+	x.claim.Admit()
+	if len(outgoing) > intake.LargeBody && !x.g.cfg.Observes() {
+		x.limitLargeWait()
+	}
+	return true
+}
+
+// sharesMemory reports whether two slices begin at the same byte.
+func sharesMemory(a, b []byte) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
+
+// limitLargeWait ends the current attempt if it still waits for its provider after maxLargeWait.
+func (x *exchange) limitLargeWait() {
+	if x.largeWait != nil {
+		x.largeWait.Reset(maxLargeWait)
+		return
+	}
+	c := x.call
+	x.largeWait = time.AfterFunc(maxLargeWait, func() {
+		if c.isWaiting() {
+			c.timeOut()
+		}
+	})
+}
+
+// refuseOutgoing refuses a request for whose copy the budget has no room. It returns what forward returns.
+func (x *exchange) refuseOutgoing(c *call) bool {
+	if x.r.Context().Err() != nil {
+		c.depart()
+	}
+	return x.refuseUnsent(c, overloaded())
 }

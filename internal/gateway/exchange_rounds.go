@@ -94,7 +94,7 @@ func (r *rounds) send(rl *ruleset.Ruleset) bool {
 		return x.check.allow(c, rl)
 	}
 	if p := c.findWrongRegion(); p != nil && !x.g.cfg.Observes() { // This comes after the decision, so that a stop is reported as a stop.
-		return x.refuseRegion(c, p)
+		return x.refuseUnsent(c, p)
 	}
 	if x.leavesForHolder(c) {
 		return false

@@ -184,6 +184,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	}
 	if c.asked == nil {
 		x.reportUnlistedModel(c)
+		x.reportUnread(c)
 		return
 	}
 	if cause := x.outcome.failure; cause != "" && c.model != nil && !x.failover.hasSentOriginalError() {

@@ -123,14 +123,14 @@ func collapseSlashes(r *http.Request) *http.Request {
 // serve prepares the request and runs it. The caller still has to be sent a problem that it returns.
 func (x *exchange) serve(c *call) *wire.Problem {
 	p := x.prepare(c)
-	if c.asked != nil {
+	if c.asked != nil && x.blocked == nil {
 		x.run(c, c.asked)
 	}
 	return p
 }
 
-// prepare reads the request, and identifies its caller and its model. It sets c.asked if the request is to be run.
-// Otherwise it answers the request or returns a problem. It has returned before a stream waits, so that its large
+// prepare reads the request, and identifies its caller and its model. It sets c.asked, answers the request, or
+// returns a problem. It has returned before a stream waits, so that its large
 // stack frame does not add to the memory of each stream.
 func (x *exchange) prepare(c *call) *wire.Problem {
 	g, r := x.g, x.r
@@ -178,6 +178,10 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		return x.list(c, rl)
 	}
 	m, p := x.receive(c, unserved)
+	if x.blocked != nil {
+		x.refuseUnread(c)
+		return nil
+	}
 	g.describe(&c.req, x, c.caller)
 	if p == nil {
 		x.sessions.identifySession(c)
@@ -200,7 +204,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		}
 	}
 	if p != nil {
-		if why := x.shutOut(c, rl); why != nil {
+		if why := x.shutOut(c, rl); why != nil && (p.Code != codeOverloaded || !mayDependOnBody(why.refused[0])) {
 			x.refuse(c, why)
 			return nil
 		}

@@ -77,21 +77,26 @@ func (g *Gateway) admits(rl *ruleset.Ruleset, c *identity.Caller, now correction
 	return rl.Keys.Admits(c, now)
 }
 
-// describe fills in the request that the policy decides on. It copies strings that would
-// otherwise keep the body in memory.
-func (g *Gateway) describe(q *correction.Request, x *exchange, c *identity.Caller) {
-	r, e := x.r, &x.env
+// describeCaller fills in what is verified about the sender of a request. It needs no body.
+func (g *Gateway) describeCaller(q *correction.Request, x *exchange, c *identity.Caller) {
 	q.Org, q.Key, q.Tier, q.Attributes = c.Org, c.Key, c.Tier, c.Attributes
 	q.Surface = c.Surface
 	if q.Surface == "" {
 		q.Surface = g.cfg.Surface
 	}
-	q.IP = g.proxies.FindCallerAddress(r)
-	q.Country = g.countryOf(r, q.IP)
+	q.IP = g.proxies.FindCallerAddress(x.r)
+	q.Country = g.countryOf(x.r, q.IP)
 	if x.probe != nil {
 		x.describeProbe(q)
 	}
 	x.addVerifiedUser(q, c.User)
+}
+
+// describe fills in the request that the policy decides on. It copies strings that would
+// otherwise keep the body in memory.
+func (g *Gateway) describe(q *correction.Request, x *exchange, c *identity.Caller) {
+	r, e := x.r, &x.env
+	g.describeCaller(q, x, c)
 	x.sessions.claims = x.sessions.claims[:0]
 	headers := &g.identityHeaders
 	for _, name := range headers.Sessions {

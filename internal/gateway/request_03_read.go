@@ -3,7 +3,6 @@ package gateway
 import (
 	"cmp"
 	"errors"
-	"io"
 	"mime"
 	"net/http"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/clean"
 	"andon/internal/gateway/encoded"
+	"andon/internal/gateway/intake"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/lib/jsonlimit"
@@ -48,54 +48,77 @@ func (x *exchange) read() *wire.Problem {
 	if p := x.readable(x.r.Header["Content-Type"]); p != nil {
 		return p
 	}
-	limit := int64(x.g.cfg.MaxBody)
-	n := x.r.ContentLength
-	if n > limit {
-		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes. Send a smaller request.")
-	}
-	packed, p := encoded.Open(x.r, x.w)
+	isPacked, p := encoded.Check(x.r, x.w)
 	if p != nil {
 		return p
 	}
-	from := io.Reader(x.r.Body)
-	if packed != nil {
-		defer packed.Close()
-		from, n = packed, -1
+	in := intake.Reader{Writer: x.w, Request: x.r, Claim: &x.claim, Limit: int(x.g.cfg.MaxBody), Gate: x}
+	spare := cap(x.body)
+	if isPacked {
+		p = x.readPacked(&in)
+	} else {
+		p = x.readPlain(&in)
 	}
-	if n >= 0 && (n <= keepBytes || n <= int64(cap(x.body))) {
-		if int64(cap(x.body)) < n {
-			x.body = make([]byte, n, n+n/8)
-		}
-		x.body = x.body[:n]
-		if _, err := io.ReadFull(x.r.Body, x.body); err != nil {
-			return brokenBody()
-		}
-		return nil
+	if cap(x.body) < spare { // The earlier request's buffer was dropped, and these lists still point into it.
+		x.env = wire.Envelope{}
+		x.env.Reset()
 	}
-	// A client that announces a large body gets memory only as the bytes arrive.
-	x.body = x.body[:0]
-	for {
-		if len(x.body) == cap(x.body) {
-			x.body = append(x.body, make([]byte, max(4096, len(x.body)))...)[:len(x.body)]
-		}
-		k, err := from.Read(x.body[len(x.body):cap(x.body)])
-		x.body = x.body[:len(x.body)+k]
-		if int64(len(x.body)) > limit {
-			return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes. Send a smaller request.")
-		}
-		if packed != nil && !packed.Bounded(len(x.body)) {
-			return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size. Send it without Content-Encoding.")
-		}
-		if err == io.EOF {
-			return nil
-		}
-		if err != nil && packed != nil {
-			return packed.Broken()
-		}
-		if err != nil {
-			return brokenBody()
-		}
+	x.bodyBytes = cap(x.body) + cap(x.rewrite.body) + in.MeasureCopyRoom()
+	x.claim.Admit()
+	return p
+}
+
+// readPlain reads a body that is not compressed.
+func (x *exchange) readPlain(in *intake.Reader) *wire.Problem {
+	if spare := cap(x.rewrite.body); spare > 0 && !x.claim.GrowIfIdle(spare) {
+		x.rewrite.body = nil
 	}
+	spare := x.body
+	x.body = nil // The reader drops it if memory is short.
+	var err error
+	in.RoomForCopy = !x.isBehindEnvoy()
+	x.body, err = in.Read(spare)
+	if err != nil {
+		return x.describeReadError(err, brokenBody())
+	}
+	return nil
+}
+
+// readPacked reads a compressed body into the buffer for rewrites, which is not needed yet, and decompresses it.
+func (x *exchange) readPacked(in *intake.Reader) *wire.Problem {
+	spare := x.body
+	x.body = nil
+	if !x.claim.GrowIfIdle(cap(spare)) {
+		spare = nil
+	}
+	packed := x.rewrite.body
+	x.rewrite.body = nil
+	packed, err := in.Read(packed)
+	x.claim.Shrink(cap(spare)) // Decompress claims it again.
+	if err == nil {
+		x.body, err = in.Decompress(packed, spare)
+	}
+	if err != nil {
+		return x.describeReadError(err, encoded.Broken(x.r))
+	}
+	x.rewrite.body = keep(packed)
+	x.claim.Shrink(cap(packed) - cap(x.rewrite.body))
+	return nil
+}
+
+// describeReadError returns the problem for an error of package intake, and broken for any other error.
+func (x *exchange) describeReadError(err error, broken *wire.Problem) *wire.Problem {
+	switch {
+	case errors.Is(err, intake.ErrTooLarge):
+		return tooLarge("exceeds " + strconv.FormatInt(int64(x.g.cfg.MaxBody), 10) + " bytes. Send a smaller request.")
+	case errors.Is(err, intake.ErrRatio):
+		return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size. Send it without Content-Encoding.")
+	case errors.Is(err, intake.ErrOverloaded):
+		return overloaded()
+	case errors.Is(err, intake.ErrUnwanted):
+		return unreadBody()
+	}
+	return broken
 }
 
 // readable refuses content types that the route does not take, and those that would be read

@@ -186,8 +186,8 @@ func (c *call) findWrongRegion() *wire.Problem {
 	return p
 }
 
-// refuseRegion refuses a call that asks for another region. It returns what forward returns.
-func (x *exchange) refuseRegion(c *call, p *wire.Problem) bool {
+// refuseUnsent refuses an admitted call before it is sent. It returns what forward returns.
+func (x *exchange) refuseUnsent(c *call, p *wire.Problem) bool {
 	if !c.state.CompareAndSwap(running, done) {
 		return false
 	}

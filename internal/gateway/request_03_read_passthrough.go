@@ -40,7 +40,8 @@ func (x *exchange) noteUnknown(code, name string) string {
 func (x *exchange) passThrough(c *call, p *wire.Problem) *catalog.Model {
 	name, needsAccount := "", false
 	switch known := x.findModel(x.env.Model); {
-	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code:
+	case p.Status == http.StatusRequestEntityTooLarge && p.Code == tooLarge("").Code, p.Code == brokenBody().Code, p.Code == signedRequest().Code,
+		p.Code == codeOverloaded:
 		return nil
 	case x.rt.API == "", p.Code == "account_route":
 		needsAccount = true
@@ -71,7 +72,11 @@ func (x *exchange) passThrough(c *call, p *wire.Problem) *catalog.Model {
 	if m.UpstreamModel = strings.Clone(x.env.Model); x.unknown.isUnread() {
 		x.env.Reset()
 		m.UpstreamModel, m.IsAccount, x.rt.Body, x.rt.Servers = "", true, wire.BodyAny, 0
-		if p.Code == "content_type" && x.read() != nil { // The body was not read yet.
+		if p.Code != "content_type" { // Only then has the body not been read yet.
+			return m
+		}
+		if failed := x.read(); failed != nil {
+			*p = *failed
 			return nil
 		}
 	}

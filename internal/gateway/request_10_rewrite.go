@@ -184,6 +184,9 @@ func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
 	if rw.change.Model == "" && unchanged(&rw.change) {
 		return x.body, nil
 	}
+	if len(x.body) > max(keepBytes, cap(rw.body)) { // Appending could copy a large body once more.
+		rw.body = make([]byte, 0, len(x.body)+bufferSize)
+	}
 	var err error
 	rw.body, err = wire.Rewrite(rw.body[:0], x.body, &x.env, &rw.change)
 	return rw.body, err

@@ -74,6 +74,8 @@ type providerStage struct {
 	timer     *time.Timer      // ends the call unless content arrives within answer_within; nil: it has
 	output    outputAttempt
 
+	hasAwaitedBudget bool // so the policy may have changed since the decision
+
 	waited     time.Duration // for content, once that has arrived
 	tokenLimit string        // the caller's name for the output limit of a chat, if the provider got that name
 }
@@ -105,7 +107,7 @@ func (p *providerStage) Attach(body upstream.Body, waited bool) error {
 	if !p.x.job.hold(p.x.call, body) {
 		return errCut
 	}
-	if waited && p.x.g.current.Load() != p.decidedBy {
+	if (waited || p.hasAwaitedBudget) && p.x.g.current.Load() != p.decidedBy {
 		return errMoved
 	}
 	p.x.call.sent = true
@@ -149,12 +151,15 @@ func (x *exchange) forward(c *call, rl *ruleset.Ruleset) bool {
 	body = x.repairBody(c, x.removeProviderChoice(c, body))
 	body, misplaced := x.cleanBody(c, body)
 	if misplaced != nil {
-		return x.refuseRegion(c, misplaced)
+		return x.refuseUnsent(c, misplaced)
 	}
 	if saved := x.carried.findRejection(c.model); saved != nil {
 		return x.plain(c, savedBody{bytes.NewReader(saved.body)}, saved.head)
 	}
 	body = x.renameLimit(c, body)
+	if !x.claimOutgoing(body) {
+		return x.refuseOutgoing(c)
+	}
 	x.rewrite.noteSent(c)
 	x.noteSent(c)
 	x.beginContentWait(c)

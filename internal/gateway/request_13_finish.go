@@ -155,6 +155,8 @@ func (o *outcome) classify(c *call) {
 		o.result = resultErrorPassedOn
 	}
 	switch o.class = results[o.result].class; {
+	case o.code == codeOverloaded && o.result == resultRejected: // No provider has failed.
+		o.class = record.Refused
 	case o.failure != "" && o.result == resultClientGone:
 		o.class = record.Failed
 	case o.result == resultOK && c.model != nil && !c.model.IsSame(c.asked):

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -33,7 +34,6 @@ const (
 
 // Body is a compressed body while it is read.
 type Body struct {
-	name string
 	in   counter
 	out  io.Reader
 	zstd *zstd.Decoder // to be returned to its pool
@@ -51,25 +51,27 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open returns the body of a request, which has to be closed; nil if it is not compressed. For an
-// encoding that is not supported, it adds Accept-Encoding to the header of the answer.
-func Open(r *http.Request, w http.ResponseWriter) (*Body, *wire.Problem) {
+// Check reports whether a request's body is compressed. For an encoding that is not supported, it returns a problem
+// and adds Accept-Encoding to the header of the response.
+func Check(r *http.Request, w http.ResponseWriter) (bool, *wire.Problem) {
 	given := r.Header["Content-Encoding"]
 	if !Compresses(given) || r.ContentLength == 0 {
-		return nil, nil
+		return false, nil
 	}
-	b, err := Decode(given, r.Body)
-	if errors.Is(err, errUnsupported) {
-		w.Header()["Accept-Encoding"] = []string{encodings}
-		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Unsupported content encoding", Param: "content-encoding",
-			Detail: "The Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported. Use one of " + encodings + ", or send the body uncompressed."}
+	name := joinNames(given)
+	if name == "x-gzip" || slices.Contains(supported, name) {
+		return true, nil
 	}
-	if err != nil {
-		b.Close()
-		return nil, b.Broken()
-	}
-	return b, nil
+	w.Header()["Accept-Encoding"] = []string{encodings}
+	return false, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Unsupported content encoding", Param: "content-encoding",
+		Detail: "The Content-Encoding " + strconv.QuoteToASCII(name[:min(len(name), 100)]) + " is not supported. Use one of " + encodings + ", or send the body uncompressed."}
 }
+
+// supported lists the encodings that Decode knows.
+var supported = strings.Split(encodings, ", ")
+
+// joinNames returns the values of a Content-Encoding header as one name.
+func joinNames(given []string) string { return strings.ToLower(strings.Join(given, ", ")) }
 
 // Compresses reports whether the values of a Content-Encoding header name any encoding.
 func Compresses(given []string) bool {
@@ -80,9 +82,9 @@ var errUnsupported = errors.New("the Content-Encoding is not one of " + encoding
 
 // Decode returns the body that r holds in the given Content-Encoding. After an error, the body must not be read.
 func Decode(given []string, r io.Reader) (*Body, error) {
-	b := &Body{name: strings.ToLower(strings.Join(given, ", ")), in: counter{Reader: r}}
+	b := &Body{in: counter{Reader: r}}
 	var err error
-	switch b.name {
+	switch joinNames(given) {
 	case "gzip", "x-gzip":
 		b.out, err = gzip.NewReader(&b.in)
 	case "deflate":
@@ -111,10 +113,10 @@ func (b *Body) Close() {
 // Bounded reports whether n decompressed bytes are within MostRatio.
 func (b *Body) Bounded(n int) bool { return n <= freeOfRatio || int64(n) <= MostRatio*b.in.n }
 
-// Broken is the answer to a body that cannot be read to its end.
-func (b *Body) Broken() *wire.Problem {
+// Broken returns the error for a request whose compressed body cannot be read to its end.
+func Broken(r *http.Request) *wire.Problem {
 	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Invalid request body", Param: "content-encoding",
-		Detail: "The request body is not valid " + b.name + " data. Check that the Content-Encoding header matches the body."}
+		Detail: "The request body is not valid " + joinNames(r.Header["Content-Encoding"]) + " data. Check that the Content-Encoding header matches the body."}
 }
 
 // zstds are decoders that start no goroutines.

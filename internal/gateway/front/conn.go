@@ -41,6 +41,8 @@ type conn struct {
 	timed atomic.Bool // a handler has set a write deadline
 	left  int         // bytes that a request's head may still have; -1: not reading a head
 
+	readTimed atomic.Bool // a handler has set a read deadline, so this is the last request
+
 	// The watch for a disconnected client.
 	wmu     sync.Mutex
 	state   int
@@ -291,9 +293,16 @@ func answerAndClose(nc net.Conn, status, text string) {
 	lingering(nc)
 }
 
-// lingering closes the sending side and discards what the client still sends, for at most half
-// a second. If a connection is closed with unread data, it is reset, and the client may lose
-// the answer.
+// A closing connection discards at most lingerBytes within lingerTime, and waits at most lingerPause for each part.
+const (
+	lingerBytes = 1 << 30
+	lingerPart  = 16 << 10
+	lingerTime  = 30 * time.Second
+	lingerPause = time.Second
+)
+
+// lingering closes the sending side and discards what the client still sends. A connection that is closed with unread
+// data is reset, and many clients read the response only after they have sent their whole body.
 func lingering(nc net.Conn) {
 	if s, ok := nc.(*socket.Conn); ok {
 		nc = s.Conn
@@ -303,7 +312,20 @@ func lingering(nc net.Conn) {
 		CloseWrite() error
 	}); ok { // TCP, or TLS
 		t.CloseWrite()
-		t.SetReadDeadline(time.Now().Add(500 * time.Millisecond))
-		io.CopyN(io.Discard, t, 64<<20)
+		discardRest(t)
+	}
+}
+
+// discardRest reads from a connection until its client closes it, pauses or exceeds the limits above.
+func discardRest(nc net.Conn) {
+	began := time.Now()
+	part := make([]byte, lingerPart)
+	for left := lingerBytes; left > 0 && time.Since(began) < lingerTime; {
+		nc.SetReadDeadline(time.Now().Add(lingerPause))
+		n, err := nc.Read(part)
+		if err != nil {
+			return
+		}
+		left -= n
 	}
 }

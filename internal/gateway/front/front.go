@@ -94,6 +94,7 @@ func (s *Server) Serve(l net.Listener) error {
 	protocols.SetUnencryptedHTTP2(true)
 	s.twos = &handedOver{addr: l.Addr(), conns: make(chan net.Conn), done: make(chan struct{})}
 	s.two = &http.Server{Handler: http.HandlerFunc(s.serveHTTP2), Protocols: protocols, ReadHeaderTimeout: headTimeout,
+		ReadTimeout: shortBodyTimeout, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: streamWindow, MaxReceiveBufferPerConnection: connectionWindow},
 		IdleTimeout: cmp.Or(s.IdleTimeout, idleTimeout), MaxHeaderBytes: maxHead, ErrorLog: slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug)}
 	config := s.TLS
 	if config != nil {

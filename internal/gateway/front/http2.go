@@ -6,6 +6,15 @@ import (
 	"runtime"
 	"sync"
 	"time"
+
+	"andon/internal/gateway/budget"
+)
+
+// The flow-control windows of HTTP/2, in bytes. A request that waits for the budget fills the window of its stream.
+// That of the connection is larger than all of those together, so that its other requests can still be read.
+const (
+	streamWindow     = 448 << 10 // net/http allows less than 4 MiB for a connection
+	connectionWindow = (budget.MaxWindowWaiters + 1) * streamWindow
 )
 
 // serveHTTP2 serves a request of an HTTP/2 connection.
@@ -17,6 +26,9 @@ func (s *Server) serveHTTP2(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close") // net/http sends GOAWAY instead.
 	} else {
 		defer s.expectReuse()
+	}
+	if r.ContentLength < 0 || r.ContentLength > shortBody {
+		r.Body = &pacedBody{ReadCloser: r.Body, writer: w, extended: time.Now()}
 	}
 	s.Handler.ServeHTTP(w, r)
 }

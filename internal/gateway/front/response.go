@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"os"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -17,14 +18,17 @@ import (
 // body is a request's body. On the first read, it sends "100 Continue" to a client that waits
 // for it. At its end, it starts the watch for a disconnected client.
 type body struct {
-	c        *conn
-	r        io.ReadCloser
-	expected bool
-	ended    bool
+	c         *conn
+	r         io.ReadCloser
+	expected  bool
+	ended     bool
+	isChunked bool
+	pace      pace
+	failed    error // of an earlier read
 }
 
 func (b *body) reset(c *conn, r *http.Request) {
-	*b = body{c: c, r: r.Body, ended: r.Body == nil || r.Body == http.NoBody,
+	*b = body{c: c, r: r.Body, isChunked: r.ContentLength < 0, ended: r.Body == nil || r.Body == http.NoBody,
 		expected: r.ProtoAtLeast(1, 1) && httpguts.HeaderValuesContainsToken(r.Header["Expect"], "100-continue")}
 }
 
@@ -32,25 +36,37 @@ func (b *body) Read(p []byte) (int, error) {
 	if b.ended {
 		return 0, io.EOF
 	}
+	if b.failed != nil {
+		return 0, b.failed
+	}
 	if b.expected {
 		b.expected = false
 		if err := b.c.write([]byte("HTTP/1.1 100 Continue\r\n\r\n")); err != nil {
 			return 0, err
 		}
 	}
-	if b.c.r.Buffered() < len(p) {
+	if b.c.r.Buffered() < len(p) && !b.c.readTimed.Load() {
+		if b.pace.isTooSlow(time.Now()) {
+			return 0, os.ErrDeadlineExceeded
+		}
 		b.c.allow(bodyTimeout, bodyTimeout/2)
 	}
+	if b.isChunked { // The reader of chunks returns only when p is full or a chunk ends.
+		p = p[:min(len(p), chunkedRead)]
+	}
 	n, err := b.r.Read(p)
+	b.pace.received += int64(n)
 	if err == io.EOF {
 		b.ended = true
 		b.c.arm()
+	} else {
+		b.failed = err
 	}
 	return n, err
 }
 
-// bodyTimeout is how long a client may send nothing in the middle of a body.
-const bodyTimeout = 30 * time.Second
+// chunkedRead is the most bytes of one read from a chunked body, so that a slow client's progress is noticed.
+const chunkedRead = 16 << 10
 
 func (b *body) Close() error { return nil }
 
@@ -391,6 +407,9 @@ func (w *response) End(p []byte, more bool) bool {
 
 // finish ends the answer, and reports whether all of it was sent.
 func (w *response) finish() bool {
+	if w.c.readTimed.Load() { // The connection no longer has the deadline that the server has set.
+		w.close = true
+	}
 	if w.c.timed.Swap(false) {
 		w.c.reads = time.Time{}
 		w.c.nc.SetWriteDeadline(w.c.reads)
@@ -416,7 +435,10 @@ func (w *response) SetWriteDeadline(t time.Time) error {
 }
 
 // SetReadDeadline implements http.ResponseController's method.
-func (w *response) SetReadDeadline(t time.Time) error { return w.c.nc.SetReadDeadline(t) }
+func (w *response) SetReadDeadline(t time.Time) error {
+	w.c.readTimed.Store(true)
+	return w.c.nc.SetReadDeadline(t)
+}
 
 // dated is the Date header for one second. All answers in that second share it.
 type dated struct {
