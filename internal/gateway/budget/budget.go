@@ -35,7 +35,7 @@ const (
 // Budget is the memory for the requests of one gateway. It is safe for concurrent use.
 type Budget struct {
 	seed        maphash.Seed
-	limit       atomic.Int64
+	limit       int64
 	isContended atomic.Bool // a claim waits, or room is kept for a retry
 	accounts    [accountCount]account
 	used        atomic.Int64
@@ -52,19 +52,11 @@ type account struct{ atomic.Int64 }
 
 // New returns a budget of limit bytes.
 func New(limit int64) *Budget {
-	b := &Budget{seed: maphash.MakeSeed()}
-	b.limit.Store(limit)
-	return b
+	return &Budget{seed: maphash.MakeSeed(), limit: limit}
 }
 
 // LimitFor returns the smallest limit that is enough for a request of maxBody bytes, its rewritten copy and the reserve.
 func LimitFor(maxBody int64) int64 { return max(maxBody*5/2, 1<<20) }
-
-// SetLimit changes the limit. Claims keep what they hold.
-func (b *Budget) SetLimit(limit int64) {
-	b.limit.Store(limit)
-	b.serveWaiters()
-}
 
 // Stats describes a budget at one moment.
 type Stats struct {
@@ -78,7 +70,7 @@ func (b *Budget) Stats() Stats {
 	if b == nil {
 		return Stats{}
 	}
-	return Stats{Limit: b.limit.Load(), Used: b.used.Load(), Refused: b.refused.Load()}
+	return Stats{Limit: b.limit, Used: b.used.Load(), Refused: b.refused.Load()}
 }
 
 // Open returns an empty claim of the caller with this name. The claims of a nil budget have no limit.
@@ -100,7 +92,7 @@ const (
 
 // findCeiling returns up to how many bytes a claim of this class may fill the budget.
 func (b *Budget) findCeiling(of class) int64 {
-	limit := b.limit.Load()
+	limit := b.limit
 	switch of {
 	case classLight:
 		return limit

@@ -53,7 +53,7 @@ func (c *Claim) TryGrow(n int) bool {
 // buffer for bytes that may never arrive.
 func (c *Claim) GrowIfIdle(n int) bool {
 	b := c.budget
-	return b == nil || !b.isContended.Load() && c.takeBytes(int64(n), b.limit.Load()/spareShare)
+	return b == nil || !b.isContended.Load() && c.takeBytes(int64(n), b.limit/spareShare)
 }
 
 // Shrink gives back n bytes, or all if the claim holds fewer.
@@ -84,7 +84,7 @@ func (c *Claim) CountRefusal() {
 
 // classify returns the class that the claim has with n more bytes.
 func (c *Claim) classify(n int64) class {
-	little := c.budget.limit.Load() / reserveShare / 2
+	little := c.budget.limit / reserveShare / 2
 	switch {
 	case c.held-c.base+n > min(maxSmall, little):
 		return classLarge

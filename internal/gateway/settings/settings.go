@@ -239,7 +239,7 @@ type Upstream struct {
 	// The timeout for the provider to send text, reasoning or a tool call, 1s to 1h. Pings and
 	// opening events do not count. After that, the model's fallback
 	// serves the request, or the caller gets a 504. By default, the gateway waits as long as the
-	// caller does.
+	// caller does, but at most 1h for a request of more than 1 MiB.
 	AnswerWithin time.Duration `yaml:"answer_within"`
 	// Whether callers may use routes that reach the whole account at the provider, such as
 	// files and batches: `pass` or `refuse`. By default, they may only if they use their own
