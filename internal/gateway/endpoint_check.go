@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/url"
 
+	"andon/internal/gateway/budget"
+	"andon/internal/gateway/intake"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -26,8 +28,29 @@ type checkStage interface {
 // checkState is the state that every check has.
 type checkState struct {
 	x       *exchange
+	claim   *budget.Claim  // for the body of the check; run takes it over
 	header  unsentResponse // what the stages have told the caller in headers
 	refusal *wire.Problem  // set when the check ends; nil: it is allowed
+}
+
+// readCheckBody reads a check of at most gateway.max_body bytes. It also claims room for the texts that are decoded
+// from it, and for the chat request that stands for it. Its errors are those of package intake.
+func (g *Gateway) readCheckBody(w http.ResponseWriter, r *http.Request, claim *budget.Claim) ([]byte, error) {
+	body, err := intake.Read(w, r, claim, nil, int(g.cfg.MaxBody))
+	if err != nil {
+		return nil, err
+	}
+	claim.Admit()
+	if !claim.Grow(r.Context(), 2*len(body)) {
+		return nil, intake.ErrOverloaded
+	}
+	return body, nil
+}
+
+// allowsUnread reports whether a check passes although p has kept it from being read. Unlike a request, a check needs
+// no memory to pass, so an overload refuses none in observe mode. p may be nil.
+func (g *Gateway) allowsUnread(p *wire.Problem) bool {
+	return p != nil && p.Code == codeOverloaded && g.cfg.Observes()
 }
 
 var chatURL = &url.URL{Path: "/v1/chat/completions"}
@@ -45,6 +68,10 @@ func (k *checkState) run(g *Gateway, stage checkStage, r *http.Request, can upst
 	x := g.beginExchange(k.header, r, can)
 	k.x = x
 	x.check = stage
+	if k.claim != nil {
+		x.claim = *k.claim
+		*k.claim = budget.Claim{}
+	}
 	defer x.end()
 	x.wr = openai.Wire
 	x.rt, _ = x.wr.Match(http.MethodPost, chatURL.Path, "", r.Header.Get)

@@ -5,17 +5,18 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
 	"andon/correction"
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/identity"
+	"andon/internal/gateway/intake"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
@@ -59,7 +60,17 @@ type checkedRequest struct {
 // serveGuardrail answers one check.
 func (g *Gateway) serveGuardrail(w http.ResponseWriter, r *http.Request) {
 	w.Header()["Content-Type"] = contentJSON
-	check, p := g.readCheck(w, r)
+	claim := g.openClaim(r, nil)
+	defer claim.Release()
+	check, p := g.readCheck(w, r, &claim)
+	if g.allowsUnread(p) {
+		w.Write(guardrail.Allow())
+		return
+	}
+	if p != nil && p.Code == codeOverloaded { // After status 503, LiteLLM may be set to let the request pass.
+		w.Write(guardrail.Block(p.Message()))
+		return
+	}
 	if p != nil {
 		w.WriteHeader(p.Status)
 		w.Write(openai.Wire.AppendError(nil, p))
@@ -69,6 +80,7 @@ func (g *Gateway) serveGuardrail(w http.ResponseWriter, r *http.Request) {
 		g.agent.NoteLiteLLMHook(hasHook) // Other clients, such as curl, show nothing about LiteLLM.
 	}
 	s := &guardrailStage{check: check}
+	s.claim = &claim
 	// A request check always counts, because a client can repeat its call ID.
 	if check.IsResponse() || check.IsRepeated() && !g.cfg.Guardrail.Precheck {
 		s.earlier, _ = g.checked.Get(check, time.Now())
@@ -91,7 +103,7 @@ func (g *Gateway) serveGuardrail(w http.ResponseWriter, r *http.Request) {
 }
 
 // readCheck authenticates LiteLLM and reads its check.
-func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.Check, *wire.Problem) {
+func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request, claim *budget.Claim) (*guardrail.Check, *wire.Problem) {
 	given, wanted := sha256.Sum256([]byte(r.Header.Get("X-Api-Key"))), sha256.Sum256([]byte(g.cfg.Guardrail.Key))
 	switch {
 	case g.cfg.Guardrail.Key == "":
@@ -108,9 +120,12 @@ func (g *Gateway) readCheck(w http.ResponseWriter, r *http.Request) (*guardrail.
 		w.Header().Set("Allow", http.MethodPost)
 		return nil, &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "unknown_route", Title: "Wrong method", Detail: "Send guardrail checks with POST."}
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(g.cfg.MaxBody)))
-	if limit, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return nil, tooLarge("exceeds " + strconv.FormatInt(limit.Limit, 10) + " bytes. Raise gateway.max_body, because a check has each text twice.")
+	body, err := g.readCheckBody(w, r, claim)
+	if errors.Is(err, intake.ErrOverloaded) {
+		return nil, overloaded()
+	}
+	if errors.Is(err, intake.ErrTooLarge) {
+		return nil, tooLarge("exceeds " + strconv.FormatInt(int64(g.cfg.MaxBody), 10) + " bytes. Raise gateway.max_body, because a check has each text twice.")
 	} else if err != nil {
 		return nil, brokenBody()
 	}

@@ -2,13 +2,14 @@ package gateway
 
 import (
 	"errors"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
 
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/identity"
+	"andon/internal/gateway/intake"
 	"andon/internal/gateway/refusal"
 	"andon/internal/lib/jsonlimit"
 	"andon/internal/wire"
@@ -76,13 +77,19 @@ func (g *Gateway) serveAgentHook(w http.ResponseWriter, r *http.Request, name ho
 		}
 		check.caller = caller
 	}
-	check.Check, check.unreadable = g.readAgentCheck(w, r, name)
+	check.claim = new(g.openClaim(r, check.caller))
+	defer check.claim.Release()
+	check.Check, check.unreadable = g.readAgentCheck(w, r, name, check.claim)
 	check.precedesModelCall = name == hook.GeminiCLI && check.Event == hook.Prompt && r.URL.RawQuery == hook.ModelCallQuery
 	var answer hook.Answer
-	if check.Event == hook.Other { // To a Stop event, a refusal would mean that the agent has to go on.
+	switch {
+	case g.allowsUnread(check.unreadable):
+	case check.Event == hook.Other: // To a Stop event, a refusal would mean that the agent has to go on.
 		g.noteCheckModel(check)
-	} else if verdict := g.decideHook(w, r, check); verdict.refusal != nil {
-		answer = name.RefuseCheck(&check.Check, verdict.message, verdict.endsRun)
+	default:
+		if verdict := g.decideHook(w, r, check); verdict.refusal != nil {
+			answer = name.RefuseCheck(&check.Check, verdict.message, verdict.endsRun)
+		}
 	}
 	w.Header().Set("Andon-Hook", string(name)) // The command of `andon config hooks` accepts no answer without an Andon header.
 	w.Write(answer.Encode())
@@ -119,8 +126,8 @@ func explainEmptyKey(r *http.Request, p *wire.Problem) *wire.Problem {
 }
 
 // readAgentCheck returns as much of a check as can be read, and why the rest cannot.
-func (g *Gateway) readAgentCheck(w http.ResponseWriter, r *http.Request, name hook.Name) (hook.Check, *wire.Problem) {
-	body, p := g.readHookBody(w, r)
+func (g *Gateway) readAgentCheck(w http.ResponseWriter, r *http.Request, name hook.Name, claim *budget.Claim) (hook.Check, *wire.Problem) {
+	body, p := g.readHookBody(w, r, claim)
 	if p != nil {
 		return hook.Check{}, p
 	}
@@ -135,11 +142,14 @@ func (g *Gateway) readAgentCheck(w http.ResponseWriter, r *http.Request, name ho
 }
 
 // readHookBody reads a check of at most gateway.max_body bytes.
-func (g *Gateway) readHookBody(w http.ResponseWriter, r *http.Request) ([]byte, *wire.Problem) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(g.cfg.MaxBody)))
-	if limit, ok := errors.AsType[*http.MaxBytesError](err); ok {
+func (g *Gateway) readHookBody(w http.ResponseWriter, r *http.Request, claim *budget.Claim) ([]byte, *wire.Problem) {
+	body, err := g.readCheckBody(w, r, claim)
+	if errors.Is(err, intake.ErrOverloaded) {
+		return nil, overloaded()
+	}
+	if errors.Is(err, intake.ErrTooLarge) {
 		p := tooLarge("")
-		p.Detail = "Andon refused this check, because it exceeds " + strconv.FormatInt(limit.Limit, 10) +
+		p.Detail = "Andon refused this check, because it exceeds " + strconv.FormatInt(int64(g.cfg.MaxBody), 10) +
 			" bytes. Send less at a time, or ask the gateway's operator to raise gateway.max_body."
 		return nil, p
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/identity"
 	"andon/internal/lib/webhook"
 	"andon/internal/wire"
@@ -20,7 +21,13 @@ func (g *Gateway) serveAnthropicHook(w http.ResponseWriter, r *http.Request, pro
 		writeHookError(w, badSignature(err))
 		return
 	}
-	body, unread := g.readHookBody(w, r)
+	claim := g.openClaim(r, nil)
+	defer claim.Release()
+	body, unread := g.readHookBody(w, r, &claim)
+	if g.allowsUnread(unread) {
+		w.Write(hook.Verdict{Action: hook.ActionAllow}.Encode())
+		return
+	}
 	if unread != nil { // Its signature cannot be checked, so it is not recorded for the organization.
 		if unread.Status == http.StatusRequestEntityTooLarge && !isProbe {
 			g.warn(&g.rejectedFrames, r, describeLargeFrames)
@@ -35,7 +42,7 @@ func (g *Gateway) serveAnthropicHook(w http.ResponseWriter, r *http.Request, pro
 			return
 		}
 	}
-	w.Write(g.decideFrame(w, r, body, probe).Encode())
+	w.Write(g.decideFrame(w, r, body, &claim, probe).Encode())
 }
 
 // verifyFrame checks a frame's signature. It warns operators of a bad one, because Anthropic may be ignoring the error.
@@ -67,13 +74,13 @@ func badSignature(cause error) *wire.Problem {
 
 // decideFrame returns the verdict on a frame whose sender is known. It never waits for a hold, because Anthropic waits
 // for a few seconds only.
-func (g *Gateway) decideFrame(w http.ResponseWriter, r *http.Request, body []byte, probe *order.Probe) hook.Verdict {
+func (g *Gateway) decideFrame(w http.ResponseWriter, r *http.Request, body []byte, claim *budget.Claim, probe *order.Probe) hook.Verdict {
 	frame, err := hook.ReadFrame(body)
 	if frame.Event == hook.Other {
 		return hook.Verdict{Action: hook.ActionAllow}
 	}
 	caller := &identity.Caller{Org: g.cfg.Hooks.Anthropic.Org, User: first(frame.Users), IsSigned: true}
-	check := &hookCheck{Check: frame.Check, name: hook.Anthropic, caller: caller, users: frame.Users, probe: probe}
+	check := &hookCheck{Check: frame.Check, name: hook.Anthropic, caller: caller, users: frame.Users, probe: probe, claim: claim}
 	if err != nil {
 		check.unreadable = explainUnreadCheck(err, "")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/budget"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/observe"
@@ -30,6 +31,7 @@ type hookCheck struct {
 	mayWait    bool             // the sender waits for an operator's decision on a hold
 	unreadable *wire.Problem    // why the check is malformed; nil if it is not
 	probe      *order.Probe
+	claim      *budget.Claim // for its body
 
 	precedesModelCall bool // it is about a prompt, and the agent asks again before it calls a model
 }
@@ -60,6 +62,7 @@ type hookStage struct {
 // decideHook decides and records a check. It writes only Andon's headers to w.
 func (g *Gateway) decideHook(w http.ResponseWriter, r *http.Request, check *hookCheck) hookVerdict {
 	s := &hookStage{check: check}
+	s.claim = check.claim
 	chat := newChatRequest(r)
 	if check.name == hook.Anthropic { // Its address and headers say nothing about the caller.
 		s.channel = effect.ChannelAt(order.NewAnthropicHooks(g.cfg.Hooks.Anthropic.Org))

@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"andon/internal/gateway/budget"
+	"andon/internal/gateway/explain"
 	"andon/internal/gateway/identity"
 	"andon/internal/wire"
 )
 
 // codeOverloaded is the error code of a request for which the budget for buffered bytes has no room.
-const codeOverloaded = "andon_overloaded"
+const codeOverloaded = explain.CodeOverloaded
 
 // overloaded returns the error for a request beyond the budget.
 func overloaded() *wire.Problem {

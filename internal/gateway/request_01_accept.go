@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/acknowledge"
+	"andon/internal/gateway/extproc"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/probing"
@@ -169,6 +170,9 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		return p
 	}
 	x.claim = g.openClaim(r, c.caller)
+	if s, ok := x.w.(*extproc.Stream); ok {
+		s.DrawOn(&x.claim)
+	}
 	c.wire, c.route, c.userAgent = x.wr, x.rt, first(r.Header["User-Agent"])
 	c.client = *http.NewResponseController(x.w)
 	if p = x.upgrade(c); p != nil {

@@ -65,7 +65,8 @@ func (ps *promptStage) screen(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	caller := clean.Caller{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users)}
-	copyBytes := toClaimed(len(x.body)) // for the decoded text, which patterns and detectors get
+	// Patterns and detectors get a decoded copy of the text. It can use the room that was claimed for a rewrite.
+	copyBytes := max(0, toClaimed(len(x.body))-max(0, x.bodyBytes-cap(x.body)))
 	if !x.claim.Grow(ctx, copyBytes) {
 		x.noteDisconnect(c)
 		return &noRoom, ""

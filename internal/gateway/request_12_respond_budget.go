@@ -6,6 +6,7 @@ import (
 
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/failover"
+	"andon/internal/gateway/job"
 )
 
 // This file makes the buffers of a response draw on the budget for buffered bytes.
@@ -64,7 +65,8 @@ func (x *exchange) resizeBuffer(size int) {
 // needsWhole reports whether enforcement needs all of the response before its caller gets any of it.
 func (a *plainAnswer) needsWhole() bool {
 	x := a.x
-	return !x.g.cfg.Observes() && (a.metered || a.retrieved || a.screened || a.begins || x.rewrite.tokenLimit().rule != nil)
+	describesJob := a.begins && x.job.kind != job.Response
+	return !x.g.cfg.Observes() && (a.metered || a.retrieved || a.screened || describesJob || x.rewrite.tokenLimit().rule != nil)
 }
 
 // growBuffer enlarges a full x.buf to at most limit bytes, and reports whether the budget had room. It waits for room

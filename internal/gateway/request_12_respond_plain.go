@@ -40,6 +40,9 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	err = a.read()
 	x.tally.unused = a.whole && upstream.RefusedUnused(resp.StatusCode, a.body)
 	if err == errNoRoom {
+		if a.begins && x.job.kind == job.Response { // The provider has stored it, and its ID comes first.
+			x.job.note(c, x.buf)
+		}
 		conn.Close()
 		return x.deny(c, &noRoom, "")
 	}

@@ -47,11 +47,12 @@ func (x *exchange) estimateInput(c *call) int64 {
 	return c.req.InputTokens
 }
 
-// assumeUnseenOutput sets the output of a request whose client has left before the response arrived, because the
-// provider may still finish and bill it.
+// assumeUnseenOutput sets the output of a request whose client has left before the response arrived, or whose
+// response found no room in the budget. The provider may still finish and bill it.
 func (x *exchange) assumeUnseenOutput() {
 	c, t := x.call, &x.tally
-	if c.state.Load() != gone || !c.sent || !x.generates() || x.timing.First > 0 || t.outputTokens() > 0 {
+	isUnseen := c.state.Load() == gone || x.late == &noRoom
+	if !isUnseen || !c.sent || !x.generates() || x.timing.First > 0 || t.outputTokens() > 0 {
 		return
 	}
 	if x.job.kind == job.Background && x.job.work == nil { // It runs to its end, and its ID is unknown.

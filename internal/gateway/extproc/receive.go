@@ -3,12 +3,12 @@ package extproc
 import (
 	"cmp"
 	"encoding/binary"
-	"errors"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/mem"
 
 	"andon/internal/gateway/budget"
+	"andon/internal/gateway/intake"
 )
 
 // Envoy sends a request's body as one message, and gRPC's RecvMsg would allocate all of it twice before anyone could
@@ -26,13 +26,8 @@ type transportStream interface {
 // readBytes is how much of a message is read at a time.
 const readBytes = 1 << 20
 
-var errOverloaded = errors.New("the budget for buffered bytes has no room for the request")
-
 // DrawOn makes a large body draw on the handler's claim until RoundTrip has answered Envoy.
 func (s *Stream) DrawOn(claim *budget.Claim) { s.claim = claim }
-
-// IsOverloaded reports whether a read of the request has failed because the budget had no room.
-func (s *Stream) IsOverloaded() bool { return s.isOverloaded }
 
 // receiveWithinBudget receives the next message about the request.
 func (s *Stream) receiveWithinBudget(m *message) error {
@@ -48,11 +43,10 @@ func (s *Stream) receiveWithinBudget(m *message) error {
 	if header[0] != 0 || length > int64(s.cfg.MaxBody+messageRoom) {
 		return cmp.Or(readMessage(transport, length, nil), errMalformed)
 	}
-	s.releaseContent()
+	s.releaseContent() // In observability mode, a body has several messages.
 	if length > maxChunk {
 		if !s.claim.Grow(s.request.Context(), int(length)) {
-			s.isOverloaded = true
-			return cmp.Or(readMessage(transport, length, nil), errOverloaded)
+			return cmp.Or(readMessage(transport, length, nil), intake.ErrOverloaded)
 		}
 		s.claimed = int(length)
 	}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"andon/internal/gateway/budget"
+	"andon/internal/gateway/intake"
 	"andon/internal/gateway/upstream"
 )
 
@@ -37,8 +38,7 @@ type Stream struct {
 
 	claim         *budget.Claim // nil: the request's body draws on no budget
 	claimed       int           // the part of claim that is for content
-	isOverloaded  bool
-	messageHeader [5]byte // gRPC's flag for compression, and the length
+	messageHeader [5]byte       // gRPC's flag for compression, and the length
 
 	messages chan message  // nil until watch; closed when Envoy has closed the stream
 	released chan struct{} // closed when the handler has returned
@@ -165,6 +165,8 @@ func (s *Stream) receiveContent() error {
 	}
 	var m message
 	switch err := s.receiveWithinBudget(&m); {
+	case errors.Is(err, intake.ErrOverloaded):
+		return err
 	case err != nil:
 		return errClosed
 	case m.phase == requestBody: // A buffered body is whole even without end_of_stream, because trailers may follow.
