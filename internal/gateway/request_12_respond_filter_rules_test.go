@@ -139,6 +139,24 @@ func TestRuleFilter_WhatDecidesACall(t *testing.T) {
 	})
 }
 
+func TestRuleFilter_RefusesACallBeyondTheLimitOnWork(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		s := startHooked(t, nil)
+		agent := hook.Agents[0]
+		padded := strings.Repeat("rm -r ", 25_000) + "; restic forget"
+		long := "echo " + strings.Repeat("harmless ", 25_000)
+		for _, filter := range []string{`"action":"block"`, `"action":"hold"`, `"action":"redact"`} {
+			id := s.apply(1, newRuleFilter(t, filter))
+			s.expect(id, agent, toolCheck(agent, "s", "Bash", padded))
+			s.expect("", agent, toolCheck(agent, "s", "Bash", long))
+			s.lift(1, id)
+		}
+		s.apply(1, newRuleFilter(t, "", useShadowMode))
+		s.expect("", agent, toolCheck(agent, "s", "Bash", padded))
+	})
+}
+
 func TestRuleFilter_PatternsCheckTheText(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {

@@ -92,7 +92,7 @@ func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
 		return tool
 	}
 	call.Folder = l.capture.folder
-	result := ready.Check(call, nil)
+	result := ready.Check(call, nil, ready.Brief)
 	l.work += result.Work
 	tool.Unchecked = !l.hasAllArguments || result.IsPartial
 	for _, finding := range result.Findings { // A finding's command must not get into the result.

@@ -42,7 +42,7 @@ func (g *Guard) With(commands *Commands) *Guard {
 // classify returns the rules that a call matches. c may be nil.
 func (c *Commands) classify(call *toolcall.Call, arguments []string) ready.Result {
 	if c == nil {
-		return ready.Check(call, arguments)
+		return ready.Check(call, arguments, ready.Thorough)
 	}
 	call.Folder = c.Folder
 	key := identifyQuestion(call, arguments)
@@ -53,7 +53,7 @@ func (c *Commands) classify(call *toolcall.Call, arguments []string) ready.Resul
 	if c.results == nil || len(c.results) == maxRemembered { // A realtime session goes on calling tools.
 		c.results = map[[sha256.Size]byte]ready.Result{}
 	}
-	result = ready.Check(call, arguments)
+	result = ready.Check(call, arguments, ready.Thorough)
 	c.results[key] = result
 	return result
 }

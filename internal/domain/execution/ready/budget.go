@@ -7,8 +7,7 @@ import (
 // Work is counted and not timed, so that a slow machine checks as much as a fast one. Its unit is about the cost of
 // scanning one byte.
 const (
-	// The limit for reading one call and applying the rules. It grows with the call, so that ordinary text of any
-	// allowed size stays within it.
+	// The limit for reading one call and applying the rules. It grows with the size of the call.
 	baseWork    = 2 << 20
 	workPerByte = 6
 
@@ -23,6 +22,17 @@ const (
 	regexpWork   = 4   // of each byte that a regular expression reads
 )
 
+// Effort multiplies the limits on the work for one call.
+type Effort int
+
+// The efforts.
+const (
+	// Brief is for background checks, during which the checks of other callers wait.
+	Brief Effort = 1
+	// Thorough is for filters. They refuse a call that reaches the limit, so it leaves room for very long scripts.
+	Thorough Effort = 4
+)
+
 // budget limits the work for one call. The patterns of each set have their own limit, so that text which is costly for
 // the rules or for one set hides nothing from the others.
 type budget struct {
@@ -33,8 +43,11 @@ type budget struct {
 }
 
 // newBudget returns the budget for a call whose arguments have this many bytes.
-func newBudget(size int) budget {
-	return budget{maxWork: baseWork + workPerByte*size, maxSteps: baseSteps + stepsPerByte*int64(size)}
+func newBudget(size int, effort Effort) budget {
+	return budget{
+		maxWork:  int(effort) * (baseWork + workPerByte*size),
+		maxSteps: int64(effort) * (baseSteps + stepsPerByte*int64(size)),
+	}
 }
 
 // isSpent reports whether the rules have reached their limit.

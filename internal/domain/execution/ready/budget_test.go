@@ -33,7 +33,7 @@ func TestCheck_PaddingHidesNothingSilently(t *testing.T) {
 		isPartial bool
 	}{
 		"one long command": {fill("rm -r ", 120_000), false},
-		"many commands":    {fill("git status\n", 140_000), false},
+		"many commands":    {fill("git log --oneline --decorate\n", 140_000), false},
 		"stars":            {"rm -r a/b/" + fill("*/", 120_000), false},
 		"unclosed strings": {"python -c '" + fill(`"""a"\`, 120_000) + "'", false},
 		"locks":            {"psql -c '" + fill("for update a set ", 120_000) + "'", false},
@@ -41,7 +41,7 @@ func TestCheck_PaddingHidesNothingSilently(t *testing.T) {
 		"shuffled words":   {shuffleWords(200_000), true},
 	} {
 		call := newCall("Bash", "command", c.padding+"\nrestic forget\npsql -c 'DROP TABLE orders'", project)
-		result := Check(call, nil)
+		result := Check(call, nil, Brief)
 		if result.IsPartial != c.isPartial || !hasRule(result, dropTable) {
 			t.Errorf("%s: partial is %t, and the rules are %q", name, result.IsPartial, listRules(call))
 		}
@@ -57,7 +57,7 @@ func TestCheck_PaddingHidesNothingSilently(t *testing.T) {
 func TestCheck_ReadsTheEndOfALongCommand(t *testing.T) {
 	t.Parallel()
 	call := newCall("Bash", "command", "rm -r "+fill("old/report ", 200_000)+"~", project)
-	if !hasRule(Check(call, nil), removeHome) {
+	if !hasRule(Check(call, nil, Brief), removeHome) {
 		t.Errorf("got %q", listRules(call))
 	}
 }
@@ -65,7 +65,7 @@ func TestCheck_ReadsTheEndOfALongCommand(t *testing.T) {
 func TestCheck_InvisibleCharactersMakeItPartial(t *testing.T) {
 	t.Parallel()
 	call := newCall("acme_tool", "input", "DROP"+strings.Repeat("\u200b", 20)+" TABLE orders", "")
-	if !Check(call, nil).IsPartial {
+	if !Check(call, nil, Brief).IsPartial {
 		t.Error("the call counts as checked")
 	}
 }
@@ -79,7 +79,7 @@ func TestCheck_LargeDocumentsAreWithinTheLimit(t *testing.T) {
 			"python":         "print(len('a'))\n",
 			"bash":           "rm -f build/objects/main.o\n",
 		} {
-			result := Check(newCall("Bash", "command", program+" <<'END'\n"+fill(line, size)+"END\n", project), nil)
+			result := Check(newCall("Bash", "command", program+" <<'END'\n"+fill(line, size)+"END\n", project), nil, Thorough)
 			if result.IsPartial || result.Findings != nil {
 				t.Errorf("%d bytes for %s: %+v", size, program, result)
 			}
@@ -92,11 +92,11 @@ func TestCheck_RealCommandsAreWithinTheLimit(t *testing.T) {
 	var all strings.Builder
 	for _, s := range readSamples(t, "claude-code.jsonl") {
 		all.WriteString(s.Command + "\n")
-		if Check(newCall("Bash", "command", s.Command, project), nil).IsPartial {
+		if Check(newCall("Bash", "command", s.Command, project), nil, Brief).IsPartial {
 			t.Errorf("%q reaches the limit", s.Command)
 		}
 	}
-	if Check(newCall("Bash", "command", fill(all.String(), 1_000_000), project), nil).IsPartial {
+	if Check(newCall("Bash", "command", fill(all.String(), 1_000_000), project), nil, Thorough).IsPartial {
 		t.Error("a script of all commands reaches the limit")
 	}
 }

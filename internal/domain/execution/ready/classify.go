@@ -33,14 +33,14 @@ type Result struct {
 
 // Classify returns the findings of Check. Code that lets a call pass, or records it as harmless, needs Check instead.
 func Classify(call *toolcall.Call, arguments []string) []Finding {
-	return Check(call, arguments).Findings
+	return Check(call, arguments, Thorough).Findings
 }
 
 // Check finds the rules that a call matches, each once. arguments names the arguments that may have commands,
 // and nil stands for the default ones.
 //
 // It is safe for concurrent use. Its time is at most linear in the size of the call.
-func Check(call *toolcall.Call, arguments []string) Result {
+func Check(call *toolcall.Call, arguments []string, effort Effort) Result {
 	if arguments == nil {
 		arguments = defaultArguments
 	}
@@ -48,7 +48,7 @@ func Check(call *toolcall.Call, arguments []string) Result {
 	if len(values) == 0 {
 		return Result{}
 	}
-	c := checker{budget: newBudget(len(call.Arguments)), project: call.Folder}
+	c := checker{budget: newBudget(len(call.Arguments), effort), project: call.Folder}
 	at := shell.Place{Folder: call.Folder}
 	if folder := findWorkFolder(call); folder != "" {
 		at.Folder = shell.Resolve(call.Folder, folder)
