@@ -43,6 +43,7 @@ var rows = []row{
 	{name: "stop", run: stopRow, full: 40, quick: 10, compared: true},
 	{name: "stop10k", run: stop10kRow, full: 60, quick: 10},
 	{name: "hook", run: hookRow, full: 15, quick: 4},
+	{name: "commands", run: commandsRow, full: 3, quick: 1},
 	{name: "block", run: blockRow, full: 8, quick: 3},
 	{name: "list", run: listRow, full: 32, quick: 3},
 	{name: "trigger", run: triggerRow, full: 3, quick: 3, compared: true},
