@@ -188,7 +188,7 @@ func TestModel(t *testing.T) {
 			},
 			"restart": func(*rapid.T) { c = start() },
 			"resync": func(t *rapid.T) {
-				signed, err := c.fleet.SignedState(correction.KnownNeeds())
+				signed, _, err := c.fleet.SignedState(correction.KnownNeeds())
 				if err == nil {
 					err = follower.Resync(signed)
 				}

@@ -15,7 +15,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/control/state"
-	"andon/internal/control/state/past"
 	"andon/internal/lib/releases"
 	"andon/ledger"
 )
@@ -57,7 +56,7 @@ func replayLedgers(t *testing.T, path string, minTypes int) {
 		must(t, json.Unmarshal(lines.Bytes(), &l))
 		ledgers++
 		s := state.New()
-		was := []*past.State{present(s)}
+		was := []*pastState{present(s)}
 		for range l.Entries {
 			if !lines.Scan() {
 				t.Fatal("the file ends within a ledger")

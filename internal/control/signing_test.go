@@ -334,7 +334,9 @@ func TestASigningKeyThatIsAway(t *testing.T) {
 		v.close(nil)
 		w.c.trust.RenewSigner()
 		w.create(stopLarge)
-		if got := len(must2(w.c.fleet.SignedState(correction.KnownNeeds()))); got == 0 {
+		policy, _, signErr := w.c.fleet.SignedState(correction.KnownNeeds())
+		must(t, signErr)
+		if got := len(policy); got == 0 {
 			t.Fatal("no state is signed")
 		}
 		if w.ok(200, "GET", "/signing-keys", "", &l); l.Keys[1].Trouble != "" {

@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/syncx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -56,8 +57,14 @@ const MaxConflicts = 8
 // If ctx asks for it, Execute returns only once gateways enforce the command (see WaitKey),
 // or once it is decided, without writing anything (see Try).
 func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
+	return c.ExecuteInQueue(ctx, nil, actor, decide)
+}
+
+// ExecuteInQueue is Execute for commands that come in bulk. Those that share a queue wait there for each other, so any
+// other command, such as a stop, waits for at most one of them. The queue may be nil.
+func (c *Core) ExecuteInQueue(ctx context.Context, queue *syncx.LongMutex, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
 	before := c.RevisionNow()
-	entries, err := c.commit(ctx, actor, decide)
+	entries, err := c.commit(ctx, queue, actor, decide)
 	if err == nil {
 		noteWritten(ctx, entries)
 		c.Hooks.Settle(ctx, before)
@@ -66,7 +73,11 @@ func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.S
 }
 
 // commit is Execute without waiting for gateways.
-func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
+func (c *Core) commit(ctx context.Context, queue *syncx.LongMutex, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
+	if queue != nil {
+		queue.Lock()
+		defer queue.Unlock()
+	}
 	c.command.Lock()
 	defer c.command.Unlock()
 	if c.Lifetime.Err() != nil {

@@ -56,3 +56,8 @@ func (c *Core) BetweenCommands(read func(s *state.State)) {
 	defer c.command.Unlock()
 	read(c.state)
 }
+
+// KeyIndex returns the index of API keys, for use without the state's lock. The caller must not hold that lock.
+func (c *Core) KeyIndex() *state.KeyIndex {
+	return Read(c, func(s *state.State) *state.KeyIndex { return s.KeyIndex })
+}

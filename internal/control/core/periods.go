@@ -46,7 +46,7 @@ func (h *timeline) copyNamed(s *state.State, c *correction.Correction) {
 	}
 	for _, id := range ids {
 		if k := s.Keys[id]; k != nil && h.keys.Keys[id] == nil {
-			h.keys.Keys[id] = new(*k)
+			h.keys.Keys[id] = k
 		}
 	}
 	for _, name := range state.ListNames(c) {

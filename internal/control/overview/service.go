@@ -109,6 +109,7 @@ func (c *Service) listCheckable(op *state.Operator) []api.Correction {
 	return core.Read(c.Core, func(s *state.State) (out []api.Correction) {
 		early := c.EarliestNow()
 		for _, r := range c.Unended(s) {
+			c.YieldReadLock()
 			warnings := c.fleet.UnsparedUsers(s, &r.Correction)
 			isCheckable := r.Params.Filter != nil || len(warnings) > 0
 			if isCheckable && !r.Status(early).Ended() && !s.HiddenFrom(op, r.ID) {

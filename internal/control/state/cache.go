@@ -20,7 +20,7 @@ import (
 type CacheOptions struct {
 	Path     string           // of a local file that no other State uses
 	Logger   *slog.Logger     // default: no log
-	Interval uint64           // entries between two saves, and so about the most that a start replays; default: 1,000
+	Interval uint64           // entries between two saves, and so about the most that a start replays, but see keysPerInterval; default: 1,000
 	Memory   int              // bytes of recently read history that stay in memory; default: controlconfig.DefaultCacheMemory
 	HasRoom  func() bool      // reports whether the file may grow without taking space that the ledger needs; default: always
 	OnRead   func(key string) // is called for each row of history that is read after Open; for tests
@@ -37,6 +37,8 @@ type cache struct {
 	pager  *paged.Pager  // of the State in use
 	folded atomic.Uint64 // its size
 	log    atomic.Pointer[ledger.Log]
+
+	intervals int // since a save was last due; only folds use it
 
 	lifetime context.Context
 	end      context.CancelFunc
@@ -77,6 +79,9 @@ func Open(ctx context.Context, log ledger.Log, options CacheOptions) (*State, er
 		return nil, err
 	}
 	s := r.state
+	if s.KeyIndex == nil {
+		s.KeyIndex = newKeyIndex(s.KeyList)
+	}
 	s.cache, s.pager.Read, s.pager.RecentBytes = c, c.readRow, cmp.Or(c.Memory, controlconfig.DefaultCacheMemory)
 	c.pager, c.saved = s.pager, r.saved
 	c.file.Store(r.file)
@@ -131,12 +136,22 @@ func (s *State) Close() error {
 	return nil
 }
 
+// keysPerInterval is how many API keys add one interval between two saves. A save reads and writes every key, so its
+// cost for each entry would otherwise grow with their number.
+const keysPerInterval = 5000
+
 // noteFolded tells the cache, which may be nil, the new size of the State in use. It never waits.
-func (c *cache) noteFolded(size uint64) {
+func (c *cache) noteFolded(size uint64, keys int) {
 	if c == nil {
 		return
 	}
-	if c.folded.Store(size); size%c.Interval == 0 {
+	c.folded.Store(size)
+	if size%c.Interval != 0 {
+		return
+	}
+	c.intervals++
+	if c.intervals > keys/keysPerInterval {
+		c.intervals = 0
 		select {
 		case c.due <- struct{}{}:
 		default:

@@ -116,7 +116,7 @@ func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Ord
 	}
 	after, setApps := s.foldRecoveredApps(e, &b, o)
 	for _, k := range b.Keys {
-		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] {
+		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] != nil {
 			return nil, fmt.Errorf("API key %q already exists: %w", k.ID, api.ErrInconsistent)
 		}
 		o.PutKeys = append(o.PutKeys, after.KeyForOrder(k))
@@ -192,16 +192,13 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		found(api.Recovered{Kind: RecoveredList, ID: "list:" + l.Name, Says: says, Name: l.Name, Was: was})
 	}
 	for _, k := range b.Keys {
-		rec := &KeyRecord{Key: k, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
-		s.Keys[k.ID], s.KeyHashes[k.Hash] = rec, true
-		s.KeyList = append(s.KeyList, rec)
-		s.Weight += EncodedSize(s.KeyForOrder(k))
-		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
+		s.InsertKey(k, e)
 		r.AsOf[RecoveredRevocation+" "+k.ID] = b.IssuedAt
 	}
 	for _, id := range b.Revoked {
-		k := s.Keys[id]
-		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
+		k := *s.Keys[id]
+		k.RevokedAt = e.At.UTC()
+		s.storeKey(k)
 		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
 		found(api.Recovered{Kind: RecoveredRevocation, ID: id, Says: "API key " + id + " of " + k.Org + " is revoked"})
 	}
@@ -313,7 +310,9 @@ func foldReinstated(s *State, e ledger.Entry, b entry.ReinstatedBody, o *order.O
 	}
 	o.PutKeys = []order.Key{s.KeyForOrder(k.Key)}
 	return func() {
-		k.RevokedAt, k.Revision = time.Time{}, s.Revision
+		reinstated := *k
+		reinstated.RevokedAt = time.Time{}
+		s.storeKey(reinstated)
 		s.Weight += EncodedSize(s.KeyForOrder(k.Key))
 		s.Restored.close(b.ID)
 	}, nil

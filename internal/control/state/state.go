@@ -71,9 +71,10 @@ type State struct {
 	list        paged.List[string] // their IDs, in the order of acceptance
 	Unended     []*Record          // the corrections whose end is not in the ledger; each fold changes it in place
 	Keys        map[string]*KeyRecord
-	KeyList     []*KeyRecord
+	KeyList     []*KeyRecord // oldest first; each fold changes it in place
+	KeyIndex    *KeyIndex    // Folds must not read it, because the copy that the cache saves has none.
 	Apps        map[string]*AppRecord
-	KeyHashes   map[string]bool
+	KeyHashes   map[string]*KeyRecord
 	RevokedFor  map[string][]string // the IDs of the API keys that were revoked for each incident
 	Operators   map[string]*Operator
 	Tokens      map[[sha256.Size]byte]*Operator
@@ -107,10 +108,11 @@ type State struct {
 
 func New() *State {
 	return &State{
-		Summary: Summary{Unmeasured: map[string]bool{}},
-		parts:   parts{Incident: incidentState{book: *incident.NewBook()}},
+		Summary:  Summary{Unmeasured: map[string]bool{}},
+		KeyIndex: newKeyIndex(nil),
+		parts:    parts{Incident: incidentState{book: *incident.NewBook()}},
 
-		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{}, RevokedFor: map[string][]string{},
+		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]*KeyRecord{}, RevokedFor: map[string][]string{},
 		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
 		Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
 	}
@@ -152,7 +154,7 @@ func (s *State) foldEntry(decoded decodedEntry) (*order.Order, error) {
 	s.noteRevocation(e)
 	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At
-	s.cache.noteFolded(s.Size)
+	s.cache.noteFolded(s.Size, len(s.Keys))
 	return o, nil
 }
 

@@ -45,7 +45,7 @@ func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRe
 		return nil, fmt.Errorf("application %q is not registered: %w", name, api.ErrInconsistent)
 	}
 	before, weight := s.Apps[name], 0
-	var reached []*KeyRecord
+	var reached []string
 	set := func(a *AppRecord) {
 		if a == nil {
 			delete(s.Apps, name)
@@ -63,7 +63,7 @@ func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRe
 		now := s.KeyForOrder(k.Key)
 		weight += EncodedSize(now)
 		o.PutKeys = append(o.PutKeys, now)
-		reached = append(reached, k)
+		reached = append(reached, k.ID)
 	}
 	set(before)
 	return func() {
@@ -74,8 +74,8 @@ func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRe
 		s.Restored.Apps[name] = e.At.UTC()
 		s.Restored.close("app:" + name)
 		s.Weight += weight
-		for _, k := range reached {
-			k.Revision = s.Revision
+		for _, id := range reached {
+			s.storeKey(*s.Keys[id])
 		}
 	}, nil
 }
@@ -100,10 +100,10 @@ func (s *State) foldRecoveredApps(e ledger.Entry, b *entry.RecoveredBody, o *ord
 		items = append(items, &api.Recovered{Kind: RecoveredApp, ID: "app:" + a.Name, Name: a.Name, Says: a.Says(was), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), AdoptOnly: true})
 	}
 	weight := 0
-	var reached []*KeyRecord
+	var reached []string
 	for _, k := range s.KeyList {
 		if was, is := s.KeyForOrder(k.Key), after.KeyForOrder(k.Key); k.RevokedAt.IsZero() && !slices.Equal(was.UseCases, is.UseCases) {
-			weight, reached = weight+EncodedSize(is)-EncodedSize(was), append(reached, k)
+			weight, reached = weight+EncodedSize(is)-EncodedSize(was), append(reached, k.ID)
 			if !slices.Contains(b.Revoked, k.ID) {
 				o.PutKeys = append(o.PutKeys, is)
 			}
@@ -111,8 +111,8 @@ func (s *State) foldRecoveredApps(e ledger.Entry, b *entry.RecoveredBody, o *ord
 	}
 	return after, func() {
 		s.Apps, s.Weight = after.Apps, s.Weight+weight
-		for _, k := range reached {
-			k.Revision = s.Revision
+		for _, id := range reached {
+			s.storeKey(*s.Keys[id])
 		}
 		for _, i := range items {
 			s.Restored.close(i.ID)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"andon/correction"
 )
@@ -198,7 +199,10 @@ func (b *forecastBuilder) add(rule correction.Correction, p *premise) {
 		b.addAlone(rule, p)
 		return
 	}
-	key := fmt.Sprint(p.certain, rule.Scope)
+	key := strconv.FormatBool(p.certain)
+	if !rule.Scope.All { // Most blocks apply to every model, and printing a scope is slow.
+		key += fmt.Sprint(rule.Scope)
+	}
 	if rule.Except != nil { // For a nil pointer, fmt would recover from a panic in String, which is very slow.
 		key += fmt.Sprint(*rule.Except)
 	}

@@ -2,8 +2,6 @@ package callers
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -54,7 +53,7 @@ func reportInvalidKey() error {
 func draftAcceptance(s *state.State, key *state.KeyRecord, version string, now time.Time) ([]core.Draft, error) {
 	current := core.Planned(s).TermsVersion(key.Org)
 	switch {
-	case !isValidKey(key, now):
+	case !key.IsValid(now):
 		return nil, reportInvalidKey()
 	case current == "":
 		return nil, api.NewProblem("no_plan", "There are no terms to accept, because the provider has not published any yet.")
@@ -72,14 +71,9 @@ func draftAcceptance(s *state.State, key *state.KeyRecord, version string, now t
 }
 
 // listOrgsWithKeys returns the organizations that have a valid API key, sorted.
-func listOrgsWithKeys(s *state.State, now time.Time) []string {
-	orgs := map[string]bool{}
-	for _, k := range s.KeyList {
-		if isValidKey(k, now) {
-			orgs[k.Org] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(orgs))
+func listOrgsWithKeys(keys *state.KeyIndex, now time.Time) []string {
+	hasValidKey := func(org string) bool { return keys.AnyValid(state.KeyFilter{state.KeyOrg: {org}}, now) }
+	return slicesx.SortUnique(slicesx.Filter(keys.ListValues(state.KeyOrg), hasValidKey))
 }
 
 func reportNoTerms() error {
@@ -91,9 +85,11 @@ func reportNoTerms() error {
 func (c *Service) listCustomerTerms(*core.Call) (api.CustomerTermsList, error) {
 	list := api.CustomerTermsList{Customers: []api.CustomerTerms{}}
 	var current *plan.Plan
+	orgs := listOrgsWithKeys(c.KeyIndex(), c.Cfg.Now())
 	c.View(func(s *state.State) {
 		current = core.Planned(s)
-		for _, org := range listOrgsWithKeys(s, c.Cfg.Now()) {
+		for _, org := range orgs {
+			c.YieldReadLock()
 			list.Customers = append(list.Customers, api.CustomerTerms{Org: org, Accepted: findAcceptance(s, org)})
 		}
 	})
@@ -124,7 +120,7 @@ func (c *Service) getCustomerTerms(cl *core.Call) (api.CorrectionPolicy, error) 
 			return reportNoTerms()
 		}
 		isPlanned := p.TermsOf(org) != nil || len(p.DependantsOf(nil, []string{org})) > 0
-		if org == "" || isPlanned || slices.Contains(listOrgsWithKeys(s, c.Cfg.Now()), org) {
+		if org == "" || isPlanned || s.KeyIndex.AnyValid(state.KeyFilter{state.KeyOrg: {org}}, c.Cfg.Now()) {
 			return nil
 		}
 		return api.NewProblem("not_found", "The organization "+words.QuoteInput(org)+

@@ -184,7 +184,7 @@ func (c *Service) listAcknowledgements(cl *core.Call) (api.Acknowledgements, err
 			v.UseCase = cor.Params.UseCase
 			v.By = cor.Params.AcknowledgeBy
 			v.Acknowledged = append(v.Acknowledged, r.Receipts...)
-			owing(s, &cor, by)
+			c.owing(s, &cor, by)
 		}
 	})
 	if r == nil {
@@ -227,8 +227,8 @@ func (c *Service) listAcknowledgements(cl *core.Call) (api.Acknowledgements, err
 	return v, nil
 }
 
-// owing adds the keys that have the use case and did not acknowledge it, by org.
-func owing(s *state.State, cor *correction.Correction, by map[string]*api.Missing) {
+// owing adds the keys that have the use case and did not acknowledge it, by org. Call it only inside View.
+func (c *Service) owing(s *state.State, cor *correction.Correction, by map[string]*api.Missing) {
 	probe := *cor
 	probe.Params.Action, probe.Params.AcknowledgeBy, probe.Acknowledged = "", time.Time{}, nil
 	p := preview.Subjects(&probe)
@@ -236,7 +236,8 @@ func owing(s *state.State, cor *correction.Correction, by map[string]*api.Missin
 		return
 	}
 	var v correction.Verdict
-	for _, k := range s.KeyList {
+	for k := range s.KeyIndex.All() {
+		c.YieldReadLock()
 		own := s.KeyForOrder(k.Key) // including the use cases of its application
 		if !k.RevokedAt.IsZero() || slices.Contains(cor.Acknowledged, k.Org) || slices.Contains(cor.Acknowledged, entry.KeyID+k.ID) || !preview.RefusesKey(p, &own, own.UseCases, &v) {
 			continue

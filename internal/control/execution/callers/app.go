@@ -12,7 +12,6 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
 
@@ -41,9 +40,7 @@ func (c *Service) listApps(cl *core.Call) (api.AppList, error) {
 
 func appViewOf(s *state.State, a *state.AppRecord) api.App {
 	v := api.App{Name: a.Name, UseCases: a.UseCases, RegisteredAt: a.At, RegisteredBy: a.By}
-	v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
-		return k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+a.Name)
-	})
+	v.Keys = countAppKeys(s, a.Name)
 	return v
 }
 
@@ -129,12 +126,7 @@ func draftApp(s *state.State, what appWhat) ([]core.Draft, error) {
 	if s.Apps[name] == nil && len(s.Apps) >= maxApps {
 		return nil, api.NewProblem("too_many_apps", "You can register at most "+strconv.Itoa(maxApps)+" applications. Delete one that you no longer need.")
 	}
-	more := 0
-	for _, k := range s.KeyList {
-		if k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+name) {
-			more += state.EncodedSize(what.Put.UseCases)
-		}
-	}
+	more := countAppKeys(s, name) * state.EncodedSize(what.Put.UseCases)
 	return []core.Draft{{Kind: entry.TypeApp, Body: *what.Put}}, namedlist.CheckOrderSize(s, more)
 }
 
@@ -152,9 +144,7 @@ func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.
 		return slices.ContainsFunc(a, func(u string) bool { return !slices.Contains(b, u) })
 	}
 	less, more := misses(was, is), misses(is, was)
-	if !less && !more || !slices.ContainsFunc(s.KeyList, func(k *state.KeyRecord) bool {
-		return k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+name)
-	}) {
+	if !less && !more || countAppKeys(s, name) == 0 {
 		return nil
 	}
 	for _, r := range s.Unended {
@@ -182,4 +172,9 @@ type unlinkWhat struct {
 
 func (c *Service) doUnlink(s *state.State, op *state.Operator, b unlinkWhat, _ time.Time) ([]core.Draft, error) {
 	return c.draftUnlink(s, b.ID, b.Link)
+}
+
+// countAppKeys returns how many unrevoked API keys belong to an application.
+func countAppKeys(s *state.State, name string) int {
+	return s.KeyIndex.CountUnrevoked(state.KeyAttribute, state.AppAttribute+name)
 }

@@ -137,7 +137,7 @@ func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created
 			key = k.Key
 			return nil, nil
 		}
-		if s.KeyHashes[hash] { // a second entry with this hash would be refused
+		if s.KeyHashes[hash] != nil { // a second entry with this hash would be refused
 			return nil, ErrRevoked
 		}
 		want.ID, want.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
@@ -186,7 +186,7 @@ func (c *Service) getKey(cl *core.Call) (api.Key, error) {
 func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 	secret, hash := operators.Secret(KeyPrefix)
 	var id string
-	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+	_, err := c.ExecuteInQueue(cl.R.Context(), &c.creations, cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		k, err := newKeyKey(spec, now)
 		if err != nil {
 			return nil, err
@@ -213,11 +213,9 @@ func (c *Service) createKey(cl *core.Call, spec api.NewKey) (api.Key, error) {
 
 func (c *Service) listKeys(cl *core.Call) (api.KeyList, error) {
 	list := api.KeyList{Keys: []api.Key{}}
-	c.View(func(s *state.State) {
-		for _, k := range s.KeyList {
-			list.Keys = append(list.Keys, namedlist.ViewKey(k))
-		}
-	})
+	for k := range c.KeyIndex().All() {
+		list.Keys = append(list.Keys, namedlist.ViewKey(k))
+	}
 	return list, nil
 }
 
@@ -228,7 +226,7 @@ func (c *Service) revokeKey(cl *core.Call) (api.Key, error) {
 		return api.Key{}, err
 	}
 	id := cl.R.PathValue("id")
-	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	_, err = c.ExecuteInQueue(cl.R.Context(), &c.revocations, cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		return DraftRevocation(s, cl.Op, id, reason, cl.Query().Get("incident"))
 	})
 	if err != nil {

@@ -18,7 +18,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -109,11 +108,7 @@ func (c *Service) sharing(ctx context.Context, value string) int {
 	} else {
 		probe.Scope.Attributes = []string{value}
 	}
-	n := core.Read(c.Core, func(s *state.State) int {
-		return slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
-			return k.RevokedAt.IsZero() && (slices.Contains(k.Attributes, value) || "org="+k.Org == value)
-		})
-	})
+	n := preview.CountSharing(c.KeyIndex(), value)
 	v, err := c.preview.Preview(ctx, &probe)
 	if err != nil {
 		return n
@@ -181,6 +176,9 @@ func concerns(r *state.Record, k *order.Key) bool {
 		if slices.Contains(values, l.Link) {
 			return true
 		}
+	}
+	if !preview.FilterSubjects(&r.Correction).Matches(k) { // This spares compiling each of thousands of blocks.
+		return false
 	}
 	var v correction.Verdict
 	p := preview.Subjects(&r.Correction)

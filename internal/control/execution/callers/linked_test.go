@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/ledger"
 	"andon/order"
 )
 
@@ -16,8 +17,8 @@ import (
 func BenchmarkLearnLinks(b *testing.B) {
 	s := state.New()
 	for i := range 10_000 {
-		k := &state.KeyRecord{Key: order.Key{ID: fmt.Sprintf("k-%d", i), Org: fmt.Sprintf("org-%d", i/10), User: fmt.Sprintf("u-%d", i), Attributes: []string{fmt.Sprintf("device=d-%d", i), "plan=free"}}}
-		s.Keys[k.ID], s.KeyList = k, append(s.KeyList, k)
+		k := order.Key{ID: fmt.Sprintf("k-%d", i), Org: fmt.Sprintf("org-%d", i/10), User: fmt.Sprintf("u-%d", i), Attributes: []string{fmt.Sprintf("device=d-%d", i), "plan=free"}}
+		s.InsertKey(k, ledger.Entry{})
 	}
 	r := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block", Linked: []string{"device"}},
 		Scope: correction.Scope{Users: []string{"u-7"}}, Reason: "r"}}

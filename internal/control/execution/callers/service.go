@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/syncx"
 	"andon/order"
 )
 
@@ -17,6 +18,9 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	preview *preview.Service
+
+	creations   syncx.LongMutex // the queue of commands that create API keys
+	revocations syncx.LongMutex // the queue of commands that revoke them
 
 	AppealURL func() string // returns the address of the form for appeals, or ""
 }

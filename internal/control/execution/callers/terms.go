@@ -155,9 +155,9 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 			if f := p.Fallback(d.Fallback); f != nil {
 				v.Fallback = f.Model
 			}
-			v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
-				return k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org)
-			})
+			for _, org := range slicesx.Union(d.Orgs) {
+				v.Keys += s.KeyIndex.CountUnrevoked(state.KeyOrg, org)
+			}
 			for _, r := range s.Unended {
 				if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
 					continue
@@ -190,13 +190,8 @@ func reaches(s *state.State, cor *correction.Correction, org string) bool {
 	if len(cor.Links) == 0 || !effect.CanFollowToOrg(cor, org) {
 		return false
 	}
-	linked := func(link string) bool { return slices.Contains(cor.Links, link) }
-	for _, k := range s.KeyList {
-		if k.Org == org && k.RevokedAt.IsZero() && slices.ContainsFunc(k.Attributes, linked) {
-			return true
-		}
-	}
-	return linked("org=" + org)
+	linked := state.KeyFilter{state.KeyOrg: {org}, state.KeyAttribute: cor.Links}
+	return slices.Contains(cor.Links, "org="+org) || s.KeyIndex.Any(linked, func(k *state.KeyRecord) bool { return k.RevokedAt.IsZero() })
 }
 
 // addOnFallback adds the corrections that refuse a dependent system's requests to its fallback. The system is
@@ -311,20 +306,12 @@ func (c *Service) findCallerKey(authorization string) (order.Key, bool) {
 	sum := sha256.Sum256([]byte(strings.TrimSpace(secret)))
 	hash := hex.EncodeToString(sum[:])
 	return core.ReadPair(c.Core, func(s *state.State) (order.Key, bool) {
-		if !strings.EqualFold(scheme, "Bearer") || !s.KeyHashes[hash] {
+		k := s.KeyHashes[hash]
+		if !strings.EqualFold(scheme, "Bearer") || k == nil {
 			return order.Key{}, false
 		}
-		for _, k := range s.KeyList {
-			if k.Hash == hash {
-				return k.Key, isValidKey(k, c.Cfg.Now())
-			}
-		}
-		return order.Key{}, false
+		return k.Key, k.IsValid(c.Cfg.Now())
 	})
-}
-
-func isValidKey(k *state.KeyRecord, now time.Time) bool {
-	return k.RevokedAt.IsZero() && (k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt))
 }
 
 // yours returns what the plan says about an org.

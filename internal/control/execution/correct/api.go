@@ -164,6 +164,7 @@ type listing struct {
 // startListing chooses the candidates. It returns false if the parameter "after" names no correction.
 func (c *Service) startListing(l *listing, q core.Query) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
+		l.answer.Revision = s.Revision // A client that asks for later changes must also get those made during the listing.
 		switch {
 		case l.lapsed:
 			l.setCandidates(s, s.RecentlyLapsed(c.EarliestNow()))
@@ -195,13 +196,16 @@ func (l *listing) setCandidates(s *state.State, records []*state.Record) {
 	l.at, l.count = func(i int) *state.Record { return s.Correction(records[i].ID) }, len(records)
 }
 
+// viewsPerLock is how many corrections a listing describes before it lets a waiting command run.
+const viewsPerLock = 25
+
 // listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
 func (c *Service) listMore(op *state.Operator, l *listing) bool {
 	return core.UpdateValue(c.Core, func(s *state.State) bool {
 		now := c.Cfg.Now()
 		early, effect := c.EarliestNow(), c.fleet.Tally(s, now)
-		l.answer.Revision = s.Revision
-		for end := min(l.count, l.from+correctionsMost); l.from < end; l.from++ {
+		lastView := len(l.answer.Corrections) + viewsPerLock
+		for end := min(l.count, l.from+correctionsMost); l.from < end && len(l.answer.Corrections) < lastView; l.from++ {
 			i := l.from
 			if l.newest {
 				i = l.count - 1 - l.from

@@ -138,7 +138,8 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 		}
 		cor.ExpiresAt = time.Time{}
 		scope := foldedText(cor.Scope)
-		for _, r := range s.Unended {
+		for _, r := range c.Unended(s) {
+			c.YieldReadLock()
 			if made != nil && r.Position() >= made.Position() {
 				break
 			}

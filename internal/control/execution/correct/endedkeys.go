@@ -1,13 +1,10 @@
 package correct
 
 import (
-	"slices"
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 )
 
 // endedKeys returns the revoked and expired keys that keep callers whom a correction names from being
@@ -18,15 +15,16 @@ func endedKeys(s *state.State, cor *correction.Correction, now time.Time) (ids [
 	if cor.Action() == correction.ActionAllowOnly || len(who.Keys)+len(who.Orgs)+len(who.Users) == 0 {
 		return nil, false
 	}
-	has := func(values []string, v string) bool { return len(values) == 0 || slices.Contains(values, v) }
-	users := slicesx.Map(who.Users, correction.FoldUser)
-	for _, k := range s.KeyList {
-		switch {
-		case !has(who.Keys, k.ID), len(who.Keys) == 0 && !(has(who.Orgs, k.Org) && has(users, correction.FoldUser(k.User))):
-		case fleet.KeyEnded(k, now):
-			ids = append(ids, k.ID)
-		case len(who.Keys) == 0:
+	filter := state.KeyFilter{state.KeyID: who.Keys}
+	if len(who.Keys) == 0 {
+		filter = state.NewKeyFilter(who.Only(correction.DimOrgs | correction.DimUsers))
+		if s.KeyIndex.AnyValid(filter, now) {
 			return nil, false
+		}
+	}
+	for _, k := range s.KeyIndex.List(filter) {
+		if !k.IsValid(now) {
+			ids = append(ids, k.ID)
 		}
 	}
 	return ids, len(who.Keys) > 0 && len(ids) == len(who.Keys) && len(cor.Links) == 0

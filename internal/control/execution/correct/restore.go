@@ -248,7 +248,7 @@ func addRevertedValues(s *state.State, op *state.Operator, lines []api.RestoreLi
 func leftAlone(s *state.State, then *past.State) []string {
 	out := []string{}
 	for _, k := range s.KeyList {
-		if then.Keys[k.ID] && !k.RevokedAt.IsZero() {
+		if !k.RevokedAt.IsZero() && s.Past.HadKey(k.ID, then.Size) {
 			out = append(out, "API key "+k.ID+" was revoked and stays revoked")
 		}
 	}

@@ -20,8 +20,8 @@ type entryCheck struct {
 	c         *Service
 	cl        *core.Call
 	dimension string
-	of        func(*state.KeyRecord) []string // values that keys have in this dimension; nil: not checked
-	known     map[string]bool
+	keys      *state.KeyIndex // nil: entries are not compared with API keys
+	field     state.KeyField
 
 	unknown, shortened int
 	first, number      string // first unknown entry, and first shortened number
@@ -38,13 +38,12 @@ type entryCheck struct {
 
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
 func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
-	e := &entryCheck{c: c, cl: cl, dimension: dimension, of: keyValues(dimension), pseudonyms: pseudonyms{known: true}}
+	e := &entryCheck{c: c, cl: cl, dimension: dimension, pseudonyms: pseudonyms{known: true}}
 	return core.Read(c.Core, func(s *state.State) *entryCheck {
-		if len(s.Keys) == 0 { // a proxy names the callers
-			e.of = nil
-		}
-		if e.of != nil {
-			e.known = knownValues(s, e.of)
+		field, isOfKeys := keyFields[dimension]
+		if isOfKeys && len(s.Keys) > 0 { // Without keys, a proxy names the callers.
+			e.keys = s.KeyIndex
+			e.field = field
 		}
 		return e
 	})
@@ -59,7 +58,7 @@ func (e *entryCheck) entry(entry string) (string, error) {
 	if err := notReserved(e.dimension, entry); err != nil {
 		return "", err
 	}
-	if e.of != nil && !e.known[entry] {
+	if e.keys != nil && !e.keys.Has(e.field, entry) {
 		if e.unknown++; e.unknown == 1 {
 			e.first = strings.Clone(entry)
 		}
@@ -98,9 +97,7 @@ func notReserved(dimension, entry string) error {
 func (e *entryCheck) warnings() (out []api.Warning) {
 	out = e.private.warnings()
 	if e.unknown > 0 {
-		have := core.Read(e.c.Core, func(s *state.State) string {
-			return KeysHave(s, e.first, e.of)
-		})
+		have := KeysHave(e.keys, e.field, e.first)
 		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("Some list entries match no API key (%d in total), such as %q%s. They can match only callers that a trusted proxy identifies, so check their spelling.", e.unknown, api.Short(e.first), have)})
 	}
 	if e.shortened > 0 {

@@ -229,24 +229,12 @@ func (c *Service) onList(m bus.Msg) {
 // KeysHave lists values that keys have instead of an unknown one, for a message: the same
 // value in another case, or else a few others. For attributes, only those with the same
 // name.
-func KeysHave(s *state.State, value string, of func(*state.KeyRecord) []string) string {
-	name, _, attribute := strings.Cut(value, "=")
-	const most = 5
-	var all []string // the first ones, sorted, and one more
-	for _, k := range s.Keys {
-		for _, v := range of(k) {
-			if strings.EqualFold(v, value) {
-				return fmt.Sprintf(" (existing API keys have %q)", api.Short(v))
-			}
-			if other, _, _ := strings.Cut(v, "="); v == "" || attribute && !strings.EqualFold(other, name) {
-				continue
-			}
-			if at, found := slices.BinarySearch(all, v); !found && at <= most {
-				all = slices.Insert(all, at, v)
-				all = all[:min(len(all), most+1)]
-			}
-		}
+func KeysHave(keys *state.KeyIndex, field state.KeyField, value string) string {
+	if spelling := keys.FindSpelling(field, value); spelling != "" {
+		return fmt.Sprintf(" (existing API keys have %q)", api.Short(spelling))
 	}
+	const most = state.KeyExamples - 1
+	all := keys.ListExamples(field, value)
 	if len(all) == 0 {
 		return ""
 	}

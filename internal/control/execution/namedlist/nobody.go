@@ -1,11 +1,9 @@
 package namedlist
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
-	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -34,7 +32,11 @@ func (c *Service) mayMatchKey(name string) bool {
 		l = s.Lists[name]
 		keys = len(s.Keys)
 	})
-	if l == nil || keys == 0 || keyValues(l.Dimension) == nil {
+	if l == nil || keys == 0 {
+		return true
+	}
+	field, isOfKeys := keyFields[l.Dimension]
+	if !isOfKeys {
 		return true
 	}
 	c.Store.reading.Lock()
@@ -43,9 +45,7 @@ func (c *Service) mayMatchKey(name string) bool {
 	if last.digest == l.Digest && (last.matches || last.keys == keys) {
 		return last.matches
 	}
-	values := core.Read(c.Core, func(s *state.State) map[string]bool {
-		return knownValues(s, keyValues(l.Dimension))
-	})
+	values := c.KeyIndex().ListValues(field)
 
 	c.Store.reading.Lock()
 	defer c.Store.reading.Unlock()
@@ -53,33 +53,10 @@ func (c *Service) mayMatchKey(name string) bool {
 	if err != nil {
 		return true
 	}
-	matches := slices.ContainsFunc(slices.Collect(maps.Keys(values)), set.Has)
+	matches := slices.ContainsFunc(values, set.Has)
 	c.keyChecks[name] = keyCheck{l.Digest, keys, matches}
 	return matches
 }
 
-// keyValues returns the function that gives a key's values in a dimension; nil if keys do not determine them.
-func keyValues(dimension string) func(*state.KeyRecord) []string {
-	switch dimension {
-	case "orgs":
-		return func(k *state.KeyRecord) []string { return []string{k.Org} }
-	case "tiers":
-		return func(k *state.KeyRecord) []string { return []string{k.Tier} }
-	case "attributes":
-		return func(k *state.KeyRecord) []string { return k.Attributes }
-	case "keys":
-		return func(k *state.KeyRecord) []string { return []string{k.ID} }
-	}
-	return nil
-}
-
-// knownValues returns the values of all keys.
-func knownValues(s *state.State, of func(*state.KeyRecord) []string) map[string]bool {
-	known := map[string]bool{}
-	for _, k := range s.Keys {
-		for _, v := range of(k) {
-			known[v] = true
-		}
-	}
-	return known
-}
+// keyFields has the dimensions of lists whose values API keys determine.
+var keyFields = map[string]state.KeyField{"orgs": state.KeyOrg, "tiers": state.KeyTier, "attributes": state.KeyAttribute, "keys": state.KeyID}

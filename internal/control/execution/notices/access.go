@@ -9,6 +9,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/slicesx"
+	"andon/order"
 )
 
 // readAccess prepares a topic to tell each customer what happens to its requests. It reads the same state as the
@@ -39,12 +40,15 @@ func (c *Service) readAccess(s *state.State, t *topic, models effect.Catalog) {
 			snapshot.Active = append(snapshot.Active, effect.Active{Correction: &enforced, Replaces: r.With})
 		}
 	}
-	t.Forecaster = thread.NewForecaster(snapshot)
-	for _, key := range s.KeyList {
-		if key.RevokedAt.IsZero() && (key.ExpiresAt.IsZero() || key.ExpiresAt.After(now)) {
-			t.Forecaster.AddKey(&key.Key)
+	keys := s.KeyIndex
+	t.Forecaster = thread.NewForecaster(snapshot, func(org string) (valid []*order.Key) {
+		for _, key := range keys.List(state.KeyFilter{state.KeyOrg: {org}}) {
+			if key.IsValid(now) {
+				valid = append(valid, &key.Key)
+			}
 		}
-	}
+		return valid
+	})
 }
 
 // listKeptVersions returns, by model, the versions that restorations keep stopped.

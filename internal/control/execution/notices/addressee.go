@@ -167,7 +167,7 @@ func (c *Service) checkOrgIsKnown(t *topic, org string) error {
 		return nil
 	}
 	hasAffected := func(r *thread.Restriction) bool { return r.Hit != nil && r.Hit(org) }
-	if slices.Contains(c.listKnownOrgs(t), org) || slices.ContainsFunc(t.Restrictions, hasAffected) {
+	if c.KeyIndex().Has(state.KeyOrg, org) || slices.Contains(c.listKnownOrgs(t), org) || slices.ContainsFunc(t.Restrictions, hasAffected) {
 		return nil
 	}
 	says := "Andon does not know the organization " + words.QuoteInput(org) + ", because no API key or contact belongs to it, and the notice's incident and corrections do not name it."
@@ -177,7 +177,7 @@ func (c *Service) checkOrgIsKnown(t *topic, org string) error {
 	return api.BadField("org", says+" If the name is right, first add the address as a contact of that customer.")
 }
 
-// listKnownOrgs returns the organizations that a topic, an API key or a contact names. The list has duplicates.
+// listKnownOrgs returns the organizations that a topic or a contact names. The list has duplicates.
 func (c *Service) listKnownOrgs(t *topic) []string {
 	orgs := slices.Clone(t.namedOrgs)
 	for _, a := range slices.Concat(t.dir.customers, t.addresses[:t.knownAddresses]) {
@@ -190,9 +190,6 @@ func (c *Service) listKnownOrgs(t *topic) []string {
 		orgs = append(orgs, r.Scope.Orgs...)
 	}
 	c.View(func(s *state.State) {
-		for _, k := range s.KeyList {
-			orgs = append(orgs, k.Org)
-		}
 		if in := s.Book().Incident(t.Thread); in != nil {
 			orgs = append(orgs, in.Subject.Orgs...)
 		}

@@ -91,12 +91,17 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	var masked bool
 	var hooks []effect.Channel
 	var withheld withheldStages
+	var keys *state.State
 	c.View(func(s *state.State) {
 		w.pseudonyms = c.fleet.Pseudonyms()
-		err = w.complete(s, now)
+		keys = &state.State{KeyIndex: s.KeyIndex, Apps: maps.Clone(s.Apps)}
+	})
+	err = w.complete(keys, now)
+	c.View(func(s *state.State) {
 		w.surfaceOf(c.fleet.Live())
 		failovers = c.fleet.Failovers(s)
 		hooks = c.fleet.ListHookChannels()
+		force = slices.Grow(force, len(s.Unended))
 		for _, r := range c.Unended(s) {
 			if r.Status(now).EnforcedOrSuspended() {
 				force = append(force, r.Correction)
@@ -195,15 +200,16 @@ func addGaps(v *api.Explanation) {
 	}
 }
 
-// complete adds what all valid keys that fit the caller have in common.
+// complete adds what all valid keys that fit the caller have in common. That can be every key, so it runs without
+// the lock, on a state that has only KeyIndex and Apps.
 func (w *explained) complete(s *state.State, now time.Time) error {
-	k := s.Keys[w.Key]
-	if w.Key != "" && k == nil {
+	named := state.KeyFilter{state.KeyID: {w.Key}}
+	if w.Key != "" && !s.KeyIndex.Has(state.KeyID, w.Key) {
 		return api.NewProblem("not_found", "There is no API key with the ID "+strconv.Quote(api.Short(w.Key))+".")
 	}
-	if k != nil && fleet.KeyEnded(k, now) {
+	if w.Key != "" && !s.KeyIndex.AnyValid(named, now) {
 		w.ended = true
-		w.addCaveat("API key " + k.ID + " was revoked or has expired, so gateways refuse its requests with status 401.")
+		w.addCaveat("API key " + w.Key + " was revoked or has expired, so gateways refuse its requests with status 401.")
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
 	if verified {
@@ -214,7 +220,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		}
 	}
 	if len(fit) == 0 {
-		if len(s.KeyList) > 0 && (w.Org != "" || w.User != "" || len(w.Attributes) > 0) {
+		if len(s.KeyIndex.ListValues(state.KeyID)) > 0 && (w.Org != "" || w.User != "" || len(w.Attributes) > 0) {
 			w.notes = append(w.notes, "No valid API key matches this caller, so the result is based only on the values that you gave.")
 		}
 		return nil
@@ -253,10 +259,14 @@ func (w *explained) resolveExactPseudonym(all []correction.Correction) {
 // fittingKeys returns the keys that fit the caller in all but the user. A key that has ended only
 // fits if it is the one that was given.
 func (w *explained) fittingKeys(s *state.State, now time.Time) (fit []*state.KeyRecord) {
-	same := func(asked, has string) bool { return asked == "" || asked == has }
-	for _, k := range s.KeyList {
-		if (w.Key == k.ID || w.Key == "" && !fleet.KeyEnded(k, now)) && same(w.Org, k.Org) && same(w.Tier, k.Tier) && same(w.Surface, k.Surface) &&
-			!slices.ContainsFunc(w.Attributes, func(a string) bool { return !slices.Contains(k.Attributes, a) }) {
+	filter := state.KeyFilter{state.KeyAttribute: w.Attributes}
+	for field, value := range map[state.KeyField]string{state.KeyID: w.Key, state.KeyOrg: w.Org, state.KeyTier: w.Tier, state.KeySurface: w.Surface} {
+		if value != "" {
+			filter[field] = []string{value}
+		}
+	}
+	for _, k := range s.KeyIndex.List(filter) {
+		if (w.Key != "" || k.IsValid(now)) && !slices.ContainsFunc(w.Attributes, func(a string) bool { return !slices.Contains(k.Attributes, a) }) {
 			fit = append(fit, k)
 		}
 	}

@@ -45,13 +45,13 @@ func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []a
 	if !c.hasInstead(cor) {
 		return nil
 	}
-	models := c.fleet.Catalog()
+	older := core.Read(c.Core, func(*state.State) string { return c.fleet.NameGatewaysWithoutFailover() })
+	if cor.IsFailover() && older == "" {
+		return nil
+	}
+	allDropped := c.readSnapshot(c.fleet.Catalog()).ListDropped(cor)
 	c.View(func(s *state.State) {
-		older := c.fleet.NameGatewaysWithoutFailover()
-		if cor.IsFailover() && older == "" {
-			return
-		}
-		for _, dropped := range Snapshot(models, s, c.EarliestNow()).ListDropped(cor) {
+		for _, dropped := range allDropped {
 			names := slices.Clone(dropped.IDs)
 			for i, id := range names[:min(len(names), maxDescribed)] {
 				names[i] = id + " (" + s.Describe(&s.Correction(id).Correction) + ")"

@@ -28,13 +28,9 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 		return nil
 	}
 	models := c.fleet.Catalog()
-	var everyone *effect.Forecast
-	var callers *effect.Forecast
-	c.View(func(s *state.State) {
-		snapshot := omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor)
-		everyone = snapshot.Forecast(models.Requests(correction.Scope{}), cor)
-		callers = snapshot.ForecastRefused(cor)
-	})
+	snapshot := c.readRelated(models, cor)
+	everyone := snapshot.Forecast(models.Requests(correction.Scope{}), cor)
+	callers := snapshot.ForecastRefused(cor)
 	for _, m := range models.Sorted() {
 		groups := insteadOf(m, everyone, callers)
 		if len(groups) == 1 && (len(cor.Scope.Versions) == 0 || m.Derivative != "") {

@@ -43,26 +43,19 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 	if p == nil {
 		return nil
 	}
-	keys, sharing := make([]*order.Key, 0, len(s.KeyList)+len(more)), 0
-	for i := range more {
-		keys = append(keys, &more[i])
-	}
-	for _, k := range s.KeyList {
-		if k.RevokedAt.IsZero() {
-			keys = append(keys, &k.Key)
-		}
-	}
-	sharing = len(keys)
-	for _, k := range s.KeyList {
-		if !k.RevokedAt.IsZero() {
-			keys = append(keys, &k.Key)
-		}
-	}
 	l := &Learning{R: r, B: entry.LinkedBody{ID: r.ID}, Shared: map[string]int{}}
-	for _, k := range keys[:sharing] {
-		for _, v := range LinkValues(&r.Correction, k.Org, k.Attributes) {
-			l.Shared[v]++
+	pending := map[string]int{} // how many of the new keys have each value
+	for _, k := range more {
+		for _, value := range LinkValues(&r.Correction, k.Org, k.Attributes) {
+			pending[value]++
 		}
+	}
+	countValues := func(k *order.Key) []string {
+		values := LinkValues(&r.Correction, k.Org, k.Attributes)
+		for _, value := range values {
+			l.Shared[value] = CountSharing(s.KeyIndex, value) + pending[value]
+		}
+		return values
 	}
 	var v correction.Verdict
 	var first []string // links of the blocked subjects themselves
@@ -71,18 +64,19 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 			first = append(first, known.Link)
 		}
 	}
-	for _, k := range keys {
+	for _, k := range rankKeys(more, s.KeyIndex.List(FilterSubjects(&r.Correction))) {
 		if RefusesKey(p, k, nil, &v) {
-			for _, value := range LinkValues(&r.Correction, k.Org, k.Attributes) {
+			for _, value := range countValues(k) {
 				if l.Learn(api.LinkWhy{Link: value, Key: k.ID}) {
 					first = append(first, value)
 				}
 			}
 		}
 	}
-	for _, k := range keys {
-		values := LinkValues(&r.Correction, k.Org, k.Attributes)
-		via := slices.IndexFunc(values, func(v string) bool { return slices.Contains(first, v) && l.Shared[v] <= SharedMost })
+	first = slices.DeleteFunc(first, func(link string) bool { return CountSharing(s.KeyIndex, link)+pending[link] > SharedMost })
+	for _, k := range rankKeys(more, listLinkedKeys(s.KeyIndex, first)) {
+		values := countValues(k)
+		via := slices.IndexFunc(values, func(v string) bool { return slices.Contains(first, v) })
 		if via < 0 {
 			continue
 		}
@@ -94,6 +88,51 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 		return nil
 	}
 	return &l.B
+}
+
+// FilterSubjects returns a filter that selects at least the API keys that a block refuses without its links.
+func FilterSubjects(cor *correction.Correction) state.KeyFilter {
+	if cor.Scope.Unknown == "include" || cor.Action() == correction.ActionAllowOnly {
+		return state.KeyFilter{}
+	}
+	return state.NewKeyFilter(cor.Scope)
+}
+
+// splitLink returns the field and the value that the API keys with a link have.
+func splitLink(link string) (state.KeyField, string) {
+	if org, isOrg := strings.CutPrefix(link, "org="); isOrg {
+		return state.KeyOrg, org
+	}
+	return state.KeyAttribute, link
+}
+
+// CountSharing returns how many unrevoked API keys have a link.
+func CountSharing(keys *state.KeyIndex, link string) int { return keys.CountUnrevoked(splitLink(link)) }
+
+// listLinkedKeys returns the API keys that have any of these links, oldest first.
+func listLinkedKeys(keys *state.KeyIndex, links []string) []*state.KeyRecord {
+	filters := make([]state.KeyFilter, len(links))
+	for i, link := range links {
+		field, value := splitLink(link)
+		filters[i][field] = []string{value}
+	}
+	return keys.List(filters...)
+}
+
+// rankKeys returns the new keys, then the unrevoked ones, and then the others. A link names the first key that has it.
+func rankKeys(added []order.Key, issued []*state.KeyRecord) []*order.Key {
+	var keys, revoked []*order.Key
+	for i := range added {
+		keys = append(keys, &added[i])
+	}
+	for _, k := range issued {
+		if k.RevokedAt.IsZero() {
+			keys = append(keys, &k.Key)
+		} else {
+			revoked = append(revoked, &k.Key)
+		}
+	}
+	return append(keys, revoked...)
 }
 
 // Learning collects the links that one evaluation of the keys adds to a correction.
@@ -182,7 +221,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 	var keys []string
 	var by []string // links by which they are affected
 	var v correction.Verdict
-	for _, k := range s.KeyList {
+	for _, k := range listLinkedKeys(s.KeyIndex, links) {
 		if !k.RevokedAt.IsZero() || !RefusesKey(all, &k.Key, nil, &v) || RefusesKey(own, &k.Key, nil, &v) {
 			continue
 		}
@@ -209,16 +248,9 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 
 // linkedByNobody warns about attributes for links that no key has.
 func linkedByNobody(s *state.State, names []string) (out []api.Warning) {
-	of := func(k *state.KeyRecord) (have []string) {
-		for _, a := range k.Attributes {
-			name, _, _ := strings.Cut(a, "=")
-			have = append(have, name)
-		}
-		return have
-	}
 	for i, name := range names {
-		if name != "org" && !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(of(k), name) }) {
-			out = append(out, api.Warning{Code: "unknown_caller", Field: fmt.Sprintf("params.linked[%d]", i), Detail: fmt.Sprintf("No API key has the attribute %q%s, so it links only callers for which a trusted proxy supplies it.", api.Short(name), namedlist.KeysHave(s, name, of))})
+		if name != "org" && !s.KeyIndex.Has(state.KeyAttributeName, name) {
+			out = append(out, api.Warning{Code: "unknown_caller", Field: fmt.Sprintf("params.linked[%d]", i), Detail: fmt.Sprintf("No API key has the attribute %q%s, so it links only callers for which a trusted proxy supplies it.", api.Short(name), namedlist.KeysHave(s.KeyIndex, state.KeyAttributeName, name))})
 		}
 	}
 	return out

@@ -7,8 +7,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
-	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
 
@@ -39,11 +37,7 @@ func (c *Service) otherSellerWarnings(models effect.Catalog, cor *correction.Cor
 	if len(others) == 0 || cor.IsFailover() {
 		return nil
 	}
-	var forecast *effect.Forecast
-	c.View(func(s *state.State) {
-		snapshot := Snapshot(models, s, c.EarliestNow())
-		forecast = snapshot.Forecast(models.Requests(correction.Scope{}), nil)
-	})
+	forecast := c.readSnapshot(models).Forecast(models.Requests(correction.Scope{}), nil)
 	for _, model := range slices.Sorted(maps.Keys(others)) {
 		var served []string
 		for _, m := range others[model] {
@@ -65,9 +59,7 @@ func (c *Service) obstacleTo(pin *correction.Correction) effect.PinObstacle {
 		return effect.PinObstacle{}
 	}
 	models := c.fleet.Catalog()
-	return core.Read(c.Core, func(s *state.State) effect.PinObstacle {
-		return Snapshot(models, s, c.EarliestNow()).ObstacleTo(pin, "")
-	})
+	return c.readSnapshot(models).ObstacleTo(pin, "")
 }
 
 // stoppedPinWarnings warns if active corrections keep the callers of a pin from its version. The caller must not
@@ -91,9 +83,7 @@ func (c *Service) stoppedPinWarnings(pin *correction.Correction) []api.Warning {
 // version of a pin. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) WithholdsVersion() func(pin *correction.Correction, org string) bool {
 	models := c.fleet.Catalog()
-	snapshotFor := core.Read(c.Core, func(s *state.State) func(org string) *effect.Snapshot {
-		return Snapshot(models, s, c.EarliestNow()).ByOrg()
-	})
+	snapshotFor := c.readSnapshot(models).ByOrg()
 	return func(pin *correction.Correction, org string) bool {
 		return pin.Params.Pin != "" && snapshotFor(org).ObstacleTo(pin, org).Extent == effect.All
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // Snapshot returns the enforced corrections, for the evaluator. It points into the state, so the caller must
-// hold mu until it has made its forecasts.
+// hold mu until it has made its forecasts, or has detached it.
 func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snapshot {
 	snapshot := &effect.Snapshot{Models: models}
 	for _, r := range s.Unended {
@@ -35,19 +35,38 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 
 // forecastRefused prepares a forecast for the requests that a correction refuses. The caller must not hold mu.
 func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
-	models := c.fleet.Catalog()
-	return core.Read(c.Core, func(s *state.State) *effect.Forecast {
-		return omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor).ForecastRefused(cor)
+	return c.readRelated(c.fleet.Catalog(), cor).ForecastRefused(cor)
+}
+
+// readRelated returns a detached snapshot of the corrections that matter to the fallback of another one. The caller
+// must not hold mu.
+func (c *Service) readRelated(models effect.Catalog, cor *correction.Correction) *effect.Snapshot {
+	return core.Read(c.Core, func(s *state.State) *effect.Snapshot {
+		return detach(omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor))
 	})
+}
+
+// readSnapshot returns a detached snapshot of all enforced corrections. The caller must not hold mu.
+func (c *Service) readSnapshot(models effect.Catalog) *effect.Snapshot {
+	return core.Read(c.Core, func(s *state.State) *effect.Snapshot { return detach(Snapshot(models, s, c.EarliestNow())) })
+}
+
+// detach makes a snapshot usable without mu. Copying its corrections takes a small part of the time of a forecast, for
+// which a stop would otherwise wait.
+func detach(snapshot *effect.Snapshot) *effect.Snapshot {
+	copies := make([]correction.Correction, len(snapshot.Active))
+	for i, a := range snapshot.Active {
+		copies[i] = *a.Correction
+		snapshot.Active[i].Correction = &copies[i]
+	}
+	return snapshot
 }
 
 // Withholds returns a function that tells whether the active corrections keep an organization from a fallback
 // of a correction. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) Withholds() func(cor *correction.Correction, org, fallback string) bool {
 	models := c.fleet.Catalog()
-	snapshotFor := core.Read(c.Core, func(s *state.State) func(org string) *effect.Snapshot {
-		return Snapshot(models, s, c.EarliestNow()).ByOrg()
-	})
+	snapshotFor := c.readSnapshot(models).ByOrg()
 	return func(cor *correction.Correction, org, fallback string) bool {
 		var callers correction.Scope
 		if org != "" {

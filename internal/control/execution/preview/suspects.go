@@ -3,7 +3,6 @@ package preview
 import (
 	"context"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // If a condition has several values, a request that matches proves only one of them. This file finds the values that
@@ -31,31 +31,27 @@ func NamesSeveralValues(cor *correction.Correction) bool {
 }
 
 // ListSuspects returns the organizations, API keys, models, tiers and attributes that a correction names beside others,
-// and that the control plane does not know. The caller holds the core's lock.
-func (c *Service) ListSuspects(s *state.State, cor *correction.Correction) []Suspect {
-	suspects := slices.Concat(listSuspectOrgs(s, cor.Scope.Orgs), listSuspectKeys(s, cor.Scope.Keys), c.listSuspectModels(cor.Scope.Models),
-		listSuspectTiers(s, cor.Scope.Tiers), listSuspectAttributes(s, cor.Scope.Attributes))
+// and that the control plane does not know. The caller must not hold the core's lock.
+func (c *Service) ListSuspects(cor *correction.Correction) []Suspect {
+	keys := c.KeyIndex()
+	var unknownOrgs []string
+	var keysAndModels []Suspect
+	c.View(func(s *state.State) {
+		unknownOrgs = slicesx.Filter(cor.Scope.Orgs, func(org string) bool { return !keys.Has(state.KeyOrg, org) && !s.HasHookOrg(org) })
+		keysAndModels = slices.Concat(listSuspectKeys(s, cor.Scope.Keys), c.listSuspectModels(cor.Scope.Models))
+	})
+	suspects := slices.Concat(listSuspectOrgs(keys, cor.Scope.Orgs, unknownOrgs), keysAndModels,
+		listSuspectTiers(keys, cor.Scope.Tiers), listSuspectAttributes(keys, cor.Scope.Attributes))
 	return suspects[:min(len(suspects), maxSuspects)]
 }
 
 // listSuspectOrgs returns the organizations without an API key whose name resembles that of a customer outside the
 // scope. Without such a customer there is no sign of a mistake, because a block can name organizations in advance.
-func listSuspectOrgs(s *state.State, orgs []string) (suspects []Suspect) {
-	if len(orgs) < 2 {
+func listSuspectOrgs(keys *state.KeyIndex, orgs, unknown []string) (suspects []Suspect) {
+	if len(orgs) < 2 || len(unknown) == 0 {
 		return nil
 	}
-	customers := map[string]bool{}
-	for _, key := range s.Keys {
-		customers[key.Org] = true
-	}
-	unknown := slices.DeleteFunc(slices.Clone(orgs), func(org string) bool { return customers[org] || s.HasHookOrg(org) })
-	if len(unknown) == 0 {
-		return nil
-	}
-	for _, org := range orgs {
-		delete(customers, org)
-	}
-	outside := slices.Sorted(maps.Keys(customers))
+	outside := listOtherValues(keys, state.KeyOrg, orgs)
 	for _, org := range unknown[:min(len(unknown), maxSuspects)] {
 		meant := correction.Nearest(org, outside)
 		if meant == "" {
@@ -82,16 +78,16 @@ func listSuspectKeys(s *state.State, ids []string) (suspects []Suspect) {
 }
 
 // listSuspectTiers returns the tiers that look like a misspelling of an API key's tier.
-func listSuspectTiers(s *state.State, tiers []string) (suspects []Suspect) {
-	for _, m := range findMisspellings(s, tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }) {
+func listSuspectTiers(keys *state.KeyIndex, tiers []string) (suspects []Suspect) {
+	for _, m := range findMisspellings(keys, state.KeyTier, tiers) {
 		suspects = append(suspects, Suspect{correction.Scope{Tiers: []string{m.typed}}, m.describe("tier")})
 	}
 	return suspects
 }
 
 // listSuspectAttributes returns the attributes that look like a misspelling of an API key's attribute.
-func listSuspectAttributes(s *state.State, attributes []string) (suspects []Suspect) {
-	for _, m := range findMisspellings(s, attributes, func(k *state.KeyRecord) []string { return k.Attributes }) {
+func listSuspectAttributes(keys *state.KeyIndex, attributes []string) (suspects []Suspect) {
+	for _, m := range findMisspellings(keys, state.KeyAttribute, attributes) {
 		suspects = append(suspects, Suspect{correction.Scope{Attributes: []string{m.typed}}, m.describe("attribute")})
 	}
 	return suspects
@@ -109,24 +105,12 @@ func (m misspelling) describe(what string) string {
 }
 
 // findMisspellings compares the values of a condition that no API key has with those that the condition leaves out.
-func findMisspellings(s *state.State, values []string, valuesOf func(*state.KeyRecord) []string) (found []misspelling) {
-	if len(values) < 2 {
+func findMisspellings(keys *state.KeyIndex, field state.KeyField, values []string) (found []misspelling) {
+	unknown := slicesx.Filter(values, func(value string) bool { return !keys.Has(field, value) })
+	if len(values) < 2 || len(unknown) == 0 {
 		return nil
 	}
-	issued := map[string]bool{}
-	for _, key := range s.Keys {
-		for _, value := range valuesOf(key) {
-			issued[value] = true
-		}
-	}
-	unknown := slices.DeleteFunc(slices.Clone(values), func(value string) bool { return issued[value] })
-	if len(unknown) == 0 {
-		return nil
-	}
-	for _, value := range values {
-		delete(issued, value)
-	}
-	outside := slices.Sorted(maps.Keys(issued))
+	outside := listOtherValues(keys, field, values)
 	for _, typed := range unknown[:min(len(unknown), maxSuspects)] {
 		i := slices.IndexFunc(outside, func(meant string) bool { return isMisspelling(typed, meant) })
 		if i >= 0 {
@@ -134,6 +118,15 @@ func findMisspellings(s *state.State, values []string, valuesOf func(*state.KeyR
 		}
 	}
 	return found
+}
+
+// listOtherValues returns the values that API keys have and a condition does not name, sorted.
+func listOtherValues(keys *state.KeyIndex, field state.KeyField, named []string) []string {
+	isNamed := map[string]bool{}
+	for _, value := range named {
+		isNamed[value] = true
+	}
+	return slicesx.SortUnique(slicesx.Filter(keys.ListValues(field), func(value string) bool { return !isNamed[value] }))
 }
 
 // spelledWord matches a word, as opposed to a number or a short code.

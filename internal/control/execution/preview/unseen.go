@@ -11,7 +11,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -96,11 +95,7 @@ func hasKeyOfCaller(s *state.State, scope *correction.Scope) bool {
 	if !scope.HasOnly(correction.DimOrgs | correction.DimUsers | correction.DimKeys) {
 		return false
 	}
-	users := slicesx.Map(scope.Users, correction.FoldUser)
-	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
-	return issuedTo(s, func(k *state.KeyRecord) bool {
-		return fits(scope.Orgs, k.Org) && fits(scope.Keys, k.ID) && (len(users) == 0 || k.User != "" && fits(users, correction.FoldUser(k.User)))
-	})
+	return s.KeyIndex.Any(state.NewKeyFilter(*scope), func(k *state.KeyRecord) bool { return len(scope.Users) == 0 || k.User != "" })
 }
 
 // findUnseenCallers looks for a request of the correction's callers to any model.

@@ -67,8 +67,8 @@ const noKeyHasValue = "no active API key has such a value"
 
 // hasOnlyUnknownTiers reports whether a scope names tiers, and API keys were issued, but none with one of these tiers.
 func hasOnlyUnknownTiers(s *state.State, scope *correction.Scope) bool {
-	hasTier := func(k *state.KeyRecord) bool { return slices.Contains(scope.Tiers, k.Tier) }
-	return len(s.Keys) > 0 && len(scope.Tiers) > 0 && !issuedTo(s, hasTier)
+	isIssued := func(tier string) bool { return s.KeyIndex.Has(state.KeyTier, tier) }
+	return len(s.Keys) > 0 && len(scope.Tiers) > 0 && !slices.ContainsFunc(scope.Tiers, isIssued)
 }
 
 // askedFor is a value of callers that a scope uses.
@@ -140,23 +140,23 @@ func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) strin
 	if a.name == "orgs" || a.name == "keys" {
 		return "" // every key has both; another warning covers values without a key
 	}
-	if issuedTo(s, func(key *state.KeyRecord) bool { return key.RevokedAt.IsZero() && a.in(key) }) {
+	if a.isInAnyKey(s.KeyIndex) {
 		return ""
 	}
 	return noKeyHasValue
 }
 
-// in reports whether a key has such a value.
-func (a *askedFor) in(k *state.KeyRecord) bool {
+// isInAnyKey reports whether an unrevoked key has such a value.
+func (a *askedFor) isInAnyKey(keys *state.KeyIndex) bool {
 	switch a.name {
 	case "tiers":
-		return k.Tier != ""
+		return keys.CountUnrevoked(state.KeyTier, "") < keys.CountAllUnrevoked()
 	case "users":
-		return k.User != ""
+		return keys.CountUnrevoked(state.KeyUser, "") < keys.CountAllUnrevoked()
 	case "surfaces":
-		return slices.Contains(a.values, k.Surface)
+		return slices.ContainsFunc(a.values, func(surface string) bool { return keys.CountUnrevoked(state.KeySurface, surface) > 0 })
 	case "attributes":
-		return slices.ContainsFunc(k.Attributes, func(v string) bool { return strings.HasPrefix(v, a.values[0]+"=") })
+		return keys.CountUnrevoked(state.KeyAttributeName, a.values[0]) > 0
 	}
 	return false
 }
@@ -174,9 +174,9 @@ func strangeSurfaces(s *state.State, sc *correction.Scope, live []*fleet.Point) 
 		}
 		there = append(there, pt.Knows.Surface)
 	}
-	for _, k := range s.Keys {
-		if k.RevokedAt.IsZero() && k.Surface != "" {
-			there = append(there, k.Surface)
+	for _, surface := range s.KeyIndex.ListValues(state.KeySurface) {
+		if s.KeyIndex.CountUnrevoked(state.KeySurface, surface) > 0 {
+			there = append(there, surface)
 		}
 	}
 	slices.Sort(there)

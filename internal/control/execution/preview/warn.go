@@ -192,12 +192,7 @@ func otherOrgsWarnings(s *state.State, scope *correction.Scope) (out []api.Warni
 	if len(scope.Lists) == 0 || len(scope.Orgs)+len(scope.Keys)+len(whenScope(scope.When).Orgs) > 0 { // a key belongs to one org
 		return nil
 	}
-	orgs := map[string]bool{}
-	for _, k := range s.Keys {
-		if orgs[k.Org] = true; len(orgs) > 1 {
-			break
-		}
-	}
+	orgs := s.KeyIndex.ListValues(state.KeyOrg)
 	for i, name := range scope.Lists {
 		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(orgs) != 1 {
 			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "List %s matches users with these names in every organization. If the list is for one organization, add org=NAME.", name))
@@ -218,16 +213,16 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 	for _, d := range []struct {
 		name, what string
 		values     []string
-		of         func(*state.KeyRecord) []string
+		field      state.KeyField
 	}{
-		{"orgs", "to organization", scope.Orgs, func(k *state.KeyRecord) []string { return []string{k.Org} }},
-		{"tiers", "with tier", scope.Tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }},
-		{"attributes", "with attribute", scope.Attributes, func(k *state.KeyRecord) []string { return k.Attributes }},
+		{"orgs", "to organization", scope.Orgs, state.KeyOrg},
+		{"tiers", "with tier", scope.Tiers, state.KeyTier},
+		{"attributes", "with attribute", scope.Attributes, state.KeyAttribute},
 	} {
 		var missing []int
 		for i, v := range d.values {
 			isOfHook := d.name == "orgs" && s.HasHookOrg(v)
-			if !isOfHook && !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(d.of(k), v) }) {
+			if !isOfHook && !s.KeyIndex.Has(d.field, v) {
 				missing = append(missing, i)
 			}
 		}
@@ -237,7 +232,7 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		}
 		for _, i := range missing {
 			v := d.values[i]
-			out = append(out, warn("unknown_caller", at(d.name, i), "No API key was issued %s %q%s, so %s.", d.what, api.Short(v), namedlist.KeysHave(s, v, d.of), effect))
+			out = append(out, warn("unknown_caller", at(d.name, i), "No API key was issued %s %q%s, so %s.", d.what, api.Short(v), namedlist.KeysHave(s.KeyIndex, d.field, v), effect))
 		}
 	}
 	for i, id := range scope.Keys {
@@ -319,16 +314,6 @@ func (c *Service) unserved(cor *correction.Correction) bool {
 		live := c.fleet.Live()
 		return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
 	})
-}
-
-// issuedTo reports whether a key for which is returns true was ever issued.
-func issuedTo(s *state.State, is func(*state.KeyRecord) bool) bool {
-	for _, k := range s.Keys {
-		if is(k) {
-			return true
-		}
-	}
-	return false
 }
 
 // checkDetector returns an error for a detector that no live gateway has: with a typing

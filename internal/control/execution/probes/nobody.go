@@ -45,7 +45,7 @@ func (c *Service) checkScope(s *state.State, r *state.Record, v *api.Verified) s
 }
 
 // matchesNobody is preview.MatchesNobody, with what the last round found about the lists of the scope. It remembers
-// that a scope is sound, because the check can read every key.
+// that a scope is sound, because each assessment asks.
 func (c *Service) matchesNobody(s *state.State, r *state.Record) string {
 	k, check := c.known[r.ID], scopeCheck{r.Revision, c.fleetNow, len(s.Keys)}
 	if k != nil && k.listWarning != "" {

@@ -116,6 +116,7 @@ func (c *Service) worldNow() *probe.World {
 			for name, l := range s.Lists {
 				w.Lists[name] = l.Dimension
 			}
+			newest = slices.Grow(newest, min(len(s.Unended), mostHiding))
 			for _, r := range slices.Backward(s.Unended[max(0, len(s.Unended)-mostHiding):]) {
 				newest = append(newest, r.Correction)
 			}

@@ -6,7 +6,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -35,7 +34,7 @@ func (c *Service) checkSuspects(ctx context.Context, cor *correction.Correction)
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	found := suspectValues{seen: seen}
-	suspects := core.Read(c.Core, func(s *state.State) []preview.Suspect { return c.preview.ListSuspects(s, cor) })
+	suspects := c.preview.ListSuspects(cor)
 	for _, suspect := range suspects {
 		if slices.Contains(seen, suspect.Text) {
 			continue

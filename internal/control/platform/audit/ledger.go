@@ -34,13 +34,8 @@ func (c *Service) KeyOf(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	hash := hex.EncodeToString(sum[:])
 	return core.Read(c.Core, func(s *state.State) string {
-		if !s.KeyHashes[hash] {
-			return ""
-		}
-		for _, k := range s.KeyList {
-			if k.Hash == hash {
-				return k.ID
-			}
+		if k := s.KeyHashes[hash]; k != nil {
+			return k.ID
 		}
 		return ""
 	})

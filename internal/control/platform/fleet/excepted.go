@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -26,7 +27,7 @@ func (c *Service) UnsparedUsers(s *state.State, cor *correction.Correction) (out
 		outside := slices.DeleteFunc(usersOutside(reach, except.Users), correction.IsExactPseudonym)
 		warn(outside, "the correction applies only to other users.")
 		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && c.onlyKeysConfirm() {
-			warn(correction.UsersWithout(rest, c.confirmedUsers(s, reach, except)), "no valid API key in its scope was issued to exactly that user. A user name in a request does not count. To check the keys: andon keys list")
+			warn(c.listUnconfirmedUsers(s, rest, reach, except), "no valid API key in its scope was issued to exactly that user. A user name in a request does not count. To check the keys: andon keys list")
 		}
 	}
 	return out
@@ -59,10 +60,10 @@ func (c *Service) AllowsNobody(s *state.State, cor *correction.Correction) bool 
 		return false
 	}
 	scope := &cor.Scope
-	fits := func(values []string, value string) bool { return len(values) == 0 || slices.Contains(values, value) }
+	filter := state.KeyFilter{state.KeyID: scope.Keys, state.KeyOrg: scope.Orgs, state.KeyTier: scope.Tiers}
 	now := c.EarliestNow()
-	return !slices.ContainsFunc(s.KeyList, func(k *state.KeyRecord) bool {
-		if KeyEnded(k, now) || !fits(scope.Orgs, k.Org) || !fits(scope.Keys, k.ID) || !fits(scope.Tiers, k.Tier) {
+	return !c.searchKeysOfUsers(s, filter, scope.Users, func(k *state.KeyRecord) bool {
+		if !k.IsValid(now) {
 			return false
 		}
 		if len(scope.Users) == 0 {
@@ -83,8 +84,24 @@ func (c *Service) onlyKeysConfirm() bool {
 	return len(c.Points) > 0
 }
 
-// confirmedUsers returns the users of the valid keys whose org, id and tier fit both a scope and its exception.
-func (c *Service) confirmedUsers(st *state.State, reach, except *correction.Scope) (users []string) {
+// searchKeysOfUsers is KeyIndex.Any for a test that only the keys of certain users can pass.
+func (c *Service) searchKeysOfUsers(s *state.State, filter state.KeyFilter, users []string, passes func(*state.KeyRecord) bool) bool {
+	byUser := filter
+	hasPseudonym := false
+	for _, user := range users {
+		user = correction.FoldUser(user)
+		byUser[state.KeyUser] = append(byUser[state.KeyUser], user)
+		if c.Cfg.Pseudonyms != nil {
+			byUser[state.KeyUser] = append(byUser[state.KeyUser], correction.PseudonymOf(user, c.Cfg.Pseudonyms.Of))
+		}
+		hasPseudonym = hasPseudonym || correction.IsPseudonym(user) || correction.IsExactPseudonym(user)
+	}
+	// The index cannot find a key by the pseudonym of an ID that the key stores in another form.
+	return s.KeyIndex.Any(byUser, passes) || hasPseudonym && s.KeyIndex.Any(filter, passes)
+}
+
+// listUnconfirmedUsers returns the users without a valid key whose org, id and tier fit both a scope and its exception.
+func (c *Service) listUnconfirmedUsers(st *state.State, users []string, reach, except *correction.Scope) []string {
 	fits := func(s *correction.Scope, k *state.KeyRecord) bool {
 		has := func(values []string, v string) bool {
 			return len(values) == 0 || v == "" && s.Unknown == "include" || slices.Contains(values, v)
@@ -92,10 +109,17 @@ func (c *Service) confirmedUsers(st *state.State, reach, except *correction.Scop
 		return has(s.Orgs, k.Org) && has(s.Keys, k.ID) && has(s.Tiers, k.Tier)
 	}
 	now := c.EarliestNow()
-	for _, k := range st.KeyList {
-		if k.User != "" && !KeyEnded(k, now) && fits(reach, k) && fits(except, k) {
-			users = append(users, c.ListUserNames(k)...)
-		}
+	unconfirmed := map[string]bool{}
+	for _, user := range users {
+		unconfirmed[user] = true
 	}
-	return users
+	c.searchKeysOfUsers(st, state.KeyFilter{}, users, func(k *state.KeyRecord) bool {
+		if k.User != "" && k.IsValid(now) && fits(reach, k) && fits(except, k) {
+			for _, name := range c.ListUserNames(k) {
+				delete(unconfirmed, name)
+			}
+		}
+		return len(unconfirmed) == 0
+	})
+	return slicesx.Filter(users, func(user string) bool { return unconfirmed[user] })
 }

@@ -175,7 +175,7 @@ func (c *Service) onSync(m bus.Msg) {
 			q = order.SyncRequest{}
 		}
 	}
-	signed, err := c.SignedState(q.Features)
+	signed, at, err := c.SignedState(q.Features)
 	if err != nil {
 		c.Log.Error("cannot sign the policy, so gateways keep their last policy", "error", err)
 		return
@@ -184,7 +184,7 @@ func (c *Service) onSync(m bus.Msg) {
 		c.Answer(m, order.WithCheckpoint(signed, c.audit.Newest()))
 		return
 	}
-	descent, err := c.descent(&q)
+	descent, err := c.descent(&q, at)
 	if err != nil {
 		c.Log.Error("cannot sign the proof that the current policy follows from a gateway's, so the gateway keeps its last policy", "error", err)
 		return
@@ -193,38 +193,42 @@ func (c *Service) onSync(m bus.Msg) {
 }
 
 // SignedState returns everything in force, signed, in a form for gateways with these
-// features.
-func (c *Service) SignedState(features []string) ([]byte, error) {
+// features, and its position. It is at least as new as the call, so gateways that wait for each other share one
+// result even while the policy keeps changing.
+func (c *Service) SignedState(features []string) ([]byte, order.Position, error) {
 	all := correction.Correction{Needs: correction.KnownNeeds()}
 	lacks := strings.Join(all.Lacks(features), " ")
+	wanted := c.RevisionNow()
 	c.syncs.mu.Lock()
 	defer c.syncs.mu.Unlock()
 	var signer order.Signer
 	var signed []byte
-	var full order.State
+	var completeFull func() order.State
 	c.View(func(s *state.State) {
 		signer = c.Signer() // gateways do not accept a state signed by a replaced key
-		if c.syncs.at.Revision != s.Revision || c.syncs.by != signer.Public() || len(c.syncs.signed) >= maxStates {
+		isRecent := c.syncs.at.Revision == s.Revision || c.syncs.at.Revision >= wanted && c.syncs.signed[lacks] != nil
+		if !isRecent || c.syncs.by != signer.Public() || len(c.syncs.signed) >= maxStates {
 			c.syncs.signed = nil
 		}
 		signed = c.syncs.signed[lacks]
 		if signed == nil {
-			full = Full(s)
+			completeFull = captureFull(s)
 		}
 	})
 	if signed != nil {
-		return signed, nil
+		return signed, c.syncs.at, nil
 	}
+	full := completeFull()
 	if !slices.Contains(features, correction.NeedsSealedUsers) {
 		full.OpenUsers(c.pseudonymSecret())
 	}
 	signed, err := order.Sign(*full.For(features), signer)
 	if err != nil {
-		return nil, err
+		return nil, order.Position{}, err
 	}
 	if c.syncs.signed == nil {
 		c.syncs.signed = map[string][]byte{}
 	}
 	c.syncs.at, c.syncs.by, c.syncs.signed[lacks] = full.Position(), signer.Public(), signed
-	return signed, nil
+	return signed, c.syncs.at, nil
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -32,11 +31,6 @@ func (c *Service) CheckKeys(field string, ids []string) error {
 		}
 		return nil
 	})
-}
-
-// KeyEnded reports whether a key was revoked or has expired.
-func KeyEnded(k *state.KeyRecord, now time.Time) bool {
-	return !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
 }
 
 // keyMeant returns the issued key from which an unknown id differs only by case; else "". Issued ids are in lower case.

@@ -52,13 +52,8 @@ func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
 	return out
 }
 
-// descent tells a gateway whether the state that was signed last continues the one that it
-// holds. If the gateway gets another state, because one was signed at this moment, it asks
-// again.
-func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
-	c.syncs.mu.Lock()
-	at := c.syncs.at
-	c.syncs.mu.Unlock()
+// descent tells a gateway whether the state at a position continues the one that it holds.
+func (c *Service) descent(q *order.SyncRequest, at order.Position) ([]byte, error) {
 	var d order.Descent
 	c.View(func(s *state.State) {
 		d = order.Descent{Held: *q.Holds, State: at, Descends: s.Restored.Has(*q.Holds)}
@@ -71,7 +66,8 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 				c.Alarm("a gateway has applied policy updates that are missing from the audit log, so check whether a correction that was lifted is active again", "revision", q.Holds.Revision)
 			}
 			d.Ended = EndedSince(s, q.IssuedAt)
-			for _, k := range s.KeyList {
+			for _, k := range slices.Clone(s.KeyList) {
+				c.YieldReadLock()
 				if s.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {
 					d.Keys = append(d.Keys, k.Hash)
 				}

@@ -20,7 +20,7 @@ func listRevocableKeys(s *state.State, r *state.Record, now time.Time) (ids []st
 	}
 	for _, id := range r.Scope.Keys {
 		key := s.Keys[id]
-		isValid := key != nil && key.RevokedAt.IsZero() && (key.ExpiresAt.IsZero() || now.Before(key.ExpiresAt))
+		isValid := key != nil && key.IsValid(now)
 		if isValid && len(ids) < maxRevocableKeys {
 			ids = append(ids, id)
 		}

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"maps"
 	"slices"
 
 	"andon/internal/control/state"
@@ -18,13 +17,11 @@ func (c *Service) ObserveSurfaces(s *state.State) *plan.SurfaceUse {
 		}
 	}
 	now := c.Cfg.Now()
-	ofKeys := map[string]bool{}
-	for _, k := range s.KeyList {
-		isValid := k.RevokedAt.IsZero() && (k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt))
-		if isValid && k.Surface != "" {
-			ofKeys[k.Surface] = true
+	for _, surface := range s.KeyIndex.ListValues(state.KeySurface) {
+		if s.KeyIndex.AnyValid(state.KeyFilter{state.KeySurface: {surface}}, now) {
+			use.Keys = append(use.Keys, surface)
 		}
 	}
-	use.Keys = slices.Sorted(maps.Keys(ofKeys))
+	slices.Sort(use.Keys)
 	return use
 }

@@ -65,8 +65,8 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 	var err error
 	c.View(func(s *state.State) {
 		err = mayStart(s, plan.DrillHalt)
-		for _, k := range s.KeyList {
-			if k.Org == order.DrillOrg && k.RevokedAt.IsZero() {
+		for _, k := range s.KeyIndex.List(state.KeyFilter{state.KeyOrg: {order.DrillOrg}}) {
+			if k.RevokedAt.IsZero() {
 				err = refused("The drill cannot start, because API key "+k.ID+" belongs to "+order.DrillOrg+", the organization that drills restrict.",
 					"Give the key's owner a key for another organization, then revoke this key: andon keys revoke "+k.ID)
 			}

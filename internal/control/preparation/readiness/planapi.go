@@ -136,11 +136,9 @@ func (c *Service) applyPlan(cl *core.Call) (api.PlanVersion, error) {
 		return api.PlanVersion{}, err
 	}
 	var warnings []api.Warning
-	c.View(func(s *state.State) {
-		for _, org := range p.FindUnknownOrgs(orgsSeen(s, c.Cfg.Now()), maxPlanWarnings) {
-			warnings = append(warnings, api.Warning{Code: "unknown_caller", Field: org.Path, Detail: org.Message})
-		}
-	})
+	for _, org := range p.FindUnknownOrgs(c.observeOrgs(), maxPlanWarnings) {
+		warnings = append(warnings, api.Warning{Code: "unknown_caller", Field: org.Path, Detail: org.Message})
+	}
 	if act != "" {
 		return api.PlanVersion{}, &core.PendingError{ID: act, Warnings: warnings}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -46,6 +45,10 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	slices.SortFunc(o.Models, func(a, b plan.Served) int { return strings.Compare(a.Name, b.Name) })
 	o.ReviewDue = c.reviewDue()
 	o.Setup = c.observeSetup()
+	o.Orgs = c.observeOrgs()
+	for _, id := range c.KeyIndex().ListValues(state.KeyID) {
+		o.LastKey = max(o.LastKey, state.Number(id, "k-"))
+	}
 	return core.Read(c.Core, func(s *state.State) plan.Observed {
 		now := c.Cfg.Now()
 		if last := s.Plan.Last(); last != nil {
@@ -96,12 +99,8 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			}
 		}
 		slices.SortFunc(o.Speeds, func(a, b plan.Speed) int { return strings.Compare(a.Class, b.Class) })
-		o.Orgs, o.Drills = orgsSeen(s, now), drills(s)
+		o.Drills = drills(s)
 		o.Held = s.Drills.Held()
-		for _, k := range s.KeyList {
-			number, _ := strconv.Atoi(strings.TrimPrefix(k.ID, "k-"))
-			o.LastKey = max(o.LastKey, number)
-		}
 		for _, id := range s.OperatorList {
 			if op := s.Operators[id]; op.Active() {
 				o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})
@@ -126,16 +125,18 @@ func (c *Service) observeSetup() *plan.Setup {
 	return setup
 }
 
-// orgsSeen returns the orgs with valid keys, each with the highest criticality of its keys.
-func orgsSeen(s *state.State, now time.Time) []plan.OrgSeen {
+// observeOrgs returns the orgs with valid keys, each with the highest criticality of its keys.
+// The caller must not hold a lock.
+func (c *Service) observeOrgs() []plan.OrgSeen {
+	now := c.Cfg.Now()
 	byName := map[string]*plan.OrgSeen{}
-	for _, k := range s.KeyList {
-		if !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt) {
+	for k := range c.KeyIndex().All() {
+		if !k.IsValid(now) {
 			continue
 		}
 		o := byName[k.Org]
 		if o == nil {
-			o = &plan.OrgSeen{Name: k.Org, AcceptedTerms: s.Plan.Accepted[k.Org].Version}
+			o = &plan.OrgSeen{Name: k.Org}
 			byName[k.Org] = o
 		}
 		o.Keys++
@@ -147,6 +148,7 @@ func orgsSeen(s *state.State, now time.Time) []plan.OrgSeen {
 	}
 	out := []plan.OrgSeen{}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		c.View(func(s *state.State) { byName[name].AcceptedTerms = s.Plan.Accepted[name].Version })
 		out = append(out, *byName[name])
 	}
 	return out

@@ -265,13 +265,8 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		slices.SortFunc(d.Config.Models, func(a, b api.Model) int { return strings.Compare(a.Name, b.Name) })
 		sum := sha256.Sum256(core.Body([]any{d.Config.Models, d.Config.Lease}))
 		d.Config.Digest = hex.EncodeToString(sum[:])
-		for _, k := range s.KeyList {
-			if k.RevokedAt.IsZero() {
-				d.Config.Keys++
-			} else {
-				d.Config.Revoked++
-			}
-		}
+		d.Config.Keys = s.KeyIndex.CountAllUnrevoked()
+		d.Config.Revoked = len(s.Keys) - d.Config.Keys
 		d.Lists = s.ListRefs()
 		for name, p := range c.fleet.Points {
 			d.Asked++
@@ -288,10 +283,11 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 			})
 		}
 		slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
-		for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
+		records := s.UnendedOr(func(e state.End) bool { return e.Entry >= first })
+		d.Corrections = slices.Grow(d.Corrections, len(records))
+		for _, r := range records {
 			if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 				x := docCorrection{Correction: r.Correction, Revision: r.Revision, By: r.CreatedBy, History: slices.Clone(r.History)}
-				x.noteAssessment(c.fleet.Assess(s, r))
 				if !toldIn(s, r.Incident, b.Incident) {
 					x.Correction.Incident = ""
 				}
@@ -311,6 +307,14 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 			d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "before_end", Why: "the snapshot was taken after " + alteration(b) + " had ended"})
 		}
 		SortGaps(d.Missing)
+		for i := range d.Corrections { // This comes last, so that everything above belongs to one revision.
+			c.YieldReadLock()
+			x := &d.Corrections[i]
+			x.noteAssessment(c.fleet.Assess(s, s.Correction(x.Correction.ID)))
+		}
+		if len(d.Corrections) == 0 {
+			d.Corrections = nil
+		}
 		return d
 	})
 }

@@ -36,7 +36,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		IsNew: func(k *order.Key) bool {
 			return s.Restored.Since(state.RecoveredRevocation, k.ID, s.Keys[k.ID].CreatedAt).After(held.IssuedAt)
 		},
-		Revoked: func(k *order.Key) bool { return s.KeyHashes[k.Hash] || !newest }, // a later state no longer had it
+		Revoked: func(k *order.Key) bool { return s.KeyHashes[k.Hash] != nil || !newest }, // a later state no longer had it
 		List:    func(l order.ListRef) string { return names[l.Name] },
 	})
 	b.Corrections = forgottenCorrections(s, held, kept.Corrections, now)
@@ -125,10 +125,8 @@ func forgottenKeys(s *state.State, held *order.State, kept []order.Key, now time
 // unrevokedKeys returns the ids of the keys with these hashes that the ledger has not revoked.
 func unrevokedKeys(s *state.State, hashes []string) (ids []string) {
 	for _, hash := range hashes {
-		for _, k := range s.KeyList {
-			if k.Hash == hash && k.RevokedAt.IsZero() {
-				ids = append(ids, k.ID)
-			}
+		if k := s.KeyHashes[hash]; k != nil && k.RevokedAt.IsZero() {
+			ids = append(ids, k.ID)
 		}
 	}
 	return ids

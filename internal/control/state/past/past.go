@@ -136,6 +136,9 @@ func (v *Versions) ListChanges(name string) (out []time.Time) {
 // SetKey records whether a caller's key is valid.
 func (v *Versions) SetKey(id string, valid bool) { set(v, &v.keys, id, valid) }
 
+// HadKey reports whether an API key was issued and not revoked at a size.
+func (v *Versions) HadKey(id string, size uint64) bool { return valueAt(v.keys[id], size) }
+
 // SetList records the digest of a named list; zero if it was removed.
 func (v *Versions) SetList(name string, digest order.Hash) { set(v, &v.lists, name, digest) }
 
@@ -157,13 +160,12 @@ func (v *Versions) SizeAt(t time.Time) uint64 {
 type State struct {
 	Size, Revision uint64
 	Corrections    map[string]correction.Correction // those that were active or scheduled, by id
-	Keys           map[string]bool                  // ids of those that were not revoked
 	Lists          map[string]order.Hash            // digests, by name
 }
 
 // At returns the state at a size, which must not be larger than the ledger.
 func (v *Versions) At(size uint64) *State {
-	s := &State{Size: size, Corrections: map[string]correction.Correction{}, Keys: map[string]bool{}, Lists: map[string]order.Hash{}}
+	s := &State{Size: size, Corrections: map[string]correction.Correction{}, Lists: map[string]order.Hash{}}
 	if n := paged.Search(&v.revisions, func(r version[uint64]) bool { return r.entry >= size }); n > 0 {
 		s.Revision = paged.At(&v.revisions, n-1).value
 	}
@@ -176,11 +178,6 @@ func (v *Versions) At(size uint64) *State {
 	for _, id := range ids {
 		if c := valueAt(paged.Value(&v.corrections, id), size); c != nil && (c.ExpiresAt.IsZero() || v.timeOf(size-1).Before(c.ExpiresAt)) {
 			s.Corrections[id] = *c
-		}
-	}
-	for id, h := range v.keys {
-		if valueAt(h, size) {
-			s.Keys[id] = true
 		}
 	}
 	for name, h := range v.lists {

@@ -69,10 +69,13 @@ func (s *accessStory) forecast() {
 			snapshot = snapshot.With(&r.Correction)
 		}
 	}
-	s.Forecaster = NewForecaster(&snapshot)
-	for org, tier := range map[string]string{"acme": "", "globex": "paid", "initech": "vetted"} {
-		s.Forecaster.AddKey(&order.Key{ID: "k-" + org, Org: org, Tier: tier})
-	}
+	tiers := map[string]string{"acme": "", "globex": "paid", "initech": "vetted"}
+	s.Forecaster = NewForecaster(&snapshot, func(org string) []*order.Key {
+		if tier, hasKey := tiers[org]; hasKey {
+			return []*order.Key{{ID: "k-" + org, Org: org, Tier: tier}}
+		}
+		return nil
+	})
 }
 
 // expect checks that exactly these contacts get a message, and that its first paragraph has a text.

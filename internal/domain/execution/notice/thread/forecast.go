@@ -18,13 +18,15 @@ const noTier = "(none)"
 type Forecaster struct {
 	models      effect.Catalog
 	snapshotFor func(org string) *effect.Snapshot
+	listKeys    func(org string) []*order.Key
 	callers     map[string][]correction.Scope // by organization: its API keys, grouped by tier and surface
 	known       map[[2]string]notice.Access   // by organization and model
 }
 
 // NewForecaster copies the corrections that can decide an organization's access. The others, such as blocks of single
-// users, have their own sentences in a notice.
-func NewForecaster(snapshot *effect.Snapshot) *Forecaster {
+// users, have their own sentences in a notice. listKeys returns the valid API keys of an organization, and is called
+// only for the organizations that the forecaster is asked about.
+func NewForecaster(snapshot *effect.Snapshot, listKeys func(org string) []*order.Key) *Forecaster {
 	whole := effect.Snapshot{Models: snapshot.Models}
 	for _, a := range snapshot.Active {
 		r := Restriction{Correction: *a.Correction}
@@ -35,13 +37,14 @@ func NewForecaster(snapshot *effect.Snapshot) *Forecaster {
 	return &Forecaster{
 		models:      snapshot.Models,
 		snapshotFor: whole.ByOrg(),
+		listKeys:    listKeys,
 		callers:     map[string][]correction.Scope{},
 		known:       map[[2]string]notice.Access{},
 	}
 }
 
-// AddKey records a valid API key, which shows its organization's tier and surface.
-func (f *Forecaster) AddKey(key *order.Key) {
+// addKey records a valid API key, which shows its organization's tier and surface.
+func (f *Forecaster) addKey(key *order.Key) {
 	group := correction.Scope{Orgs: []string{key.Org}, Tiers: []string{cmp.Or(key.Tier, noTier)}}
 	if key.Surface != "" { // Otherwise a gateway may supply the surface.
 		group.Surfaces = []string{key.Surface}
@@ -60,8 +63,13 @@ func (f *Forecaster) AddKey(key *order.Key) {
 
 // listCallers returns the groups of an organization's callers.
 func (f *Forecaster) listCallers(org string) []correction.Scope {
-	if len(f.callers[org]) == 0 {
-		return []correction.Scope{{Orgs: []string{org}}}
+	if f.callers[org] == nil {
+		for _, key := range f.listKeys(org) {
+			f.addKey(key)
+		}
+	}
+	if f.callers[org] == nil {
+		f.callers[org] = []correction.Scope{{Orgs: []string{org}}}
 	}
 	return f.callers[org]
 }
