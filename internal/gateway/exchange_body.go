@@ -84,6 +84,9 @@ func (x *exchange) claimOutgoing(outgoing []byte) bool {
 	return true
 }
 
+// measureCopyRoom returns the bytes that were claimed for a copy of the body, and are not in use yet.
+func (x *exchange) measureCopyRoom() int { return max(x.bodyBytes-cap(x.body)-cap(x.rewrite.body), 0) }
+
 // sharesMemory reports whether two slices begin at the same byte.
 func sharesMemory(a, b []byte) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &b[0] }
 

@@ -176,6 +176,18 @@ func TestFlood_OfRewrittenRequestsTakesTurns(t *testing.T) {
 	})
 }
 
+func TestLargeRequest_FitsIntoTheSmallestBudget(t *testing.T) {
+	runWithFloodRig(t, 0, func(t *testing.T, f *floodRig) {
+		f.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input","patterns":["forbidden"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
+		body := chat("large", "x", strings.Repeat(" ", int(f.g.cfg.MaxBody)-100))
+		for _, length := range []int{len(body), -1} {
+			if got := f.post(secret, strings.NewReader(body), length); got.status != 200 {
+				t.Errorf("a filtered and rewritten request with the length %d got %v", length, got)
+			}
+		}
+	})
+}
+
 func TestFlood_ErrorReachesAClientThatIsStillSending(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
