@@ -10,10 +10,19 @@ import (
 	"andon/internal/lib/testx/bubble"
 )
 
+// hookedConfig is the configuration of an installation that answers the hooks of agents.
+const hookedConfig = `
+control: {url: "` + apptest.ControlURL + `"}
+gateway:
+  hooks: {agents: true}
+  upstreams: [{name: sim, wire: all, base_url: "` + apptest.ProviderURL + `"}]
+  models: [{name: sim-large, upstream: sim}]
+`
+
 func TestUncheckedCalls_AreInTheStatusForAnHour(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		in := apptest.Start(t, apptest.Options{Gateways: 1, Config: "gateway:\n  hooks: {agents: true}\n"})
+		in := apptest.Start(t, apptest.Options{Gateways: 1, Config: hookedConfig})
 		key := in.CreateKey("acme")
 		const check = `{"hook_event_name":"PreToolUse","session_id":"run-17","tool_name":"Bash","tool_input":{"command":%q}}`
 		for _, command := range []string{strings.Repeat("rm -r ", 25_000) + "; restic forget", "ls"} {
