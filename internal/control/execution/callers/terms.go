@@ -46,10 +46,11 @@ func findOwnStop(s *state.State, stops, orgs []string) string {
 
 // HoldWarnings describes what happens to dependent systems on the hold-down list. by has
 // the ids of the stops that give them their fallback, once they exist; unheld means that
-// they get none.
-func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
+// they get none. Call it only inside View. It lets commands run between the forecasts.
+func HoldWarnings(c *core.Core, names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
 	for _, h := range preview.ForecastHoldDown(names.Catalog, s, cor) {
+		c.YieldReadLock()
 		own := findOwnStop(s, by, h.Orgs)
 		refused := preview.HeldButRefused(names.Catalog, s, cor, &h, now)
 		text := fmt.Sprintf("The dependent system %s (%s) switches to the fallback model %s first", h.Name, h.Criticality, h.Model)

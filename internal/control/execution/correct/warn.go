@@ -25,7 +25,7 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	out := append(c.preview.Warnings(cor), c.fleet.WarnOfAbsentModels(cor.Scope.Models)...)
 	names := c.fleet.ModelNames()
 	c.View(func(s *state.State) {
-		out = append(out, callers.HoldWarnings(names, s, cor, as.held, as.unheld, c.EarliestNow())...)
+		out = append(out, callers.HoldWarnings(c.Core, names, s, cor, as.held, as.unheld, c.EarliestNow())...)
 		out = append(out, s.Leaks.Warnings(cor.Scope.Models)...)
 	})
 	out = append(out, c.preview.BesideOthers(cor, as.id)...)

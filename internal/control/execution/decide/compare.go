@@ -230,7 +230,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 			for _, w := range preview.TermsWarnings(names.Catalog, s, &ask, ask.AppliedAt) {
 				e.Terms = append(e.Terms, w.Detail)
 			}
-			for _, w := range callers.HoldWarnings(names, s, &ask, nil, false, ask.AppliedAt) {
+			for _, w := range callers.HoldWarnings(c.Core, names, s, &ask, nil, false, ask.AppliedAt) {
 				e.HoldDown = append(e.HoldDown, w.Detail)
 			}
 		}

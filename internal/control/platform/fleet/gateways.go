@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/syncx"
 	"andon/order"
 )
 
@@ -162,6 +163,8 @@ type stateCache struct {
 	at     order.Position
 	by     order.PublicKey
 	signed map[string][]byte
+
+	sending syncx.LongMutex // see sendState
 }
 
 // maxStates is how many of them are kept.
@@ -181,7 +184,7 @@ func (c *Service) onSync(m bus.Msg) {
 		return
 	}
 	if q.Holds == nil {
-		c.Answer(m, order.WithCheckpoint(signed, c.audit.Newest()))
+		c.sendState(m, func() []byte { return order.WithCheckpoint(signed, c.audit.Newest()) })
 		return
 	}
 	descent, err := c.descent(&q, at)
@@ -189,7 +192,15 @@ func (c *Service) onSync(m bus.Msg) {
 		c.Log.Error("cannot sign the proof that the current policy follows from a gateway's, so the gateway keeps its last policy", "error", err)
 		return
 	}
-	c.Answer(m, order.WithDescent(signed, descent, c.audit.Newest()))
+	c.sendState(m, func() []byte { return order.WithDescent(signed, descent, c.audit.Newest()) })
+}
+
+// sendState builds and sends the whole policy for one gateway at a time. Orders share the connection to the bus, so a
+// stop would otherwise wait behind the copies for a whole fleet.
+func (c *Service) sendState(m bus.Msg, buildReply func() []byte) {
+	c.syncs.sending.Lock()
+	defer c.syncs.sending.Unlock()
+	c.Answer(m, buildReply())
 }
 
 // SignedState returns everything in force, signed, in a form for gateways with these
