@@ -255,7 +255,7 @@ func TestUpstream_AFallbackThatBreaksPagesOnce(t *testing.T) {
 
 func TestUpstream_AnUnreachableProviderIsNotBlamedOnTheGateway(t *testing.T) {
 	play(t, threeAtEast, func(t *testing.T, w *world) {
-		w.sendInTurn(6*time.Second, "large", "spare")
+		w.sendInTurn(6*time.Second, "spare")
 		bubble.Hosts(t).Cut("gateway-1", "east")
 		bubble.Hosts(t).Cut("gateway-2", "east")
 		w.sendInTurn(50*time.Second, "large")
