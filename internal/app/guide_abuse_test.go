@@ -115,7 +115,7 @@ func TestGuide_InvestigateAbuse(t *testing.T) {
 	users := regexp.MustCompile(`(~[0-9a-f]{16}(,~[0-9a-f]{16})+)`)
 	a.followGuide(guideWalk{
 		page:        "docs/guides/investigate-abuse.md",
-		maxCommands: 15,
+		maxCommands: 16,
 		unverified:  map[string]string{"andon filter --like": "andon incidents status"}, // No probe can test that filter.
 		ownFlags:    []string{"--soak", "--samples", "--owner"},
 		values:      map[string]*regexp.Regexp{"USERS": users},
