@@ -178,7 +178,7 @@ func TestFlood_OfRewrittenRequestsTakesTurns(t *testing.T) {
 
 func TestLargeRequest_FitsIntoTheSmallestBudget(t *testing.T) {
 	runWithFloodRig(t, 0, func(t *testing.T, f *floodRig) {
-		f.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input","patterns":["forbidden"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
+		f.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["forbidden"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
 		body := chat("large", "x", strings.Repeat(" ", int(f.g.cfg.MaxBody)-100))
 		for _, length := range []int{len(body), -1} {
 			if got := f.post(secret, strings.NewReader(body), length); got.status != 200 {

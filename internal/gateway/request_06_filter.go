@@ -66,7 +66,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset.Ruleset) (*reason, string) {
 	defer stop()
 	caller := clean.Caller{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users)}
 	// Patterns and detectors get a decoded copy of the text. It can use the room that was claimed for a rewrite.
-	copyBytes := max(0, toClaimed(len(x.body))-max(0, x.bodyBytes-cap(x.body)))
+	copyBytes := max(0, toClaimed(len(x.body))-x.measureCopyRoom())
 	if !x.claim.Grow(ctx, copyBytes) {
 		x.noteDisconnect(c)
 		return &noRoom, ""
