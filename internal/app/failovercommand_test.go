@@ -109,7 +109,7 @@ func TestFailoverCommand_FromOutageToLift(t *testing.T) {
 		t.Errorf("the lift printed:\n%s", result)
 	}
 	g.awaitOutput("andon cases show t-1", "closed case t-1 as no action") // No caller has had to test the model.
-	awaitAlerts(t, slack, "serves model chat-large again", 1)
+	awaitAlerts(t, slack, "The provider serves the model again", 1)
 	awaitAlerts(t, slack, lift, 2)
 	if response := g.expectStatus(http.StatusOK, request); !strings.Contains(response.body, "This is chat-large") {
 		t.Errorf("after the lift, the response is %s", response.body)

@@ -41,7 +41,7 @@ const (
 // endPhrases has each end as a clause. None names a caller or a model.
 var endPhrases = map[string]string{
 	EndServed:    "a fallback serves the callers",
-	EndRecovered: "the model has recovered",
+	EndRecovered: "the provider serves the model again",
 	EndStopped:   "the stop is enforced",
 	EndResolved:  "the source has resolved its alert",
 	EndFixed:     "a fix has passed the eval",
