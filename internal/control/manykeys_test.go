@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"andon/api"
@@ -50,9 +49,9 @@ func TestStop_OvertakesWaitingRevocations(t *testing.T) {
 			for _, id := range ids {
 				clients.Go(func() { w.ok(200, "DELETE", "/keys/"+id, "", nil) })
 			}
-			synctest.Wait()
+			time.Sleep(time.Second)
 			clients.Go(func() { stop = w.create(stopLarge) })
-			synctest.Wait()
+			time.Sleep(time.Second)
 		})
 		clients.Wait()
 		if ahead := stop.Revision - before - 1; ahead != 1 {
