@@ -1,6 +1,7 @@
 package order
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -40,6 +41,9 @@ const (
 	maxRecord    = 64 << 20 // no message on the bus is larger
 )
 
+// stateFiles has the files of the state, in the order in which they are written.
+var stateFiles = [...]string{stateFile, copyFile}
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // OpenFollower reads the data in dir, which it creates if needed, and verifies all signatures
@@ -50,7 +54,7 @@ func OpenFollower(dir string, trust Trust) (*Follower, error) {
 	if err := os.MkdirAll(filepath.Join(dir, emergencyDir), 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the folder for the gateway's policy: %w", err)
 	}
-	f := &Follower{dir: dir, line: lineage{anchors: trust}, state: &State{}, raw: map[string][]byte{}}
+	f := &Follower{dir: dir, line: lineage{anchors: trust}, state: splitState{State: &State{}}, raw: map[string][]byte{}}
 	f.loadLinks()
 	f.loadState()
 	f.loadTail()
@@ -66,10 +70,13 @@ func (f *Follower) loadState() {
 	var good []byte
 	var mend []string
 	broken := false
-	for _, name := range []string{stateFile, copyFile} {
+	for _, name := range stateFiles {
 		data, err := os.ReadFile(f.path(name))
 		if errors.Is(err, fs.ErrNotExist) {
 			mend = append(mend, name)
+			continue
+		}
+		if err == nil && good != nil && bytes.Equal(data, good) {
 			continue
 		}
 		var s State
@@ -84,7 +91,8 @@ func (f *Follower) loadState() {
 			continue
 		}
 		if good == nil || s.Revision > f.state.Revision {
-			f.state, f.by, good = &s, by, data
+			f.setState(splitKeys(s, APIKeys{}), by)
+			good = data
 		}
 	}
 	f.lost = f.lost || broken && good == nil
@@ -144,11 +152,11 @@ func (f *Follower) replay(record []byte) error {
 	if o.Revision <= f.state.Revision {
 		return nil // older than the state
 	}
-	next := *f.state
-	if err := next.Apply(&o, head); err != nil {
+	next, err := f.state.applyOrder(&o, head)
+	if err != nil {
 		return err
 	}
-	f.state, f.by = &next, by
+	f.setState(next, by)
 	return nil
 }
 
@@ -189,14 +197,8 @@ func (f *Follower) appendTail() error {
 	if err != nil {
 		return err
 	}
-	var buf []byte
-	for _, p := range f.pending {
-		buf = binary.BigEndian.AppendUint32(buf, uint32(len(p)))
-		buf = binary.BigEndian.AppendUint32(buf, crc32.Checksum(p, castagnoli))
-		buf = append(buf, p...)
-	}
 	f.clean = false
-	_, err = w.Write(buf)
+	_, err = w.Write(encodeTail(f.pending))
 	if err = errors.Join(err, w.Sync(), w.Close()); err != nil {
 		return err
 	}
@@ -211,21 +213,37 @@ func (f *Follower) appendTail() error {
 	return nil
 }
 
-// writeState replaces the state, then its copy, and then removes the tail, which is no longer
-// needed.
+// encodeTail returns the records of signed orders.
+func encodeTail(orders [][]byte) (records []byte) {
+	for _, signed := range orders {
+		records = binary.BigEndian.AppendUint32(records, uint32(len(signed)))
+		records = binary.BigEndian.AppendUint32(records, crc32.Checksum(signed, castagnoli))
+		records = append(records, signed...)
+	}
+	return records
+}
+
+// writeState replaces the state, then its copy, and then the tail. The tail is replaced in one step, because the
+// orders after the state may have been acknowledged already.
 func (f *Follower) writeState() error {
-	for _, name := range []string{stateFile, copyFile} {
-		if err := durable.WriteFile(f.path(name), f.resynced, 0o600); err != nil {
+	for i := range stateFiles {
+		if err := f.resynced.storeFile(i); err != nil {
 			return err
 		}
 	}
-	if err := remove(f.path(tailFile)); err != nil {
+	var err error
+	if len(f.pending) == 0 {
+		err = remove(f.path(tailFile))
+	} else {
+		err = durable.WriteFile(f.path(tailFile), encodeTail(f.pending), 0o600)
+	}
+	if err != nil {
 		return err
 	}
-	f.clean, f.tail, f.resynced = true, 0, nil
-	if len(f.pending) > 0 { // orders that came after the resync
-		return f.appendTail()
-	}
+	f.clean = true
+	f.tail = len(f.pending)
+	f.pending = nil
+	f.resynced = nil
 	return nil
 }
 

@@ -30,6 +30,10 @@ func (s Step) String() string {
 // them.
 const tailLimit = 256
 
+// itemsPerTailOrder lets the tail of a large policy grow by one order for so many keys and corrections. Each order
+// then bears the same share of the cost of a full state, whatever the policy's size.
+const itemsPerTailOrder = 8
+
 // Follower is a gateway's copy of what is in force: the last valid state, the signed orders
 // since, and the emergency orders that the control plane has not adopted yet. Offer and Resync
 // change the state in memory, and Persist makes it durable. Call Persist before acknowledging a
@@ -41,15 +45,17 @@ type Follower struct {
 	dir   string
 	line  lineage
 	trust atomic.Pointer[Trust] // the keys trusted now
-	state *State
+	state splitState
 	by    PublicKey // the key that signed the held state or gave the warrant
+
+	download *Download // the one that is running, or nil
 
 	unkeptLinks bool // the successions on disk are outdated
 
-	pending  [][]byte // signed orders applied in memory, not yet in the tail file
-	resynced []byte   // signed state adopted in memory, not yet on disk
-	tail     int      // number of orders in the tail file
-	clean    bool     // the tail file ends where a new record can begin
+	pending  [][]byte  // signed orders applied in memory, not yet in the tail file
+	resynced *Download // the state adopted in memory, not yet on disk
+	tail     int       // number of orders in the tail file
+	clean    bool      // the tail file ends where a new record can begin
 
 	emergencies []Emergency
 	raw         map[string][]byte // signed emergencies by id
@@ -57,13 +63,38 @@ type Follower struct {
 	damage      error
 	lost        bool
 
-	kept             []*Kept // what the control plane has lost, and stays in force
-	unkeptKept       []*Kept // the part of kept that is not on disk yet
-	merged, mergedOf *State  // the result of InForce, and the state it was made from
+	kept       []*Kept // what the control plane has lost, and stays in force
+	unkeptKept []*Kept // the part of kept that is not on disk yet
+
+	// These are computed on first use.
+	whole         *State  // the result of State
+	merged        *State  // the result of InForceWithoutKeys
+	wholeMerged   *State  // the result of InForce
+	mergedKeys    APIKeys // the last result of KeysInForce
+	hasMergedKeys bool    // mergedKeys is up to date
 }
 
-// State returns the current state. It is read-only; later changes make a new one.
-func (f *Follower) State() *State { return f.state }
+// State returns the current state. It is read-only; later changes make a new one. The first call after a change
+// copies all API keys, which [Follower.StateWithoutKeys] avoids.
+func (f *Follower) State() *State {
+	if f.whole == nil {
+		f.whole = f.state.joinKeys()
+	}
+	return f.whole
+}
+
+// StateWithoutKeys is [Follower.State] with an empty list of API keys.
+func (f *Follower) StateWithoutKeys() *State { return f.state.State }
+
+// setState replaces the state, and forgets what was computed from it. by is the key that signed it.
+func (f *Follower) setState(s splitState, by PublicKey) {
+	f.hasMergedKeys = f.hasMergedKeys && s.keys == f.state.keys
+	f.state = s
+	f.by = by
+	f.whole = nil
+	f.merged = nil
+	f.wholeMerged = nil
+}
 
 // Damage describes the broken data that OpenFollower found on disk and ignored; nil if there
 // was none. The state may then be older than the one accepted last, so the caller should treat
@@ -77,12 +108,21 @@ func (f *Follower) Lost() bool { return f.lost }
 
 // NeedsState reports whether so many orders are on disk that the caller should resync, which
 // replaces them by one state.
-func (f *Follower) NeedsState() bool { return f.tail+len(f.pending) > tailLimit }
+func (f *Follower) NeedsState() bool {
+	items := f.state.keys.Len() + len(f.state.Corrections)
+	return f.tail+len(f.pending) > max(tailLimit, items/itemsPerTailOrder)
+}
 
 // Offer applies a signed order. The errors are [ErrSignature], [ErrMalformed], [ErrRollback],
 // and [ErrMismatch] if a resync is needed. On error, and for every Step except Applied, nothing
 // has changed.
 func (f *Follower) Offer(signed []byte) (Step, error) {
+	return f.OfferWith(signed, func(*Order, Hash) {})
+}
+
+// OfferWith is [Follower.Offer], and calls accept with a valid order and its head just before the order is applied.
+// accept may read and persist the follower, but must not change the order.
+func (f *Follower) OfferWith(signed []byte, accept func(o *Order, head Hash)) (Step, error) {
 	t := f.Trust()
 	o, head, by, err := openOrder(signed, t.Control, t.early())
 	if err != nil {
@@ -103,33 +143,22 @@ func (f *Follower) Offer(signed []byte) (Step, error) {
 			}
 		}
 	}
-	next := *f.state
-	if err := next.Apply(&o, head); err != nil {
+	next, err := f.state.applyOrder(&o, head)
+	if err != nil {
 		return 0, err
 	}
-	f.state, f.by = &next, by
-	f.pending = append(f.pending, slices.Clone(signed))
+	accept(&o, head)
+	signed = slices.Clone(signed)
+	f.setState(next, by)
+	f.pending = append(f.pending, signed)
+	f.noteForDownload(appliedOrder{order: &o, head: head, by: by, signed: signed})
 	f.dropAdopted()
 	return Applied, nil
 }
 
 // Resync replaces the state by a signed one. It refuses an older revision, or the same revision
 // with another head, with [ErrRollback].
-func (f *Follower) Resync(signed []byte) error {
-	t := f.Trust()
-	s, by, err := openState(signed, t.Control, t.early())
-	if err != nil {
-		return err
-	}
-	if s.Revision < f.state.Revision || s.Revision == f.state.Revision && s.Head != f.state.Head {
-		return fmt.Errorf("cannot replace policy revision %d with revision %d: %w", f.state.Revision, s.Revision, ErrRollback)
-	}
-	f.state, f.by = &s, by
-	f.resynced = slices.Clone(signed)
-	f.pending = nil
-	f.dropAdopted()
-	return nil
-}
+func (f *Follower) Resync(signed []byte) error { return f.resync(signed, nil) }
 
 // Emergencies returns the emergency orders in force, by id: accepted, and not yet adopted by
 // the control plane. They have the form of [Emergency.Unadopted]. The result is read-only.

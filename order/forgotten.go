@@ -88,19 +88,21 @@ func (h *Held) Open(keys []PublicKey) (State, error) {
 			return State{}, err
 		}
 	}
+	split := splitKeys(s, APIKeys{})
 	for _, signed := range h.Orders {
 		o, head, _, err := openOrder(signed, keys, time.Time{})
 		if err != nil {
 			return State{}, err
 		}
-		if o.Revision <= s.Revision {
+		if o.Revision <= split.Revision {
 			continue // older than the state
 		}
-		if err := s.Apply(&o, head); err != nil {
+		split, err = split.applyOrder(&o, head)
+		if err != nil {
 			return State{}, err
 		}
 	}
-	return s, nil
+	return *split.joinKeys(), nil
 }
 
 // Kept is what a gateway keeps in force although it is missing in the state that it adopted.

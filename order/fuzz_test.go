@@ -51,7 +51,7 @@ func FuzzSigned(f *testing.F) {
 		f.Add(payload)
 	}
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		fo := &Follower{state: &State{}, raw: map[string][]byte{}}
+		fo := &Follower{state: splitState{State: &State{}}, raw: map[string][]byte{}}
 		fo.trust.Store(&trust)
 		fo.Offer(signRaw(TypeOrder, string(payload), control))
 		fo.Resync(signRaw(TypeState, string(payload), control))

@@ -23,21 +23,10 @@ const keptDir = "forgotten"
 // descend from the current one, what is missing in it stays in force (see [Follower.InForce])
 // until a state's Adopted says that the control plane has taken it over. [ErrMismatch] means
 // that d does not match the current state: request the state again.
-func (f *Follower) ResyncAfter(signed []byte, d Descent) error {
-	t := f.Trust()
-	s, _, err := openState(signed, t.Control, t.early())
-	if err != nil {
-		return err
-	}
-	if d.State != s.Position() {
-		return fmt.Errorf("cannot sync to policy revision %d, because the proof of its history is for revision %d: %w", s.Revision, d.State.Revision, ErrMismatch)
-	}
-	if held := f.state.Position(); d.Held != held && s.Position() != held {
-		return fmt.Errorf("cannot sync to policy revision %d, because the proof of its history starts at revision %d while revision %d is active: %w", s.Revision, d.Held.Revision, held.Revision, ErrMismatch)
-	}
-	if d.Descends || f.state.Revision == 0 || s.Revision <= f.state.Revision {
-		return f.Resync(signed) // Resync refuses older states
-	}
+func (f *Follower) ResyncAfter(signed []byte, d Descent) error { return f.resync(signed, &d) }
+
+// keepMissing keeps in force what the current state has, and a state of another history lacks.
+func (f *Follower) keepMissing(s *State, d *Descent) {
 	hashes := func(list []string) func(*Key) bool {
 		set := make(map[string]bool, len(list))
 		for _, hash := range list {
@@ -45,20 +34,25 @@ func (f *Follower) ResyncAfter(signed []byte, d Descent) error {
 		}
 		return func(k *Key) bool { return set[k.Hash] }
 	}
-	kept := Forgotten(f.state, &s, Since{Ended: d.Ended, IsNew: hashes(d.Keys), Revoked: hashes(d.Revoked),
+	kept := Forgotten(f.State(), s, Since{Ended: d.Ended, IsNew: hashes(d.Keys), Revoked: hashes(d.Revoked),
 		List: func(l ListRef) string { return Suffixed(l.Name, f.state.Revision, maxListName) }})
-	if kept.Held, err = f.Held(); err != nil {
-		kept.Held = Held{} // it stays in force, but cannot be proved to the control plane
-	}
-	if err := f.Resync(signed); err != nil {
-		return err
+	if held, err := f.Held(); err == nil { // Otherwise it stays in force, but cannot be proved to the control plane.
+		kept.Held = held
 	}
 	// If the lost orders only loosened something, nothing stays in force. The control plane must still get the proof.
 	if (!kept.Empty() || !kept.Held.Empty()) && !slices.Contains(s.Adopted, kept.Name()) {
-		f.kept = append(slices.Clone(f.kept), &kept)
+		f.setKept(append(slices.Clone(f.kept), &kept))
 		f.unkeptKept = append(f.unkeptKept, &kept)
 	}
-	return nil
+}
+
+// setKept replaces what is kept, and forgets what was computed from it.
+func (f *Follower) setKept(kept []*Kept) {
+	f.kept = kept
+	f.merged = nil
+	f.wholeMerged = nil
+	f.mergedKeys = APIKeys{}
+	f.hasMergedKeys = false
 }
 
 // Kept returns what stays in force although the state lacks it. The result is read-only.
@@ -67,19 +61,44 @@ func (f *Follower) Kept() []*Kept { return f.kept }
 // InForce returns what a gateway enforces, apart from emergency orders: the state together with
 // what is kept beside it. Like State, it is read-only.
 func (f *Follower) InForce() *State {
-	if len(f.kept) == 0 {
-		return f.state
+	if f.wholeMerged == nil {
+		f.wholeMerged = f.State().With(f.kept)
 	}
-	if f.merged == nil || f.mergedOf != f.state {
-		f.merged, f.mergedOf = f.state.With(f.kept), f.state
+	return f.wholeMerged
+}
+
+// InForceWithoutKeys is [Follower.InForce] with an empty list of API keys. [Follower.KeysInForce] has those.
+func (f *Follower) InForceWithoutKeys() *State {
+	if len(f.kept) == 0 {
+		return f.state.State
+	}
+	if f.merged == nil {
+		f.merged = f.state.With(f.kept)
+		f.merged.Keys = nil
 	}
 	return f.merged
 }
 
+// KeysInForce returns the API keys of [Follower.InForce]. It copies nothing, except after a change of keys while the
+// control plane has yet to take over other changes of keys that it has lost.
+func (f *Follower) KeysInForce() APIKeys {
+	changesKeys := func(k *Kept) bool { return len(k.Keys)+len(k.Revoked)+len(k.Uses) > 0 }
+	if !slices.ContainsFunc(f.kept, changesKeys) {
+		return f.state.keys
+	}
+	if !f.hasMergedKeys {
+		f.mergedKeys = f.state.keys.replace(f.InForce().Keys)
+		f.hasMergedKeys = true
+	}
+	return f.mergedKeys
+}
+
 // Held returns the current state's proof.
 func (f *Follower) Held() (Held, error) {
-	h := Held{State: f.resynced}
-	if f.resynced == nil {
+	var h Held
+	if f.resynced != nil {
+		h.State = f.resynced.signed
+	} else {
 		data, err := os.ReadFile(f.path(stateFile))
 		if errors.Is(err, fs.ErrNotExist) {
 			data, err = os.ReadFile(f.path(copyFile))
@@ -137,7 +156,7 @@ func (f *Follower) dropTaken() {
 		return ok
 	}
 	if slices.ContainsFunc(f.kept, taken) {
-		f.kept, f.merged = slices.DeleteFunc(slices.Clone(f.kept), taken), nil
+		f.setKept(slices.DeleteFunc(slices.Clone(f.kept), taken))
 		f.unkeptKept = slices.DeleteFunc(slices.Clone(f.unkeptKept), taken)
 	}
 }

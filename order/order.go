@@ -11,7 +11,7 @@
 // and a message that does not verify changes nothing. A follower never has fewer corrections
 // than the last valid revision that it accepted; if its disk was damaged, it reports that.
 //
-// Values are plain data. Only [Follower] has state, and one goroutine owns it.
+// Values are plain data. Only a [Follower] and its [Download] have state, and one goroutine owns the follower.
 package order
 
 import (
@@ -225,35 +225,43 @@ func (s *State) Apply(o *Order, head Hash) error {
 	return nil
 }
 
-// merge returns old, sorted by id, with put added or replaced and drop removed.
-func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) {
-	if len(put) == 0 && len(drop) == 0 {
-		return old, nil
-	}
-	touched := make(map[string]bool, len(put)+len(drop)) // true: remove it
+// errDropsUnknown reports that an order removes something that the state does not have.
+var errDropsUnknown = fmt.Errorf("%w, because it removes an item that does not exist", ErrMismatch)
+
+// indexChanges returns the items of put by their IDs, and nil for each ID in drop.
+func indexChanges[T any](put []T, drop []string, id func(*T) string) (map[string]*T, error) {
+	changes := make(map[string]*T, len(put)+len(drop))
 	for i := range put {
 		k := id(&put[i])
 		if k == "" {
 			return nil, fmt.Errorf("%w: an item in the policy update has no ID", ErrMalformed)
 		}
-		if _, twice := touched[k]; twice {
+		if _, twice := changes[k]; twice {
 			return nil, fmt.Errorf("%w: %s occurs twice in the policy update", ErrMalformed, k)
 		}
-		touched[k] = false
+		changes[k] = &put[i]
 	}
 	for _, k := range drop {
-		if _, twice := touched[k]; twice {
+		if _, twice := changes[k]; twice {
 			return nil, fmt.Errorf("%w: %s occurs twice in the policy update", ErrMalformed, k)
 		}
-		touched[k] = true
+		changes[k] = nil
+	}
+	return changes, nil
+}
+
+// merge returns old, sorted by id, with put added or replaced and drop removed.
+func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) {
+	if len(put) == 0 && len(drop) == 0 {
+		return old, nil
+	}
+	fresh, err := indexChanges(put, drop, id)
+	if err != nil {
+		return nil, err
 	}
 	// Few elements change and many stay, so copy the unchanged ones in runs instead of sorting
 	// everything.
-	changes := slices.Sorted(maps.Keys(touched))
-	fresh := make(map[string]*T, len(put))
-	for i := range put {
-		fresh[id(&put[i])] = &put[i]
-	}
+	changes := slices.Sorted(maps.Keys(fresh))
 	out := make([]T, 0, len(old)+len(put))
 	for _, k := range changes {
 		n := sort.Search(len(old), func(i int) bool { return id(&old[i]) >= k })
@@ -265,7 +273,7 @@ func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) 
 		if p := fresh[k]; p != nil {
 			out = append(out, *p)
 		} else if !there {
-			return nil, fmt.Errorf("%w, because it removes an item that does not exist", ErrMismatch)
+			return nil, errDropsUnknown
 		}
 	}
 	if out = append(out, old...); len(out) == 0 {

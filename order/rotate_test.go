@@ -483,7 +483,7 @@ func FuzzFollow(f *testing.F) {
 	f.Add(payload)
 	f.Add([]byte(`{"n":1}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		fo := &Follower{state: &State{}, raw: map[string][]byte{}, line: lineage{anchors: trust}}
+		fo := &Follower{state: splitState{State: &State{}}, raw: map[string][]byte{}, line: lineage{anchors: trust}}
 		fo.trust.Store(&trust)
 		fo.Follow(data)
 		sealed, err := seal(TypeSuccession, data, nil, control, second)

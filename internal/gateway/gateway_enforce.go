@@ -39,7 +39,7 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 	if replaced := g.current.Swap(rl); replaced != nil {
 		replaced.MarkReplaced()
 	}
-	cut = g.sweep(rl)
+	cut = g.sweepAndCount(rl, o.Cuts)
 	g.pauses.Wake() // A filter that is new here may have paused sessions already.
 	g.captures.NoteChange(before, rl, g.lease.Over(g.clock.Mono()))
 	return cut, nil

@@ -39,7 +39,7 @@ func TestEnforcer_NextChangeIsTheFirstExpiry(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		keys, err := identity.NewKeys([]order.Key{{ID: "k-1", Hash: strings.Repeat("0", 64), ExpiresAt: tc.key}}, identity.Keys{}, nil)
+		keys, err := identity.NewKeys(order.NewAPIKeys([]order.Key{{ID: "k-1", Hash: strings.Repeat("0", 64), ExpiresAt: tc.key}}), identity.Keys{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

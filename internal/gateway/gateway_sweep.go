@@ -36,7 +36,10 @@ const longestWake = 200 * time.Millisecond
 // at once after a short sweep, and after a long one with a delay half as long as the sweep. Closing
 // thousands of connections would otherwise delay the last events that other gateways on the
 // same machine still write. A stream that its provider wakes earlier waits until then, too.
-func (g *Gateway) sweep(rl *ruleset.Ruleset) int {
+func (g *Gateway) sweep(rl *ruleset.Ruleset) int { return g.sweepAndCount(rl, nil) }
+
+// sweepAndCount is sweep. Unless cuts is nil, it also counts the ended calls there, by the ID of their correction.
+func (g *Gateway) sweepAndCount(rl *ruleset.Ruleset, cuts map[string]int) int {
 	if rl == nil {
 		return 0
 	}
@@ -57,6 +60,9 @@ func (g *Gateway) sweep(rl *ruleset.Ruleset) int {
 		wg.Go(func() {
 			s := &workers[i]
 			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, woken: woken, flight: snapshot.NewFlight(offer)}
+			if cuts != nil {
+				s.cuts = map[string]int{}
+			}
 			for i := int(next.Add(1)) - 1; i < len(g.live.shards); i = int(next.Add(1)) - 1 {
 				g.live.each(i, s.look)
 			}
@@ -70,6 +76,9 @@ func (g *Gateway) sweep(rl *ruleset.Ruleset) int {
 		wakeAll(s.waiting)
 		told = append(told, s.told...)
 		n += len(s.waiting) + len(s.told)
+		for id, count := range s.cuts {
+			cuts[id] += count
+		}
 	}
 	took := time.Since(start)
 	g.metrics.sweep.Observe(took.Seconds())
@@ -130,6 +139,7 @@ type sweeper struct {
 	began     time.Time
 	woken     <-chan struct{} // closed when the told streams are woken
 	flight    snapshot.Flight // the running calls that it counted, before it ended any
+	cuts      map[string]int  // the calls that it ended, by correction; nil if nobody asks
 }
 
 // undecided ends a call if the decision on it has failed.
@@ -152,6 +162,9 @@ func (s *sweeper) look(c *call) {
 	w, ok := c.mark(cut, why)
 	if !ok {
 		return
+	}
+	if s.cuts != nil && len(why.refused) > 0 {
+		s.cuts[why.refused[0].Correction.ID]++
 	}
 	if c.out.TryLock() { // else an event is being written, and its goroutine writes the end after it
 		s.end(c, why)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"slices"
 	"time"
@@ -148,7 +149,7 @@ func (h *Handler) assessOrder(e order.Emergency) *Answer {
 			a.addFallbacks(k, active.Policy, h.Gateway.Channel(), &c)
 		}
 		if active != nil && h.IssuesKeys {
-			a.addUnknownCallers(active.Keys.List(), &c.Scope)
+			a.addUnknownCallers(active.Keys.All(), &c.Scope)
 		}
 		if gap := abilities.FindGap(&c); gap.Missing != nil {
 			a.Gaps = slicesx.AppendUnique(a.Gaps, gap.Text)
@@ -195,12 +196,16 @@ func (a *Answer) addFallbacks(k *catalog.Catalog, policy *correction.Policy, cha
 }
 
 // addUnknownCallers warns of the values in a scope that no API key has.
-func (a *Answer) addUnknownCallers(keys []order.Key, s *correction.Scope) {
+func (a *Answer) addUnknownCallers(keys iter.Seq[*order.Key], s *correction.Scope) {
 	check := func(what string, values []string, valuesOf func(*order.Key) []string) {
-		var issued []string
-		for i := range keys {
-			issued = append(issued, valuesOf(&keys[i])...)
+		if len(values) == 0 {
+			return
 		}
+		var issued []string
+		for key := range keys {
+			issued = append(issued, valuesOf(key)...)
+		}
+		issued = slicesx.SortUnique(issued)
 		for _, value := range values {
 			if slices.Contains(issued, value) {
 				continue

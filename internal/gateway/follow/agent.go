@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -49,23 +51,27 @@ type Agent struct {
 	undone   bool           // a job has panicked: what is in force may be incomplete until enforce has succeeded
 	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
 
+	batch      batch        // the accepted orders that are not in force yet
+	early      []earlyOrder // the orders that wait for the state that is being fetched
+	isFetching atomic.Bool  // a full state is on its way
+
 	envoyObserves peerFault
 	modelMissing  peerFault
 	modelLate     peerFault
 	hookMissing   peerFault
 	modes         modeHistory
-	failedOver    atomic.Bool   // the last heartbeat has reported a failover
-	unkept        int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
-	resync        chan struct{} // requests the full state
-	keys          chan struct{} // requests the successors of the trusted keys
-	beat          chan struct{} // requests a heartbeat ahead of time
-	handing       chan struct{} // requests that forgotten orders are sent to the control plane
-	descents      atomic.Bool   // the control plane reports whether its states continue the ones held here
-	ahead         bool          // the control plane does not know the revision held here, and has no later one
-	wake          *time.Timer   // fires when a verdict changes without a new order
-	last          Ordered       // what was last put in force, with all its clauses
-	restage       bool          // a stage has opened or closed since then
-	stageDue      *time.Timer   // fires when a stage may have to be closed
+	failedOver    atomic.Bool    // the last heartbeat has reported a failover
+	unkept        map[uint64]int // by revision, the calls ended by orders in force that are not on disk yet; nil: all are on disk
+	resync        chan struct{}  // requests the full state
+	keys          chan struct{}  // requests the successors of the trusted keys
+	beat          chan struct{}  // requests a heartbeat ahead of time
+	handing       chan struct{}  // requests that forgotten orders are sent to the control plane
+	descents      atomic.Bool    // the control plane reports whether its states continue the ones held here
+	ahead         bool           // the control plane does not know the revision held here, and has no later one
+	wake          *time.Timer    // fires when a verdict changes without a new order
+	last          Ordered        // what was last put in force, with all its clauses
+	restage       bool           // a stage has opened or closed since then
+	stageDue      *time.Timer    // fires when a stage may have to be closed
 
 	crashes         []time.Time // see crashesFile; unchanged after Start
 	isMarkedRunning bool        // this process has written that file
@@ -80,7 +86,7 @@ func Open(cfg Config) (*Agent, error) {
 	if cfg.Cluster == nil {
 		cfg.Cluster = OpenCluster(cfg.Data, cfg.Log)
 	}
-	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
+	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096),
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
 		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
 		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Policy updates that the gateway has received, by result: applied, duplicate, gap (an update was missed), rollback (outdated), untrusted or refused."}, []string{"result"})}
@@ -95,9 +101,9 @@ func Open(cfg Config) (*Agent, error) {
 		return nil, err
 	}
 	a.follower = f
-	s := f.State()
+	s := f.StateWithoutKeys()
 	a.Clock = newClock(time.Now, s.IssuedAt)
-	a.lists.open(f.InForce().Lists)
+	a.lists.open(f.InForceWithoutKeys().Lists)
 	a.synced = s.Revision > 0 || !s.IssuedAt.IsZero()
 	if err := f.Damage(); err != nil {
 		a.log.Error("the policy stored on disk is damaged", "error", err, "revision", s.Revision, "lost", f.Lost())
@@ -123,10 +129,14 @@ func (a *Agent) run(ctx context.Context) {
 			return
 		case job := <-a.jobs:
 			a.job(job)
+			if a.canGrowBatch() {
+				continue
+			}
 		case <-a.wake.C:
 			a.job(a.gateway.Recheck)
 		case <-a.stageDue.C:
 		}
+		a.job(a.enforceBatch)
 		a.job(a.watchStages)
 		a.wake.Reset(time.Minute) // in case schedule fails
 		a.job(a.schedule)
@@ -138,12 +148,12 @@ func (a *Agent) run(ctx context.Context) {
 func (a *Agent) Do(ctx context.Context, f func()) error {
 	finished := make(chan error, 1)
 	select {
-	case a.jobs <- func() {
+	case a.jobs <- a.afterBatch(func() {
 		err := errUndone
 		defer func() { finished <- err }()
 		f()
 		err = nil
-	}:
+	}):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -187,54 +197,65 @@ func (a *Agent) ask(what chan struct{}) {
 	}
 }
 
-// take accepts an order and puts it in force.
+// take accepts an order, and puts it in force unless further orders wait that can be compiled with it.
 func (a *Agent) take(signed []byte, received time.Time) {
-	before := a.follower.State().Revision
-	if !a.offer(signed) {
-		return
+	a.acceptOrder(signed, received)
+	if !a.canGrowBatch() {
+		a.enforceBatch()
 	}
-	if !a.synced && a.follower.Lost() {
-		a.ask(a.resync) // an order does not contain what was lost before it
-		return
-	}
-	if a.follower.State().Revision == before {
-		return
-	}
-	a.enforce(received)
 }
 
-func (a *Agent) offer(signed []byte) bool {
-	step, err := a.follower.Offer(signed)
+// acceptOrder verifies an order, and adds it to the batch.
+func (a *Agent) acceptOrder(signed []byte, received time.Time) {
+	isLost := !a.synced && a.follower.Lost() // An order does not contain what was lost before it.
+	step, err := a.follower.OfferWith(signed, func(o *order.Order, head order.Hash) {
+		if !a.batch.canAdd(o) {
+			a.enforceBatch()
+		}
+		if !isLost {
+			a.batch.addOrder(o, head, received)
+		}
+	})
 	switch {
-	case err == nil && step == order.Gap, errors.Is(err, order.ErrMismatch), errors.Is(err, order.ErrGap):
+	case err == nil && step == order.Gap:
+		a.orders.WithLabelValues("gap").Inc()
+		a.holdEarlyOrder(signed, received)
+	case errors.Is(err, order.ErrMismatch), errors.Is(err, order.ErrGap):
 		a.orders.WithLabelValues("gap").Inc()
 		a.ask(a.resync)
-		return false
 	case errors.Is(err, order.ErrRollback):
 		// Either the message was replayed, or the control plane was reset.
 		a.orders.WithLabelValues("rollback").Inc()
 		a.log.Warn("refused an outdated policy update", "error", err)
 		a.ask(a.beat)
-		return false
 	case errors.Is(err, order.ErrUntrusted):
 		a.orders.WithLabelValues("untrusted").Inc()
 		a.ask(a.keys)
-		return false
 	case err != nil:
+		a.enforceBatch() // Its acknowledgment would otherwise clear this refusal.
 		a.orders.WithLabelValues("refused").Inc()
-		a.log.Error("refused a policy update; the last valid policy stays active", "error", err, "revision", a.follower.State().Revision)
+		a.log.Error("refused a policy update; the last valid policy stays active", "error", err, "revision", a.State().Revision)
 		a.refuse(err)
-		return false
+	default:
+		a.orders.WithLabelValues(step.String()).Inc()
+		if isLost {
+			a.ask(a.resync)
+		}
 	}
-	a.orders.WithLabelValues(step.String()).Inc()
-	return true
 }
 
 // enforce puts the follower's state in force, stores it and acknowledges it. It returns how
 // many running calls it has ended.
 func (a *Agent) enforce(received time.Time) int {
-	s, before := a.follower.InForce(), a.gateway.InForce()
-	cut, err := a.put(Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before)})
+	accepted := a.batch
+	a.batch = batch{}
+	s := a.follower.InForceWithoutKeys()
+	before := a.gateway.InForce()
+	o := Ordered{State: s, Keys: a.follower.KeysInForce(), Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before)}
+	if len(accepted.positions) > 1 {
+		o.Cuts = map[string]int{}
+	}
+	cut, err := a.put(o)
 	if err != nil {
 		a.trouble = err.Error()
 		a.log.Error("cannot apply a policy update; the last valid policy stays active", "error", err)
@@ -245,15 +266,22 @@ func (a *Agent) enforce(received time.Time) int {
 	a.lists.wanted(s.Lists, now.Lists)
 	took := time.Since(received)
 	a.log.Info("policy applied", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
-	a.unkept, a.undone = cut, false
-	a.enforced = append(a.enforced[max(0, len(a.enforced)-keptPositions+1):], order.Position{Revision: now.Revision, Head: now.Head})
-	a.noteCut(s.Revision, cut)
+	a.undone = false
+	a.enforced = append(a.enforced, accepted.positions...)
+	if accepted.isEmpty() {
+		a.enforced = append(a.enforced, order.Position{Revision: now.Revision, Head: now.Head})
+	}
+	a.enforced = a.enforced[max(0, len(a.enforced)-keptPositions):]
+	a.unkept = accepted.splitCuts(cut, o.Cuts, s.Revision)
+	for _, revision := range slices.Sorted(maps.Keys(a.unkept)) {
+		a.noteCut(revision, a.unkept[revision])
+	}
 	a.keep(received, took)
 	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
 		a.ask(a.beat) // reports which lists are held, and the stages
 	}
 	if a.follower.NeedsState() {
-		a.ask(a.resync)
+		a.requestState()
 	}
 	return cut
 }
@@ -277,25 +305,28 @@ func (a *Agent) noteCut(revision uint64, cut int) {
 // keep stores the order in force on disk, and acknowledges it. If it cannot be stored it stays
 // in force, is reported as refused, and the next heartbeat tries again.
 func (a *Agent) keep(received time.Time, took time.Duration) {
-	s := a.follower.State()
+	s := a.State()
 	if err := a.follower.Persist(); err != nil {
 		a.trouble = err.Error()
 		a.log.Error("the new policy is active but could not be stored on disk", "revision", s.Revision, "error", err)
 		a.refuse(err)
 		return
 	}
-	cut := a.unkept
-	a.trouble, a.unkept = "", -1
+	cuts := a.unkept
+	a.trouble = ""
+	a.unkept = nil
 	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseAccepted, TookMicros: time.Since(received).Microseconds()})
 	phase := order.PhaseEnforcing
 	if _, endpoints := a.gateway.Endpoints(); order.Limited(endpoints) {
 		phase = order.PhaseLimited
 	}
-	a.acknowledge(order.Ack{Revision: s.Revision, Phase: phase, Cut: cut, TookMicros: took.Microseconds()})
+	for _, revision := range slices.Sorted(maps.Keys(cuts)) {
+		a.acknowledge(order.Ack{Revision: revision, Phase: phase, Cut: cuts[revision], TookMicros: took.Microseconds()})
+	}
 }
 
 func (a *Agent) refuse(err error) {
-	a.acknowledge(order.Ack{Revision: a.follower.State().Revision, Phase: order.PhaseRefused, Error: err.Error()})
+	a.acknowledge(order.Ack{Revision: a.State().Revision, Phase: order.PhaseRefused, Error: err.Error()})
 }
 
 func (a *Agent) acknowledge(ack order.Ack) {
@@ -310,17 +341,17 @@ func (a *Agent) acknowledge(ack order.Ack) {
 
 // takeState accepts a full state. descent is the control plane's signed statement whether the
 // state continues the one held here; a control plane of release 4d5ee7b sends none.
-func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
+func (a *Agent) takeState(download *order.Download, descent []byte, received time.Time) error {
 	var err error
 	if descent == nil {
-		err = a.follower.Resync(signed)
+		err = a.follower.FinishDownload(download, nil)
 	} else {
 		var d order.Descent
 		if d, err = order.OpenDescent(descent, a.follower.Trust()); err == nil {
 			if d.Term < a.cfg.Cluster.term() && !a.undone { // while undone, no heartbeat could end a probation
 				return errDeposed
 			}
-			err = a.follower.ResyncAfter(signed, d)
+			err = a.follower.FinishDownload(download, &d)
 			a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
 		}
 	}
@@ -328,7 +359,7 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 		return err // an order arrived meanwhile: the state is requested again
 	}
 	if kept := a.follower.Kept(); a.ahead || len(kept) > 0 {
-		a.log.Error("ALARM: the control plane was restored from a backup and lacks policy updates that this gateway has; the gateway keeps enforcing them and sends them back", "revision", a.follower.State().Revision)
+		a.log.Error("ALARM: the control plane was restored from a backup and lacks policy updates that this gateway has; the gateway keeps enforcing them and sends them back", "revision", a.State().Revision)
 		a.ask(a.handing)
 	}
 	if errors.Is(err, order.ErrUntrusted) {
@@ -344,7 +375,7 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 	}
 	a.synced, a.enforced = true, nil
 	a.enforce(received)
-	if now := a.gateway.InForce(); now == nil || now.Revision != a.follower.State().Revision {
+	if now := a.gateway.InForce(); now == nil || now.Revision != a.State().Revision {
 		return errNotInForce // enforce has logged why
 	}
 	return nil

@@ -93,7 +93,12 @@ func TestAnOlderStateIsNotTakenOver(t *testing.T) {
 		states = append(states, must(order.Sign(s, r.signer)))
 	}
 	take := func(signed []byte) (err error) {
-		if ended := p.a.Do(t.Context(), func() { err = p.a.takeState(signed, nil, time.Now()) }); ended != nil {
+		if ended := p.a.Do(t.Context(), func() {
+			download := p.a.follower.BeginDownload()
+			defer download.Close()
+			download.Prepare(signed)
+			err = p.a.takeState(download, nil, time.Now())
+		}); ended != nil {
 			t.Fatal(ended)
 		}
 		return err

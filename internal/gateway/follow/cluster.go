@@ -190,7 +190,7 @@ func (a *Agent) onlyAddsStops(signed []byte) bool {
 	}
 	for i := range o.Put {
 		replaces := func(c *correction.Correction) bool { return c.ID == o.Put[i].ID }
-		if o.Put[i].Kind != correction.Stop || slices.ContainsFunc(a.follower.State().Corrections, replaces) {
+		if o.Put[i].Kind != correction.Stop || slices.ContainsFunc(a.State().Corrections, replaces) {
 			return false
 		}
 	}

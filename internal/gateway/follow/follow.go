@@ -9,6 +9,9 @@
 //     gap and one that cannot be compiled change nothing: the last good order stays in force.
 //   - Only one goroutine changes what is in force, by Enforcer.Enforce. No request waits for
 //     it, for the bus or for the disk: requests read the Clock and the Lease without locks.
+//   - Waiting orders are compiled and stored together. A stop does not wait for the orders behind it, and an order
+//     ends its running requests even if the next one undoes it.
+//   - Orders are enforced while a full state is downloaded, verified and written.
 //   - An order is acknowledged as enforced only when it is in force and on disk.
 //   - An unproven stage of a restoration is closed if the control plane stays away; see package stage.
 //   - The lease is valid only while the control plane and this gateway have the same order, and
@@ -58,10 +61,14 @@ type Enforcer interface {
 
 // Ordered is what a gateway has to enforce.
 type Ordered struct {
-	State       *order.State
+	State       *order.State // without its API keys
+	Keys        order.APIKeys
 	Emergencies []order.Emergency // stored separately from the state; may include some that the state has adopted
 	Lists       Lists
 	Afresh      bool // do not reuse what was in force: it may be incomplete
+
+	// Cuts, unless it is nil, is where Enforce counts the calls that each correction has ended, by its ID.
+	Cuts map[string]int
 }
 
 // InForce is what a gateway enforces.
@@ -134,10 +141,10 @@ func (a *Agent) Resume(put func(o *Ordered) error) {
 	}
 	var err error
 	if broke := a.guard.Do("stored order", func() {
-		s := a.follower.InForce()
-		a.last = Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, nil)}
+		s := a.follower.InForceWithoutKeys()
+		a.last = Ordered{State: s, Keys: a.follower.KeysInForce(), Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, nil)}
 		err = a.Stages.Resume(s, a.Clock.stageTime(), func(obeyed *order.State) error {
-			return put(&Ordered{State: obeyed, Emergencies: a.last.Emergencies, Lists: a.last.Lists})
+			return put(&Ordered{State: obeyed, Keys: a.last.Keys, Emergencies: a.last.Emergencies, Lists: a.last.Lists})
 		})
 	}); broke != nil {
 		err = broke
@@ -148,8 +155,8 @@ func (a *Agent) Resume(put func(o *Ordered) error) {
 	}
 }
 
-// State returns the last verified state. Call it on the goroutine of Do, or before Start.
-func (a *Agent) State() *order.State { return a.follower.State() }
+// State returns the last verified state, without its API keys. Call it on the goroutine of Do, or before Start.
+func (a *Agent) State() *order.State { return a.follower.StateWithoutKeys() }
 
 // Whole reports whether the state is complete: a signed full state was accepted, and nothing
 // of it was lost. Call it as State.

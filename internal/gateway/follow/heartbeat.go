@@ -25,7 +25,8 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 	defer fetching.Wait()
 	// A file of an earlier release may hold an incomplete state under the right hash: so the
 	// state is requested until it has arrived once.
-	current := a.fetch(ctx, b, every)
+	states := stateFetcher{agent: a, bus: b, every: every}
+	current := states.fetchState(ctx)
 	next := time.NewTimer(0)
 	defer next.Stop()
 	trouble := ""         // why the last heartbeat failed; logged once
@@ -35,7 +36,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		case <-ctx.Done():
 			return
 		case <-a.resync:
-			if a.fetch(ctx, b, every) {
+			if states.fetchState(ctx) {
 				current = true
 			} else {
 				_ = timex.Sleep(ctx, retrySoon)
@@ -49,6 +50,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		}
 		err := a.sendHeartbeat(ctx, b, a.chooseHeartbeatTimeout(every))
 		if err == nil {
+			states.noteHeartbeat()
 			if !current {
 				a.ask(a.resync)
 			}
@@ -84,36 +86,6 @@ func (a *Agent) chooseHeartbeatTimeout(every time.Duration) time.Duration {
 
 // retrySoon is the delay before a failed request is repeated.
 const retrySoon = 200 * time.Millisecond
-
-func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(ctx, max(within, time.Second))
-	defer cancel()
-	received := time.Now()
-	q := order.SyncRequest{Features: a.cfg.Features}
-	if err := a.Do(ctx, func() {
-		s := a.follower.State()
-		q.Holds, q.IssuedAt = new(s.Position()), s.IssuedAt
-	}); err != nil {
-		return false
-	}
-	ask, err := Encode(q)
-	if err != nil {
-		return false
-	}
-	data, err := b.Request(ctx, order.SubjectSync, ask)
-	if err != nil {
-		a.log.Warn("cannot fetch the full policy from the control plane", "error", err) // the next heartbeat tries again
-		return false
-	}
-	signed, behind := order.CutCheckpoint(data)
-	descent, checkpoint := order.CutDescent(behind)
-	a.witness.passes(checkpoint)
-	if a.descents.Store(descent != nil); descent != nil {
-		a.ask(a.handing)
-	}
-	ok := false
-	return a.Do(ctx, func() { ok = a.takeState(signed, descent, received) == nil }) == nil && ok
-}
 
 var errModeUnknown = errors.New("the control plane is too old to support observe mode. Upgrade it, or set gateway.mode to enforce")
 
@@ -182,7 +154,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		a.hand(func() { a.closeStages(l.Unwatched) })
 		a.ask(a.beat)
 	case l.Revision > beat.Revision || a.gateway.InForce() == nil:
-		a.ask(a.resync)
+		a.requestState()
 	case l.Revision == beat.Revision && l.Head == beat.Head:
 		a.renewLease(&l, sent)
 		if !isLoadingLists(&beat) {
@@ -215,14 +187,27 @@ func (a *Agent) renewLease(l *order.Lease, sent int64) {
 }
 
 // keptPositions is how many orders can follow a lease before the gateway no longer recognizes its revision.
-const keptPositions = 64
+const keptPositions = 2 * maxBatch
+
+// gracePerKey is how long a gateway waits for an order that a lease has overtaken, for each of its API keys.
+// Fetching the full state instead would take several times longer.
+const gracePerKey = time.Microsecond
 
 // hasEnforced reports whether the policy in force is the one that a lease names, or continues it.
 func (a *Agent) hasEnforced(ctx context.Context, l *order.Lease) bool {
 	found := false
-	return a.Do(ctx, func() {
+	var grace time.Duration
+	check := func() {
 		found = !a.undone && slices.Contains(a.enforced, order.Position{Revision: l.Revision, Head: l.Head})
-	}) == nil && found
+		grace = (time.Duration(a.last.Keys.Len()) * gracePerKey).Truncate(time.Millisecond)
+	}
+	if a.Do(ctx, check) != nil {
+		return false
+	}
+	if found || grace == 0 {
+		return found
+	}
+	return timex.Sleep(ctx, grace) == nil && a.Do(ctx, check) == nil && found
 }
 
 func isLoadingLists(beat *order.Beat) bool {
@@ -238,14 +223,14 @@ func isLoadingLists(beat *order.Beat) bool {
 // dropped.
 func (a *Agent) hand(f func()) {
 	select {
-	case a.jobs <- f:
+	case a.jobs <- a.afterBatch(f):
 	default:
 	}
 }
 
 // report returns the next heartbeat, the signed emergency orders, and the monotonic time.
 func (a *Agent) report() (order.Beat, [][]byte, int64) {
-	if a.unkept >= 0 {
+	if a.unkept != nil {
 		a.keep(time.Now(), 0)
 	}
 	var nonce [16]byte

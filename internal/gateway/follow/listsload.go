@@ -36,7 +36,7 @@ const (
 func (a *Agent) fetchLists(ctx context.Context, b Bus) {
 	a.Do(ctx, func() {
 		if now := a.gateway.InForce(); now != nil { // from an earlier process
-			a.lists.wanted(a.follower.InForce().Lists, now.Lists)
+			a.lists.wanted(a.follower.InForceWithoutKeys().Lists, now.Lists)
 		}
 	})
 	for ctx.Err() == nil {
@@ -152,7 +152,7 @@ func (a *Agent) fetchList(ctx context.Context, b Bus, ref order.ListRef) error {
 // relist enforces the current order again if more of its lists are complete now.
 func (a *Agent) relist() {
 	before := a.gateway.InForce()
-	if before == nil || sameLists(a.lists.resolve(a.follower.InForce().Lists, before), before.Lists) {
+	if before == nil || sameLists(a.lists.resolve(a.follower.InForceWithoutKeys().Lists, before), before.Lists) {
 		return
 	}
 	a.enforce(time.Now())
@@ -163,11 +163,11 @@ func (a *Agent) tidyLists(ctx context.Context) {
 	var needed map[order.Hash]bool
 	err := a.Do(ctx, func() {
 		now := a.gateway.InForce()
-		if now == nil || a.unkept >= 0 {
+		if now == nil || a.unkept != nil {
 			return
 		}
 		needed = map[order.Hash]bool{}
-		for _, ref := range a.follower.InForce().Lists {
+		for _, ref := range a.follower.InForceWithoutKeys().Lists {
 			needed[ref.Digest] = true
 		}
 		for _, h := range now.Lists {

@@ -47,11 +47,12 @@ func (c *Clock) stageTime() stage.Time {
 func (a *Agent) put(o Ordered) (cut int, err error) {
 	now := a.Clock.stageTime()
 	err = a.Stages.Enforce(o.State, now, !a.Lease.Over(now.Mono), func(obeyed *order.State) (err error) {
-		cut, err = a.gateway.Enforce(&Ordered{State: obeyed, Emergencies: o.Emergencies, Lists: o.Lists, Afresh: a.undone})
+		cut, err = a.gateway.Enforce(&Ordered{State: obeyed, Keys: o.Keys, Emergencies: o.Emergencies, Lists: o.Lists, Afresh: a.undone, Cuts: o.Cuts})
 		return err
 	})
 	if err == nil {
 		a.last, a.restage = o, false
+		a.last.Cuts = nil
 	}
 	return cut, err
 }

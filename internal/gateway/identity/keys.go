@@ -10,14 +10,17 @@
 package identity
 
 import (
+	"cmp"
 	"crypto/sha256"
-	"encoding/hex"
+	"encoding/binary"
 	"fmt"
+	"iter"
 	"net/http"
 	"strings"
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/trie"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -37,7 +40,22 @@ type Caller struct {
 	hash    keyHash
 }
 
-type keyHash = [sha256.Size]byte
+// keyHash is the SHA-256 of a secret key.
+type keyHash [sha256.Size]byte
+
+// Position implements trie.Key.
+func (h keyHash) Position() uint64 {
+	return binary.BigEndian.Uint64(h[:]) ^ binary.BigEndian.Uint64(h[24:])
+}
+
+// expiry is the time at which a key expires, in nanoseconds since 1970.
+type expiry time.Duration
+
+// newExpiry converts a time. Times outside the range of an expiry become its first or last value.
+func newExpiry(t time.Time) expiry { return expiry(max(0, t.Sub(time.Unix(0, 0)))) }
+
+// Position implements trie.Key.
+func (e expiry) Position() uint64 { return uint64(e) }
 
 // HasExpired reports whether the caller's key may have expired.
 func (c *Caller) HasExpired(now correction.Span) bool {
@@ -51,57 +69,100 @@ func (c *Caller) IsAnonymous() bool {
 
 // Keys has the API keys of one policy. The zero value has none.
 type Keys struct {
-	listed []order.Key
-	byHash map[keyHash]*Caller
+	listed   order.APIKeys
+	byHash   trie.Map[keyHash, *Caller]
+	expiries trie.Map[expiry, int] // how many keys expire at each time
 }
 
-// NewKeys indexes the keys of a policy. It reuses the index from before if the keys have not changed.
+// NewKeys indexes the keys of a policy. It works only on the keys that have changed since the index before.
 // secret returns the secret of the pseudonyms, and is called only for keys whose user is encrypted.
-func NewKeys(listed []order.Key, before Keys, secret func() []byte) (Keys, error) {
-	if isSameMemory(listed, before.listed) {
+func NewKeys(listed order.APIKeys, before Keys, secret func() []byte) (Keys, error) {
+	if listed == before.listed {
 		return before, nil
 	}
-	byHash := make(map[keyHash]*Caller, len(listed))
-	for _, key := range listed {
-		if key.SealedUser != "" {
-			key = key.OpenUser(secret())
+	if !before.hasSharedHash() {
+		keys, err := before.applyChanges(listed, secret)
+		if err != nil || !keys.hasSharedHash() {
+			return keys, err
 		}
-		c := &Caller{
-			Key:        key.ID,
-			Org:        key.Org,
-			User:       key.User,
-			Tier:       key.Tier,
-			Surface:    key.Surface,
-			Attributes: key.Attributes,
-			UseCases:   key.UseCases,
-			expires:    key.ExpiresAt,
-		}
-		hash, err := hex.AppendDecode(c.hash[:0], []byte(key.Hash)) // A hash of the right length fills c.hash.
-		if err != nil || len(hash) != sha256.Size {
-			return Keys{}, fmt.Errorf("the hash of API key %s must have 64 hex digits", key.ID)
-		}
-		byHash[c.hash] = c
 	}
-	return Keys{listed: listed, byHash: byHash}, nil
+	return new(Keys).applyChanges(listed, secret)
 }
 
-// isSameMemory is enough to compare keys, because consecutive states share what an order did not change, and nothing
-// writes to it.
-func isSameMemory(a, b []order.Key) bool {
-	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+// hasSharedHash reports whether several keys have the same secret. The index has only the one with the last ID, so it
+// cannot be updated key by key. Andon's control plane issues no such keys.
+func (k *Keys) hasSharedHash() bool { return k.byHash.Len() != k.listed.Len() }
+
+// applyChanges returns a copy of the index that has the listed keys.
+func (k *Keys) applyChanges(listed order.APIKeys, secret func() []byte) (Keys, error) {
+	callers := make(map[keyHash]*Caller, max(0, listed.Len()-k.listed.Len()))
+	expiries := map[expiry]int{}
+	var invalid error
+	listed.VisitChanges(k.listed, func(removed, added *order.Key) {
+		if removed != nil {
+			hash, _ := parseHash(removed) // It was checked when the key was added.
+			if _, isReused := callers[hash]; !isReused {
+				callers[hash] = nil
+			}
+			expiries[newExpiry(removed.ExpiresAt)]--
+		}
+		if added != nil {
+			hash, err := parseHash(added)
+			invalid = cmp.Or(invalid, err)
+			if other := callers[hash]; other == nil || other.Key < added.ID {
+				callers[hash] = newCaller(*added, hash, secret)
+			}
+			expiries[newExpiry(added.ExpiresAt)]++
+		}
+	})
+	if invalid != nil {
+		return Keys{}, invalid
+	}
+	delete(expiries, newExpiry(time.Time{})) // These keys never expire.
+	for at := range expiries {
+		expiries[at] += k.expiries.Get(at)
+	}
+	return Keys{listed: listed, byHash: k.byHash.Update(callers), expiries: k.expiries.Update(expiries)}, nil
 }
 
-// List returns the keys as the policy has them. The result must not be changed.
-func (k *Keys) List() []order.Key { return k.listed }
+// parseHash decodes the hash of a key.
+func parseHash(key *order.Key) (keyHash, error) {
+	var hash order.Hash
+	if hash.UnmarshalText([]byte(key.Hash)) != nil {
+		return keyHash{}, fmt.Errorf("the hash of API key %s must have 64 hex digits", key.ID)
+	}
+	return keyHash(hash), nil
+}
+
+// newCaller returns the owner of a key.
+func newCaller(key order.Key, hash keyHash, secret func() []byte) *Caller {
+	if key.SealedUser != "" {
+		key = key.OpenUser(secret())
+	}
+	return &Caller{
+		Key:        key.ID,
+		Org:        key.Org,
+		User:       key.User,
+		Tier:       key.Tier,
+		Surface:    key.Surface,
+		Attributes: key.Attributes,
+		UseCases:   key.UseCases,
+		expires:    key.ExpiresAt,
+		hash:       hash,
+	}
+}
+
+// All iterates over the keys as the policy has them, in no particular order. They must not be changed.
+func (k *Keys) All() iter.Seq[*order.Key] { return k.listed.All() }
 
 // Find returns the owner of a secret key, even if it has expired, or nil.
-func (k *Keys) Find(secret string) *Caller { return k.byHash[sha256.Sum256([]byte(secret))] }
+func (k *Keys) Find(secret string) *Caller { return k.byHash.Get(sha256.Sum256([]byte(secret))) }
 
 // Admits reports whether the key is still valid by which a caller was identified, possibly under an earlier policy.
 func (k *Keys) Admits(c *Caller, now correction.Span) bool { return k.findValid(c.hash, now) != nil }
 
 func (k *Keys) findValid(hash keyHash, now correction.Span) *Caller {
-	c := k.byHash[hash]
+	c := k.byHash.Get(hash)
 	if c == nil || c.HasExpired(now) {
 		return nil
 	}
@@ -109,13 +170,11 @@ func (k *Keys) findValid(hash keyHash, now correction.Span) *Caller {
 }
 
 // NextExpiry returns the first time after the given one at which a key expires, or zero.
-func (k *Keys) NextExpiry(after time.Time) (next time.Time) {
-	for _, c := range k.byHash {
-		if c.expires.After(after) && (next.IsZero() || c.expires.Before(next)) {
-			next = c.expires
-		}
+func (k *Keys) NextExpiry(after time.Time) time.Time {
+	for at := range k.expiries.From(newExpiry(after).Position() + 1) {
+		return time.Unix(0, int64(at)).UTC()
 	}
-	return next
+	return time.Time{}
 }
 
 // KeyProtocol begins the WebSocket subprotocol in which browsers, which cannot set headers, send their key.

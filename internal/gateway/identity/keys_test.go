@@ -28,7 +28,7 @@ func newKey(id string, expires time.Time) order.Key {
 
 func indexKeys(t *testing.T, listed ...order.Key) *identity.Keys {
 	t.Helper()
-	keys, err := identity.NewKeys(listed, identity.Keys{}, nil)
+	keys, err := identity.NewKeys(order.NewAPIKeys(listed), identity.Keys{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestNewKeys_RefusesInvalidHashes(t *testing.T) {
 		"long":      strings.Repeat("a", 66),
 		"not a hex": strings.Repeat("x", 64),
 	} {
-		if _, err := identity.NewKeys([]order.Key{{ID: "k-1", Hash: hash}}, identity.Keys{}, nil); err == nil {
+		if _, err := identity.NewKeys(order.NewAPIKeys([]order.Key{{ID: "k-1", Hash: hash}}), identity.Keys{}, nil); err == nil {
 			t.Errorf("%s: the hash was accepted", name)
 		}
 	}
@@ -58,7 +58,7 @@ func TestNewKeys_DropsRevokedKeys(t *testing.T) {
 		"as many other keys":         {listed[0], newKey("k-3", time.Time{})},
 		"no keys":                    nil,
 	} {
-		after, err := identity.NewKeys(remaining, *before, nil)
+		after, err := identity.NewKeys(order.NewAPIKeys(remaining), *before, nil)
 		if err != nil || after.Find("k-2") != nil || after.Admits(before.Find("k-2"), spanAt(noon)) {
 			t.Errorf("%s: the revoked key is still known, or there was an error: %v", name, err)
 		}

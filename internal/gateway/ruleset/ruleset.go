@@ -43,6 +43,8 @@ type Ruleset struct {
 
 	IsProvisional bool // it is empty, and lets an observing gateway serve until an order arrives
 
+	sources  []*correction.Correction // from which Policy was compiled, before observe mode copied them
+	listRefs []order.ListRef          // the state's lists at that time
 	filters  *filters
 	masked   func() *correction.Policy
 	replaced chan struct{}
@@ -66,7 +68,8 @@ type Compiler struct {
 	Log        *slog.Logger
 
 	redactsResponses atomic.Bool
-	judges           map[string]compiledJudge // of the last ruleset
+	shadows          map[*correction.Correction]*correction.Correction // the last ruleset's copies for observe mode
+	judges           map[string]compiledJudge                          // of the last ruleset
 }
 
 // MayHaveRedacted reports whether any of its rulesets has had a filter that redacts responses.
@@ -75,12 +78,16 @@ func (c *Compiler) MayHaveRedacted() bool { return c.redactsResponses.Load() }
 // Compile builds the ruleset of an order. before is the active ruleset, or nil.
 func (c *Compiler) Compile(o *follow.Ordered, classifiers map[string]filter.Scorer, before *Ruleset) (*Ruleset, error) {
 	reused := before
-	if o.Afresh || before == nil {
+	if o.Afresh || before == nil || before.IsProvisional {
 		reused = new(Ruleset)
 	}
 	r, err := c.compilePolicy(o, reused)
 	if err != nil {
 		return nil, err
+	}
+	if r.Policy == reused.Policy {
+		r.filters = reused.filters
+		return r, nil
 	}
 	var compiled map[*correction.Correction]*compiledFilter
 	if before != nil {
@@ -129,16 +136,33 @@ func ForPreview(policy *correction.Policy) *Ruleset {
 // compilePolicy returns a ruleset without its filters.
 func (c *Compiler) compilePolicy(o *follow.Ordered, before *Ruleset) (*Ruleset, error) {
 	state := o.State
-	lists := o.Lists.Policy()
-	all := listCorrections(o)
-	if c.Observes {
-		all = effect.InShadowMode(all)
-	}
-	policy, err := before.Policy.Next(all, lists)
+	keys, err := identity.NewKeys(o.Keys, before.Keys, c.Pseudonyms.Key)
 	if err != nil {
 		return nil, fmt.Errorf("cannot compile policy revision %d: %w", state.Revision, err)
 	}
-	keys, err := identity.NewKeys(state.Keys, before.Keys, c.Pseudonyms.Key)
+	all := listCorrections(o)
+	r := &Ruleset{
+		Revision:    state.Revision,
+		Head:        state.Head,
+		IssuedAt:    state.IssuedAt,
+		Header:      []string{strconv.FormatUint(state.Revision, 10)},
+		Lists:       o.Lists,
+		Keys:        keys,
+		Emergencies: len(all) - len(state.Corrections),
+		sources:     all,
+		listRefs:    state.Lists,
+		replaced:    make(chan struct{}),
+	}
+	if before.Policy != nil && r.hasSameSources(before) {
+		r.Policy = before.Policy
+		r.masked = before.masked
+		return r, nil
+	}
+	if c.Observes {
+		all = c.copyInShadowMode(all)
+	}
+	lists := o.Lists.Policy()
+	policy, err := before.Policy.Next(all, lists)
 	if err != nil {
 		return nil, fmt.Errorf("cannot compile policy revision %d: %w", state.Revision, err)
 	}
@@ -146,18 +170,29 @@ func (c *Compiler) compilePolicy(o *follow.Ordered, before *Ruleset) (*Ruleset, 
 		return nil, err
 	}
 	policy = policy.WithPseudonyms(c.Pseudonyms.Of, state.ListsPseudonyms())
-	return &Ruleset{
-		Revision:    state.Revision,
-		Head:        state.Head,
-		IssuedAt:    state.IssuedAt,
-		Header:      []string{strconv.FormatUint(state.Revision, 10)},
-		Policy:      policy,
-		Lists:       o.Lists,
-		Keys:        keys,
-		Emergencies: len(all) - len(state.Corrections),
-		masked:      sync.OnceValue(func() *correction.Policy { return c.maskUsers(policy, lists) }),
-		replaced:    make(chan struct{}),
-	}, nil
+	r.Policy = policy
+	r.masked = sync.OnceValue(func() *correction.Policy { return c.maskUsers(policy, lists) })
+	return r, nil
+}
+
+// hasSameSources reports whether two rulesets have the same corrections and lists, as after a change of API keys.
+func (r *Ruleset) hasSameSources(other *Ruleset) bool {
+	return slices.Equal(r.sources, other.sources) && slices.Equal(r.listRefs, other.listRefs) && maps.Equal(r.Lists, other.Lists)
+}
+
+// copyInShadowMode returns the corrections in shadow mode. It reuses its copies, so that their filters stay compiled.
+func (c *Compiler) copyInShadowMode(all []*correction.Correction) []*correction.Correction {
+	copies := make([]*correction.Correction, len(all))
+	shadows := make(map[*correction.Correction]*correction.Correction, len(all))
+	for i, source := range all {
+		copies[i] = c.shadows[source]
+		if copies[i] == nil {
+			copies[i] = effect.InShadowMode(all[i : i+1])[0]
+		}
+		shadows[source] = copies[i]
+	}
+	c.shadows = shadows
+	return copies
 }
 
 // listCorrections returns the state's corrections, and those of the emergency orders that it has not adopted.
