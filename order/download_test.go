@@ -76,6 +76,23 @@ func TestDownload_RefusesOlderStatesAndOtherHistories(t *testing.T) {
 	}
 }
 
+func TestDownload_RefusesAKeyThatWasRetiredMeanwhile(t *testing.T) {
+	c := chain{t: t}
+	f := reopen(t, t.TempDir())
+	offer(t, f, c.put("c-1"), Applied)
+	rotation := succeed(t, 1, control, seeded(11), c.state)
+	d := f.BeginDownload()
+	defer d.Close()
+	c.next(Order{Drop: []string{"c-1"}})
+	d.Prepare(sign(t, c.state, control))
+	if _, err := f.Follow(list(rotation)); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.FinishDownload(d, nil); !errors.Is(err, ErrUntrusted) || len(f.State().Corrections) != 1 {
+		t.Errorf("the retired key has lifted the stop (error: %v)", err)
+	}
+}
+
 func TestNeedsState_LaterForALargePolicy(t *testing.T) {
 	const limit = tailLimit + 20
 	c := chain{t: t}
