@@ -30,7 +30,9 @@ func (x *exchange) captureTools() *calledtools.Capture {
 // newCapture returns an empty copy of tool calls, which counts toward the caller's share of their memory.
 func (x *exchange) newCapture() *calledtools.Capture {
 	capture := calledtools.NewCapture(&x.g.toolBudget)
-	capture.SetCaller(calledtools.Caller{Org: x.call.req.Org, Key: x.call.req.Key})
+	if x.call != nil {
+		capture.SetCaller(calledtools.Caller{Org: x.call.req.Org, Key: x.call.req.Key})
+	}
 	return capture
 }
 
