@@ -19,6 +19,10 @@ const (
 	maxScanBurst = 100 * time.Millisecond // the most working time that is saved up
 )
 
+// maxCopiedBody is the size in bytes above which only a body's text is queued. Such a body is usually made of images or
+// files, which the detectors do not read, and a copy would double the request's memory.
+const maxCopiedBody = 4 << 20
+
 // Request is a request whose prompt built-in detectors read.
 type Request struct {
 	ID, Model, Org, Key, User, Session string
@@ -31,6 +35,7 @@ type waitingPrompt struct {
 	Request
 	monitor *Monitor
 	body    *[]byte
+	isText  bool // body has only the prompt's text
 }
 
 // bodies holds buffers for copies of bodies, by the logarithm of their size.
@@ -48,16 +53,44 @@ func (m *Monitor) OfferPrompt(r *Request, body []byte) {
 		return
 	}
 	q.scanner.Do(q.startScanner)
+	if size > maxCopiedBody {
+		m.offerText(r, body)
+		return
+	}
 	class := bits.Len(uint(size))
 	own, _ := bodies[class].Get().(*[]byte)
 	if own == nil {
 		own = new(make([]byte, 0, 1<<class))
 	}
 	*own = append((*own)[:0], body...)
+	q.addPrompt(&waitingPrompt{Request: *r, monitor: m, body: own})
+}
+
+// offerText queues the text of a large body. While it reads the text, the whole body counts toward the queue's bound.
+func (m *Monitor) offerText(r *Request, body []byte) {
+	q := m.queue
+	size := int64(len(body))
+	defer q.bytes.Add(-size)
+	if q.bytes.Add(size) > MaxBytes {
+		q.dropped.Add(1)
+		return
+	}
+	t := text{whole: true}
+	t.add(r.Wire.AppendInputs, r.Route, body)
+	if t.unreadable && len(t.bytes) == 0 {
+		q.failed.Add(1)
+		return
+	}
+	own := t.bytes // A pointer into t would keep the body in memory.
+	q.addPrompt(&waitingPrompt{Request: *r, monitor: m, body: &own, isText: true})
+}
+
+// addPrompt queues a prompt, or drops it if the queue is full.
+func (q *queue) addPrompt(p *waitingPrompt) {
 	q.unscanned.Add(1)
-	q.bytes.Add(size)
-	if !q.prompts.Add(&waitingPrompt{*r, m, own}) {
-		q.releaseBody(own)
+	q.bytes.Add(int64(len(*p.body)))
+	if !q.prompts.Add(p) {
+		q.releaseBody(p.body)
 		q.dropped.Add(1)
 	}
 }
@@ -102,17 +135,29 @@ func (q *queue) scanPrompts() {
 // scanPrompt reuses the memory of t.
 func (q *queue) scanPrompt(p *waitingPrompt, t *text) {
 	defer q.releaseBody(p.body)
+	if p.isText {
+		q.scanText(p, *p.body)
+		return
+	}
 	t.bytes, t.scratch, t.unreadable = t.bytes[:0], t.scratch[:0], false
 	messages := p.monitor.passed.Begin(clean.Caller{Org: p.Org, Key: p.Key, User: p.User}, &p.Route, len(*p.body))
 	if t.add(p.Wire.AppendInputs, p.Route, *p.body); t.unreadable && len(t.bytes) == 0 {
 		q.failed.Add(1)
 		return
 	}
-	q.scored.Add(1)
-	if found := p.monitor.Builtin.FindCategories(t.bytes); found != nil {
-		about := order.GatewaySignal{Model: p.Model, Org: p.Org, Key: p.Key, User: p.monitor.Pseudonym(p.User), Session: p.Session, Request: p.ID}
-		p.monitor.reportFinding(about, Input, 1, found)
-	} else if !t.unreadable {
+	isClean := q.scanText(p, t.bytes)
+	if isClean && !t.unreadable {
 		messages.Pass()
 	}
+}
+
+// scanText runs the detector on a prompt's text, and reports its findings.
+func (q *queue) scanText(p *waitingPrompt, content []byte) (isClean bool) {
+	q.scored.Add(1)
+	found := p.monitor.Builtin.FindCategories(content)
+	if found != nil {
+		about := order.GatewaySignal{Model: p.Model, Org: p.Org, Key: p.Key, User: p.monitor.Pseudonym(p.User), Session: p.Session, Request: p.ID}
+		p.monitor.reportFinding(about, Input, 1, found)
+	}
+	return found == nil
 }

@@ -55,6 +55,24 @@ func TestBuiltin_FindsASecretInEachRequestOfAConversation(t *testing.T) {
 	})
 }
 
+func TestBuiltin_QueuesOnlyTheTextOfALargeBody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var found atomic.Int64
+		m, r := startSecrets(t, func(order.GatewaySignal) { found.Add(1) })
+		body := []byte(`{"messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:image/png;base64,` +
+			strings.Repeat("A", maxCopiedBody) + `"}},{"type":"text","text":"` + sensitive.MakeExample(sensitive.Secrets) + `"}]}]}`)
+		m.OfferPrompt(r, body)
+		clear(body)
+		if queued := m.queue.bytes.Load(); queued > 1000 {
+			t.Errorf("the queue holds %d bytes", queued)
+		}
+		time.Sleep(time.Second)
+		if found.Load() != 1 || m.queue.bytes.Load() != 0 {
+			t.Errorf("the secret was found %d times, and %d bytes stay in the queue", found.Load(), m.queue.bytes.Load())
+		}
+	})
+}
+
 func TestBuiltin_KeepsToItsShareOfTheProcessors(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
 	synctest.Test(t, func(t *testing.T) {
