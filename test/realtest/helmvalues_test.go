@@ -90,6 +90,23 @@ func TestHelmChart_Values(t *testing.T) {
 			values: `gateway: {config: {ext_proc: {listen: "127.0.0.1:8083"}}}`,
 			absent: texts{"output": {"ext-proc"}},
 		},
+		"the manual's memory limit": {
+			want:   texts{gateways: {`{"limits":{"memory":"1Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}`}},
+			absent: texts{"output": {"max_buffered"}},
+		},
+		"no memory limit": {
+			values: "gateway: {resources: {limits: null}}",
+			want:   texts{"ConfigMap/andon-gateway": {"max_buffered: 256MiB"}},
+			absent: texts{"ConfigMap/andon-control": {"max_buffered"}},
+		},
+		"a budget of your own": {
+			values: "gateway: {resources: null, config: {max_buffered: 2GiB}}",
+			want:   texts{"ConfigMap/andon-gateway": {"max_buffered: 2GiB"}},
+		},
+		"limits below the default requests": {
+			values: "gateway: {resources: {limits: {memory: 0.25Gi}}}\ncontrol: {resources: {limits: {memory: 300000000}}}",
+			want:   texts{gateways: {`"requests":{"cpu":"250m","memory":"0.25Gi"}`}, controls: {`"requests":{"cpu":"250m","memory":300000000}`}},
+		},
 		"control planes without TLS": {
 			values: "control: {config: {tls: {mode: off}}}",
 			want:   texts{"output": {"over HTTPS"}}, fails: true,

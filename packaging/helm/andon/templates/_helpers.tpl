@@ -75,6 +75,9 @@ tls: {mode: "off"}
 {{- end }}
 {{- $_ := set $section $name $value }}
 {{- end }}
+{{- if and (eq $component "gateway") (not (($root.Values.gateway.resources).limits).memory) (not $section.max_buffered) }}
+{{- $_ := set $section "max_buffered" "256MiB" }}{{/* Without a limit, the default would be a quarter of the whole node. */}}
+{{- end }}
 {{- range list $section.tls ($section.ext_proc | default dict).tls | compact }}
 {{- if eq (toString .mode) "false" }}{{ $_ := set . "mode" "off" }}{{ end }}{{/* Helm reads an unquoted off as false. */}}
 {{- end }}
@@ -130,7 +133,7 @@ spec:
     - name: {{ $component }}
       image: {{ required "Set image to the image that you built from packaging/Dockerfile." $root.Values.image | quote }}
       args: [serve, {{ $component }}, --config, /etc/andon/andon.yaml]
-      resources: {{ toJson $values.resources }}
+      resources: {{ include "andon.resources" $values }}
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext:
         allowPrivilegeEscalation: false
