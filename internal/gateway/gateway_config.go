@@ -14,6 +14,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/memlimit"
 	"andon/internal/lib/netx"
 	"andon/order"
 )
@@ -61,7 +62,12 @@ func (c *Config) findBudget() int64 {
 	if c.ExtProc.Listen != "" || c.Guardrail.Key != "" || c.Hooks.Agents || c.Hooks.Anthropic.On() {
 		least *= 2 // These endpoints keep the message in which a request has arrived.
 	}
-	return max(c.BufferLimit(), least)
+	most := memlimit.Find() / 2 // Garbage and everything else need the other half.
+	size := max(min(c.BufferLimit(), most), least)
+	if size < c.BufferLimit() {
+		c.Logger.Warn("gateway.max_buffered exceeds half of the memory that this process may use, so it was lowered; give the gateway more memory", "max_buffered", size)
+	}
+	return size
 }
 
 func (c *Config) check() error {

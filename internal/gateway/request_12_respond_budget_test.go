@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	envoy "andon/internal/gateway/extproc/extproctest"
 	"andon/internal/gateway/guardrail"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/memlimit"
 	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/wire/hook"
@@ -329,6 +331,18 @@ func TestBuffers_HeartbeatsReportAnOverloadUntilItIsOver(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestBuffers_BudgetFollowsTheMemory(t *testing.T) {
+	t.Parallel()
+	memory := memlimit.Find()
+	for setting, want := range map[int64]int64{0: memory / 4, memory / 3: memory / 3, 2 * memory: memory / 2} {
+		cfg := Config{Logger: slog.New(slog.DiscardHandler)}
+		cfg.MaxBuffered = settings.Size(setting)
+		if got := cfg.findBudget(); got != want {
+			t.Errorf("max_buffered %d gives a budget of %d, want %d", setting, got, want)
+		}
+	}
 }
 
 func TestBuffers_SmallestBudgetServesTheLargestFilteredRequest(t *testing.T) {

@@ -224,6 +224,9 @@ func (c *command) tabulateGateways(ps []api.Point, desired uint64) [][]string {
 		if note == "" && len(p.StandIns) > 0 {
 			note = "This gateway runs an older release, so it enforces a substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
 		}
+		if p.Overload != nil {
+			note = words.Join(" ", "An overload has recently refused "+words.Plural(p.Overload.Requests, "request")+".", note)
+		}
 		note = words.Join(" ", p.LimitsWarning(), note)
 		version := c.Cut(term.Dash(p.Version), 40)
 		if problem.IsOlderGateway(p) { // builds from source all have the same version
