@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/extproc"
 	"andon/internal/gateway/front"
@@ -208,7 +209,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 		}
 	}
 	if p != nil {
-		if why := x.shutOut(c, rl); why != nil && (p.Code != codeOverloaded || !mayDependOnBody(why.refused[0])) {
+		if why := x.shutOut(c, rl); why != nil && (p.Code != codeOverloaded || !effect.MayDependOnBody(why.refused[0])) {
 			x.refuse(c, why)
 			return nil
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/observe"
@@ -37,33 +38,11 @@ func (x *exchange) WantsLargeBody() bool {
 	rl := x.g.current.Load()
 	now, _ := x.g.clock.Span()
 	rl.Policy.Decide(&request, now, &x.verdict)
-	blocks := slices.DeleteFunc(slices.Clone(x.verdict.Refused), mayDependOnBody)
+	blocks := slices.DeleteFunc(slices.Clone(x.verdict.Refused), effect.MayDependOnBody)
 	if len(blocks) > 0 {
 		x.blocked = &reason{ruleset: rl, refused: blocks, alone: true}
 	}
 	return x.blocked == nil
-}
-
-// mayDependOnBody reports whether a rule that refuses a caller might let one of its requests be served. The users that
-// a body claims do not matter, because a claim never exempts a request.
-func mayDependOnBody(r *correction.Rule) bool {
-	c := r.Correction
-	hasFallback := c.Fallback != "" && c.Fallback != correction.NoFallback
-	isPartial := c.Share > 0 && c.Share < 1 || len(c.Returned) > 0
-	if c.Kind != correction.Access || hasFallback || isPartial || !namesOnlyCallers(&c.Scope) {
-		return true
-	}
-	for _, exception := range c.Except.Alternatives() {
-		if !namesOnlyCallers(exception) {
-			return true
-		}
-	}
-	return false
-}
-
-// namesOnlyCallers reports whether a scope asks only who sends a request.
-func namesOnlyCallers(s *correction.Scope) bool {
-	return len(s.Models)+len(s.Versions)+len(s.Tools)+len(s.UseCases)+len(s.Sessions) == 0 && s.When == "" && s.Unknown != "include"
 }
 
 // unreadBody ends the reading of a request for which x.blocked is set. The caller gets that refusal instead.
