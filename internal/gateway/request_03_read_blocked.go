@@ -69,9 +69,14 @@ func (x *exchange) refuseUnread(c *call) {
 	x.refuse(c, why)
 }
 
-// reportUnread counts a request that refuseUnread has refused without knowing its model.
+// isRefusedUnread reports whether a block or an overload has refused the request before its model was known.
+func (x *exchange) isRefusedUnread() bool {
+	return x.call.asked == nil && (x.blocked != nil || x.outcome.code == codeOverloaded)
+}
+
+// reportUnread counts such a request.
 func (x *exchange) reportUnread(c *call) {
-	if x.blocked == nil {
+	if !x.isRefusedUnread() {
 		return
 	}
 	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status)}

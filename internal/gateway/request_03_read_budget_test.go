@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"andon/internal/gateway/budget"
@@ -210,6 +211,10 @@ func TestFlood_ErrorReachesAClientThatIsStillSending(t *testing.T) {
 			if !isRetryableOverload(got) || !strings.Contains(got.body, format) {
 				t.Errorf("%s: got %v", path, got)
 			}
+			r := f.g.recorder.Request(got.header.Get("Andon-Request-Id"))
+			if r == nil || r.Code != codeOverloaded || r.Outcome != "refused" || r.Org != "acme" {
+				t.Errorf("%s: the record is %+v", path, r)
+			}
 		}
 	})
 }
@@ -271,6 +276,23 @@ func TestBlockedCaller_IsRefusedBeforeALargeBody(t *testing.T) {
 			if r := f.g.recorder.Request(id); r.Outcome != "refused" || r.Org != "acme" || r.Model != model || len(r.Corrections) != 1 {
 				t.Errorf("after %d bytes, the record is %+v", sent, r)
 			}
+		}
+	})
+}
+
+func TestEarlyError_LetsAnHTTP2ClientFinishItsUpload(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		f := startFloodRig(t, 0)
+		transport := &http.Transport{DialContext: bubble.Network(t).DialContext, Protocols: new(http.Protocols)}
+		transport.Protocols.SetUnencryptedHTTP2(true)
+		defer transport.CloseIdleConnections()
+		f.client = &http.Client{Transport: transport}
+		body := strings.NewReader(floodBody("sim-large"))
+		got := f.post("ak_unknown", body, body.Len())
+		synctest.Wait()
+		if got.status != 401 || body.Len() > 0 {
+			t.Errorf("got %v with %d bytes unsent", got, body.Len())
 		}
 	})
 }

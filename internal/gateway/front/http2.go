@@ -27,10 +27,16 @@ func (s *Server) serveHTTP2(w http.ResponseWriter, r *http.Request) {
 	} else {
 		defer s.expectReuse()
 	}
-	if r.ContentLength < 0 || r.ContentLength > shortBody {
-		r.Body = &pacedBody{ReadCloser: r.Body, writer: w, extended: time.Now()}
+	if r.ContentLength >= 0 && r.ContentLength <= shortBody {
+		s.Handler.ServeHTTP(w, r)
+		return
 	}
+	body := &pacedBody{ReadCloser: r.Body, writer: w, extended: time.Now()}
+	r.Body = body
 	s.Handler.ServeHTTP(w, r)
+	if body.pace.received != r.ContentLength {
+		body.discardRest()
+	}
 }
 
 // growStack grows the goroutine's stack to the size that a request needs, while there is little to copy. net/http

@@ -37,6 +37,7 @@ type pacedBody struct {
 	writer   http.ResponseWriter
 	pace     pace
 	extended time.Time // when the deadline was last set
+	hasEnded bool      // a read has returned an error or the end
 }
 
 // Read reads from the body, unless the client is too slow.
@@ -51,5 +52,17 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 	}
 	n, err := b.ReadCloser.Read(p)
 	b.pace.received += int64(n)
+	b.hasEnded = err != nil
 	return n, err
+}
+
+// discardRest reads what a client still sends after an early error, within the limits of a closing HTTP/1 connection.
+// Otherwise net/http resets the stream, and clients such as curl 7.88 report that instead of the error.
+func (b *pacedBody) discardRest() {
+	began := time.Now()
+	for left := lingerBytes; !b.hasEnded && left > 0 && time.Since(began) < lingerTime; left -= shortBody {
+		http.NewResponseController(b.writer).SetReadDeadline(time.Now().Add(lingerPause))
+		_, err := io.CopyN(io.Discard, b.ReadCloser, shortBody)
+		b.hasEnded = err != nil
+	}
 }
