@@ -304,8 +304,12 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 	}
 	resolved, found := lists.resolve(cor, after)
 	rest := lists.names.Catalog.AffectedBy(cor).Remaining(resolved)
+	byID := map[string]*correction.Correction{}
+	for _, o := range slices.Backward(after) {
+		byID[o.ID] = o
+	}
 	for _, o := range rest.Restrict {
-		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
+		o = byID[o.ID] // with its lists
 		still = append(still, o.ID+" ("+lists.s.Describe(o)+untilWords(o)+")")
 	}
 	var refusing []*correction.Correction

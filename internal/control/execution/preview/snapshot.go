@@ -41,25 +41,30 @@ func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
 // readRelated returns a detached snapshot of the corrections that matter to the fallback of another one. The caller
 // must not hold mu.
 func (c *Service) readRelated(models effect.Catalog, cor *correction.Correction) *effect.Snapshot {
-	return core.Read(c.Core, func(s *state.State) *effect.Snapshot {
-		return detach(omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor))
+	return c.readDetached(func(s *state.State) *effect.Snapshot {
+		return omitUnrelated(snapshotAfter(models, s, cor, c.EarliestNow()), cor)
 	})
 }
 
 // readSnapshot returns a detached snapshot of all enforced corrections. The caller must not hold mu.
 func (c *Service) readSnapshot(models effect.Catalog) *effect.Snapshot {
-	return core.Read(c.Core, func(s *state.State) *effect.Snapshot { return detach(Snapshot(models, s, c.EarliestNow())) })
+	return c.readDetached(func(s *state.State) *effect.Snapshot { return Snapshot(models, s, c.EarliestNow()) })
 }
 
-// detach makes a snapshot usable without mu. Copying its corrections takes a small part of the time of a forecast, for
-// which a stop would otherwise wait.
-func detach(snapshot *effect.Snapshot) *effect.Snapshot {
-	copies := make([]correction.Correction, len(snapshot.Active))
-	for i, a := range snapshot.Active {
-		copies[i] = *a.Correction
-		snapshot.Active[i].Correction = &copies[i]
-	}
-	return snapshot
+// readDetached takes a snapshot, and makes it usable without mu. Copying its corrections takes a small part of the time
+// of a forecast, for which a stop would otherwise wait.
+func (c *Service) readDetached(take func(*state.State) *effect.Snapshot) *effect.Snapshot {
+	const spare = 8 // for corrections that are applied meanwhile
+	count := core.Read(c.Core, func(s *state.State) int { return len(s.Unended) })
+	copies := make([]correction.Correction, 0, count+spare) // without mu, because this can wait for the garbage collector
+	return core.Read(c.Core, func(s *state.State) *effect.Snapshot {
+		snapshot := take(s)
+		for i, a := range snapshot.Active {
+			copies = append(copies, *a.Correction)
+			snapshot.Active[i].Correction = &copies[i]
+		}
+		return snapshot
+	})
 }
 
 // Withholds returns a function that tells whether the active corrections keep an organization from a fallback
