@@ -12,7 +12,7 @@ import (
 
 func TestOrders_EachWaitingOrderEndsItsOwnStreams(t *testing.T) {
 	t.Parallel()
-	const blockSmall = `{"kind":"access","params":{"action":"block"},"scope":{"orgs":["acme"],"models":["sim-small"]},"reason":"test"}`
+	const blockSmall = `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"models":["sim-small"]},"reason":"test"}`
 	newKey := order.Order{PutKeys: []order.Key{{ID: "k-2", Hash: strings.Repeat("0", 64)}}}
 	for name, c := range map[string]struct {
 		orders []order.Order  // The first one has revision 2.

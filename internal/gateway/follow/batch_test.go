@@ -16,7 +16,7 @@ func putKey(n int) order.Order {
 func dropKey(n int) order.Order { return order.Order{DropKeys: []string{fmt.Sprint("k-", n)}} }
 
 func putBlock(id string) order.Order {
-	c := must(correction.Parse([]byte(`{"kind":"access","params":{"action":"block"},"scope":{"orgs":["acme"]},"reason":"drill"}`)))
+	c := must(correction.Parse([]byte(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"drill"}`)))
 	c.ID = id
 	return order.Order{Put: []correction.Correction{c}}
 }

@@ -24,7 +24,7 @@ func listBlocks(count int) (blocks []*correction.Correction) {
 		blocks = append(blocks, &correction.Correction{
 			ID:     fmt.Sprintf("c-%06d", i),
 			Kind:   correction.Access,
-			Params: correction.Params{Action: "block"},
+			Params: correction.Params{Mode: "block"},
 			Scope:  correction.Scope{Orgs: []string{fmt.Sprint("org-", i)}},
 		})
 	}
