@@ -54,6 +54,10 @@ func (x *exchange) read() *wire.Problem {
 	}
 	in := intake.Reader{Writer: x.w, Request: x.r, Claim: &x.claim, Limit: int(x.g.cfg.MaxBody), Gate: x}
 	spare := cap(x.body)
+	if x.rt.Upgrade { // A realtime session would keep an earlier request's buffers for as long as it runs.
+		x.body = nil
+		x.rewrite.body = nil
+	}
 	if isPacked {
 		p = x.readPacked(&in)
 	} else {
