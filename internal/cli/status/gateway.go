@@ -76,6 +76,9 @@ func (c *command) printGateway(ctx context.Context, cl *term.Client, p *api.Poin
 		add("Endpoint", e.Type+": "+cmp.Or(can, "no capabilities"))
 	}
 	add("Limitation", p.Limits)
+	if o := p.Overload; o != nil {
+		add("Overload", words.Plural(o.Requests, "request")+" refused, the last one "+words.Until(o.LastAt, c.Now()))
+	}
 	if p.Transcripts {
 		add("Transcripts", "Recorded")
 	}
