@@ -17,15 +17,6 @@ import (
 // largeEventTimeout is how long a client may take to send an event that draws on the budget.
 const largeEventTimeout = 2 * time.Minute
 
-// releaseHandshake gives back the buffers that the handshake has inherited from an earlier request.
-func (s *socket) releaseHandshake() {
-	x := s.x
-	x.body = append([]byte{}, x.body...)
-	x.rewrite.body = nil
-	x.claim.Shrink(x.bodyBytes - len(x.body))
-	x.bodyBytes = len(x.body)
-}
-
 // readEvent reads one message. Before its buffer grows beyond freeBytes, it asks cover for that size. If there is no
 // room, it returns errNoRoom and leaves the rest unread.
 func readEvent(message io.Reader, cover func(size int) bool) ([]byte, error) {
