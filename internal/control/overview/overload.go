@@ -23,8 +23,8 @@ func listOverloads(gateways []api.Point) (items []api.WaitingItem) {
 			Late: true,
 			Says: fmt.Sprintf("Gateway %s was overloaded and refused %s. Add gateways, or give it more memory and raise gateway.max_buffered (now %d MiB)",
 				p.Name, words.Plural(p.Overload.Requests, "request"), p.Overload.MaxBuffered>>20),
-			Action: words.ListGateways.With(),
-			Route:  ops.ListPoints.Spec.RequestLine(),
+			Action: words.ListRequests.New().Flag("outcome", "not_served").Flag("since", "15m").Switch("callers"),
+			Route:  ops.ListRequests.Spec.RequestLine(),
 		})
 	}
 	return items

@@ -68,7 +68,7 @@ func (s *Size) UnmarshalText(text []byte) error {
 	}
 	n, err := strconv.ParseInt(t, 10, 64)
 	if err != nil || n < 0 || n > (1<<40)/factor {
-		return fmt.Errorf("%q is not a size; use a number of bytes, or a number with KiB, MiB or GiB", text)
+		return fmt.Errorf("%q is not a size; use a number of bytes, or a whole number with KiB, MiB or GiB", text)
 	}
 	*s = Size(n * factor)
 	return nil
