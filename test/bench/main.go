@@ -3,8 +3,8 @@
 // Every target is a ratio to a figure of the same run, and all requests use TLS on both sides of the proxy.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
-// every process that it started, however it ends. After compiling, it takes about ten minutes on two
-// cores, or four with -quick.
+// every process that it started, however it ends. After compiling, it takes about 15 minutes on two
+// cores, or six with -quick.
 //
 // With -against, it compares this build with that of an earlier commit. That takes at least eight
 // minutes, and changes no page.
@@ -73,7 +73,7 @@ func main() {
 	}
 	var o options
 	flag.StringVar(&o.only, "only", "", "rows to measure, by name, separated by commas: "+names(rows))
-	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: about four minutes instead of ten")
+	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: about six minutes instead of 15")
 	flag.StringVar(&o.out, "o", "", "file for the result, besides stdout; without it, a full run rewrites the tables of "+manualPage)
 	flag.StringVar(&o.profile, "cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
 	flag.StringVar(&o.against, "against", "", "compare with the build of this commit; the default rows are "+names(comparedRows()))
@@ -205,7 +205,7 @@ func timeLeft(planned []time.Duration, row int, elapsed time.Duration) time.Dura
 	return time.Duration(float64(left) * float64(elapsed+trust) / float64(done+trust)).Round(time.Second)
 }
 
-// longestRow limits one run of a row. The longest takes about a minute on an idle machine.
+// longestRow limits one run of a row. The longest takes about two minutes on an idle machine.
 const longestRow = 5 * time.Minute
 
 // runRow runs a row once and stops what it has started.
