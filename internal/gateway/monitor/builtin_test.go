@@ -60,7 +60,7 @@ func TestBuiltin_QueuesOnlyTheTextOfALargeBody(t *testing.T) {
 		var found atomic.Int64
 		m, r := startSecrets(t, func(order.GatewaySignal) { found.Add(1) })
 		body := []byte(`{"messages":[{"role":"user","content":[{"type":"image_url","image_url":{"url":"data:image/png;base64,` +
-			strings.Repeat("A", maxCopiedBody) + `"}},{"type":"text","text":"` + sensitive.MakeExample(sensitive.Secrets) + `"}]}]}`)
+			strings.Repeat("iVBORw0K", maxCopiedBody/8) + `"}},{"type":"text","text":"` + sensitive.MakeExample(sensitive.Secrets) + `"}]}]}`)
 		m.OfferPrompt(r, body)
 		clear(body)
 		if queued := m.queue.bytes.Load(); queued > 1000 {
