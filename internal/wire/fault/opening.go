@@ -25,11 +25,16 @@ func IsOpening(data []byte) bool {
 func IsPing(event, data []byte) bool {
 	firstLine, _, _ := bytes.Cut(event, []byte("\n"))
 	name, isNamed := bytes.CutPrefix(firstLine, []byte("event:"))
-	return isNamed && isPingName(string(bytes.TrimSpace(name))) || isPingName(string(bytes.TrimSpace(data)))
+	return isNamed && isPingName(bytes.TrimSpace(name)) || isPingName(bytes.TrimSpace(data))
 }
 
-func isPingName(name string) bool {
-	return name == "ping" || name == "keepalive" || name == "keep-alive" || name == "keep_alive" || name == "heartbeat"
+// isPingName reports whether a word names a ping. It takes bytes too, so that an event's data is not copied.
+func isPingName[T string | []byte](name T) bool {
+	switch string(name) {
+	case "ping", "keepalive", "keep-alive", "keep_alive", "heartbeat":
+		return true
+	}
+	return false
 }
 
 type opening struct {
