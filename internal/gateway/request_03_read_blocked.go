@@ -70,13 +70,13 @@ func (x *exchange) refuseUnread(c *call) {
 }
 
 // isRefusedUnread reports whether a block or an overload has refused the request before its model was known.
-func (x *exchange) isRefusedUnread() bool {
-	return x.call.asked == nil && (x.blocked != nil || x.outcome.code == codeOverloaded)
+func (x *exchange) isRefusedUnread(c *call) bool {
+	return c.asked == nil && (x.blocked != nil || x.outcome.code == codeOverloaded)
 }
 
 // reportUnread counts such a request.
 func (x *exchange) reportUnread(c *call) {
-	if !x.isRefusedUnread() {
+	if !x.isRefusedUnread(c) {
 		return
 	}
 	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status)}
