@@ -351,13 +351,6 @@ func must1(_ bool, err error) {
 	}
 }
 
-func must2(b []byte, err error) []byte {
-	if err != nil {
-		panic(err)
-	}
-	return b
-}
-
 // TestTheLedgersKeyIsRecorded checks that the ledger's key is recorded once, however often
 // the process starts.
 func TestTheLedgersKeyIsRecorded(t *testing.T) {
