@@ -52,10 +52,10 @@ func (in *Reader) decodeInto(buf, packed []byte) (start []byte, size int, err er
 	decoders <- struct{}{}
 	defer func() { <-decoders }()
 	content, err := encoded.Decode(in.Request.Header["Content-Encoding"], bytes.NewReader(packed))
-	defer content.Close()
 	if err != nil {
 		return nil, 0, err
 	}
+	defer content.Close()
 	start, err = fillBuffer(buf[:0], content)
 	size = len(start)
 	for {
