@@ -109,7 +109,7 @@ func (w *shift) expectProblem(id, want string) {
 func (w *shift) expectPages(open, wakeUps int) {
 	w.t.Helper()
 	w.wait(3 * time.Second)
-	pager := w.Pager.PagerDuty
+	pager := &w.Pager.PagerDuty
 	if len(pager.ListOpen()) != open || pager.CountWakeUps() != wakeUps {
 		w.t.Errorf("want %d open pages and %d wake-ups, but got:\n%s", open, wakeUps, pager)
 	}
