@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// CaseProblem says whether a case needs a person now. Chats and pagers follow it.
+// CaseProblem says whether a case needs attention now. Chats and pagers follow it.
 type CaseProblem struct {
 	State   string    `json:"state" enum:"open,acknowledged,over"`
 	Since   time.Time `json:"since"`   // when it got this state

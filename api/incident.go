@@ -323,7 +323,7 @@ type TriageCase struct {
 	BundleRevoked bool             `json:"bundle_revoked,omitzero"`  // the peer has revoked that bundle
 	Outage        *Outage          `json:"outage,omitempty"`         // the outage that opened it, unless the model has had a later one
 
-	Problem *CaseProblem `json:"problem,omitempty"` // whether it needs a person now; missing for an exercise
+	Problem *CaseProblem `json:"problem,omitempty"` // whether it needs attention now; missing for an exercise
 
 	Evidence *CaseEvidence `json:"evidence,omitempty"` // not in lists
 

@@ -9,7 +9,7 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// isNewFinding reports whether a signal that is about to join a case needs a person again. The rule is the same inside
+// isNewFinding reports whether a signal that is about to join a case needs attention again. The rule is the same inside
 // and outside incidents. Its result is stored with the signal, so the signals of earlier releases reopen nothing.
 func (s *State) isNewFinding(target *batchCase, spec *incident.SignalSpec, m incident.Meta) bool {
 	cs := paged.Get(&s.cases, target.id)

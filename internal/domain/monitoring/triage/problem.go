@@ -51,7 +51,7 @@ var endPhrases = map[string]string{
 	EndClosed:    "the case or its incident was closed",
 }
 
-// Problem says whether a case needs a person now. The status, the console, chats and pagers all read it. It depends
+// Problem says whether a case needs attention now. The status, the console, chats and pagers all read it. It depends
 // only on the ledger, so it is the same after a restart.
 //
 // Within an episode, the state only moves forward: open, acknowledged, over. A new episode is open again.
