@@ -21,6 +21,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/operators"
+	"andon/internal/lib/netx"
 	"andon/internal/lib/profiling"
 	"andon/internal/ops"
 )
@@ -30,7 +31,7 @@ var apiPathRoot = path.Dir(ops.Prefix) + "/"
 
 // NewServer returns a server with the limits of the API. secure is nil for plaintext.
 func NewServer(handler http.Handler, secure *tls.Config, log *slog.Logger) *http.Server {
-	return &http.Server{
+	server := &http.Server{
 		Handler:           handler,
 		TLSConfig:         secure,
 		ReadHeaderTimeout: 10 * time.Second,
@@ -40,6 +41,8 @@ func NewServer(handler http.Handler, secure *tls.Config, log *slog.Logger) *http
 		MaxHeaderBytes:    64 << 10,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelWarn),
 	}
+	netx.CloseUnusedOnShutdown(server)
+	return server
 }
 
 // Serve runs a server from NewServer until it is shut down.

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/netx"
 	"andon/order"
 )
 
@@ -48,6 +49,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 	admin := &http.Server{Handler: g.adminHandler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
 		ErrorLog: slog.NewLogLogger(g.log.Handler(), slog.LevelDebug)}
 	admin.TLSConfig = g.cfg.AdminTLS
+	netx.CloseUnusedOnShutdown(admin)
 	g.servers = []server{g.callers, admin}
 	ctx = context.WithoutCancel(ctx) // the servers end by Shutdown in Stop, not with ctx
 	g.keep(ctx, "callers' listener", func() { g.serve(g.callers, g.data) })

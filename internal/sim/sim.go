@@ -144,6 +144,7 @@ func (s *Sim) Start(ctx context.Context) error {
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 100_000},
 		ReadHeaderTimeout: 30 * time.Second,
 	}
+	netx.CloseUnusedOnShutdown(s.srv)
 	if s.cfg.TLS != nil {
 		s.srv.TLSConfig = s.cfg.TLS
 		protocols.SetHTTP2(true)
