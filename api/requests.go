@@ -30,6 +30,7 @@ type MissingRecord struct {
 	Gateway string    `json:"gateway"`
 	Why     string    `json:"why"`
 	Until   time.Time `json:"until,omitzero"` // those that ended before this time; missing: all
+	Kind    GapKind   `json:"kind,omitempty"` // silent, disconnected, too_old, departed, lost_disk, not_kept or other; missing: other
 }
 
 // Traffic counts the requests that have ended on all gateways, by model, outcome and time. A

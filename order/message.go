@@ -120,6 +120,7 @@ type Knows struct {
 	TranscriptStore string `json:"transcript_store,omitempty"` // see SearchCoverage.Store; older gateways do not send it
 	RecordStore     string `json:"record_store,omitempty"`     // ID of its request records, which a lost disk changes; older gateways do not send it
 
+	RecordKeepSeconds   int64 `json:"record_keep_seconds,omitzero"`   // gateway.record.keep; 0 if it records nothing or is older
 	RecoveryCheckMillis int64 `json:"recovery_check_millis,omitzero"` // gateway.recovery_checks; 0 if they are off or the gateway is older
 }
 

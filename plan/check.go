@@ -222,10 +222,14 @@ func (g *gate) report() Report {
 	if !r.Ready { // otherwise hundreds of passed checks would hide the few that block
 		r.Score.Value /= 2
 	}
-	for _, rule := range rules {
+	for i, rule := range rules {
 		why := g.skipped[rule.ID]
 		if why == "" && rule.needs != nil { // nothing in the plan needed this rule, or everything was skipped
 			why = rule.needs(g.seen)
+		}
+		hasOnlyFailed := g.tallies[i].Failed > 0 && g.tallies[i].Failed == g.tallies[i].Asked
+		if why == "" && slices.Contains(trafficRules, rule.ID) && !hasOnlyFailed {
+			why = describeTrafficGap(g.seen)
 		}
 		if why != "" {
 			r.NotMade = append(r.NotMade, NotMade{rule.ID, rule.Level, rule.Title, why})

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -20,7 +21,11 @@ type Observed struct {
 	Orgs     []OrgSeen `json:"orgs"`
 	Accounts []Account `json:"accounts"`
 	Traffic  *Traffic  `json:"traffic,omitempty"` // missing: no gateway answered, or none has recorded anything
-	Waivers  []Waiver  `json:"waivers"`           // waivers in force
+
+	// TrafficGap says why Traffic lacks the requests of some gateways, such as "gateway gw-2 did not respond".
+	TrafficGap string `json:"traffic_gap,omitempty"`
+
+	Waivers []Waiver `json:"waivers"` // waivers in force
 
 	Setup *Setup `json:"setup,omitempty"` // missing: the control plane runs an older release
 
@@ -215,9 +220,20 @@ func needsTraffic(o *Observed) string {
 	case !o.Made():
 		return noServer
 	case o.Traffic == nil || o.Traffic.Requests == 0:
-		return noTraffic
+		return cmp.Or(describeTrafficGap(o), noTraffic)
 	}
 	return ""
+}
+
+// trafficRules can fail on a part of the traffic, but only pass on all of it.
+var trafficRules = []string{ruleUnknownCallers, ruleOverload}
+
+// describeTrafficGap returns why trafficRules cannot pass, or "".
+func describeTrafficGap(o *Observed) string {
+	if o.TrafficGap == "" {
+		return ""
+	}
+	return "the recorded traffic is incomplete: " + o.TrafficGap
 }
 
 func needsKeys(o *Observed) string {

@@ -98,7 +98,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.statusPages = statuspages.New(k, c.callers, c.fleet, c.preview)
 	c.measures = measures.New(k, c.fleet, c.traffic)
 	c.probes = probes.New(k, c.fleet, c.namedlist, c.preview)
-	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox, c.traffic)
+	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
 	c.evaluations = evaluations.New(k, c.correct, c.fleet, c.probes, c.casework, c.transcripts)
 	c.casework.AuthorizeDownload = c.evaluations.AuthorizeDownload
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)

@@ -39,6 +39,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		Transcripts: order.TranscriptsOff,
 		RecordStore: g.recorder.ID(),
 
+		RecordKeepSeconds:   int64(g.recorder.MaxAge().Seconds()),
 		RecoveryCheckMillis: g.cfg.RecoveryCheckInterval().Milliseconds(),
 	}
 	if g.transcripts != nil {

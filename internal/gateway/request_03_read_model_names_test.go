@@ -93,7 +93,7 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 			t.Errorf("names: %s\nwant %s", got, want)
 		}
 		knows := order.Knows{Identity: "keys", Surface: "api", Requests: true, Related: true, Previews: true, CheckModels: true, CallModels: true,
-			Pseudonyms: b.Knows.Pseudonyms, Transcripts: order.TranscriptsOff, RecordStore: b.Knows.RecordStore, RecoveryCheckMillis: 15_000}
+			Pseudonyms: b.Knows.Pseudonyms, Transcripts: order.TranscriptsOff, RecordStore: b.Knows.RecordStore, RecordKeepSeconds: 86_400, RecoveryCheckMillis: 15_000}
 		if b.Knows.Pseudonyms == "" || *b.Knows != knows {
 			t.Errorf("of callers: %+v, want %+v", b.Knows, knows)
 		}

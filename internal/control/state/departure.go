@@ -15,6 +15,7 @@ const ServedRecently = 7 * 24 * time.Hour
 type Departure struct {
 	Gateway      string
 	Joined, Left time.Time
+	RecordStore  string // ID of those records, by which they are recognized if it returns; older gateways have none
 }
 
 // LostDisk is the period whose request records a gateway lacks, because it was started with another disk at its end.
@@ -62,7 +63,7 @@ func (s *State) removeGateway(name string, at time.Time) {
 	}
 	h := &s.Fleet
 	h.noteServed(before.Models, at)
-	h.LastToLeave = Departure{Gateway: name, Joined: h.joined[name], Left: at}
+	h.LastToLeave = Departure{Gateway: name, Joined: h.joined[name], Left: at, RecordStore: before.RecordStore}
 	paged.Append(&h.Departures, h.LastToLeave)
 	delete(h.joined, name)
 	s.noteFrozenModels(at)

@@ -15,7 +15,7 @@ func TestDeparture_IsRememberedOnce(t *testing.T) {
 	s.describeGateway(&entry.PointBody{Name: "pod", Models: []string{"m-own"}, Abilities: entry.Abilities{Observes: true}}, joined)
 	s.removeGateway("pod", left)
 	s.removeGateway("pod", left.Add(time.Minute)) // Its credential is forgotten after an operator has deleted it.
-	if h := &s.Fleet; paged.Len(&h.Departures) != 1 || paged.At(&h.Departures, 0) != (Departure{"pod", joined, left}) {
+	if h := &s.Fleet; paged.Len(&h.Departures) != 1 || paged.At(&h.Departures, 0) != (Departure{Gateway: "pod", Joined: joined, Left: left}) {
 		t.Errorf("there are %d departures, and the first is %+v", paged.Len(&h.Departures), paged.At(&h.Departures, 0))
 	}
 	if !s.Fleet.WasServed("m-own", left.Add(time.Hour)) || s.Fleet.WasServed("m-own", left.Add(ServedRecently)) {

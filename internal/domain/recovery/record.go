@@ -102,7 +102,8 @@ type Baseline struct {
 	Until     time.Time `json:"until"`
 	Calls     int64     `json:"calls"`
 	ErrorRate float64   `json:"error_rate"`
-	P95       float64   `json:"p95_ms"` // 0: no call was served
+	P95       float64   `json:"p95_ms"`        // 0: no call was served
+	Gap       string    `json:"gap,omitempty"` // why the calls of some gateways are not counted, as a clause that can follow "because"
 }
 
 // Change is an entry in the history of a restoration.

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
+	"time"
 
 	"andon/internal/lib/durable"
 )
@@ -17,6 +18,14 @@ func (r *Recorder) ID() string {
 		return ""
 	}
 	return r.id
+}
+
+// MaxAge returns how long records are kept, and so how long their loss matters. It is zero if r is nil.
+func (r *Recorder) MaxAge() time.Duration {
+	if r == nil {
+		return 0
+	}
+	return r.cfg.Keep
 }
 
 // readIdentity reads the ID of the records, or creates one. If that cannot be saved, the ID stays empty, because the

@@ -12,7 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/traffic"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/slicesx"
@@ -53,7 +53,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 		return c.fleet.Pseudonyms()
 	})
 	names := map[string][]string{}
-	round := traffic.Round{Subject: order.SubjectName, Within: nameWait, Answers: func(k *order.Knows) bool { return k.Related }}
+	question := fleet.Question{Subject: order.SubjectName, Within: nameWait, Needs: fleet.KnowsRelated}
 	for _, e := range entries {
 		user := correction.FoldUser(e)
 		if key != nil && !correction.IsPseudonym(user) {
@@ -62,8 +62,8 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 		if !correction.IsPseudonym(user) || ctx.Err() != nil {
 			continue
 		}
-		round.Question = order.NameAsk{User: user}
-		missing, _ := traffic.Gather(ctx, c.traffic, round, func(a *order.Name) (gateway, why string) { // on error the name stays unknown
+		question.Body = order.NameAsk{User: user}
+		answers, _ := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Name) fleet.Extent { // on error the name stays unknown
 			for _, name := range append([]string{a.Name}, a.Spellings...) {
 				// A name that is another user's, or another user's pseudonym, must not take that one off the list.
 				own := !correction.IsPseudonym(name) && (key == nil || key.Of(correction.FoldUser(name)) == user)
@@ -71,10 +71,10 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 					names[e] = append(names[e], name)
 				}
 			}
-			return a.Gateway, ""
+			return fleet.Extent{}
 		})
-		for _, m := range missing {
-			round.Silent = slicesx.AppendUnique(round.Silent, m.Gateway)
+		for _, gap := range answers.Gaps {
+			question.Skip = append(question.Skip, gap.Gateway)
 		}
 	}
 	return names

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"github.com/go-json-experiment/json/jsontext"
 	"net"
 	"net/http"
 	"net/netip"
@@ -104,11 +105,12 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 	}
 	r.Via, r.base = ViaItself, call.RelayURL
 	r.by = call.Relay(func(ctx context.Context, ask []byte) ([]byte, error) {
-		answers, err := c.Cfg.Bus.Gather(ctx, order.Named(order.SubjectProbe, gateway), ask, 1)
-		if len(answers) == 0 || answers[0].From != "" && answers[0].From != gateway {
-			return nil, errors.Join(err, ctx.Err(), errors.New("the gateway did not respond on the message bus"))
+		answers, _ := fleet.Ask[jsontext.Value](ctx, c.fleet, fleet.Question{Subject: order.SubjectProbe, To: gateway, Body: ask}, nil)
+		answer, gap := answers.Single()
+		if answer == nil {
+			return nil, errors.Join(ctx.Err(), errors.New(gap.Why))
 		}
-		return answers[0].Data, nil
+		return *answer, nil
 	})
 	return r, nil
 }

@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/traffic"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
@@ -118,18 +118,19 @@ func (c *Service) refresh(ctx context.Context, traces []change.Trace) error {
 
 // askAboutPrompts passes each gateway's answer to add, and returns the gateways that gave none.
 func (c *Service) askAboutPrompts(ctx context.Context, ask *order.PromptsAsk, add func(*order.Prompts)) ([]api.MissingRecord, error) {
-	round := traffic.Round{
+	question := fleet.Question{
 		Subject: order.SubjectRequests,
 		// An export that names no gateway keeps older ones from searching their records.
-		Question: order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
-		Within:   answerTime,
-		Answers:  func(k *order.Knows) bool { return k.Requests },
+		Body:   order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
+		Within: answerTime,
+		Needs:  fleet.KnowsRequests,
 	}
-	return traffic.Gather(ctx, c.traffic, round, func(a *order.Requests) (gateway, why string) {
+	answers, err := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Requests) fleet.Extent {
 		if a.Prompts == nil {
-			return a.Gateway, "the gateway does not compare system prompts"
+			return fleet.Extent{Why: "the gateway does not compare system prompts"}
 		}
 		add(a.Prompts)
-		return a.Gateway, ""
+		return fleet.Extent{}
 	})
+	return answers.Gaps, err
 }

@@ -10,6 +10,8 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/recordgap"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -56,7 +58,7 @@ func (c *Service) FetchLines(ctx context.Context, t change.Trace, file string) (
 func (c *Service) fetchKeyLines(ctx context.Context, edit order.PromptEdit, key order.ChangedKey, file string) (lines change.KeyLines, mismatch string, err error) {
 	var earlier, changed *order.PromptLines
 	ask := &order.PromptsAsk{Edits: []order.PromptEdit{edit}, LinesOf: &key.Key, File: file}
-	_, err = c.askAboutPrompts(ctx, ask, func(answer *order.Prompts) {
+	gaps, err := c.askAboutPrompts(ctx, ask, func(answer *order.Prompts) {
 		earlier = chooseNewer(earlier, answer.Earlier)
 		changed = chooseNewer(changed, answer.Changed)
 	})
@@ -70,7 +72,12 @@ func (c *Service) fetchKeyLines(ctx context.Context, edit order.PromptEdit, key 
 		lines, _, err = c.fetchKeyLines(ctx, edit, key, "")
 		return lines, mismatch, err
 	}
-	return change.CompareLines(key.Key, edit, earlier, changed), "", nil
+	lines = change.CompareLines(key.Key, edit, earlier, changed)
+	gaps = slicesx.Filter(gaps, func(gap api.MissingRecord) bool { return gap.Kind.IsTemporary() }) // Only these may have it.
+	if len(gaps) > 0 && (changed == nil || lines.NeedsFile) {
+		lines.Why += ", as far as Andon can tell (" + recordgap.Summarize(gaps) + ")"
+	}
+	return lines, "", nil
 }
 
 func chooseNewer(a, b *order.PromptLines) *order.PromptLines {

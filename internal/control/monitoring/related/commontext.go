@@ -27,9 +27,9 @@ func (t *commonText) view() *api.CommonText {
 // samplePrompts returns a sample of an application's prompts from all gateways, preferably from before a time.
 func (w *search) samplePrompts(q *order.SampleAsk, since time.Time) (*likeness.Pool, error) {
 	pool := &likeness.Pool{Since: since.UnixMilli()}
-	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Since: since, Sample: q}, func(a *order.Traits) (string, string) {
+	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Since: since, Sample: q}, func(a *order.Traits) string {
 		pool.Add(a.Sample...)
-		return a.Gateway, ""
+		return ""
 	})
 	return pool, err
 }

@@ -65,11 +65,11 @@ func (c *Service) readFingerprint(ctx context.Context, digest string) (data []by
 		return stored
 	}
 	w := &search{Service: c, ctx: ctx, question: question{within: answerTime / 4}}
-	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Fingerprint: digest}, func(a *order.Traits) (string, string) {
+	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Fingerprint: digest}, func(a *order.Traits) string {
 		if blob.Digest(a.Fingerprint) == digest {
 			data = a.Fingerprint
 		}
-		return a.Gateway, ""
+		return ""
 	})
 	if data != nil {
 		err = files.Write(digest, data)

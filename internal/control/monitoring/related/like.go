@@ -226,7 +226,7 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 	if err := w.complete(page); err != nil {
 		return api.RequestList{}, err
 	}
-	v := api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
+	v := api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missing, Like: w.likeness(found)}
 	v.Like.Finding = finding
 	v.Like.SavedOn = savedOn
 	for _, g := range w.gateways {
@@ -256,10 +256,6 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
 	v.Like.Step = c.chooseStep(cl.Op, q.like, found, v.Like.CommonText)
 	return v, nil
-}
-
-func (w *search) missingByName() []api.MissingRecord {
-	return slices.SortedFunc(slices.Values(w.missing), func(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) })
 }
 
 func (w *search) likeness(found []*match) *api.Likeness {

@@ -78,7 +78,7 @@ func (c *Service) listGivenCallers(cl *core.Call, x api.NewLikeList) (api.LikeLi
 // createLists saves x.Callers. w is the search that has found them.
 func (c *Service) createLists(cl *core.Call, x api.NewLikeList, w *search) (api.LikeLists, error) {
 	found := x.Callers
-	v := api.LikeLists{Missing: w.missingByName(), Incident: cmp.Or(w.incident, c.findIncident(cl.Op, w.like))}
+	v := api.LikeLists{Missing: w.missing, Incident: cmp.Or(w.incident, c.findIncident(cl.Op, w.like))}
 	users := map[string]bool{}
 	keys := map[string]bool{}
 	orgs := map[string]bool{}

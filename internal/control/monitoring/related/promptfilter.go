@@ -144,12 +144,12 @@ func (p *promptFilter) fetchPrompts(q order.TraitsAsk) error {
 	q.Prompts = true
 	q.Whole = true
 	q.Secrets = true
-	return ask(p.search, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
+	return ask(p.search, order.SubjectTraits, &q, func(a *order.Traits) string {
 		p.addPrompts(a)
 		if len(a.Callers) > 0 {
 			p.gateway = a.Gateway
 		}
-		return a.Gateway, ""
+		return ""
 	})
 }
 

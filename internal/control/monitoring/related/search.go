@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/traffic"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -119,26 +119,16 @@ func (w *search) note(format string, args ...any) {
 }
 
 // ask runs one round. A gateway that was silent in an earlier one is not waited for again.
-func ask[T any](w *search, subject string, question any, add func(*T) (gateway, why string)) error {
-	answered := map[string]bool{}
-	round := traffic.Round{Subject: subject, Question: question, Within: w.within, Since: w.since, Silent: w.silent, Answers: func(k *order.Knows) bool { return k.Related }}
-	missing, err := traffic.Gather(w.ctx, w.traffic, round, func(v *T) (gateway, why string) {
-		gateway, why = add(v)
-		answered[gateway] = true
-		return gateway, why
-	})
-	named := make(map[string]bool, len(w.missing))
-	for _, m := range w.missing {
-		named[m.Gateway] = true
-	}
-	for _, m := range missing {
-		if !named[m.Gateway] {
-			named[m.Gateway], w.missing = true, append(w.missing, m)
-			if !answered[m.Gateway] {
-				w.silent = append(w.silent, m.Gateway)
-			}
+// add returns why an answer is empty, if it is.
+func ask[T any](w *search, subject string, body any, add func(*T) (why string)) error {
+	q := fleet.Question{Subject: subject, Body: body, Within: w.within, Period: fleet.Period{Since: w.since}, Skip: w.silent, Needs: fleet.KnowsRelated}
+	answers, err := fleet.Ask(w.ctx, w.fleet, q, func(_ string, answer *T) fleet.Extent { return fleet.Extent{Why: add(answer)} })
+	for _, gap := range answers.Gaps {
+		if gap.Kind.IsTemporary() {
+			w.silent = append(w.silent, gap.Gateway)
 		}
 	}
+	w.missing = fleet.MergeGaps(append(w.missing, answers.Gaps...))
 	return err
 }
 
@@ -178,7 +168,7 @@ func (w *search) markReported(subjects map[uint64]*match) error {
 	if len(w.about.reported) == 0 {
 		return nil
 	}
-	return ask(w, order.SubjectTraits, &order.TraitsAsk{Requests: w.about.reported}, func(a *order.Traits) (string, string) {
+	return ask(w, order.SubjectTraits, &order.TraitsAsk{Requests: w.about.reported}, func(a *order.Traits) string {
 		for i := range a.Callers {
 			m := subjects[a.Callers[i].ID]
 			if m == nil {
@@ -186,7 +176,7 @@ func (w *search) markReported(subjects map[uint64]*match) error {
 			}
 			m.reported = true
 		}
-		return a.Gateway, ""
+		return ""
 	})
 }
 
@@ -198,7 +188,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 	}
 	for _, q := range w.about.asks {
 		q.Since, q.Prompts, q.Common, q.Whole = w.since, w.compares(order.TraitPrompt), w.common, true
-		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
+		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) string {
 			for i := range a.Callers {
 				merge(subjects, &a.Callers[i])
 				for _, t := range a.Callers[i].Traits {
@@ -209,7 +199,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 			if a.More {
 				w.note("%s involves more than %d callers, so the search started from only the most recent of them.", w.like, order.MaxLikeSubjects)
 			}
-			return a.Gateway, ""
+			return ""
 		})
 		if err != nil {
 			return nil, err
@@ -249,14 +239,14 @@ func (w *search) compare() error {
 	for {
 		var pages []*order.Likeness
 		end := ^uint64(0) // up to this id, all gateways have answered
-		err := ask(w, order.SubjectLike, &q, func(a *order.Likeness) (string, string) {
+		err := ask(w, order.SubjectLike, &q, func(a *order.Likeness) string {
 			if a.Why == "" && len(a.Counts) == len(w.traits) {
 				pages = append(pages, a)
 				if n := len(a.Callers); a.More && n > 0 && a.Callers[n-1].ID > q.After {
 					end = min(end, a.Callers[n-1].ID)
 				}
 			}
-			return a.Gateway, a.Why
+			return a.Why
 		})
 		if err != nil {
 			return err
@@ -329,11 +319,11 @@ func (w *search) complete(list []*match) error {
 		for _, m := range part {
 			q.IDs = append(q.IDs, m.ID)
 		}
-		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
+		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) string {
 			for i := range a.Callers {
 				merge(all, &a.Callers[i])
 			}
-			return a.Gateway, ""
+			return ""
 		})
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -25,4 +26,25 @@ func (c *Service) GatherFrom(ctx context.Context, within time.Duration, subject 
 		c.Log.Warn("cannot send a query to the gateways", "subject", subject, "error", err)
 	}
 	return slicesx.Map(answers, func(a bus.Answer) []byte { return a.Data })
+}
+
+// GatherWithin asks gateways and collects answers until max have answered or the time is
+// over.
+func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subject string, data []byte, max int) [][]byte {
+	if c.Cfg.Bus == nil || max < 1 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	answers, err := c.Cfg.Bus.Gather(ctx, subject, data, max)
+	if err != nil {
+		c.Log.Warn("cannot send a query to the gateways", "subject", subject, "error", err)
+	}
+	out := make([][]byte, 0, len(answers))
+	for _, a := range answers {
+		if name, err := claimedBy(a.Data); err == nil && c.TrustsSender(a.From, cmp.Or(name, a.From)) {
+			out = append(out, a.Data)
+		}
+	}
+	return out
 }

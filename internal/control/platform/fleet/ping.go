@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/order"
 )
 
@@ -20,15 +18,14 @@ func (c *Service) IsHandling(gateway, requestID string) bool {
 // Ping returns the gateways that answer within a time. It asks about a request, because gateways of earlier releases
 // answer that question too.
 func (c *Service) Ping(ctx context.Context, within time.Duration, requestID string) map[string]bool {
-	question, err := json.Marshal(order.ExplainRequest{RequestID: requestID, All: true})
+	question := Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: requestID, All: true}, Within: within}
+	answers, err := Ask[struct{}](ctx, c, question, nil)
 	if err != nil {
 		return nil
 	}
 	answered := map[string]bool{}
-	for _, answer := range c.GatherWithin(ctx, within, order.SubjectExplain, question, c.LivePoints()) {
-		if name, err := claimedBy(answer); err == nil {
-			answered[name] = true
-		}
+	for _, name := range answers.From {
+		answered[name] = true
 	}
 	return answered
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
+	"andon/api"
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/state"
@@ -128,22 +127,24 @@ func Lapses(s *state.State, r *state.Record) bool {
 }
 
 // Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.
-// Served, Errors and Latency are set. ok is false if no gateway that has answered has such a call. The
-// caller holds no lock.
-func (c *Service) Baseline(ctx context.Context, models []string, from, until time.Time) (sum order.StageCounts, ok bool) {
-	ask, err := json.Marshal(order.TrafficAsk{Baseline: &order.BaselineAsk{Models: models, From: from, Until: until}})
-	if err != nil {
-		return sum, false
+// Served, Errors and Latency are set. The caller holds no lock.
+func (c *Service) Baseline(ctx context.Context, models []string, from, until time.Time) (sum order.StageCounts, gaps []api.MissingRecord, err error) {
+	question := Question{
+		Subject: order.SubjectTraffic,
+		Body:    order.TrafficAsk{Baseline: &order.BaselineAsk{Models: models, From: from, Until: until}},
+		Within:  baselineTime,
+		Period:  Period{Since: from, Until: until},
 	}
-	answered := map[string]bool{}
-	for _, data := range c.GatherWithin(ctx, baselineTime, order.SubjectTraffic, ask, c.LivePoints()) {
-		var a order.Traffic
-		if json.Unmarshal(data, &a) == nil && a.Baseline != nil && !answered[a.Gateway] {
-			answered[a.Gateway] = true
+	answers, err := Ask(ctx, c, question, func(_ string, a *order.Traffic) Extent {
+		switch {
+		case a.Baseline != nil:
 			sum.Add(a.Baseline)
+		case a.Why == "":
+			return Extent{Kind: api.GapTooOld, Why: whyTooOld}
 		}
-	}
-	return sum, sum.Served+sum.Errors > 0
+		return Extent{Why: a.Why}
+	})
+	return sum, answers.Gaps, err
 }
 
 // EndMoves reports whether the control plane moves the expiry of a correction before it is reached: while it

@@ -11,7 +11,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
@@ -247,21 +246,21 @@ func (c *Service) recordConformanceCheck(cl *core.Call, x api.ConformanceOutcome
 // findCheckedGateways returns the gateways that recorded a request to which the check's stop applied,
 // and those that cannot say. The stop's ID tells this run from others without comparing clocks.
 func (c *Service) findCheckedGateways(ctx context.Context, id string) (names []string, missing []api.MissingRecord, err error) {
-	round := traffic.Round{Subject: order.SubjectRequests, Within: checkRecordsTimeout, Answers: func(k *order.Knows) bool { return k.Requests },
-		Question: order.RequestsAsk{Model: conformance.Model, Correction: drill.CheckStopID(id), Limit: 1}}
-	missing, err = traffic.Gather(ctx, c.traffic, round, func(a *order.Requests) (gateway, why string) {
+	question := fleet.Question{Subject: order.SubjectRequests, Within: checkRecordsTimeout, Needs: fleet.KnowsRequests,
+		Body: order.RequestsAsk{Model: conformance.Model, Correction: drill.CheckStopID(id), Limit: 1}}
+	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *order.Requests) fleet.Extent {
 		if a.Total > 0 {
-			names = append(names, a.Gateway)
+			names = append(names, gateway)
 		}
-		return a.Gateway, a.Why
+		return fleet.Extent{Why: a.Why}
 	})
 	c.View(func(*state.State) {
-		missing = slicesx.Filter(missing, func(m api.MissingRecord) bool {
+		missing = slicesx.Filter(answers.Gaps, func(m api.MissingRecord) bool {
 			p := c.fleet.Points[m.Gateway]
 			return p != nil && servesTestModel(p)
 		})
 	})
-	return slicesx.SortUnique(names), missing, err
+	return names, missing, err
 }
 
 // abortCheck ends the conformance check with an ID without a result, if it is running. That removes its stop.

@@ -22,7 +22,6 @@ import (
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
@@ -35,7 +34,6 @@ type Service struct {
 	probes  *probes.Service
 	preview *preview.Service
 	inbox   *casework.Inbox
-	traffic *traffic.Service
 
 	haltMu syncx.LongMutex // guards halt; taken before Command
 	halt   *haltRun        // the halt drill that this process runs, or nil
@@ -47,8 +45,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *preview.Service, inbox *casework.Inbox, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, probes: probes, preview: preview, inbox: inbox, traffic: traffic}
+func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *preview.Service, inbox *casework.Inbox) *Service {
+	return &Service{Core: c, fleet: fleet, probes: probes, preview: preview, inbox: inbox}
 }
 
 // Module returns the package's routes and its job.

@@ -7,14 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/plan"
@@ -28,7 +27,7 @@ func (c *Service) Observe(ctx context.Context) plan.Observed { return c.observed
 func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	o := plan.Observed{Gateways: []plan.Gateway{}, Models: []plan.Served{}, Speeds: []plan.Speed{}, Accounts: []plan.Account{}}
 	if traffic {
-		o.Traffic = c.traffic(ctx)
+		o.Traffic, o.TrafficGap = c.traffic(ctx)
 	}
 	configured := core.Read(c.Core, func(*state.State) []api.Model {
 		return c.Cfg.Models
@@ -182,18 +181,20 @@ type peaksSeen struct {
 
 // traffic asks every live gateway for the peak rate of each model, and for how many
 // requests the org is unknown, by previewing a limit that is never reached. It returns nil
-// if no gateway answers or has recorded traffic.
-func (c *Service) traffic(ctx context.Context) *plan.Traffic {
+// if no gateway answers or has recorded traffic. gap says why the traffic is incomplete, if it is.
+func (c *Service) traffic(ctx context.Context) (t *plan.Traffic, gap string) {
 	limit := int64(1) << 40
-	ask, err := json.Marshal(correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{noOrg}}, Reason: "readiness",
-		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}})
+	unreached := correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{noOrg}}, Reason: "readiness",
+		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}}
+	question := fleet.Question{Subject: order.SubjectLive, Body: unreached, Within: trafficTime, Period: c.fleet.FindKeptPeriod()}
+	answers, err := fleet.Ask[peaksSeen](ctx, c.fleet, question, nil)
 	if err != nil {
-		return nil
+		return nil, "the control plane could not ask its gateways"
 	}
-	t := &plan.Traffic{Peaks: []plan.Peak{}, Unknown: []plan.Unknown{}}
+	gap = recordgap.Summarize(answers.Gaps)
+	t = &plan.Traffic{Peaks: []plan.Peak{}, Unknown: []plan.Unknown{}}
 	peaks, unknown := map[string]int64{}, map[string]int64{}
-	answers := c.fleet.GatherWithin(ctx, trafficTime, order.SubjectLive, ask, c.fleet.LivePoints())
-	for _, p := range fleet.Decoded[peaksSeen](c.Log, order.SubjectLive, answers) {
+	for _, p := range answers.All {
 		if p.Recorded <= 0 {
 			continue
 		}
@@ -210,7 +211,7 @@ func (c *Service) traffic(ctx context.Context) *plan.Traffic {
 		}
 	}
 	if t.Requests == 0 {
-		return nil
+		return nil, gap
 	}
 	for _, m := range slices.Sorted(maps.Keys(peaks)) {
 		t.Peaks = append(t.Peaks, plan.Peak{Model: m, Second: peaks[m]})
@@ -218,5 +219,5 @@ func (c *Service) traffic(ctx context.Context) *plan.Traffic {
 	for _, d := range slices.Sorted(maps.Keys(unknown)) {
 		t.Unknown = append(t.Unknown, plan.Unknown{Dimension: d, Share: preview.Part(unknown[d], t.Requests)})
 	}
-	return t
+	return t, gap
 }

@@ -18,6 +18,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/guard"
@@ -145,26 +146,26 @@ func (d *Doc) encode() ([]byte, error) {
 	return v, nil
 }
 
+// recentActivity is the period of order.Snapshot.Rates.
+const recentActivity = time.Hour
+
 // askPoints asks every live gateway, each on its own subject, and returns the answers and
 // what is missing. Each answer is limited in size, read strictly, and only accepted from
 // the gateway itself.
 func (c *Service) askPoints(ctx context.Context, b *entry.EvidenceBody, prompts bool) (answers []*order.Snapshot, gaps []api.EvidenceGap) {
 	gaps = []api.EvidenceGap{}
-	var live []string
-	c.View(func(*state.State) {
-		now := c.Cfg.Now()
-		for name, p := range c.fleet.Points {
-			if now.Before(p.Lease) {
-				live = append(live, name)
-			} else {
-				gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: "the gateway is not connected to the control plane"})
-			}
+	live, missing := c.fleet.ListAskable(fleet.Question{Period: fleet.Period{Since: c.Cfg.Now().Add(-recentActivity)}})
+	for _, m := range missing {
+		gap := api.EvidenceGap{Point: m.Gateway, What: "everything", Why: m.Why}
+		if m.Kind.IsLoss() {
+			gap.What = "rates"
+			gap.Why = "requests before " + m.Until.UTC().Format(time.RFC3339) + " are missing: " + m.Why
 		}
-	})
+		gaps = append(gaps, gap)
+	}
 	if len(live) == 0 {
 		return nil, SortGaps(append(gaps, api.EvidenceGap{Point: "", What: "points", Why: "no gateway is connected to the control plane"}))
 	}
-	slices.Sort(live)
 	most := min(max(maxPointsBytes/len(live), minPointEvidence), maxPointEvidence)
 	var mu sync.Mutex
 	var wg guard.Group
@@ -214,27 +215,13 @@ func (c *Service) askPoint(ctx context.Context, name string, b *entry.EvidenceBo
 		c.Log.Error("cannot sign the request that asks a gateway for an evidence snapshot", "gateway", name, "error", err)
 		return nil, 0, "the control plane could not sign its request to the gateway"
 	}
-	ctx, cancel := context.WithTimeout(ctx, Time)
-	defer cancel()
-	got, err := c.Cfg.Bus.Gather(ctx, order.Named(order.SubjectSnapshot, name), signed, 1)
-	switch {
-	case err != nil:
-		return nil, 0, "the request to the gateway could not be sent over the message bus"
-	case len(got) == 0:
-		return nil, 0, "the gateway did not respond within " + Time.String() + ", or is too old to support evidence snapshots"
-	case !c.TrustsSender(got[0].From, name):
-		return nil, 0, "the response came from a sender other than the gateway"
-	case len(got[0].Data) > most:
-		return nil, 0, fmt.Sprintf("the gateway's response has %d bytes, but the limit is %d", len(got[0].Data), most)
+	question := fleet.Question{Subject: order.SubjectSnapshot, To: name, Body: signed, Within: Time, MaxBytes: most}
+	answers, _ := fleet.Ask[order.Snapshot](ctx, c.fleet, question, nil)
+	s, gap := answers.Single()
+	if s != nil {
+		s.Gateway = name // The answer may have left it out.
 	}
-	s = &order.Snapshot{}
-	if err := json.Unmarshal(got[0].Data, s); err != nil {
-		return nil, 0, "the gateway's response could not be parsed"
-	}
-	if s.Gateway != name {
-		return nil, 0, "the gateway responded with a different name: " + api.Short(s.Gateway)
-	}
-	return s, len(got[0].Data), ""
+	return s, answers.Bytes, gap.Why
 }
 
 // document combines the gateways' answers with what the control plane knows. It leaves out

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -145,18 +146,19 @@ func (all *Collected) noteUnrecorded(called []correction.Session) {
 
 // collect asks all recording gateways, and sorts their steps by time. since is when the session began, or zero.
 func (c *Service) collect(ctx context.Context, ask order.TranscriptAsk, since time.Time) (Collected, error) {
-	recording, missing := c.ListGateways(since)
+	recording, missing := c.listGateways(since)
 	all := Collected{Missing: missing, users: map[correction.Session][]string{}, within: map[correction.Session][]string{}}
 	bytesLeft := maxAnswerBytes
 	var mu sync.Mutex
 	visitGateways(recording, func(gateway string) {
-		answer, why := c.askGateway(ctx, gateway, ask)
+		answer, gap := c.askGateway(ctx, gateway, ask)
 		mu.Lock()
 		defer mu.Unlock()
-		if why == "" {
-			why = takeRoom(&bytesLeft, answer)
+		if answer == nil {
+			all.Missing = append(all.Missing, gap)
+			return
 		}
-		if why != "" {
+		if why := takeRoom(&bytesLeft, answer); why != "" {
 			all.Missing = append(all.Missing, api.MissingRecord{Gateway: gateway, Why: why})
 			return
 		}
@@ -196,15 +198,18 @@ func visitGateways(gateways []string, visit func(gateway string)) {
 	group.Wait()
 }
 
-func (c *Service) askGateway(ctx context.Context, gateway string, ask order.TranscriptAsk) (answer *order.Transcript, why string) {
+// askGateway returns a gateway's answer, or nil and a gap.
+func (c *Service) askGateway(ctx context.Context, gateway string, ask order.TranscriptAsk) (*order.Transcript, api.MissingRecord) {
 	ask.Gateway = gateway
 	ask.At = c.Cfg.Now().UTC()
 	signed, err := order.Sign(ask, c.Signer())
 	if err != nil {
 		c.Log.Error("cannot sign the request that asks a gateway for a transcript", "gateway", gateway, "error", err)
-		return nil, "the control plane could not sign its request to the gateway"
+		return nil, api.MissingRecord{Gateway: gateway, Why: whyUnsigned}
 	}
-	return Ask[order.Transcript](ctx, c, order.SubjectTranscript, gateway, signed, answerTime)
+	question := fleet.Question{Subject: order.SubjectTranscript, To: gateway, Body: signed, Within: answerTime}
+	answers, _ := fleet.Ask[order.Transcript](ctx, c.fleet, question, nil)
+	return answers.Single()
 }
 
 // takeRoom subtracts the size of an answer from the bytes that are left, or says why it cannot.

@@ -40,18 +40,18 @@ func RefuseReplay(id, why string) error {
 
 // collectRebuilt asks all recording gateways. A request that is hidden, or that none has, is the zero value in the result.
 func (c *Service) collectRebuilt(ctx context.Context, ids []string, hidden Hidden) (requests []order.RebuiltRequest, gaps []api.MissingRecord) {
-	recording, gaps := c.ListGateways(time.Time{})
+	recording, gaps := c.listGateways(time.Time{})
 	requests = make([]order.RebuiltRequest, len(ids))
 	var mu sync.Mutex
 	visitGateways(recording, func(gateway string) {
-		answer, why := c.askGateway(ctx, gateway, order.TranscriptAsk{Rebuild: ids})
-		if why == "" && len(hidden) > 0 {
+		answer, gap := c.askGateway(ctx, gateway, order.TranscriptAsk{Rebuild: ids})
+		if answer != nil && len(hidden) > 0 {
 			answer.Rebuilt = slices.DeleteFunc(answer.Rebuilt, func(r order.RebuiltRequest) bool { return !c.isVisible(ctx, gateway, r.ID, hidden) })
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if why != "" {
-			gaps = append(gaps, api.MissingRecord{Gateway: gateway, Why: why})
+		if answer == nil {
+			gaps = append(gaps, gap)
 			return
 		}
 		gaps = append(gaps, listGaps(gateway, answer)...)
@@ -67,8 +67,8 @@ func (c *Service) collectRebuilt(ctx context.Context, ids []string, hidden Hidde
 
 // isVisible reports whether a gateway confirms that a request belongs to a session that is not hidden.
 func (c *Service) isVisible(ctx context.Context, gateway, request string, hidden Hidden) bool {
-	answer, why := c.askGateway(ctx, gateway, order.TranscriptAsk{Request: request})
-	return why == "" && len(answer.Steps) > 0 && !hidden.Has(answer.Steps[0].Org, answer.Steps[0].Session)
+	answer, _ := c.askGateway(ctx, gateway, order.TranscriptAsk{Request: request})
+	return answer != nil && len(answer.Steps) > 0 && !hidden.Has(answer.Steps[0].Org, answer.Steps[0].Session)
 }
 
 // explainUnfound says that a request was not found, and names the gaps in which it may be.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -44,7 +45,7 @@ func (c *Service) addCoverage(result *api.TranscriptMatches, since, now time.Tim
 		var keptSince time.Time
 		for name, last := range listed {
 			if last.Coverage == nil {
-				result.Missing = append(result.Missing, api.MissingRecord{Gateway: name, Why: whyOlderGateway})
+				result.Missing = append(result.Missing, api.MissingRecord{Gateway: name, Kind: api.GapTooOld, Why: whyOlderGateway})
 				continue
 			}
 			account := gatewayAccount{name: name, last: last, history: s.RecordingHistories[name]}
@@ -58,7 +59,11 @@ func (c *Service) addCoverage(result *api.TranscriptMatches, since, now time.Tim
 			result.Since = since
 			keptSince = since
 		}
-		result.Missing = append(result.Missing, c.listDeparted(s, keptSince)...)
+		for _, loss := range c.fleet.ListLosses(s, fleet.Transcripts, c.findPeriod(keptSince)) {
+			if listed[loss.Gateway] == nil { // The others have been assessed for their own periods.
+				result.Missing = append(result.Missing, loss)
+			}
+		}
 	})
 	slices.SortFunc(result.Gateways, func(a, b api.TranscriptCoverage) int { return strings.Compare(a.Gateway, b.Gateway) })
 	sortGaps(result.Missing)
@@ -97,12 +102,12 @@ func clipCondition(when string) string { return words.Clip(when, maxConditionByt
 // listLosses returns the gaps after a time that the gateway's list of sessions does not show.
 func (a *gatewayAccount) listLosses(start, now time.Time) (gaps []api.MissingRecord) {
 	losses := []api.MissingRecord{
-		{Gateway: a.name, Why: whyReplaced, Until: a.findReplacement(now)},
+		{Gateway: a.name, Kind: api.GapLostDisk, Why: whyReplaced, Until: a.findReplacement(now)},
 		{Gateway: a.name, Why: whyInterrupted, Until: a.history.Resumed},
 	}
 	gaps = slicesx.Filter(losses, func(loss api.MissingRecord) bool { return loss.Until.After(start) })
 	if evicted := a.last.Coverage.EvictedUntil; !evicted.IsZero() {
-		gaps = append(gaps, api.MissingRecord{Gateway: a.name, Why: whyEvicted, Until: evicted})
+		gaps = append(gaps, api.MissingRecord{Gateway: a.name, Kind: api.GapNotKept, Why: whyEvicted, Until: evicted})
 	}
 	return gaps
 }
@@ -130,7 +135,7 @@ func (a *gatewayAccount) checkReach(since time.Time, known []api.MissingRecord) 
 	case oldest.IsZero():
 		return []api.MissingRecord{{Gateway: a.name, Why: whyEmpty}}
 	case oldest.After(since):
-		return []api.MissingRecord{{Gateway: a.name, Why: whyTooEarly, Until: oldest}}
+		return []api.MissingRecord{{Gateway: a.name, Kind: api.GapNotKept, Why: whyTooEarly, Until: oldest}}
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -31,7 +31,7 @@ const (
 func (c *Service) searchGateways(ctx context.Context, ask order.SearchAsk, hidden Hidden) api.TranscriptMatches {
 	ask.ID = rand.Text()
 	began := c.Cfg.Now().UTC()
-	gateways, missing := core.ReadPair(c.Core, c.listPresent)
+	gateways, missing := c.fleet.ListAskable(fleet.Question{About: fleet.Transcripts}) // The answers decide the period.
 	if len(gateways) == 0 && len(missing) == 0 {
 		missing = append(missing, api.MissingRecord{Why: "no gateway is connected"})
 	}
@@ -55,9 +55,9 @@ func (c *Service) searchGateway(ctx context.Context, ask order.SearchAsk, gatewa
 	defer func() { t.addLastPage(gateway, last) }()
 	for ; !last.IsDone; ask.Page++ {
 		ask.IsFull = t.isFull()
-		page, why := c.askForPage(ctx, ask)
+		page, gap := c.askForPage(ctx, ask)
 		if page == nil {
-			t.addGap(api.MissingRecord{Gateway: gateway, Why: why})
+			t.addGap(gap)
 			return
 		}
 		t.add(page)
@@ -66,23 +66,25 @@ func (c *Service) searchGateway(ctx context.Context, ask order.SearchAsk, gatewa
 }
 
 // askForPage returns a gateway's progress, or why it is unknown.
-func (c *Service) askForPage(ctx context.Context, ask order.SearchAsk) (page *order.SearchProgress, why string) {
+func (c *Service) askForPage(ctx context.Context, ask order.SearchAsk) (page *order.SearchProgress, gap api.MissingRecord) {
 	ask.At = c.Cfg.Now().UTC()
 	signed, err := order.Sign(ask, c.Signer())
 	if err != nil {
 		c.Log.Error("cannot sign the request that asks a gateway to search transcripts", "gateway", ask.Gateway, "error", err)
-		return nil, "the control plane could not sign its request to the gateway"
+		return nil, api.MissingRecord{Gateway: ask.Gateway, Why: whyUnsigned}
 	}
+	question := fleet.Question{Subject: order.SubjectTranscriptSearch, To: ask.Gateway, Body: signed, Within: pageTime}
 	for range pageAttempts {
 		if ctx.Err() != nil {
-			return nil, "the control plane stopped before the gateway had finished"
+			return nil, api.MissingRecord{Gateway: ask.Gateway, Why: "the control plane stopped before the gateway had finished"}
 		}
-		page, why = Ask[order.SearchProgress](ctx, c, order.SubjectTranscriptSearch, ask.Gateway, signed, pageTime)
+		answers, _ := fleet.Ask[order.SearchProgress](ctx, c.fleet, question, nil)
+		page, gap = answers.Single()
 		if page != nil {
 			break
 		}
 	}
-	return page, why
+	return page, gap
 }
 
 // endSearch tells a gateway in the background to stop and forget a search. If the message is lost, the gateway does so

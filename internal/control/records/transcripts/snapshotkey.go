@@ -62,7 +62,8 @@ func (c *Service) DecryptSnapshotKey(ctx context.Context, creator string, encryp
 // askForKey asks one gateway after another until one returns a key, the preferred ones first. Otherwise, it returns
 // why each has not.
 func (c *Service) askForKey(ctx context.Context, ask order.TranscriptAsk, preferred []string) (*SnapshotKey, []api.MissingRecord) {
-	recording, gaps := c.ListGateways(time.Time{})
+	recording, gaps := c.listGateways(time.Time{})
+	gaps = slicesx.Filter(gaps, func(gap api.MissingRecord) bool { return gap.Kind != api.GapLostDisk }) // Keys are settings.
 	isPreferred := func(gateway string) bool { return slices.Contains(preferred, gateway) }
 	others := slices.DeleteFunc(slices.Clone(recording), isPreferred)
 	for _, gateway := range slices.Concat(slicesx.Filter(recording, isPreferred), others) {
@@ -80,9 +81,9 @@ func (c *Service) askGatewayForKey(ctx context.Context, gateway string, ask orde
 	if !c.mayHaveSnapshotKeys(gateway) {
 		return nil, "the gateway runs an older version of Andon"
 	}
-	answer, why := c.askGateway(ctx, gateway, ask)
-	if why != "" {
-		return nil, why
+	answer, gap := c.askGateway(ctx, gateway, ask)
+	if answer == nil {
+		return nil, gap.Why
 	}
 	if answer.Key == nil && len(answer.Gaps) > 0 {
 		return nil, listGaps(gateway, answer)[0].Why

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	"andon/order"
@@ -15,6 +16,9 @@ import (
 const (
 	askAgain = 30 * time.Second // about requests whose gateway did not answer
 	askFor   = time.Hour        // after that, such a request counts as unknown
+
+	// restartTime is how long a gateway that has left may take to return with its disk.
+	restartTime = 10 * time.Minute
 )
 
 // lookUpAll asks the gateways about the requests of new appeals, one at a time, until the control
@@ -53,7 +57,7 @@ func (c *Service) pending() (out []appeal.Appeal) {
 }
 
 // lookUp records what the gateways know of an appeal's request. It records nothing while the
-// gateway that may know it is silent.
+// gateway that may know it is silent, disconnected or being restarted.
 func (c *Service) lookUp(ctx context.Context, a *appeal.Appeal) {
 	found, sure := c.ask(ctx, a)
 	if !sure && c.EarliestNow().Sub(a.At) < askFor || ctx.Err() != nil {
@@ -84,7 +88,7 @@ func (c *Service) ask(ctx context.Context, a *appeal.Appeal) (found appeal.Looke
 	}
 	v, err := c.fleet.Explain(ctx, words.Request)
 	if err != nil {
-		return found, api.AsProblem(err).Code == "not_found" && c.fleet.LivePoints() > 0
+		return found, api.AsProblem(err).Code == "not_found" && !c.mayGatewayReturn()
 	}
 	d := &v.Decisions[0]
 	found.Call = &api.AppealedCall{Request: words.Request, At: d.At.UTC(), Model: api.Short(d.Model), Org: d.Org, Key: d.Key, User: order.Pseudonym(d.User), Action: d.Action}
@@ -92,4 +96,10 @@ func (c *Service) ask(ctx context.Context, a *appeal.Appeal) (found appeal.Looke
 		found.Corrections = d.Corrections
 	}
 	return found, true
+}
+
+// mayGatewayReturn reports whether no gateway is connected, or one has only just left.
+func (c *Service) mayGatewayReturn() bool {
+	connected, gaps := c.fleet.ListAskable(fleet.Question{Period: fleet.Period{Since: c.Cfg.Now().Add(-restartTime)}})
+	return len(connected) == 0 || slices.ContainsFunc(gaps, func(gap api.MissingRecord) bool { return gap.Kind == api.GapDeparted })
 }

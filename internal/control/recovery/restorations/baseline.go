@@ -2,12 +2,15 @@ package restorations
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/timex"
 	"andon/recovery/stage"
@@ -15,6 +18,9 @@ import (
 
 // recordedFor is how long after a correction was applied gateways may still have the calls before it.
 const recordedFor = 23 * time.Hour
+
+// baselinePatience is how long the baseline of a correction waits for a gateway that is silent or disconnected.
+const baselinePatience = 10 * time.Minute
 
 func readsBaseline(filled *stage.Stages) bool {
 	names := filled.Reads()
@@ -38,12 +44,14 @@ func (c *Service) baselineFor(ctx context.Context, e *recovery.Event) *recovery.
 	if kept != nil {
 		return kept
 	}
-	return c.measure(ctx, e.Corrections)
+	measured, _ := c.measure(ctx, e.Corrections)
+	return measured
 }
 
 // measure asks the gateways about the hour before some corrections, or before the first signal of their incident.
-// It returns nil if they have no call of that hour. The caller holds no lock.
-func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline {
+// It returns nil if they have no call of that hour. mayGrow is true if a gateway may still answer later. The
+// caller holds no lock.
+func (c *Service) measure(ctx context.Context, ids []string) (b *recovery.Baseline, mayGrow bool) {
 	var models []string
 	var times []time.Time
 	c.View(func(s *state.State) {
@@ -59,26 +67,43 @@ func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline 
 		}
 	})
 	until := slices.MinFunc(times, time.Time.Compare)
-	n, ok := c.fleet.Baseline(ctx, models, until.Add(-time.Hour), until)
-	if !ok {
-		return nil
+	n, gaps, err := c.fleet.Baseline(ctx, models, until.Add(-time.Hour), until)
+	mayGrow = slices.ContainsFunc(gaps, func(gap api.MissingRecord) bool { return gap.Kind.IsTemporary() })
+	if err != nil || n.Served+n.Errors == 0 {
+		return nil, mayGrow
 	}
-	b := &recovery.Baseline{Until: until, Calls: n.Served + n.Errors}
+	b = &recovery.Baseline{Until: until, Calls: n.Served + n.Errors, Gap: recordgap.Summarize(gaps)}
 	b.ErrorRate, _ = n.ErrorRate()
 	b.P95, _ = n.Latency.Quantile(0.95)
-	return b
+	return b, mayGrow
+}
+
+// warnOfBaseline returns a warning if a restoration's gates compare with a part of the earlier traffic.
+func warnOfBaseline(r *recovery.Record) []string {
+	if r.Before == nil || r.Before.Gap == "" {
+		return nil
+	}
+	return []string{"Gates compare with the error rate and latency of only some of the requests before the incident. When those were measured, Andon noted: " + r.Before.Gap + "."}
 }
 
 // keepBaselines records the baseline of each new correction whose stages will read it, since gateways keep their
-// record of calls only for a day. It tries once for each correction and start of the control plane.
+// record of calls only for a day. It asks again for baselinePatience while a gateway cannot answer.
 func (c *Service) keepBaselines(ctx context.Context) {
+	deadlines := map[string]time.Time{} // by correction whose baseline is not recorded yet
 	for seen := 0; timex.Sleep(ctx, 5*time.Second) == nil; {
 		var ids []string
 		if c.fleet.LivePoints() > 0 {
 			ids, seen = c.withoutBaseline(seen)
 		}
 		for _, id := range ids {
-			b := c.measure(ctx, []string{id})
+			deadlines[id] = c.Cfg.Now().Add(baselinePatience)
+		}
+		for _, id := range slices.Sorted(maps.Keys(deadlines)) {
+			b, mayGrow := c.measure(ctx, []string{id})
+			if mayGrow && c.Cfg.Now().Before(deadlines[id]) {
+				continue
+			}
+			delete(deadlines, id)
 			if b == nil {
 				continue
 			}

@@ -401,6 +401,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		out = append(out, "No stage covers all callers. When the last stage passes, the remaining callers get access all at once, with no further checks.")
 	}
 	out = append(out, c.expiryWarnings(s, r)...)
+	out = append(out, warnOfBaseline(r)...)
 	out = append(out, c.warnOfGatewaysWithoutNames(r)...)
 	out = append(out, c.warnOfHooks(s, r)...)
 	out = append(out, c.fleet.WarnOfDisabledActuators(s, r.Corrections...)...)

@@ -3,6 +3,10 @@
 package recordgap
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"andon/api"
 	"andon/internal/lib/words"
 )
@@ -44,4 +48,37 @@ func Merge(gaps []api.MissingRecord) []Group {
 		}
 	}
 	return groups
+}
+
+// predicates has what Summarize says about one gateway and about several, by the kind of their gap.
+var predicates = map[api.GapKind]struct{ one, several string }{
+	api.GapSilent:       {"did not respond", "did not respond"},
+	api.GapDisconnected: {"is disconnected", "are disconnected"},
+	api.GapTooOld:       {"runs an older version of Andon", "run an older version of Andon"},
+	api.GapDeparted:     {"has left with its records", "have left with their records"},
+	api.GapLostDisk:     {"has lost its disk", "have lost their disks"},
+	api.GapNotKept:      {"no longer keeps the whole period", "no longer keep the whole period"},
+	api.GapOther:        {"gave no complete answer", "gave no complete answer"},
+}
+
+// Summarize returns a clause of bounded length that can follow "because", such as "gateway gw-2 did not respond, and
+// gateways pod-a and pod-b have left with their records". It returns "" if there are no gaps.
+func Summarize(gaps []api.MissingRecord) string {
+	namesByKind := map[api.GapKind][]string{}
+	for _, gap := range gaps {
+		if _, isKnown := predicates[gap.Kind]; !isKnown {
+			gap.Kind = api.GapOther
+		}
+		namesByKind[gap.Kind] = append(namesByKind[gap.Kind], gap.Gateway)
+	}
+	var clauses []string
+	for _, kind := range slices.Sorted(maps.Keys(namesByKind)) {
+		names := namesByKind[kind]
+		if len(names) == 1 {
+			clauses = append(clauses, "gateway "+names[0]+" "+predicates[kind].one)
+		} else {
+			clauses = append(clauses, "gateways "+words.Few(names, maxNames)+" "+predicates[kind].several)
+		}
+	}
+	return strings.Join(clauses, ", and ")
 }

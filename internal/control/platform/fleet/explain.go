@@ -1,0 +1,142 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/recordgap"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+	"andon/order"
+)
+
+func (c *Service) requestRoutes() []core.Route {
+	return []core.Route{
+		core.Handle(ops.ExplainRequest, c.explainRequest),
+	}
+}
+
+func (c *Service) LivePoints() int {
+	return core.Read(c.Core, func(*state.State) int {
+		now, n := c.Cfg.Now(), 0
+		for _, p := range c.Points {
+			if now.Before(p.Lease) {
+				n++
+			}
+		}
+		return n
+	})
+}
+
+// findOwner returns the listed gateway whose latest process made a request ID, or "".
+func (c *Service) findOwner(request string) string {
+	var owners []string
+	c.View(func(*state.State) {
+		for name, p := range c.Points {
+			if strings.HasSuffix(p.boot, "-") && strings.HasPrefix(request, p.boot) {
+				owners = append(owners, name)
+			}
+		}
+	})
+	if len(owners) != 1 { // If two gateways claim to be the same process, neither is trusted.
+		return ""
+	}
+	return owners[0]
+}
+
+// explainTime bounds how long gateways may take to explain a request. It only passes if one
+// of them does not answer.
+const explainTime = 2 * time.Second
+
+// Explain asks the gateways about a request, since only they remember their last
+// decisions. A request id begins with the boot id of its gateway. All live gateways are
+// asked, and each answers whether it remembers the request. So "not found" is never
+// answered while the gateway that knows the request is silent or disconnected. Without an error there is at
+// least one decision.
+func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err error) {
+	if err := api.CheckLine("id", id, 200); err != nil {
+		return v, err
+	}
+	v = api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
+	owner := c.findOwner(id)
+	question := Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: id, All: true}, Within: explainTime, Period: c.FindKeptPeriod()}
+	answers, err := Ask[order.Decision](ctx, c, question, nil)
+	if err != nil {
+		return v, err
+	}
+	for _, d := range answers.All {
+		if d.RequestID == id && (owner == "" || d.Gateway == owner) { // Other gateways cannot know the request.
+			v.Decisions = append(v.Decisions, *d)
+		}
+	}
+	for _, name := range answers.Asked {
+		if !slices.Contains(answers.From, name) {
+			v.Silent = append(v.Silent, name)
+		}
+	}
+	if len(v.Decisions) == 0 {
+		return v, explainNoDecision(api.Short(id), owner, v.Silent, answers)
+	}
+	return v, nil
+}
+
+// explainNoDecision returns the error for a request that no answer knows. Its code is not_answered if asking again may help.
+func explainNoDecision(id, owner string, silent []string, answers Answers[order.Decision]) error {
+	unreachable := slicesx.Filter(answers.Gaps, func(gap api.MissingRecord) bool {
+		return gap.Kind.IsTemporary() && (owner == "" || gap.Gateway == owner)
+	})
+	switch {
+	case slices.Contains(silent, owner):
+		return api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because gateway %s, which handled it, did not respond within %s. Try again.", id, api.Short(owner), explainTime))
+	case owner == "" && len(silent) > 0:
+		return api.NewProblem("not_answered", fmt.Sprintf("%d of %d connected gateways did not respond within %s (%s), so the outcome of request %s is unknown. Try again.",
+			len(silent), len(answers.Asked), explainTime, strings.Join(words.FewItems(silent, 10), ", "), id))
+	case len(unreachable) > 0:
+		return api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because %s. Try again when all gateways are connected.", id, recordgap.Summarize(unreachable)))
+	case owner != "":
+		return api.NewProblem("not_found", fmt.Sprintf("Request %s was handled by gateway %s, which no longer has a record of it. Gateways keep only their most recent requests.", id, api.Short(owner)))
+	}
+	advice := "Gateways keep only their most recent requests. Check the ID against the andon-request-id response header."
+	if len(answers.Gaps) > 0 {
+		advice = "The record may be lost, because " + recordgap.Summarize(answers.Gaps) + "."
+	}
+	return api.NewProblem("not_found", fmt.Sprintf("No connected gateway (%d checked) has a record of request %s. %s", len(answers.Asked), id, advice))
+}
+
+func (c *Service) explainRequest(cl *core.Call) (api.Request, error) {
+	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
+	v.Holds = c.FindHolds(v.RequestID)
+	if err != nil && len(v.Holds) == 0 { // A request that is still held has no decision yet.
+		return api.Request{}, err
+	}
+	var ids []string
+	for _, h := range v.Holds {
+		ids = append(ids, h.Correction)
+	}
+	for _, d := range v.Decisions {
+		ids = append(ids, d.Corrections...)
+	}
+	v.Corrections = c.ViewIDs(cl.Op, ids)
+	return v, nil
+}
+
+// ViewIDs returns the corrections with these ids, each once, as the operator may see them.
+func (c *Service) ViewIDs(op *state.Operator, ids []string) []api.Correction {
+	return core.UpdateValue(c.Core, func(s *state.State) []api.Correction {
+		out, seen := []api.Correction{}, map[string]bool{}
+		for _, id := range ids {
+			if r := s.Correction(id); r != nil && !seen[id] {
+				seen[id] = true
+				out = append(out, c.ViewFor(s, op, r))
+			}
+		}
+		return out
+	})
+}

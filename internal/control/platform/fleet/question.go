@@ -1,0 +1,170 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Question is what the control plane asks gateways.
+type Question struct {
+	Subject string
+	Body    any           // It is sent as JSON, or unchanged if it is a []byte.
+	Within  time.Duration // It only passes if a gateway is silent. If it is zero, only the context ends the wait.
+
+	// Needs reports whether a gateway's release knows the question. It is called under the state's lock. If it is nil,
+	// every release does.
+	Needs func(*Point) bool
+
+	About  Store  // the records that answer the question
+	Period Period // zero for a question about the present, to which lost records do not matter
+
+	Only []string // If it is not nil, other listed gateways are neither waited for nor reported.
+	Skip []string // These gateways are neither waited for nor reported, for example after their silence in an earlier round.
+
+	// To sends the question to this gateway alone, on its own subject below Subject, whether or not it is connected.
+	// Choose the gateway with ListAskable, which also returns the gaps of the others.
+	To string
+
+	MaxBytes int // the limit on each answer, if it is not zero
+}
+
+// KnowsRequests is the Question.Needs of order.RequestsAsk and order.TrafficAsk.
+func KnowsRequests(p *Point) bool { return p.Knows != nil && p.Knows.Requests }
+
+// KnowsRelated is the Question.Needs of order.TraitsAsk, order.LikeAsk and order.NameAsk.
+func KnowsRelated(p *Point) bool { return p.Knows != nil && p.Knows.Related }
+
+// HasFeature returns the Question.Needs of a question that came with a feature.
+func HasFeature(feature string) func(*Point) bool {
+	return func(p *Point) bool { return slices.Contains(p.Features, feature) }
+}
+
+// Extent is what an answer says about its own completeness. The zero value means that it is complete.
+type Extent struct {
+	Why   string      // why the answer is empty or partial
+	Kind  api.GapKind // of Why; the default is api.GapOther
+	Until time.Time   // If it is set, Why applies only to the time before it.
+
+	Since     time.Time // when the gateway's records start
+	IsDeleted bool      // The gateway had earlier records, and has deleted them.
+}
+
+// findGap returns what a gateway's answer lacks of a period.
+func (e Extent) findGap(gateway string, p Period) (gap api.MissingRecord, found bool) {
+	switch {
+	case e.Why != "":
+		return api.MissingRecord{Gateway: gateway, Kind: cmp.Or(e.Kind, api.GapOther), Why: e.Why, Until: e.Until}, true
+	case e.IsDeleted && !p.Since.IsZero() && e.Since.After(p.Since):
+		return api.MissingRecord{Gateway: gateway, Kind: api.GapNotKept, Why: "the gateway has deleted its older request records", Until: e.Since}, true
+	}
+	return gap, false
+}
+
+// Answers is what gateways have answered, and what that lacks.
+type Answers[T any] struct {
+	All   []*T                // sorted by gateway
+	From  []string            // the gateway of each answer
+	Asked []string            // the gateways that were waited for
+	Gaps  []api.MissingRecord // the widest gap of each gateway, sorted by gateway; never nil
+	Bytes int                 // the size of All on the bus
+}
+
+// Single returns the answer to a Question.To. If there is none, the gap says why.
+func (a Answers[T]) Single() (answer *T, gap api.MissingRecord) {
+	if len(a.All) > 0 {
+		answer = a.All[0]
+	}
+	if len(a.Gaps) > 0 {
+		gap = a.Gaps[0]
+	}
+	return answer, gap
+}
+
+// Ask is the only way to ask gateways. Each gateway that the question concerns has an answer, a gap or both, so the
+// answers describe the whole fleet only if there are no gaps.
+//
+// Unless read is nil, Ask calls it for one answer after another. It fails only if the question cannot be encoded, so
+// never for a Body of bytes. The caller holds no lock.
+func Ask[T any](ctx context.Context, c *Service, q Question, read func(gateway string, answer *T) Extent) (Answers[T], error) {
+	var result Answers[T]
+	data, err := q.encode()
+	if err != nil {
+		return result, fmt.Errorf("cannot encode the question %s for gateways: %w", q.Subject, err)
+	}
+	var gaps []api.MissingRecord
+	c.View(func(s *state.State) { result.Asked, gaps = c.chooseGateways(s, &q) })
+	replies := c.gatherReplies(ctx, &q, data, result.Asked)
+	recordsSince := map[string]time.Time{}
+	for i, reply := range decodeReplies[T](&q, result.Asked, replies) {
+		gateway := result.Asked[i]
+		if reply.answer != nil {
+			result.All = append(result.All, reply.answer)
+			result.From = append(result.From, gateway)
+			result.Bytes += len(replies[gateway])
+		}
+		if reply.answer != nil && read != nil {
+			reply.extent = read(gateway, reply.answer)
+			recordsSince[gateway] = reply.extent.Since
+		}
+		if gap, found := reply.extent.findGap(gateway, q.Period); found {
+			gaps = append(gaps, gap)
+		}
+	}
+	c.View(func(s *state.State) { gaps = append(gaps, c.listLosses(s, q.About, q.Period, recordsSince)...) })
+	result.Gaps = MergeGaps(gaps)
+	return result, nil
+}
+
+// encode returns the question's message.
+func (q *Question) encode() ([]byte, error) {
+	if data, isEncoded := q.Body.([]byte); isEncoded {
+		return data, nil
+	}
+	return json.Marshal(q.Body)
+}
+
+// gatherReplies sends a question, and returns the first reply of each of some sorted gateways. It waits for no other
+// gateway, so a question that some cannot read causes no delay.
+func (c *Service) gatherReplies(ctx context.Context, q *Question, data []byte, gateways []string) map[string][]byte {
+	if c.Cfg.Bus == nil || len(gateways) == 0 {
+		return nil
+	}
+	if q.Within > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, q.Within)
+		defer cancel()
+	}
+	subject := q.Subject
+	if q.To != "" {
+		subject = order.Named(subject, q.To)
+	}
+	replies := map[string][]byte{}
+	_, err := c.Cfg.Bus.GatherWanted(ctx, subject, data, len(gateways), func(a bus.Answer) bool {
+		gateway := q.To
+		if gateway == "" {
+			claimed, _ := claimedBy(a.Data) // A reply that cannot be parsed becomes a gap later.
+			gateway = cmp.Or(claimed, a.From)
+		}
+		_, isAsked := slices.BinarySearch(gateways, gateway)
+		_, isRepeated := replies[gateway]
+		if !isAsked || isRepeated || !c.TrustsSender(a.From, gateway) {
+			return false
+		}
+		replies[gateway] = a.Data
+		return true
+	})
+	if err != nil {
+		c.Log.Warn("cannot send a query to the gateways", "subject", subject, "error", err)
+	}
+	return replies
+}
