@@ -101,6 +101,8 @@ type RecordHold struct {
 	ReleasedBy string    `json:"released_by,omitempty"` // operator who asked for the release
 	Released   string    `json:"release_reason,omitempty"`
 	Until      time.Time `json:"holds_until,omitzero"` // until when things are kept after the release
+
+	NotKept string `json:"not_kept,omitempty"` // what the hold does not protect; only in the response that places it
 }
 
 // Applies reports whether the hold applies at this time.

@@ -134,6 +134,9 @@ func (c *command) retentionHoldCmd() *cobra.Command {
 
 func (c *command) printPlacedHold(h *api.RecordHold) error {
 	c.Printf("%s\n", c.holdWords(h))
+	if h.NotKept != "" {
+		c.PrintWarning("%s", h.NotKept)
+	}
 	c.PrintUndo(releaseLegalHold.On(h.ID))
 	return nil
 }

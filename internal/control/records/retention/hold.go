@@ -101,8 +101,15 @@ func (c *Service) placeLegalHold(cl *core.Call, b api.NewRecordHold) (api.Record
 	if err != nil {
 		return api.RecordHold{}, err
 	}
-	return c.showHold(id), nil
+	placed := c.showHold(id)
+	placed.NotKept = notKeptByHolds
+	return placed, nil
 }
+
+// notKeptByHolds names the records that no legal hold protects.
+const notKeptByHolds = "A legal hold does not keep what only gateways have: request records, transcripts and callers' traits. " +
+	"These still expire, and are lost when a gateway is replaced without its disk. " +
+	"Export the requests that you need, and save transcripts in an evidence snapshot."
 
 func (c *Service) showHold(id string) api.RecordHold {
 	return core.Read(c.Core, func(s *state.State) api.RecordHold {
