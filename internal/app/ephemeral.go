@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -21,6 +22,9 @@ import (
 )
 
 var errWrongSecret = errors.New("the server does not know this gateway's join secret. Check gateway.join_url, and set the same control.join_secret on the control plane and on the gateway")
+
+// errNoExternalBus means that neither the control plane nor the configuration has named a bus.
+var errNoExternalBus = errors.New("the control plane uses external NATS servers, and this gateway does not know them. List them in gateway.bus, and set the same control.token or control.bus_client as on the control plane")
 
 // joinWithSecret gets the credential of an ephemeral gateway. One that restarts after a crash keeps its credential.
 func (a *App) joinWithSecret(ctx context.Context) error {
@@ -48,6 +52,10 @@ func (a *App) joinWithSecret(ctx context.Context) error {
 	}
 	a.joined = joined
 	a.applyGrant(joined.Grant())
+	if c.Bus == "" && a.cfg.Control.Bus == "embedded" {
+		return errNoExternalBus
+	}
+	c.Bus = cmp.Or(c.Bus, a.cfg.Control.Bus)
 	a.onStop("gateway's membership", a.leaveFleet) // Parts stop in reverse order, so the gateway stops first.
 	return nil
 }

@@ -48,6 +48,8 @@ func (a *App) connectGateway() (*bus.Bus, error) {
 func (a *App) dialGatewayBus(urls, name string) (*bus.Bus, error) {
 	c := &a.cfg.Gateway
 	switch {
+	case a.hasJoinedExternalBus():
+		return a.dialExternalBus(urls, name, c.CA)
 	case a.joined != nil:
 		return bus.DialAs(a.Network, urls, name, c.Name, a.joined.Client())
 	case a.cfg.Control.BusClient != config.BusClient{}:
@@ -63,11 +65,18 @@ func (a *App) dialGatewayBus(urls, name string) (*bus.Bus, error) {
 	return bus.DialTLS(a.Network, urls, name, a.cfg.Control.Token, credential.ClientOf(trusted, nil, nil))
 }
 
+// hasJoinedExternalBus reports whether the gateway has joined a control plane that uses external NATS servers.
+func (a *App) hasJoinedExternalBus() bool { return a.joined != nil && a.joined.Grant().Bus == "" }
+
 // dialExternalBus connects to NATS servers with the settings in control.bus_client.
 func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
 	c := a.cfg.Control.BusClient
-	b, err := bus.DialAccount(a.Network, urls, name, bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
-		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token})
+	account := bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
+		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token}
+	if a.joined != nil {
+		account.As = a.cfg.Gateway.Name
+	}
+	b, err := bus.DialAccount(a.Network, urls, name, account)
 	if err != nil {
 		return nil, fmt.Errorf("%w. Check the settings in control.bus_client", err)
 	}

@@ -157,7 +157,7 @@ func (a *App) controlTLS(cc *core.Config) error {
 	case from == nil:
 		j.Refused = "The control plane's API does not use TLS, so a join token would be sent in plaintext. Set control.tls.mode to auto, or set cert and key in control.tls."
 	case c.Bus != "embedded":
-		j.Refused = "The control plane uses an external NATS server, which has its own accounts. Create an account for the gateway there instead of using a join token."
+		j.HasExternalBus = true
 	case c.BusListen == "":
 		j.Refused = "The control plane's message bus does not accept connections from gateways. Set control.bus_listen."
 	case c.BusTLS.Mode == "off":

@@ -64,6 +64,9 @@ type Joining struct {
 	Secret  string // with which ephemeral gateways join; "": there is none
 	Refused string // why gateways cannot join; "": they can
 
+	// HasExternalBus means that gateways share an account on NATS servers that do not check their credentials.
+	HasExternalBus bool
+
 	EmergencyTrust []string
 	PseudonymKey   string                      // secret that gateways share for pseudonyms
 	Disconnect     func(gateway string)        // closes the connections of a gateway

@@ -19,6 +19,7 @@ type Account struct {
 	Credentials    string // file with a user's JWT and seed
 	User, Password string
 	Token          string // is sent only without Credentials and User
+	As             string // the client's name, as in [DialAs], which these servers do not verify; "": none
 }
 
 // DialAccount is [Dial] with an account. It also fails if one of the account's files is unusable.
@@ -38,7 +39,10 @@ func DialAccount(network netx.Network, urls, name string, a Account) (*Bus, erro
 	default:
 		opts = append(opts, nats.Token(a.Token))
 	}
-	return connect(network, urls, name, "", "", opts...)
+	if a.As != "" {
+		opts = append(opts, nats.CustomInboxPrefix("_INBOX."+a.As))
+	}
+	return connect(network, urls, name, a.As, "", opts...)
 }
 
 // AppendServers adds servers to a list in the form that Dial takes. It skips invalid URLs and servers

@@ -33,7 +33,7 @@ type Grant struct {
 	CA          string `json:"ca"`                    // PEM: the authority that issued it
 	Authorities string `json:"authorities,omitempty"` // PEM: all authorities that may identify the control plane; missing: only CA
 	Control     string `json:"control"`               // https://host:port
-	Bus         string `json:"bus"`                   // tls://host:port
+	Bus         string `json:"bus"`                   // tls://host:port; "": the control plane uses external NATS servers
 
 	Nodes []Node `json:"nodes,omitempty"` // all control planes at that time, if they share a database
 

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
+	"andon/internal/lib/bus"
 	"andon/ledger"
 	"andon/order"
 )
@@ -28,6 +29,15 @@ func (c *Service) ListReturned(name string) {
 			c.Arrange()
 		}
 	})
+}
+
+// listRefusedSender lists a forgotten gateway whose heartbeat has come over an external bus. The embedded bus reports
+// such a gateway when it connects, but external servers do not check its credential.
+func (c *Service) listRefusedSender(m bus.Msg, name string) {
+	j := c.Cfg.Joining
+	if j != nil && j.HasExternalBus && order.Speaker(m.Subject, order.SubjectBeat) == name {
+		c.ListReturned(name)
+	}
 }
 
 // MayRejoin reports whether the gateway is listed only because of ListReturned.

@@ -97,6 +97,7 @@ func (c *Service) ReadHeartbeat(m bus.Msg) (b order.Beat, ok bool) {
 		return b, false
 	}
 	if !c.Speaks(m, order.SubjectBeat, b.Gateway) {
+		c.listRefusedSender(m, b.Gateway)
 		return b, false
 	}
 	if n := countNames(b.Names); n > order.MaxModelNames+maxPointLists {

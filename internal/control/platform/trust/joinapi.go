@@ -111,6 +111,11 @@ func (c *Service) joining() (*core.Joining, error) {
 	return j, nil
 }
 
+// refuseTokenOnExternalBus explains that a one-time token cannot give a gateway access to external NATS servers.
+func refuseTokenOnExternalBus() error {
+	return api.NewProblem("join_unavailable", "The control plane uses an external NATS server, which has its own accounts, so one-time join tokens do not work. Give the gateway an account there, and either gateway.trust or the current control.join_secret.")
+}
+
 func (c *Service) createJoinToken(cl *core.Call) (api.JoinToken, error) {
 	if err := cl.StepUp("create a join token for a gateway"); err != nil {
 		return api.JoinToken{}, err
@@ -122,6 +127,9 @@ func (c *Service) createJoinToken(cl *core.Call) (api.JoinToken, error) {
 	j, err := c.joining()
 	if err != nil {
 		return api.JoinToken{}, err
+	}
+	if j.HasExternalBus {
+		return api.JoinToken{}, refuseTokenOnExternalBus()
 	}
 	if err := checkNewJoinToken(&b, cl, j); err != nil {
 		return api.JoinToken{}, err
@@ -317,6 +325,9 @@ func (c *Service) joinGateway(cl *core.Call) (credential.Grant, error) {
 
 // joinWithToken exchanges the one-time token with this hash for a credential.
 func (c *Service) joinWithToken(cl *core.Call, j *core.Joining, name, hash string, csr *x509.CertificateRequest) (grant credential.Grant, err error) {
+	if j.HasExternalBus {
+		return grant, refuseTokenOnExternalBus()
+	}
 	key := credential.KeyPrint(csr.RawSubjectPublicKeyInfo)
 	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		t := s.Join.Hashes[hash]
