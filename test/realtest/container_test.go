@@ -85,7 +85,7 @@ func (h *containerHost) balance(t *testing.T, dnsName, port string, containers [
 // localize replaces a container's paths and addresses.
 func (c *container) localize(text string) string {
 	text = strings.ReplaceAll(text, "//${POD_NAME}", "//"+c.env["POD_NAME"])
-	own := []string{"0.0.0.0", c.ip, "//localhost:", "//" + c.ip + ":", "/etc/andon", c.root + "/etc/andon", "/var/lib/andon", c.root + "/var/lib/andon"}
+	own := []string{"0.0.0.0:", c.ip + ":", "//localhost:", "//" + c.ip + ":", "/etc/andon", c.root + "/etc/andon", "/var/lib/andon", c.root + "/var/lib/andon"}
 	return strings.NewReplacer(append(own, c.host.addresses...)...).Replace(text)
 }
 

@@ -48,7 +48,7 @@ func TestHelmChart_Values(t *testing.T) {
 				controls:                       {`serviceAccountName: "andon-control"`, "automountServiceAccountToken: false"},
 				"ServiceAccount/andon-gateway": {"component: gateway"}, "ServiceAccount/andon-control": {"component: control"},
 			},
-			absent: texts{"output": {"ext-proc", "kind: Role"}},
+			absent: texts{"output": {"ext-proc", "kind: Role", "router", "proxy_protocol", "volumeClaimTemplates"}},
 		},
 		"the manual's cloud identity": {
 			values: pageBlock(t, "../operations/kubernetes.md", "identity"),
@@ -106,6 +106,30 @@ func TestHelmChart_Values(t *testing.T) {
 		"limits below the default requests": {
 			values: "gateway: {resources: {limits: {memory: 0.25Gi}}}\ncontrol: {resources: {limits: {memory: 300000000}}}",
 			want:   texts{gateways: {`"requests":{"cpu":"250m","memory":"0.25Gi"}`}, controls: {`"requests":{"cpu":"250m","memory":300000000}`}},
+		},
+		"persistent volumes": {
+			values: "gateway: {persistence: {enabled: true, size: 40Gi, storageClass: fast}}",
+			want:   texts{"StatefulSet/andon-gateway": {`storage: "40Gi"`, `storageClassName: "fast"`}, controls: {"{name: data, emptyDir"}},
+			absent: texts{"StatefulSet/andon-gateway": {"{name: data, emptyDir"}, gateways: {"kind"}},
+		},
+		"routers": {
+			values: `{router: {enabled: true}, gateway: {config: {ext_proc: {listen: "0.0.0.0:8083"}}}}`,
+			want: texts{"Service/andon-gateway": {"component: router"}, "Service/andon-ext-proc": {port}, "PodDisruptionBudget/andon-router": {"kind"},
+				"NetworkPolicy/andon-gateway": {"component: router\n      ports: [{port: requests}]", "- ports: [{port: admin}, {port: ext-proc}]"}},
+		},
+		"routers and a NetworkPolicy": {
+			values: "{router: {enabled: true}, networkPolicy: {enabled: true}}",
+			want:   texts{"NetworkPolicy/andon-router": {"ports: [{port: requests}]"}, "NetworkPolicy/andon-gateway": {"kind"}},
+			absent: texts{"NetworkPolicy/andon-gateway": {"requests"}},
+		},
+		"routers and client certificates": {
+			values: "{router: {enabled: true}, gateway: {config: {tls: {client_ca: ca.crt}}}}",
+			want:   texts{"output": {"cannot use gateway.config.tls"}}, fails: true,
+		},
+		"NATS with a shared secret": {
+			values: `control: {config: {bus: "nats://nats:4222", token: "${SHARED_SECRET}", origin: acme.example}}`,
+			want:   texts{"ConfigMap/andon-gateway": {"bus: nats://nats:4222", "token: ${SHARED_SECRET}"}},
+			absent: texts{"output": {"bus_listen", "bus_tls"}, "ConfigMap/andon-gateway": {"origin"}},
 		},
 		"control planes without TLS": {
 			values: "control: {config: {tls: {mode: off}}}",

@@ -1,5 +1,5 @@
 apiVersion: v2
 name: andon
 description: Gateways that enforce restrictions on AI models, and their control planes
-version: 0.2.0
+version: 0.3.0
 kubeVersion: ">=1.27.0-0"

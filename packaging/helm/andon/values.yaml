@@ -14,7 +14,8 @@ existingSecret: ""
 
 control:
   replicas: 2
-  # Settings for the section "control" of andon.yaml.
+  # Settings for the section "control" of andon.yaml. If bus lists your own NATS servers, gateways also get bus, token
+  # and bus_client, so give them the variables and files that those settings name.
   config: {}
   # A Secret whose keys become environment variables, which config can use as ${NAME}.
   envSecret: ""
@@ -45,6 +46,14 @@ gateway:
   # A Secret of type kubernetes.io/tls. Without one, applications reach the gateways over plain HTTP.
   tlsSecret: ""
   serviceType: ClusterIP
+  # Gives each gateway a volume, so that its request history and transcripts survive a rolling update. Turn it on if you
+  # record transcripts. The gateways then form a StatefulSet.
+  persistence:
+    enabled: false
+    # Leave room beyond config.record.disk (1GiB) and config.record.transcripts.disk (10GiB).
+    size: 16Gi
+    # The default is the cluster's default class.
+    storageClass: ""
   # How long a stopping pod accepts requests, and how long they may then take to finish.
   shutdownDelaySeconds: 10
   drainTimeoutSeconds: 60
@@ -62,6 +71,22 @@ gateway:
   # quarter of its limit, or in 256MiB if it has none. To choose another budget, set config.max_buffered.
   resources:
     requests: {cpu: 250m, memory: 512Mi}
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+# Runs Envoy in front of the gateways, to keep each agent session on one gateway. Applications keep their address.
+router:
+  enabled: false
+  # The image needs bash.
+  image: envoyproxy/envoy:v1.40.2
+  replicas: 2
+  # Requests without a session header go to one gateway for each API key. Set this to spread them over all gateways.
+  spreadWithoutSession: false
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}

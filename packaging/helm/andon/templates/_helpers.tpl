@@ -1,4 +1,4 @@
-{{/* The templates that describe one component take the list (root context, "control" or "gateway"). */}}
+{{/* The templates that describe one component take the list (root context, "control", "gateway" or "router"). */}}
 
 {{- define "andon.selector" -}}
 app.kubernetes.io/name: andon
@@ -24,12 +24,19 @@ labels: {{- include "andon.selector" . | nindent 2 }}
 {{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc
 {{- end }}
 
+{{/* The addresses of your own NATS servers. It is empty if the control planes run the bus. */}}
+{{- define "andon.externalBus" -}}
+{{- with (.Values.control.config).bus }}{{ if ne . "embedded" }}{{ . }}{{ end }}{{ end }}
+{{- end }}
+
 {{- define "andon.control.defaults" -}}
 listen: 0.0.0.0:7070
-bus_listen: 0.0.0.0:4222
 advertise: https://${POD_NAME}.{{ include "andon.nodesDomain" . }}:7070
 tls: {mode: auto, hosts: [{{ include "andon.controlHost" . }}]}
+{{- if not (include "andon.externalBus" .) }}
+bus_listen: 0.0.0.0:4222
 bus_tls: {mode: auto}
+{{- end }}
 {{- end }}
 
 {{- define "andon.gateway.defaults" -}}
@@ -42,7 +49,10 @@ listen: 0.0.0.0:8080
 admin: 0.0.0.0:8081
 admin_tls: {mode: "off"}
 join_url: https://{{ include "andon.controlHost" . }}:7070
-bus: {{ join "," $buses }}
+bus: {{ include "andon.externalBus" . | default (join "," $buses) | quote }}
+{{- if (.Values.router).enabled }}
+proxy_protocol: [0.0.0.0/0] # The routers' addresses change, so a NetworkPolicy keeps others away.
+{{- end }}
 shutdown_delay: {{ .Values.gateway.shutdownDelaySeconds }}s
 drain_timeout: {{ .Values.gateway.drainTimeoutSeconds }}s
 {{- with .Values.gateway.tlsSecret }}
@@ -62,7 +72,7 @@ tls: {mode: "off"}
 
 {{/* The Service with that port. A load balancer must never publish it, because gateways trust what Envoy says. */}}
 {{- define "andon.extProcService" -}}
-{{ eq .Values.gateway.serviceType "ClusterIP" | ternary "gateway" "ext-proc" }}
+{{ and (eq .Values.gateway.serviceType "ClusterIP") (not (.Values.router).enabled) | ternary "gateway" "ext-proc" }}
 {{- end }}
 
 {{/* A component's andon.yaml. */}}
@@ -85,7 +95,44 @@ tls: {mode: "off"}
 {{- fail "Gateways and probes reach the control planes over HTTPS. Remove control.config.tls, or give it a certificate." }}
 {{- end }}
 {{- $shared := dict "data" "/var/lib/andon/data" "gateway" (pick $root.Values.gateway.config "lease" "emergency_trust") }}
+{{- if include "andon.externalBus" $root }}
+{{- $_ := set $shared "control" (pick $root.Values.control.config "token" "bus_client") }}
+{{- end }}
 {{- set $shared $component $section | toYaml }}
+{{- end }}
+
+{{/* Where a component's pods run, and as which user. */}}
+{{- define "andon.podSettings" -}}
+{{- $root := first . }}{{ $values := get $root.Values (last .) -}}
+enableServiceLinks: false
+imagePullSecrets: {{ toJson $root.Values.imagePullSecrets }}
+nodeSelector: {{ toJson $values.nodeSelector }}
+tolerations: {{ toJson $values.tolerations }}
+affinity:
+  podAntiAffinity:
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels: {{- include "andon.selector" . | nindent 14 }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* A container's resources and privileges, from its component's values. */}}
+{{- define "andon.containerSettings" -}}
+resources: {{ include "andon.resources" . }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 {{- end }}
 
 {{/* A component's pod template. It ends in the container's variables, so that the caller can continue there. */}}
@@ -93,38 +140,27 @@ tls: {mode: "off"}
 {{- $root := first . }}{{ $component := last . }}{{ $values := get $root.Values $component }}
 {{- $secrets := append $values.secretMounts $values.tlsSecret | compact | uniq }}
 {{- $account := include "andon.account" . | fromYaml }}
+{{- $labels := include "andon.selector" . | fromYaml }}
+{{- if and (eq $component "gateway") ($root.Values.router).enabled }}
+{{- $_ := set $labels "andon/routed" "true" }}
+{{- end }}
 {{- $checksums := dict "checksum/config" (include "andon.config" . | sha256sum) }}
 {{- with $account.annotations }}{{/* A cloud applies a new identity only to new pods. */}}
 {{- $_ := set $checksums "checksum/account" (toJson . | sha256sum) }}
 {{- end -}}
 metadata:
-  labels: {{ merge (include "andon.selector" . | fromYaml) ($values.podLabels | default dict) | include "andon.strings" }}
+  labels: {{ merge $labels ($values.podLabels | default dict) | include "andon.strings" }}
   annotations: {{ merge $checksums $values.podAnnotations | include "andon.strings" }}
 spec:
   serviceAccountName: {{ quote $account.name }}
   automountServiceAccountToken: {{ $account.mountToken }}
-  enableServiceLinks: false
   terminationGracePeriodSeconds: {{ add 20 $values.shutdownDelaySeconds $values.drainTimeoutSeconds }}
-  imagePullSecrets: {{ toJson $root.Values.imagePullSecrets }}
-  nodeSelector: {{ toJson $values.nodeSelector }}
-  tolerations: {{ toJson $values.tolerations }}
-  affinity:
-    podAntiAffinity:
-      preferredDuringSchedulingIgnoredDuringExecution:
-        - weight: 100
-          podAffinityTerm:
-            topologyKey: kubernetes.io/hostname
-            labelSelector:
-              matchLabels: {{- include "andon.selector" . | nindent 16 }}
-  securityContext:
-    runAsNonRoot: true
-    runAsUser: 65532
-    runAsGroup: 65532
-    fsGroup: 65532
-    seccompProfile: {type: RuntimeDefault}
+  {{- include "andon.podSettings" . | nindent 2 }}
   volumes:
     - {name: config, configMap: {name: {{ $root.Release.Name }}-{{ $component }}}}
+    {{- if not (and (eq $component "gateway") ($values.persistence).enabled) }}
     - {name: data, emptyDir: {}}
+    {{- end }}
     - {name: tmp, emptyDir: {}}
     {{- range $i, $name := $secrets }}
     - {name: secret-{{ $i }}, secret: {secretName: {{ quote $name }}, defaultMode: 288}} # 0440
@@ -133,12 +169,7 @@ spec:
     - name: {{ $component }}
       image: {{ required "Set image to the image that you built from packaging/Dockerfile." $root.Values.image | quote }}
       args: [serve, {{ $component }}, --config, /etc/andon/andon.yaml]
-      resources: {{ include "andon.resources" $values }}
-      terminationMessagePolicy: FallbackToLogsOnError
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: {drop: [ALL]}
+      {{- include "andon.containerSettings" $values | nindent 6 }}
       volumeMounts:
         - {name: config, mountPath: /etc/andon, readOnly: true}
         - {name: data, mountPath: /var/lib/andon}

@@ -1,4 +1,4 @@
-{{- range list "control" "gateway" }}
+{{- range list "control" "gateway" (and (.Values.router).enabled "router") | compact }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
