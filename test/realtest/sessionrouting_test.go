@@ -88,6 +88,7 @@ var agentRequests = map[string][]routedRequest{
 		{"/v1/messages", "X-Api-Key: ID", "{}"},
 		{"/andon/hooks/codex", "Authorization: Bearer ID", `{"session_id":"unfinished`},
 		{"/andon/hooks/codex", "Authorization: Bearer ID", ""},
+		{"/andon/hooks/codex", "Authorization: Bearer ID", `{"prompt":"` + strings.Repeat("x", 256<<10) + `","session_id":"too late"}`},
 	},
 }
 

@@ -10,6 +10,9 @@ local session_hooks = {["claude-code"] = true, codex = true, anthropic = true}
 -- A larger check is not buffered.
 local max_check_bytes = 64 * 1024 * 1024
 
+-- Only the start of a check is searched, because other requests wait while this script runs.
+local max_scan_bytes = 256 * 1024
+
 -- Returns the position of the quote that ends a JSON string, or nil.
 local function find_string_end(text, start)
   local at = text:find('["\\]', start + 1)
@@ -56,7 +59,7 @@ end
 local function read_check_session(request)
   local size = tonumber(request:headers():get("content-length") or "0")
   local body = size <= max_check_bytes and request:body()
-  return body and read_session_id(body:getBytes(0, body:length())) or nil
+  return body and read_session_id(body:getBytes(0, math.min(body:length(), max_scan_bytes))) or nil
 end
 
 -- Returns the text to hash, or nil if any gateway will do.
