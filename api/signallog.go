@@ -61,7 +61,7 @@ type SignalGateway struct {
 type SignalGap struct {
 	Gateway string    `json:"gateway,omitempty"` // left out: any
 	Type    string    `json:"type,omitempty"`    // left out: any
-	Cause   string    `json:"cause"`             // overload, backlog, killed or damaged; with the last two the number is unknown
+	Cause   string    `json:"cause"`             // overload, backlog, killed, damaged or evicted; with the last three the number is unknown
 	From    time.Time `json:"from"`
 	To      time.Time `json:"to"`
 	Lost    int64     `json:"lost"`    // observations that are not counted

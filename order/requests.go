@@ -188,6 +188,10 @@ type TrafficAsk struct {
 	Slots int       `json:"slots"`           // at most MaxTrafficSlots
 
 	Baseline *BaselineAsk `json:"baseline,omitempty"` // older gateways ignore it
+
+	// Deliver makes a gateway with FeatureDelivery send its signals traffic.calls at once. It answers without counts,
+	// when the control plane has stored them.
+	Deliver bool `json:"deliver,omitzero"`
 }
 
 // Traffic is a gateway's answer to TrafficAsk.

@@ -19,6 +19,9 @@ const FeatureSignals = "signals"
 // FeatureAgentSignals is in Beat.Features of a gateway that sends the signals session.dangerous and session.loop.
 const FeatureAgentSignals = "agent_signals"
 
+// FeatureDelivery is in Beat.Features of a gateway that knows TrafficAsk.Deliver.
+const FeatureDelivery = "delivery"
+
 // Limits of a SignalBatch.
 const (
 	MaxSignals      = 2048

@@ -112,7 +112,8 @@ var known = []Type{
 		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome",
 		Fields: []string{"outcome", "entry", "result", "route", "wire", "task", "own_format", "streamed", "token_limit", "moved_from", "moved_to", "moved_by",
-			"status", "error_code", "error_option", "error_digest", "wait_seconds", "span_ms"},
+			"status", "error_code", "error_option", "error_digest", "wait_seconds", "span_ms",
+			"derivative", "version", "served_version", "asked_model", "asked_derivative", "asked_version"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
 		Values: map[string][]string{
 			"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"},

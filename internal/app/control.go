@@ -30,6 +30,7 @@ import (
 	"andon/internal/lib/credential"
 	"andon/internal/lib/keyfile"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/usagetable"
 	"andon/order"
 )
 
@@ -70,6 +71,7 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	cc.Bus, cc.Store, cc.Restored = a.bus, a.store, restored
+	cc.Usage = usagetable.OpenFile(l.Usage())
 	cc.Log, cc.LedgerFile, cc.LedgerKey, cc.Rekeyed = record, l.Ledger(), ledgerKey, rekeyed
 	var router *peer.Router // nil unless the API has opened early
 	cc.State, err = a.openStateWhile(ctx, record, func(rebuilding context.Context) {

@@ -145,6 +145,7 @@ func (n *node) configureTerm(ctx context.Context, l *leadership, interim bool) (
 	}
 	cc.Term, cc.Leading, cc.Nodes = l.term.Number, l.term.Valid, func() []core.Node { return l.addActuators(n.listNodes()) }
 	cc.WaitReplicated, cc.VerifyLedger = l.term.WaitReplicated, n.db.VerifyLedger
+	cc.Usage = l.term.Usage()
 	cc.Beside = func(gateway string) bool { _, ok := l.beside.Load(gateway); return ok }
 	if cc.BuiltIn, err = n.db.ListGateways(ctx); err != nil {
 		return cc, err

@@ -44,6 +44,7 @@ import (
 	"andon/internal/control/records/reconcile"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/records/transcripts"
+	"andon/internal/control/records/usage"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/appeals"
 	"andon/internal/control/recovery/evaluations"
@@ -65,6 +66,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.audit = audit.New(k)
 	c.fleet = fleet.New(k, c.audit)
 	c.signals = signallog.New(k, c.fleet)
+	c.usage = usage.New(k, c.fleet, c.signals)
 	c.traffic = traffic.New(k, c.fleet)
 	c.namedlist = namedlist.New(k, c.fleet, c.traffic)
 	c.trust = trust.New(k, c.fleet, c.operators)

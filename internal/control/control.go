@@ -47,6 +47,7 @@ func New(cfg core.Config) (*Control, error) {
 		c.recall(s)
 		s.Triage().Restore(c.casework.Inbox.Counts)
 	})
+	c.usage.NoteStart()
 	if c.signals.ReserveIDs(cfg.Restored); c.Unread != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", c.Unread)
 	}
@@ -234,7 +235,7 @@ func (c *Control) Stop(ctx context.Context) error {
 	c.Running.Wait()
 	c.BetweenCommands(func(*state.State) {
 		c.closeLogins()
-		err = errors.Join(err, c.signals.Close())
+		err = errors.Join(err, c.signals.Close(), c.usage.Close())
 	})
 	return err
 }

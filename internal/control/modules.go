@@ -23,6 +23,7 @@ func (c *Control) allModules() []core.Module {
 		c.savedCounts.Module(), // It subscribes first, so a gateway that gets a policy can also get the counts.
 		c.fleet.Module(),
 		c.signals.Module(),
+		c.usage.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),

@@ -61,6 +61,7 @@ import (
 	"andon/internal/control/records/reconcile"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/records/transcripts"
+	"andon/internal/control/records/usage"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/appeals"
 	"andon/internal/control/recovery/evaluations"
@@ -117,6 +118,7 @@ type Control struct {
 	actuators    *actuators.Service
 	sealing      *sealing.Service
 	signals      *signallog.Service
+	usage        *usage.Service
 	trust        *trust.Service
 	handler      http.Handler
 	pages        http.Handler // of every path that is not the API's; nil: none

@@ -210,7 +210,27 @@ func (ss *signalStage) observeEnd(c *call) {
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id
 	}
+	x.describeModels(c, &ended)
 	x.g.observed.Ended(&ended)
+}
+
+// describeModels adds the versions to a request that has ended, and the requested model if another one got it.
+func (x *exchange) describeModels(c *call, ended *observe.Call) {
+	models := &ended.Models
+	if x.outcome.isRefusal() {
+		models.Derivative = c.asked.Derivative
+		models.Version = c.asked.Version
+		return
+	}
+	models.Derivative = c.req.Derivative
+	models.Version = c.req.Version
+	_, named := wire.SplitResponseID(x.providerID)
+	copy(ended.ServedVersion[:], named)
+	if ended.Model != c.asked.CountsAs {
+		models.AskedModel = c.asked.CountsAs
+		models.AskedDerivative = c.asked.Derivative
+		models.AskedVersion = c.asked.Version
+	}
 }
 
 // readsAnswer reports whether the answer has to be passed to tapAnswer or tapEvent. For most calls it does not.

@@ -85,7 +85,7 @@ func (g *Gateway) openServices() error {
 
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
-	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
+	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
 		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers)
 	agent, err := follow.Open(follow.Config{
@@ -302,6 +302,7 @@ func (g *Gateway) newResponder() *questions.Responder {
 		Previews:  g.newPreviewer(),
 		Searches:  search.New(g.transcripts, findDetector, g.guard),
 		Snapshots: snapshots,
+		Signals:   g.observed,
 
 		Transcripts: g.transcripts,
 	}

@@ -42,6 +42,9 @@ func (l Layout) join(name ...string) string {
 // Ledger is the ledger's database.
 func (l Layout) Ledger() string { return l.join("ledger.db") }
 
+// Usage returns the SQLite file with the table of who has used which model.
+func (l Layout) Usage() string { return l.join("usage.db") }
+
 // StateCache is the cache of what the control plane computes from the ledger. Backups leave it out.
 func (l Layout) StateCache() string { return l.join("cache", "state.db") }
 

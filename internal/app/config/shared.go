@@ -37,6 +37,8 @@ func PlacementOf(name string) Placement {
 	switch {
 	case strings.HasPrefix(top, "people.json.damaged-"):
 		return Shared
+	case strings.HasPrefix(top, "usage.db"): // A database has this as a table.
+		return Local
 	case strings.HasPrefix(top, "ledger.db"), strings.HasPrefix(top, "readmitted-"): // The ledger has a store of its own.
 		return Local
 	}

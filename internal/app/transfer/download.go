@@ -20,6 +20,10 @@ import (
 
 // Download copies one moment of a database into an empty folder. Control planes can keep running meanwhile.
 func Download(ctx context.Context, from *config.Control, dir string) error {
+	// The usage table comes first, because it can catch up with a newer signal log.
+	if err := downloadUsage(ctx, from, dir); err != nil {
+		return err
+	}
 	return useSnapshot(ctx, from, func(entries ledger.Store, files store.Store) error {
 		if err := copyFiles(ctx, files, store.Dir(dir)); err != nil {
 			return err
@@ -35,7 +39,8 @@ func DownloadLedger(ctx context.Context, from *config.Control, dir string) error
 	})
 }
 
-func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Store, store.Store) error) error {
+// useReader calls use with a connection that only reads.
+func useReader(ctx context.Context, from *config.Control, use func(*postgres.DB) error) error {
 	if err := CheckVariables(from); err != nil {
 		return err
 	}
@@ -44,16 +49,22 @@ func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Stor
 		return err
 	}
 	defer db.Close()
-	return db.Snapshot(ctx, func(entries ledger.Store, files store.Store) error {
-		if err := CheckFinished(files); err != nil {
-			return err
-		}
-		if _, size, err := entries.Head(ctx); err != nil {
-			return err
-		} else if size == 0 {
-			return postgres.ErrEmpty
-		}
-		return use(entries, files)
+	return use(db)
+}
+
+func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Store, store.Store) error) error {
+	return useReader(ctx, from, func(db *postgres.DB) error {
+		return db.Snapshot(ctx, func(entries ledger.Store, files store.Store) error {
+			if err := CheckFinished(files); err != nil {
+				return err
+			}
+			if _, size, err := entries.Head(ctx); err != nil {
+				return err
+			} else if size == 0 {
+				return postgres.ErrEmpty
+			}
+			return use(entries, files)
+		})
 	})
 }
 

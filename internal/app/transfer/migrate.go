@@ -140,6 +140,9 @@ func (m *migration) upload(ctx context.Context, source ledger.Report, key note.V
 	if err := copyFiles(ctx, store.Dir(m.dir), m.term.Files()); err != nil {
 		return err
 	}
+	if err := m.uploadUsage(ctx); err != nil {
+		return err
+	}
 	if err := ledger.Import(ctx, m.layout.Ledger(), m.term.Ledger()); err != nil {
 		return err
 	}
@@ -185,7 +188,7 @@ func (m *migration) retireFiles() error {
 	}
 	entries, err := os.ReadDir(m.dir)
 	for _, e := range entries {
-		if config.PlacementOf(e.Name()) == config.Shared {
+		if config.PlacementOf(e.Name()) == config.Shared || e.Name() == filepath.Base(m.layout.Usage()) {
 			err = errors.Join(err, os.Rename(filepath.Join(m.dir, e.Name()), filepath.Join(m.layout.Retired(), e.Name())))
 		}
 	}

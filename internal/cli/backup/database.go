@@ -33,5 +33,8 @@ func (b *backupWriter) fillFromDatabase(ctx context.Context, scratch string) err
 	if err := b.files(ctx, scratch); err != nil {
 		return err
 	}
+	if err := b.writeUsage(ctx, config.LayoutOf(scratch).Usage(), scratch+".usage"); err != nil {
+		return err
+	}
 	return b.file(config.LayoutOf(scratch).Ledger(), backupData+"ledger.db", 0o600)
 }

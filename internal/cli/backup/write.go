@@ -126,6 +126,10 @@ func (b *backupWriter) fill(ctx context.Context, l config.Layout, scratch string
 	if b.database != nil {
 		return b.fillFromDatabase(ctx, scratch)
 	}
+	// The usage table comes first, because it can catch up with a newer signal log.
+	if err := b.writeUsage(ctx, l.Usage(), scratch); err != nil {
+		return err
+	}
 	if err := b.files(ctx, b.dir); err != nil {
 		return err
 	}
@@ -196,7 +200,7 @@ func isTranscriptFolder(l config.Layout, name string) bool {
 	return filepath.Clean(name) == filepath.Join(l.Gateway(filepath.Base(filepath.Dir(name))), "transcripts")
 }
 
-// files writes all files, except the ledger, that are new or have changed since the last call.
+// files writes all files, except the ledger and the usage table, that are new or have changed since the last call.
 func (b *backupWriter) files(ctx context.Context, dir string) error {
 	l := config.LayoutOf(dir)
 	return filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -219,7 +223,7 @@ func (b *backupWriter) files(ctx context.Context, dir string) error {
 		if err != nil || rel == "ledger.db" || rel == "checkpoint" || name == l.Place() || name == l.Restored() || name == l.Node() || name == l.LastBackup() {
 			return err // the checkpoint could cover more entries than the copy of the ledger has
 		}
-		if isAboutPrompts(filepath.ToSlash(rel)) {
+		if isAboutPrompts(filepath.ToSlash(rel)) || filepath.Clean(name) == l.Usage() {
 			return nil
 		}
 		info, err := d.Info()

@@ -22,6 +22,7 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/netx"
 	"andon/internal/lib/store"
+	"andon/internal/lib/usagetable"
 	"andon/ledger"
 	"andon/order"
 )
@@ -32,6 +33,8 @@ type Config struct {
 	Bus    *bus.Bus    // to the gateways; nil: there are none. Its owner closes it, after Stop
 	Log    ledger.Log  // required. Its owner closes it, after Stop
 	Store  store.Store // everything else that must outlive the process; nil: lists, attachments, evidence and notices are disabled
+
+	Usage *usagetable.Table // who has used which model; nil: it is kept in memory. Stop closes it
 
 	Network netx.Network // for all listeners and connections; by default the operating system's
 

@@ -55,12 +55,18 @@ type Call struct {
 	Spend           float64 // Spend is in US dollars.
 	Session         Session // Session is zero if the request offers no tools.
 
+	Models        outcomes.Models
+	ServedVersion ShortName // It becomes Models.ServedVersion.
+
 	Facts outcomes.Facts
 	Wait  time.Duration // Wait is how long the request had no content from its provider.
 
 	IsCheck bool // IsCheck means that it is no traffic, but a check that has allowed tool calls.
 	AtHook  bool // AtHook means that an agent's hook has sent that check.
 }
+
+// ShortName holds the start of a name, padded with zeros, so that a request need not allocate a string.
+type ShortName [96]byte
 
 // Session connects a request with the earlier requests of its agent session. The first of ID, Continues and
 // Conversation that is set identifies the session.
@@ -92,7 +98,8 @@ type Collector struct {
 
 	worker  worker
 	outbox  outbox
-	batches chan batch // The worker sends batches to the outbox here, and closes it when it ends.
+	batches chan batch  // The worker sends batches to the outbox here, and closes it when it ends.
+	flushes chan func() // This has the arguments of Flush.
 	closing sync.Once
 	metrics
 }
@@ -114,6 +121,7 @@ func New(cfg Config) *Collector {
 		observed:     make(chan struct{}, 1),
 		missed:       xsync.NewMap[string, *atomic.Int64](),
 		batches:      make(chan batch, 64),
+		flushes:      make(chan func(), maxFlushes),
 		metrics:      newMetrics(),
 	}
 	c.outbox.openSpool(cfg, &c.metrics)

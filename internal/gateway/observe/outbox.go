@@ -23,7 +23,9 @@ const (
 	sendTimeout     = 5 * time.Second
 	maxBackoff      = 5 * time.Second        // maxBackoff is the longest pause between two failed attempts.
 	spoolAfter      = 500 * time.Millisecond // A batch that has waited this long is written to disk.
-	shutdownTimeout = 500 * time.Millisecond // shutdownTimeout limits the last attempt to send at shutdown.
+	shutdownTimeout = 5 * time.Second        // shutdownTimeout limits the sending of all batches at shutdown.
+	lastSendTimeout = 2 * time.Second        // lastSendTimeout limits the sending of each one.
+	finalTimeout    = 500 * time.Millisecond // finalTimeout limits the last message, which has no signals.
 	maxMergedBytes  = 32 << 10               // Small queued batches are merged up to this size.
 )
 
@@ -44,6 +46,7 @@ type batch struct {
 	sealed   time.Time
 	complete time.Time // All older observations are in this batch or an earlier one.
 	final    bool      // final is the last batch before shutdown.
+	flushed  func()    // flushed is the argument of Flush, in an empty batch that follows its signals.
 }
 
 func (b *batch) isEmpty() bool { return len(b.signals)+len(b.gaps) == 0 }
@@ -82,6 +85,7 @@ type outbox struct {
 	spool
 
 	queue              []*queuedBatch
+	flushes            []flush   // oldest first
 	number             uint64    // number is the number of this run's newest batch. 1 means that there is none.
 	complete           time.Time // All older observations are in a batch.
 	final              bool
@@ -133,6 +137,9 @@ func (o *outbox) updateRoom() {
 func (o *outbox) addBatch(b batch) {
 	o.complete = b.complete
 	o.final = b.final
+	if b.flushed != nil && len(o.flushes) < maxFlushes {
+		o.flushes = append(o.flushes, flush{file: o.lastFile, done: b.flushed})
+	}
 	if b.isEmpty() {
 		return
 	}
@@ -215,12 +222,12 @@ func (o *outbox) confirmDelivery(m *order.SignalBatch) {
 type Ask func(ctx context.Context, data []byte) ([]byte, error)
 
 // sendBatch sends a batch, and reports whether the control plane has stored it.
-func sendBatch(ctx context.Context, ask Ask, m *order.SignalBatch) bool {
+func sendBatch(ctx context.Context, ask Ask, m *order.SignalBatch, timeout time.Duration) bool {
 	data, err := json.Marshal(m)
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	got, err := ask(ctx, data)
 	var stored order.SignalsStored
@@ -243,11 +250,12 @@ func (c *Collector) Deliver(ctx context.Context, ask Ask) {
 	)
 	for {
 		o.updateRoom()
+		o.finishFlushes()
 		if inFlight == nil && (hasUpdate || len(o.queue) > 0) && ctx.Err() == nil && !time.Now().Before(retryAt) {
 			m := o.nextMessage()
 			inFlight = &m
 			hasUpdate = false
-			go func() { result <- sendBatch(ctx, ask, &m) }()
+			go func() { result <- sendBatch(ctx, ask, &m, sendTimeout) }()
 		}
 		select {
 		case b, open := <-c.batches:
@@ -284,7 +292,11 @@ func (o *outbox) flushAtShutdown(ctx context.Context, ask Ask) {
 	for last := false; !last && ctx.Err() == nil; {
 		m := o.nextMessage()
 		last = len(o.queue) == 0
-		if !sendBatch(ctx, ask, &m) {
+		timeout := lastSendTimeout
+		if last {
+			timeout = finalTimeout
+		}
+		if !sendBatch(ctx, ask, &m, timeout) {
 			break
 		}
 		o.confirmDelivery(&m)

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"bytes"
 	"time"
 
 	"andon/internal/domain/monitoring/outcomes"
@@ -11,7 +12,8 @@ import (
 const (
 	trafficPeriod = 10 * time.Second
 	maxUserRows   = 1 << 13             // Beyond this many rows in a period, requests are counted without their user.
-	maxKeyRows    = maxUserRows + 1<<12 // Beyond this many, they also lose their organization and key.
+	maxErrorRows  = maxUserRows + 1<<11 // Beyond this many, errors keep only their status.
+	maxKeyRows    = maxUserRows + 1<<12 // Beyond this many, the period ends early.
 )
 
 // maxFailedModels limits trafficTotals.hasFailed, because callers can invent names.
@@ -32,6 +34,8 @@ type trafficKey struct {
 	model, entry, org, key, user, outcome string
 	isAfterFailure                        bool
 	facts                                 outcomes.Facts
+	models                                outcomes.Models
+	servedVersion                         ShortName
 }
 
 // noteFailure gives a model's later requests rows of their own. A row is dated by its first request, so the figures
@@ -62,7 +66,8 @@ func (r *trafficRow) add(call *Call, at time.Time) {
 }
 
 func newTrafficKey(call *Call) trafficKey {
-	return trafficKey{model: call.Model, entry: call.Entry, org: call.Org, key: call.Key, user: call.User, outcome: call.Outcome, facts: call.Facts}
+	return trafficKey{model: call.Model, entry: call.Entry, org: call.Org, key: call.Key, user: call.User, outcome: call.Outcome, facts: call.Facts,
+		models: call.Models, servedVersion: call.ServedVersion}
 }
 
 // beginPeriod starts a period, unless one is running.
@@ -73,7 +78,7 @@ func (t *trafficTotals) beginPeriod(now time.Time) {
 	}
 }
 
-// addRequest counts a request. It returns false if there was no room to count it under its full identity.
+// addRequest counts a request. It returns false if there was no room to count it under its user.
 func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 	t.beginPeriod(now)
 	if call.Facts.Error.Digest != "" {
@@ -86,9 +91,7 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 		if len(t.rows) >= maxUserRows {
 			key.user = ""
 		}
-		if len(t.rows) >= maxKeyRows && t.rows[key] == nil {
-			key.org = ""
-			key.key = ""
+		if len(t.rows) >= maxErrorRows && key.facts.Error.Code != outcomes.CodeUnlisted {
 			key.facts.Error = outcomes.Error{Status: key.facts.Error.Status} // Callers can cause any number of different errors.
 		}
 		row = t.rows[key]
@@ -98,7 +101,7 @@ func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 		}
 	}
 	row.add(call, now)
-	return key.user == call.User && key.org == call.Org && key.key == call.Key
+	return key.user == call.User
 }
 
 func (t *trafficTotals) isDue(now time.Time) bool {
@@ -134,6 +137,9 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 		}
 	}
 	data := outcomes.Encode(&key.facts, outcomes.Timing{Wait: row.wait / time.Duration(row.requests), Span: row.last.Sub(row.first)})
+	models := key.models
+	models.ServedVersion = string(bytes.TrimRight(key.servedVersion[:], "\x00"))
+	models.AddTo(data)
 	data["outcome"] = key.outcome
 	if key.entry != "" {
 		data["entry"] = key.entry

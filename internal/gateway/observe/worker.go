@@ -92,6 +92,8 @@ func (c *Collector) Collect(ctx context.Context) {
 			w.baselines.saveAndWait()
 			return
 		case <-c.wake:
+		case done := <-c.flushes:
+			w.flushTotals(done)
 		case <-tick.C:
 			ticked = true
 		}
@@ -150,6 +152,9 @@ func (w *worker) drainQueues() time.Time {
 		}
 		if !call.IsCheck {
 			w.countTraffic(&call, now)
+		}
+		if len(w.traffic.rows) >= maxKeyRows {
+			w.endTrafficPeriod(now)
 		}
 		if s, ok := w.sessions.countRequest(&call); ok {
 			s.User = w.pseudonym(call.User)

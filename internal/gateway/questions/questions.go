@@ -16,6 +16,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/lineage"
+	"andon/internal/gateway/observe"
 	"andon/internal/gateway/preview"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/snapshot"
@@ -42,6 +43,7 @@ type Responder struct {
 	Previews  *preview.Previewer
 	Snapshots *snapshot.Collector
 	Searches  *search.Service
+	Signals   *observe.Collector
 
 	Transcripts *transcript.Store // nil: the gateway records none
 }
@@ -53,7 +55,7 @@ func (r *Responder) Listen(b follow.Bus) error {
 		order.SubjectLive:     r.respondWithPreview,
 		order.SubjectPreviews: respondWith(r.previewAll),
 		order.SubjectRequests: respondWith(r.ListRequests),
-		order.SubjectTraffic:  respondWith(r.countTraffic),
+		order.SubjectTraffic:  r.respondWithTraffic,
 		order.SubjectWorks:    respondWith(r.listJobs),
 		order.SubjectTraits:   respondWith(r.findTraits),
 		order.SubjectLike:     respondWith(r.findRelatedCallers),
@@ -151,6 +153,19 @@ func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 		return r.Recorder.Requests(q)
 	}
 	return &order.Requests{}
+}
+
+// respondWithTraffic counts the recent traffic, or delivers its totals to the control plane.
+func (r *Responder) respondWithTraffic(m bus.Msg) {
+	var q order.TrafficAsk
+	if json.Unmarshal(m.Data, &q) != nil {
+		return
+	}
+	if q.Deliver {
+		r.Signals.Flush(func() { send(m, &order.Traffic{Gateway: r.Name}) })
+		return
+	}
+	send(m, r.countTraffic(&q))
 }
 
 func (r *Responder) countTraffic(q *order.TrafficAsk) *order.Traffic {

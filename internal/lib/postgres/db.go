@@ -27,6 +27,7 @@ const (
 	ledgerPool
 	filePool
 	replicationPool
+	usagePool
 	poolCount
 )
 
@@ -116,6 +117,11 @@ func (db *DB) Files() store.Store { return &fileStore{source: db.newSource(db.li
 
 // Snapshot calls use with a read-only view of one moment. The leader keeps writing meanwhile.
 func (db *DB) Snapshot(ctx context.Context, use func(ledger.Store, store.Store) error) error {
+	return db.useSnapshot(ctx, func(s source) error { return use(&ledgerStore{source: s}, &fileStore{source: s}) })
+}
+
+// useSnapshot calls use with a source that reads one moment.
+func (db *DB) useSnapshot(ctx context.Context, use func(source) error) error {
 	s := source{db: db, lifetime: ctx, snapshotMu: new(sync.Mutex)}
 	err := db.retry(ctx, readTimeout, readPatience, func(ctx context.Context) (err error) {
 		s.snapshot, err = db.pools[readPool].BeginTx(ctx, pgx.TxOptions{
@@ -131,7 +137,7 @@ func (db *DB) Snapshot(ctx context.Context, use func(ledger.Store, store.Store) 
 		defer cancel()
 		_ = s.snapshot.Rollback(ctx) // A failure closes the connection.
 	}()
-	return use(&ledgerStore{source: s}, &fileStore{source: s})
+	return use(s)
 }
 
 // VerifyLedger verifies a snapshot of the ledger. See ledger.VerifyStore.

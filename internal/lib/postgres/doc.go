@@ -36,6 +36,7 @@
 // # Encryption
 //
 // Files and personal values are encrypted with AES-256-GCM, under keys derived from the store key, the
-// installation's ID and their name. A piece of a file is also bound to its version and position. Names, sizes and
-// ledger entries are not encrypted, and encryption does not detect that a whole file was replaced by an older version.
+// installation's ID and their name. A piece of a file is also bound to its version and position. Names, sizes,
+// ledger entries and the usage table are not encrypted, and encryption does not detect that a whole file was replaced
+// by an older version.
 package postgres

@@ -20,6 +20,7 @@ type batchID struct {
 	Lost     int64     `json:"lost,omitzero"` // since that start
 	At       time.Time `json:"at"`
 	Complete time.Time `json:"complete,omitzero"` // zero: an older gateway, which does not say
+	Final    bool      `json:"final,omitzero"`    // the gateway has shut down, and has delivered everything
 }
 
 func (b *batchID) sameStart(o batchID) bool { return b.Gateway == o.Gateway && b.Boot == o.Boot }
@@ -45,14 +46,42 @@ func (s *Store) lastBatch(gateway, boot string) batchID {
 	return batchID{}
 }
 
+// Delivery says how far one process of a gateway has delivered its signals.
+type Delivery struct {
+	Boot     string
+	At       time.Time // when it last reported
+	Complete time.Time // The log has all that it observed before this time.
+	IsFinal  bool      // It has shut down, and the log has everything.
+}
+
+// ListDeliveries returns the last processes of a gateway, in the order of their last reports.
+func (s *Store) ListDeliveries(gateway string) []Delivery {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	var all []Delivery
+	for _, b := range s.batches[gateway] {
+		all = append(all, Delivery{Boot: b.Boot, At: b.At, Complete: b.Complete, IsFinal: b.Final})
+	}
+	return all
+}
+
 // storeBatch stores the batch of a gateway unless the log has it, and returns what it has added.
 // Calls for one gateway must not overlap.
 func (s *Store) storeBatch(b *order.SignalBatch, now time.Time) (records []Record, gaps []Gap, err error) {
-	if err := s.ready(); err != nil {
+	if err := s.Load(); err != nil {
 		return nil, nil, err
 	}
 	before := s.lastBatch(b.Gateway, b.Boot)
-	if b.Number <= before.Number {
+	isRepeated := b.Number == before.Number
+	isShutdown := isRepeated && b.Final && !before.Final && len(b.Signals)+len(b.Gaps) == 0
+	if b.Number <= before.Number && !isShutdown {
+		if isRepeated && b.Complete != nil { // This comes every second, so it stays in memory.
+			before.At = now
+			before.Complete = dated(now, *b.Complete)
+			s.mu.Lock()
+			s.noteBatch(before)
+			s.mu.Unlock()
+		}
 		return nil, nil, nil
 	}
 	records, c := convert(b, before, now)
@@ -62,8 +91,8 @@ func (s *Store) storeBatch(b *order.SignalBatch, now time.Time) (records []Recor
 	return records, c.Gaps, nil
 }
 
-// ready reads the folder if Open could not.
-func (s *Store) ready() error {
+// Load reads the folder if Open could not.
+func (s *Store) Load() error {
 	if s.loaded.Load() {
 		return nil
 	}
@@ -82,7 +111,7 @@ func dated(now time.Time, age int64) time.Time {
 
 // convert dates a batch that arrived at the time now. before is the last one of the same start.
 func convert(b *order.SignalBatch, before batchID, now time.Time) ([]Record, commit) {
-	id := &batchID{Gateway: b.Gateway, Boot: b.Boot, Number: b.Number, Lost: b.Lost, At: now}
+	id := &batchID{Gateway: b.Gateway, Boot: b.Boot, Number: b.Number, Lost: b.Lost, At: now, Final: b.Final}
 	c := commit{At: now, Batch: id}
 	if b.Complete != nil {
 		id.Complete = dated(now, *b.Complete)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // part is a file as it was at one moment.
@@ -133,9 +135,17 @@ func (s *Store) Since() time.Time {
 func (s *Store) Gaps(from, to time.Time) (out []Gap) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	evicted := -1 // The oldest totals are evicted first, so one gap describes them all.
 	for _, g := range s.segments {
 		for _, gap := range g.Gaps {
-			if !gap.To.Before(from) && !gap.From.After(to) {
+			switch {
+			case gap.To.Before(from) || gap.From.After(to):
+			case gap.Cause != GapEvicted:
+				out = append(out, gap)
+			case evicted >= 0:
+				out[evicted].To = timex.Later(out[evicted].To, gap.To)
+			default:
+				evicted = len(out)
 				out = append(out, gap)
 			}
 		}

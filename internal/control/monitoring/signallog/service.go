@@ -6,7 +6,8 @@
 //     often it is sent.
 //   - Storing and reading signals holds no lock of the state, so it delays no command.
 //   - Senders decide how much comes, so the log is bounded: by KeptBytes, by KeptFor or the plan's
-//     retention, and it leaves the last 64 MiB of the disk to the ledger. The oldest goes first.
+//     retention, and it leaves the last 64 MiB of the disk to the ledger. The oldest goes first, but
+//     the gateways' totals of traffic never push another signal out.
 //   - The log says what it does not know: since when it has signals ([Store.Since]), what was lost
 //     ([Store.Gaps]), and up to when gateways have delivered ([Service.Complete]).
 package signallog
@@ -103,10 +104,13 @@ func (c *Service) run(ctx context.Context) {
 	})
 }
 
-// Oldest returns the time before which signals are deleted: by the plan's rule for requests, else by
-// KeptFor. A clock that jumps ahead deletes nothing early: time counts as passed only as far as the
+// Oldest returns the time before which signals are deleted.
+func (c *Service) Oldest() time.Time { return c.FindOldestKept(KeptFor) }
+
+// FindOldestKept returns the time before which records of the class requests are deleted: by the plan's rule, else by
+// defaultKeep. A clock that jumps ahead deletes nothing early: time counts as passed only as far as the
 // ledger or the running time of this process confirm it.
-func (c *Service) Oldest() time.Time {
+func (c *Service) FindOldestKept(defaultKeep time.Duration) time.Time {
 	now := c.Cfg.Now()
 	return core.Read(c.Core, func(s *state.State) time.Time {
 		r := &s.Retention
@@ -117,10 +121,10 @@ func (c *Service) Oldest() time.Time {
 		if s.LegalHoldsAt(now).Find(state.Deletable{Class: "requests"}) != nil {
 			return time.Time{} // Only the size limit still applies, because a full disk would prevent stops.
 		}
-		keep := KeptFor
+		keep := defaultKeep
 		if rule := r.Rules["requests"]; rule != nil {
 			if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet
-				keep = max(KeptFor, time.Duration(rule.Keep))
+				keep = max(defaultKeep, time.Duration(rule.Keep))
 			}
 		}
 		return now.Add(-keep)

@@ -22,10 +22,12 @@ const (
 	KeptBytes = 2 << 30
 )
 
+// ReservedBytes is how much of the disk the log leaves to the ledger.
+const ReservedBytes = 64 << 20
+
 const (
 	fileBytes = 16 << 20  // a file is closed at this size,
 	fileAge   = time.Hour // or at this age
-	reserve   = 64 << 20  // bytes of the disk that the log leaves to the ledger
 	tailSize  = 1 << 15   // the newest records, which followers get from memory
 )
 
@@ -173,8 +175,8 @@ func (s *Store) writeGroup(group []*pending) error {
 			return err
 		}
 	}
-	if free, known := s.free(s.folder); known && free < reserve+uint64(len(data)) {
-		return fmt.Errorf("the last %d MiB of disk space are reserved for the audit log: %w", reserve>>20, syscall.ENOSPC)
+	if free, known := s.free(s.folder); known && free < ReservedBytes+uint64(len(data)) {
+		return fmt.Errorf("the last %d MiB of disk space are reserved for the audit log: %w", ReservedBytes>>20, syscall.ENOSPC)
 	}
 	size, err := s.folder.Append(g.name()+logSuffix, data)
 	if want := g.Size + int64(len(data)); err == nil && size != want {

@@ -168,7 +168,7 @@ func TestADamagedLineIsAGap(t *testing.T) {
 func TestAFullDiskStoresNothingAndRecovers(t *testing.T) {
 	s := newSite(t)
 	s.batch(1, match)
-	s.free = func(store.Store) (uint64, bool) { return reserve, true }
+	s.free = func(store.Store) (uint64, bool) { return ReservedBytes, true }
 	b := &order.SignalBatch{Gateway: "gw-1", Boot: "b", Number: 2, Signals: []order.GatewaySignal{match}}
 	if _, _, err := s.storeBatch(b, s.time()); !durable.Full(err) || s.Last() != 1 {
 		t.Fatalf("%v, and %d records", err, s.Last())

@@ -31,6 +31,7 @@ func (s *Store) Tidy(oldest time.Time) error {
 		return failed
 	}
 	closed := s.closed()
+	err = errors.Join(err, s.evictTraffic(closed))
 	err = errors.Join(err, s.trim(closed, oldest))
 	for _, g := range s.closed() {
 		if !g.Folded && s.now().Sub(g.To) >= foldAfter && g.has(&Filter{Types: []string{signaltype.TrafficCalls}}) {
@@ -68,12 +69,60 @@ func (s *Store) closed() []*segment {
 	return slices.Clone(s.segments[:max(len(s.segments)-1, 0)])
 }
 
-// trim deletes the oldest files while they are too old or too many. rewrite is held.
-func (s *Store) trim(closed []*segment, oldest time.Time) error {
-	total := int64(fileBytes) // for the open file
+// sumSizes returns the size of the log with these closed files and a full open one.
+func sumSizes(closed []*segment) int64 {
+	total := int64(fileBytes)
 	for _, g := range closed {
 		total += g.Size
 	}
+	return total
+}
+
+// GapEvicted is the cause of a gap whose totals of traffic were deleted to make room for other signals.
+const GapEvicted = "evicted"
+
+// IsTraffic reports whether the record is a gateway's total of requests.
+func (r *Record) IsTraffic() bool { return r.Type == signaltype.TrafficCalls && r.Gateway() != "" }
+
+// evictTraffic removes the gateways' totals from the oldest files while the log exceeds its quota. rewrite is held.
+func (s *Store) evictTraffic(closed []*segment) error {
+	total := sumSizes(closed)
+	for _, g := range closed {
+		if total <= s.quota {
+			break
+		}
+		evicted := Gap{Type: signaltype.TrafficCalls, Cause: GapEvicted, From: g.From}
+		for _, t := range g.Sources {
+			if t.Type == signaltype.TrafficCalls && t.Gateway {
+				evicted.To = timex.Later(evicted.To, t.LastAt)
+			}
+		}
+		if evicted.To.IsZero() {
+			continue
+		}
+		total -= g.Size
+		if err := s.replace(g, removeTraffic, true, evicted); err != nil {
+			return err
+		}
+		total += g.Size
+	}
+	return nil
+}
+
+// removeTraffic returns the records without the gateways' totals.
+func removeTraffic(records iter.Seq[Record]) []Record {
+	var others []Record
+	for r := range records {
+		if !r.IsTraffic() {
+			others = append(others, r)
+		}
+	}
+	return others
+}
+
+// trim deletes the oldest files while they are too old or too many. rewrite is held.
+func (s *Store) trim(closed []*segment, oldest time.Time) error {
+	total := sumSizes(closed)
 	for _, g := range closed {
 		if total <= s.quota && !timex.Later(g.To, time.UnixMilli(g.begun)).Before(oldest) {
 			break
@@ -93,7 +142,7 @@ func (s *Store) trim(closed []*segment, oldest time.Time) error {
 }
 
 // replace rewrites the records of a closed file. change keeps their order. rewrite is held.
-func (s *Store) replace(g *segment, change func(iter.Seq[Record]) []Record, folded bool) error {
+func (s *Store) replace(g *segment, change func(iter.Seq[Record]) []Record, folded bool, lost ...Gap) error {
 	path := g.name()
 	data, err := s.readFile(path+logSuffix, g.Size)
 	if err != nil {
@@ -101,7 +150,7 @@ func (s *Store) replace(g *segment, change func(iter.Seq[Record]) []Record, fold
 	}
 	records := change(parseRecords(data))
 	next := &segment{begun: g.begun, first: g.first}
-	commits := []commit{{At: g.To, Gaps: g.Gaps}}
+	commits := []commit{{At: g.To, Gaps: slices.Concat(g.Gaps, lost)}}
 	for i := range g.Batches {
 		commits = append(commits, commit{At: g.To, Batch: &g.Batches[i]})
 	}
@@ -170,7 +219,7 @@ func foldCalls(records iter.Seq[Record]) []Record {
 	var out []Record
 	at := map[key]int{}
 	for r := range records {
-		if r.Type != signaltype.TrafficCalls || r.Gateway() == "" {
+		if !r.IsTraffic() {
 			out = append(out, r)
 			continue
 		}

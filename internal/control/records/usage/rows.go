@@ -1,0 +1,91 @@
+package usage
+
+import (
+	"cmp"
+	"math"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/lib/usagetable"
+)
+
+// maxNameBytes is the length at which gateways cut the names in signals.
+const maxNameBytes = 256
+
+// buildRows adds up the gateways' totals among some signals by hour.
+func buildRows(records []signallog.Record) []usagetable.Row {
+	var rows []usagetable.Row
+	indexes := map[usagetable.Row]int{}
+	for i := range records {
+		for _, row := range convertSignal(&records[i]) {
+			empty := usagetable.Row{Bucket: row.Bucket, Key: row.Key}
+			index, found := indexes[empty]
+			if !found {
+				index = len(rows)
+				indexes[empty] = index
+				rows = append(rows, empty)
+			}
+			rows[index].Add(row.Counts)
+		}
+	}
+	return rows
+}
+
+// convertSignal returns the row of a signal's model, and one for the requested model if that was another.
+func convertSignal(r *signallog.Record) []usagetable.Row {
+	if !r.IsTraffic() || len(r.Subject.Models) == 0 {
+		return nil
+	}
+	var data map[string]string
+	_ = json.Unmarshal(r.Data, &data) // A signal without data still names its caller.
+	facts, timing := outcomes.Decode(data)
+	if facts.Error.Code == outcomes.CodeUnlisted { // Callers can invent any number of these names.
+		return nil
+	}
+	models := outcomes.DecodeModels(data)
+	first := max(r.ObservedAt.UnixMilli(), 0)
+	row := usagetable.Row{
+		Bucket: usagetable.FindBucket(usagetable.Hour, first),
+		Key: usagetable.Key{
+			Model:         cleanName(r.Subject.Models[0]),
+			Derivative:    cleanName(cmp.Or(models.Derivative, data["entry"])),
+			Version:       cleanName(models.Version),
+			ServedVersion: cleanName(models.ServedVersion),
+			Org:           cleanName(cmp.Or(r.Subject.Orgs...)),
+			APIKey:        cleanName(cmp.Or(r.Subject.Keys...)),
+		},
+		Counts: usagetable.Counts{Requests: min(r.Count, math.MaxInt32), First: first, Last: first + timing.Span.Milliseconds()},
+	}
+	asked := row
+	if hasResponse(data["outcome"], facts.Result) {
+		row.Served = row.Requests
+	}
+	if models.AskedModel == "" {
+		return []usagetable.Row{row}
+	}
+	asked.Model = cleanName(models.AskedModel)
+	asked.Derivative = cleanName(models.AskedDerivative)
+	asked.Version = cleanName(models.AskedVersion)
+	asked.ServedVersion = ""
+	return []usagetable.Row{row, asked}
+}
+
+// hasResponse reports whether callers can have got a part of a response. Gateways of 0.5 report no result.
+func hasResponse(outcome string, result outcomes.Result) bool {
+	switch outcome {
+	case "cut", "broken":
+		return true
+	case "served", "fallback":
+		return result == "" || result == outcomes.Served
+	}
+	return false
+}
+
+// cleanName returns a name that both databases can store in an index.
+func cleanName(name string) string {
+	valid := strings.ToValidUTF8(name[:min(len(name), maxNameBytes)], "?")
+	return strings.ReplaceAll(valid, "\x00", "?")
+}
