@@ -100,6 +100,9 @@ type Served struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
 
+	CountedFrom  time.Time `json:"counted_from,omitzero"`  // set if the counts are of a wider period, because only totals by hour or day remain
+	CountedUntil time.Time `json:"counted_until,omitzero"` // the end of that wider period
+
 	Requests      int64       `json:"requests"`
 	Orgs          int64       `json:"orgs"`                    // the number of organizations that sent them
 	Largest       []ServedOrg `json:"largest,omitempty"`       // the five organizations with the most requests

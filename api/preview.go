@@ -21,7 +21,7 @@ type Preview struct {
 	Undecided      *int64          `json:"undecided,omitempty"`        // of reached: requests for which the recorded data does not suffice to decide
 	Already        *int64          `json:"already,omitempty"`          // of requests: already refused, limited or cut by another correction; for a correction in force also those that another one sends to a fallback
 	Maybe          *int64          `json:"maybe,omitempty"`            // of requests, for a correction in force: not in already, but under limits, filters or clamps on sessions of other corrections, which may refuse them
-	ShareOfTraffic *float64        `json:"share_of_traffic,omitempty"` // requests as a part of all recorded ones
+	ShareOfTraffic *float64        `json:"share_of_traffic,omitempty"` // requests as a part of all recorded ones; missing if a gateway has left with recent records
 	Users          *int64          `json:"users,omitempty"`            // end users of these requests and of running ones that it would end
 	Orgs           *int64          `json:"orgs,omitempty"`
 	Keys           *int64          `json:"keys,omitempty"`
@@ -106,6 +106,8 @@ type Coverage struct {
 	Records    []RecordView    `json:"records"`
 	Dimensions []DimensionView `json:"dimensions"` // for how much traffic the value of a dimension that the scope asks for, or a limit counts by, is unknown, and what happens to that
 	Notes      []string        `json:"notes"`
+
+	Missing []MissingRecord `json:"missing,omitempty"` // the gateways whose recent requests are not counted, and why
 }
 
 // RecordView says what one gateway has recorded.

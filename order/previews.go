@@ -19,7 +19,14 @@ const MaxPreviews = 32
 type PreviewsAsk struct {
 	Corrections []jsontext.Value `json:"corrections"`     // each as it is sent on SubjectLive
 	Brief       bool             `json:"brief,omitempty"` // leave out Preview.ByKey
+
+	// AllOrgs asks for up to MaxNamedOrgs organizations in Preview.ByOrg, and for those of running requests, which may
+	// repeat a name. Gateways of 0.5 and earlier ignore it.
+	AllOrgs bool `json:"all_orgs,omitzero"`
 }
+
+// MaxNamedOrgs limits the organizations of recorded requests in an answer to PreviewsAsk.AllOrgs.
+const MaxNamedOrgs = 100_000
 
 // Previews is a gateway's answer to PreviewsAsk.
 type Previews struct {

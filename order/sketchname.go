@@ -13,7 +13,7 @@ func HashName(name string) uint64 {
 }
 
 // MayHave reports whether a name was counted. If the count is not exact, it may also report true
-// for one that was not.
+// for one that was not, so Andon bases no decision on it.
 func (s *Sketch) MayHave(name string) bool {
 	s.settle()
 	at, found := slices.BinarySearch(s.values, HashName(name))

@@ -75,7 +75,7 @@ func (c *command) buildTree() *cobra.Command {
 		access.Keys,
 		status.Models,
 		term.Group("callers", "Manage callers' applications, contacts, lists, appeals and background jobs",
-			access.Apps, notify.CustomerContacts, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, restrict.Jobs, prepare.Terms),
+			status.CustomerUsage, access.Apps, notify.CustomerContacts, restrict.UseCases, outside.Appeals, record.Unmask, restrict.Lists, restrict.Jobs, prepare.Terms),
 		nest(access.Operators, prepare.OnCall),
 		restrict.Actuators,
 	)

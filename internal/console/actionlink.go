@@ -22,10 +22,11 @@ var correctionVerbs = map[words.Verb]string{
 
 // listPages maps verbs to pages that name their parameters like the command's flags.
 var listPages = map[words.Verb]string{
-	words.ListRequests: "/requests",
-	words.ListChanges:  "/changes",
-	words.ListAgents:   "/agents",
-	words.FindRelated:  "/related",
+	words.ListRequests:  "/requests",
+	words.ListCustomers: "/customers",
+	words.ListChanges:   "/changes",
+	words.ListAgents:    "/agents",
+	words.FindRelated:   "/related",
 }
 
 // buildActionQuery returns the values of an action that a page takes as parameters.

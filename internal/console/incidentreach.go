@@ -11,10 +11,10 @@ import (
 	"andon/internal/ops/kinds"
 )
 
-// listLookBackSteps returns the steps that lead to the requests from before the incident.
+// listLookBackSteps returns the steps that lead to the customers from before the incident.
 func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
 	for _, step := range d.OtherSteps {
-		if !step.Action.Is(words.ListRequests) {
+		if !step.Action.Is(words.ListCustomers) {
 			continue
 		}
 		query := url.Values{}
@@ -22,10 +22,10 @@ func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
 			query[name] = step.Action.List(name)
 		}
 		model := words.Shorten(query.Get("model"), maxRowText)
-		s := newLinkStep("Check who used "+model, "View requests", "/requests?"+query.Encode())
-		s.Object = "to " + model
+		s := newLinkStep("Check who used "+model, "View customers", "/customers?"+query.Encode())
+		s.Object = "of " + model
 		s.Advice = "Callers may have used the capability before anyone noticed it."
-		steps = append(steps, s.requiring(ops.ListRequests.Spec))
+		steps = append(steps, s.requiring(ops.GetCustomerUsage.Spec))
 	}
 	return steps
 }

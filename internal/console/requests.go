@@ -24,6 +24,7 @@ import (
 
 func requestRoutes() []route {
 	return []route{
+		{"GET /customers", (*visit).showCustomerUsage},
 		{"GET /requests", (*visit).requests},
 		{"GET /requests/{id}", (*visit).requests},
 	}

@@ -77,7 +77,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.sessions.ListRecording = c.fleet.ListRecording
 	c.transcripts = transcripts.New(k, c.fleet, c.sessions)
 	c.monitors = monitors.New(k, c.fleet)
-	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
+	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions, c.usage)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.holds = holds.New(k, c.fleet)
 	c.holds.Reach = c.sessions.Reach
@@ -115,7 +115,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.transcripts.OpenSnapshot = c.evidence.OpenTranscripts
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
-	c.reviews = afteractions.New(k, c.casework, c.fleet, c.traffic)
+	c.reviews = afteractions.New(k, c.casework, c.fleet, c.traffic, c.usage)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews)
 	c.approvals.AddDocument = c.filings.AddDocument

@@ -28,6 +28,8 @@ type Commands struct {
 	Metrics     *cobra.Command // andon incidents metrics
 	Agents      *cobra.Command // andon agents
 	Log         *cobra.Command // andon ledger log
+
+	CustomerUsage *cobra.Command // andon callers usage
 }
 
 // New constructs the commands.
@@ -49,5 +51,7 @@ func New(t *term.Command) Commands {
 		Metrics:     c.metricsCmd(),
 		Agents:      c.agentsCmd(),
 		Log:         c.logCmd(),
+
+		CustomerUsage: c.customerUsageCmd(),
 	}
 }

@@ -94,6 +94,7 @@ var Pages = []Page{
 
 	// Requests
 	{"requests", "/requests"},
+	{"customer-usage", "/customers"},
 	{"request", "/requests/{request}"},
 	{"changes", "/changes"},
 	{"recent-change", "/changes/{change}"},

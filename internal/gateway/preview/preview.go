@@ -1,12 +1,13 @@
 // Package preview tells the control plane what a correction would do at one gateway, before anybody applies it.
 //
 // A preview changes nothing, and no request waits for it. It cannot disagree with enforcement, because the same evaluator
-// decides on the recorded requests, and the gateway itself on the running ones. It names callers only by hashes.
+// decides on the recorded requests, and the gateway itself on the running ones. It names end users only by hashes.
 package preview
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -42,20 +43,23 @@ type Previewer struct {
 // Preview returns what a correction, which is given as JSON, would have done to the recorded requests, and how many
 // running requests it would end now.
 func (p *Previewer) Preview(data []byte) (*order.Preview, error) {
-	out, err := p.compute(data)
+	out, err := p.compute(data, false)
 	if err != nil {
 		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	return out, nil
 }
 
-func (p *Previewer) compute(data []byte) (*order.Preview, error) {
+// PreviewAllOrgs is Preview with the names of all affected organizations.
+func (p *Previewer) PreviewAllOrgs(data []byte) (*order.Preview, error) { return p.compute(data, true) }
+
+func (p *Previewer) compute(data []byte, allOrgs bool) (*order.Preview, error) {
 	c, err := correction.Parse(data)
 	if err != nil {
 		return nil, err
 	}
 	k := p.Gateway.Catalog()
-	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice}
+	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice, AllOrgs: allOrgs}
 	_, endpoints := p.Gateway.Endpoints()
 	beside.HooksPrecheck = slices.ContainsFunc(endpoints, func(e order.Endpoint) bool { return e.IsHook() && e.Precheck })
 	var lists correction.Lists
@@ -78,7 +82,12 @@ func (p *Previewer) compute(data []byte) (*order.Preview, error) {
 		return nil, err
 	}
 	alone = alone.WithPseudonyms(p.Pseudonyms.Of, len(c.Scope.Lists) > 0)
-	p.Gateway.VisitForbidden(ruleset.ForPreview(alone), now, func(q *correction.Request) { p.countRunning(q, out) })
+	p.Gateway.VisitForbidden(ruleset.ForPreview(alone), now, func(q *correction.Request) {
+		p.countRunning(q, out)
+		if allOrgs {
+			out.ByOrg = append(out.ByOrg, order.Reach{Name: strings.Clone(q.Org)})
+		}
+	})
 	return out, nil
 }
 

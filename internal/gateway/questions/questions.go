@@ -120,6 +120,9 @@ func (r *Responder) respondWithPreview(m bus.Msg) {
 }
 
 func (r *Responder) previewAll(q *order.PreviewsAsk) *order.Previews {
+	if q.AllOrgs {
+		return q.Answer(r.Name, r.Previews.PreviewAllOrgs)
+	}
 	return q.Answer(r.Name, r.Previews.Preview)
 }
 

@@ -17,6 +17,7 @@ type Beside struct {
 	Channel effect.Channel // of the gateway's most capable endpoint
 
 	HooksPrecheck bool // whether the gateway's agent hooks are a precheck
+	AllOrgs       bool // See order.PreviewsAsk.
 
 	// Unpriced reports whether a model has no price: then a clamp on what sessions spend
 	// refuses it.

@@ -51,6 +51,7 @@ type plan struct {
 
 	rules *rulePlan // nil unless the rows can show what a filter matches
 
+	allOrgs      bool // See order.PreviewsAsk.
 	passesUnseen bool // requests that cannot carry the instruction are served
 }
 

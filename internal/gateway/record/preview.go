@@ -64,6 +64,7 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	if _, spend := c.Params.Clamp["session_spend"]; spend {
 		p.unpriced = beside.Unpriced
 	}
+	p.allOrgs = beside.AllOrgs
 	p.tariff = r.tariffOf
 	if c.Params.Ready != nil && c.Params.Filter != nil {
 		p.rules = planRules(&c.Params)
@@ -419,7 +420,13 @@ func (w *worker) report(out *order.Preview) {
 			}
 		}
 	}
-	out.Models, out.ByOrg, out.ByKey = touched(models, nil), touched(orgs, &out.Orgs), touched(keys, &out.Keys)
+	maxOrgs := order.MaxReach
+	if w.p.allOrgs {
+		maxOrgs = order.MaxNamedOrgs
+	}
+	out.Models = touched(models, nil, order.MaxReach)
+	out.ByOrg = touched(orgs, &out.Orgs, maxOrgs)
+	out.ByKey = touched(keys, &out.Keys, order.MaxReach)
 	for i, k := range w.p.dims {
 		out.Known = append(out.Known, order.Known{Dimension: k.String(), Unknown: w.unknown[i]})
 	}
@@ -460,7 +467,7 @@ func reach(m map[string]*order.Reach, name string, t *tally) *order.Reach {
 
 // touched returns the entries with affected calls: those with a stated criticality first, then
 // by the number of affected calls. It adds all names to count.
-func touched(m map[string]*order.Reach, count *order.Sketch) (list []order.Reach) {
+func touched(m map[string]*order.Reach, count *order.Sketch, limit int) (list []order.Reach) {
 	for name, r := range m {
 		if r.Requests == 0 {
 			continue
@@ -473,7 +480,7 @@ func touched(m map[string]*order.Reach, count *order.Sketch) (list []order.Reach
 	slices.SortFunc(list, func(a, b order.Reach) int {
 		return cmp.Or(cmp.Compare(flag(a.Criticality == ""), flag(b.Criticality == "")), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Name, b.Name))
 	})
-	return list[:min(len(list), order.MaxReach)]
+	return list[:min(len(list), limit)]
 }
 
 // smaller returns the smaller of two texts; "" counts as missing. So if a key has several

@@ -83,6 +83,7 @@ var (
 	ShowFiling       = NewVerb("filing.show", "filings", "show")
 	ShowPostmortem   = NewVerb("postmortem.show", "postmortems", "show")
 	FindRelated      = NewVerb("caller.find_related", "requests", "related")
+	ListCustomers    = NewVerb("caller.usage", "callers", "usage")
 	ListRequests     = NewVerb("request.list", "requests", "list")
 	ListChanges      = NewVerb("change.list", "changes")
 	ShowChange       = NewVerb("change.show", "changes", "show")

@@ -62,3 +62,19 @@ func (c *Service) answersOf(l *state.ListRecord, q *correction.Request) correcti
 	}
 	return out
 }
+
+// ReadKeyList returns a list whose entries are facts of API keys, such as organizations. It returns nil for a list of
+// users or addresses, and for one that cannot be read. The caller must not hold mu.
+func (c *Service) ReadKeyList(name string) correction.List {
+	l := core.Read(c.Core, func(s *state.State) *state.ListRecord { return s.Lists[name] })
+	if l == nil || l.Dimension == "users" || l.Dimension == "ips" {
+		return nil
+	}
+	c.Store.reading.Lock()
+	defer c.Store.reading.Unlock()
+	set, err := c.Store.set(l.Digest)
+	if err != nil {
+		return nil
+	}
+	return set
+}

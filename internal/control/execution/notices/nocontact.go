@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/control/execution/preview"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -46,28 +45,20 @@ func (c *Service) listWithoutContact(l *toldList) []api.ToldRow {
 	return []api.ToldRow{{Kind: api.ToldCustomer, Name: name, State: api.ToldNothing, WithoutContact: count}}
 }
 
-// countAffected returns how many organizations, apart from some, the gateways have reported for the corrections.
-func (all *records) countAffected(corrections, apartFrom []string) (count int64) {
+// countAffected returns how many organizations, apart from some, the corrections affect.
+func (all *records) countAffected(corrections, apartFrom []string) int64 {
 	named := map[string]float64{}
-	var reports []*preview.Orgs
 	all.mu.Lock()
 	for _, id := range corrections {
 		maps.Copy(named, all.ended[id])
 		if x := all.of[id]; x != nil && x.orgs != nil {
-			reports = append(reports, x.orgs)
+			maps.Copy(named, x.orgs.Shares)
 		}
 	}
 	all.mu.Unlock()
-	for _, orgs := range reports { // Gateways name only the most affected organizations, but count all.
-		maps.Copy(named, orgs.Shares)
-		for org := range orgs.Hit {
-			named[org] = 0
-		}
-		count = max(count, orgs.Count-int64(slicesx.Count(apartFrom, orgs.Has)))
-	}
 	for _, org := range apartFrom {
 		delete(named, org)
 	}
 	maps.DeleteFunc(named, func(org string, _ float64) bool { return org == "" || order.ReservedOrg(org) })
-	return max(count, int64(len(named)))
+	return int64(len(named))
 }

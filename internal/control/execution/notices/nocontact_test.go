@@ -11,13 +11,13 @@ import (
 )
 
 func TestTold_OneRowForCustomersWithoutContact(t *testing.T) {
-	affected := map[string]bool{"acme": true, "globex": true, order.EvalOrg: true}
+	affected := map[string]float64{"acme": 0.2, "globex": 0.1, order.EvalOrg: 0}
 	for i := range 14 {
-		affected[fmt.Sprint("org-", i)] = true
+		affected[fmt.Sprint("org-", i)] = 0.05
 	}
 	c := new(Service)
 	stop := &thread.Restriction{Correction: correction.Correction{ID: "c-1"}}
-	c.records.want(stop).orgs = &preview.Orgs{Hit: affected, Count: int64(len(affected))}
+	c.records.want(stop).orgs = &preview.Orgs{Shares: affected}
 	list := &toldList{
 		topic: &topic{dir: &directory{orgs: map[string][]string{"acme-desk": {"acme"}}}},
 		byOrg: map[string][]addressed{"globex": nil}, // An operator has written to its address.

@@ -276,8 +276,8 @@ func TestReach_NextStepsLookBackAtEachStoppedModel(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newHostedWorld(t)
 		w.stopAt("L3", inIncident)
-		steps := slicesx.Filter(w.readIncident().OtherSteps, func(s api.Step) bool { return s.Action.Is(words.ListRequests) })
-		if len(steps) != 2 || !strings.HasPrefix(steps[0].Action.Command(), "andon requests list --model large --callers --since ") {
+		steps := slicesx.Filter(w.readIncident().OtherSteps, func(s api.Step) bool { return s.Action.Is(words.ListCustomers) })
+		if len(steps) != 2 || !strings.HasPrefix(steps[0].Action.Command(), "andon callers usage --model large --since ") {
 			t.Errorf("the steps are %+v", steps)
 		}
 	})

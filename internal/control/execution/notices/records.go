@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
@@ -27,7 +28,7 @@ const (
 	askAtLeast    = 5 * time.Minute
 )
 
-// records has what gateways have reported about the corrections in force.
+// records has the organizations that the active corrections affect.
 type records struct {
 	mu      sync.Mutex
 	of      map[string]*record            // by correction
@@ -42,10 +43,9 @@ type record struct {
 	next    time.Time
 	pause   time.Duration
 
-	byModel map[string]*preview.Orgs // the callers of each model in the scope
-
-	unasked   []string // the gateways that were disconnected when orgs was read
-	hasFailed bool     // the last question failed, so the next one waits for its turn
+	askedAbout time.Time // the value of changed when orgs was read
+	unasked    []string  // the gateways that were disconnected when orgs was read
+	hasFailed  bool      // the last question failed, so the next one waits for its turn
 }
 
 // inform tells a restriction whom it affects, if that is known.
@@ -54,10 +54,9 @@ func (all *records) inform(r *thread.Restriction) {
 	defer all.mu.Unlock()
 	if x := all.of[r.ID]; x != nil && x.orgs != nil {
 		orgs, everyone := x.orgs, x.orgs.Unsure || !x.orgs.Complete && !r.Partial()
-		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
+		r.Seen = func(org string) bool { return orgs.Has(org) || everyone && orgs.MayUse(org) }
 		r.Hit = func(org string) bool { return orgs.Hit[org] }
-		byModel := x.byModel
-		r.Uses = func(org, model string) bool { return byModel[model] != nil && byModel[model].Has(org) }
+		r.Uses = orgs.Uses
 	}
 }
 
@@ -118,34 +117,24 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 	all := &c.records
 	all.mu.Lock()
 	cor := x.cor
+	changed := x.changed
 	x.next, x.pause = time.Now().Add(x.pause), min(4*x.pause, askAtLeast)
 	all.mu.Unlock()
 	cor = *cor.Keeping(func(*correction.Clause) bool { return false }) // those whom a stage serves were affected, too
 	cor.Mode, cor.StartsAt = "", time.Time{}
 	unasked := c.fleet.ListDisconnected()
 	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
-	var byModel map[string]*preview.Orgs
-	if err == nil {
-		byModel, err = c.preview.SplitByModel(ctx, &cor, orgs)
-	}
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	x.hasFailed = cmp.Or(err, ctx.Err()) != nil
 	if x.hasFailed {
 		return cmp.Or(err, ctx.Err())
 	}
-	if old := x.orgs; old != nil {
-		maps.Copy(orgs.Hit, old.Hit) // gateways delete old calls
-
-		if old.Complete && !orgs.Complete { // a gateway that is away for a moment widens no audience
-			kept := *old
-			kept.Hit = orgs.Hit
-			orgs = &kept
-			byModel = x.byModel
-		}
+	if x.orgs != nil {
+		orgs.Keep(x.orgs, changed.Equal(x.askedAbout))
 	}
 	x.orgs = orgs
-	x.byModel = byModel
+	x.askedAbout = changed
 	x.unasked = unasked
 	all.version++
 	return nil
@@ -196,7 +185,7 @@ func (all *records) untold(dir *directory, corrections, told []string) *api.Unto
 	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int { return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b)) })
 	v := &api.UntoldOrgs{Count: len(names), Names: names[:min(len(names), 20)]}
 	for _, name := range names {
-		v.Share += shares[name]
+		v.Share = min(1, v.Share+shares[name])
 	}
 	return v
 }
@@ -207,19 +196,35 @@ func (c *Service) describeAudienceGap(kind, audience string, corrections []strin
 	if audience != notice.Customers || kind == notice.Last || len(corrections) == 0 { // The last notice goes to those who were told.
 		return ""
 	}
-	gateways := c.fleet.ListDisconnected()
+	disconnected := c.fleet.ListDisconnected()
+	var gaps []api.MissingRecord
 	c.records.mu.Lock()
 	for _, id := range corrections {
-		if x := c.records.of[id]; x != nil {
-			gateways = slicesx.AppendUnique(gateways, x.unasked...)
+		if x := c.records.of[id]; x != nil && x.orgs != nil {
+			disconnected = slicesx.AppendUnique(disconnected, x.unasked...)
+			gaps = append(gaps, x.orgs.Gaps...)
 		}
 	}
 	c.records.mu.Unlock()
-	if len(gateways) == 0 {
+	var others []string
+	for _, gap := range fleet.MergeGaps(gaps) {
+		if !slices.Contains(disconnected, gap.Gateway) {
+			others = append(others, gap.Gateway)
+		}
+	}
+	var causes []string
+	advice := "Send their customers a notice by name."
+	if len(disconnected) > 0 {
+		causes = append(causes, "cannot see the requests at disconnected gateways ("+words.Few(disconnected, 3)+")")
+		advice = "Reconnect those gateways, or send their customers a notice by name."
+	}
+	if len(others) > 0 {
+		causes = append(causes, "lacks some requests of gateways that have left or could not report them ("+words.Few(others, 3)+")")
+	}
+	if len(causes) == 0 {
 		return ""
 	}
-	return "Affected customers may be missing, because Andon cannot see the requests at disconnected gateways (" + words.Few(gateways, 3) + "). " +
-		"Reconnect those gateways, or send their customers a notice by name."
+	return "Affected customers may be missing, because Andon " + words.And(causes) + ". " + advice
 }
 
 // NoContact returns the orgs without a contact that corrections name, or whose calls

@@ -22,8 +22,12 @@ func TestAudience_NamesDisconnectedGateways(t *testing.T) {
 			w.do(200, "POST /notices/preview", `{"to":["customers"],"incident":"c-1"}`, &preview)
 			return []string{shown.AudienceGap, preview.AudienceGap}
 		}
-		isQuiet := func() bool { return strings.Join(readGaps(), "") == "" }
-		w.until("no gateway is named", isQuiet)
+		// The test's gateway sends heartbeats, but answers no question.
+		isOnlySilent := func() bool {
+			gaps := readGaps()
+			return strings.Contains(gaps[0], "could not report them (gw-1)") && !strings.Contains(gaps[0], "disconnected") && gaps[0] == gaps[1]
+		}
+		w.until("the silent gateway is named", isOnlySilent)
 
 		w.stopGateway()
 		w.until("the draft and the preview name the gateway", func() bool {
@@ -33,6 +37,6 @@ func TestAudience_NamesDisconnectedGateways(t *testing.T) {
 		})
 
 		w.startGateway()
-		w.until("the warning has ended", isQuiet)
+		w.until("the gateway no longer counts as disconnected", isOnlySilent)
 	})
 }

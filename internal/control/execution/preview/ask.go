@@ -2,12 +2,14 @@ package preview
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 
 	"github.com/go-json-experiment/json"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
@@ -28,39 +30,72 @@ var readableNeeds = []string{"when.claims", "filter.white_space", "use_case.any_
 
 // question is a correction as some gateways are asked about it.
 type question struct {
-	data         []byte
-	isSubstitute bool
-	gateways     map[string]effect.Gateway // by name
+	data          []byte
+	isSubstitute  bool
+	gateways      map[string]effect.Gateway // by name
+	lacksPreviews bool                      // One of them does not know order.SubjectPreviews.
 }
 
 // count asks every live gateway what a correction would do, and adds up the counts.
-func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merged, err error) {
+func (c *Service) count(ctx context.Context, cor *correction.Correction) (Merged, error) {
+	return c.countWith(ctx, cor, c.askAlone)
+}
+
+// asker puts a question to all gateways but those in skip.
+type asker func(ctx context.Context, q question, skip []string) (fleet.Answers[order.Preview], error)
+
+// countWith is count with a choice of how the gateways are asked.
+func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask asker) (m Merged, err error) {
 	questions, err := c.listQuestions(cor)
 	if err != nil {
 		return m, err
 	}
-	answers := make([][][]byte, len(questions))
+	if len(questions) == 0 {
+		_, m.gaps = c.fleet.ListAskable(fleet.Question{Period: c.fleet.FindKeptPeriod()})
+	}
+	answers := make([]fleet.Answers[order.Preview], len(questions))
+	failures := make([]error, len(questions))
 	var asking guard.Group
 	for i, q := range questions {
+		var skip []string
+		for _, other := range slices.Concat(questions[:i], questions[i+1:]) {
+			skip = slices.AppendSeq(skip, maps.Keys(other.gateways))
+		}
 		asking.Go(func() {
-			answers[i] = c.fleet.GatherFrom(ctx, Time, order.SubjectLive, q.data, slices.Collect(maps.Keys(q.gateways)))
+			answers[i], failures[i] = ask(ctx, q, skip)
+			// Only a gateway's own answer shows whether it has come back with its records.
+			answers[i].Gaps = slices.DeleteFunc(answers[i].Gaps, func(gap api.MissingRecord) bool { return slices.Contains(skip, gap.Gateway) })
 		})
 	}
 	asking.Wait()
-	for i, q := range questions {
-		for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers[i]) {
-			m.Add(q.complete(p, cor))
-		}
+	for i := range questions {
+		m.addAnswers(&questions[i], cor, answers[i])
 	}
-	return m, nil
+	return m, cmp.Or(failures...)
+}
+
+// askAlone is the asker that every release understands.
+func (c *Service) askAlone(ctx context.Context, q question, skip []string) (fleet.Answers[order.Preview], error) {
+	ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip}
+	return fleet.Ask(ctx, c.fleet, ask, func(_ string, p *order.Preview) fleet.Extent { return fleet.Extent{Since: p.Since} })
+}
+
+// addAnswers adds the answers to one form of a correction, and their gaps.
+func (m *Merged) addAnswers(q *question, cor *correction.Correction, answers fleet.Answers[order.Preview]) {
+	m.live += len(answers.Asked)
+	m.gaps = fleet.MergeGaps(append(m.gaps, answers.Gaps...))
+	for _, p := range answers.All {
+		m.Add(q.complete(p, cor))
+	}
 }
 
 // listQuestions returns one question for each form in which live gateways can read a correction.
 func (c *Service) listQuestions(cor *correction.Correction) (questions []question, err error) {
 	plain := c.simplify(cor)
 	type asked struct {
-		can  effect.Gateway
-		form *correction.Correction
+		can           effect.Gateway
+		form          *correction.Correction
+		knowsPreviews bool
 	}
 	var all []asked
 	c.View(func(s *state.State) {
@@ -72,7 +107,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 			if features := slices.Concat(p.Features, readableNeeds); priced.Lacks(features) != nil {
 				form, _ = correction.StandIn(&priced, features)
 			}
-			all = append(all, asked{c.fleet.Abilities(s, p), form})
+			all = append(all, asked{c.fleet.Abilities(s, p), form, p.Knows != nil && p.Knows.Previews})
 		}
 	})
 	for _, a := range all {
@@ -86,6 +121,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 			questions = append(questions, question{data: data, isSubstitute: a.form != &plain, gateways: map[string]effect.Gateway{}})
 		}
 		questions[at].gateways[a.can.Name] = a.can
+		questions[at].lacksPreviews = questions[at].lacksPreviews || !a.knowsPreviews
 	}
 	return questions, nil
 }

@@ -1,80 +1,102 @@
 package preview
 
 import (
-	"context"
-	"time"
-
-	"github.com/go-json-experiment/json"
-
+	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 	"andon/order"
+	"context"
+	"maps"
+	"slices"
+	"time"
 )
 
-// Orgs are the orgs whose recorded or running calls a correction affects.
+// Orgs are the organizations that a correction affects. They come from the table of who used what, and from the
+// gateways, which alone know the details of requests.
 type Orgs struct {
-	Shares   map[string]float64 // of the most affected: their affected calls, as a part of all recorded ones
-	Count    int64
-	Complete bool // every live gateway has a record and has answered
+	Shares map[string]float64  // of every affected one: its affected requests as a part of all requests, or 0 if unknown
+	Hit    map[string]bool     // those with a recorded request that the correction has refused, ended or changed
+	Gaps   []api.MissingRecord // why some may be missing
 
-	Hit    map[string]bool // orgs with a recorded call that the correction has refused, ended or changed
-	Unsure bool            // only Hit can tell whom it affects, and there are more callers than a gateway lists
+	Complete bool // Shares can be relied on, apart from Gaps. Otherwise, anyone for whom MayUse is true may be affected.
+	Unsure   bool // only Hit can tell whom it affects, and there are more callers than a gateway lists
 
-	all order.Sketch
+	scopeModels []string
+	used        map[string][]string // the table's users of the scope's models, each with the names that it used
+	knowsUsers  bool                // The table was read, and is not empty.
 }
 
-// Has reports whether an org is affected. Of many thousands it errs towards true.
-func (o *Orgs) Has(org string) bool { return o.Hit[org] || o.all.MayHave(org) }
+// Has reports whether an organization is known to be affected.
+func (o *Orgs) Has(org string) bool {
+	_, found := o.Shares[org]
+	return found
+}
 
-// AffectedOrgs asks every live gateway whose calls a correction affects. The caller must not hold mu.
+// MayUse reports false if the table shows that an organization has not used the models of the correction.
+func (o *Orgs) MayUse(org string) bool {
+	_, found := o.used[org]
+	return found || !o.knowsUsers
+}
+
+// Uses reports whether an affected organization has sent requests to one model of the correction's scope.
+func (o *Orgs) Uses(org, model string) bool {
+	return o.Has(org) && (slices.Equal(o.scopeModels, []string{model}) || slices.Contains(o.used[org], model))
+}
+
+// Keep adds what an earlier answer about the same correction knew, because gateways delete records and leave.
+// isSameScope is false if the correction has changed since.
+func (o *Orgs) Keep(earlier *Orgs, isSameScope bool) {
+	maps.Copy(o.Hit, earlier.Hit)
+	hasLostSight := earlier.Complete && !o.Complete
+	for org, share := range earlier.Shares {
+		if !o.Has(org) && (earlier.Hit[org] || hasLostSight || isSameScope && len(o.Gaps) > 0) {
+			o.Shares[org] = share
+		}
+	}
+	o.Complete = o.Complete || earlier.Complete // A gateway that is away for a moment widens no audience.
+}
+
+// AffectedOrgs finds the organizations that a correction affects. The caller must not hold mu.
 func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) (*Orgs, error) {
-	live := c.fleet.LivePoints()
-	m, err := c.count(ctx, cor)
-	o := newOrgs(&m, live)
-	if err == nil && live > 0 {
-		err = c.addHit(ctx, o, cor.ID, &m, live)
+	m, err := c.countWith(ctx, cor, c.askForAllOrgs)
+	if err != nil {
+		return nil, err
 	}
-	return o, err
-}
-
-func newOrgs(m *Merged, live int) *Orgs {
-	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, Complete: live > 0 && len(m.records) >= live && !m.unrecorded, all: m.Orgs}
-	o.Count, _ = o.all.Count()
+	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, Gaps: m.gaps, scopeModels: cor.Scope.Models}
 	for name, r := range m.orgs {
-		if name != "" {
-			o.Shares[name] = Part(r.Requests, m.Recorded)
-		}
+		o.Shares[name] = Part(r.Requests, m.Recorded)
 	}
-	return o
+	if err := c.addHit(ctx, o, cor.ID, &m); err != nil {
+		return nil, err
+	}
+	o.Complete = m.live > 0 && !m.unrecorded && !slices.ContainsFunc(o.Gaps, isUnanswered)
+	c.addUsers(ctx, o, cor)
+	delete(o.Shares, "")
+	o.Gaps = fleet.MergeGaps(o.Gaps)
+	return o, nil
 }
 
-// maxSplitModels is the largest scope whose models are counted one by one. Each takes a question to every gateway.
-const maxSplitModels = 8
+// isUnanswered reports whether a gap is that of a connected gateway.
+func isUnanswered(gap api.MissingRecord) bool {
+	return !gap.Kind.IsLoss() && gap.Kind != api.GapDisconnected
+}
 
-// SplitByModel returns the affected orgs for each model in a correction's scope, or nil if it has too many. whole is
-// the result of AffectedOrgs. The caller must not hold mu.
-func (c *Service) SplitByModel(ctx context.Context, cor *correction.Correction, whole *Orgs) (map[string]*Orgs, error) {
-	models := cor.Scope.Models
-	if len(models) == 1 {
-		return map[string]*Orgs{models[0]: whole}, nil
+// askForAllOrgs is the asker that gets the names of all affected organizations, or a gap.
+func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string) (answers fleet.Answers[order.Preview], err error) {
+	if q.lacksPreviews {
+		answers, err = c.askAlone(ctx, q, skip)
+	} else {
+		var together fleet.Answers[order.Previews]
+		together, err = c.askTogether(ctx, []question{q}, order.PreviewsAsk{Brief: true, AllOrgs: true}, skip)
+		answers = pickPreviews(together, 0)
 	}
-	if len(models) > maxSplitModels {
-		return nil, nil
-	}
-	byModel := map[string]*Orgs{}
-	for _, model := range models {
-		part := *cor
-		part.Scope.Models = []string{model}
-		counted, err := c.count(ctx, &part)
-		if err != nil {
-			return nil, err
+	for i, p := range answers.All {
+		counted, _ := p.Orgs.Count()
+		if len(p.ByOrg) == order.MaxReach && counted > order.MaxReach || len(p.ByOrg) >= order.MaxNamedOrgs {
+			answers.Gaps = append(answers.Gaps, api.MissingRecord{Gateway: answers.From[i], Kind: api.GapOther, Why: "the gateway names only the most affected organizations"})
 		}
-		byModel[model] = newOrgs(&counted, c.fleet.LivePoints())
 	}
-	return byModel, nil
+	return answers, err
 }
 
 // hitTime bounds the wait for gateways that do not answer about requests.
@@ -82,19 +104,11 @@ const hitTime = 2 * time.Second
 
 // addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
 // depends on what is not recorded, such as texts and sessions.
-func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged, live int) error {
-	ask, err := json.Marshal(order.RequestsAsk{Correction: id, Limit: 1})
-	if err != nil {
-		return err
-	}
-	calls, answered := map[string]int64{}, 0
-	listing := core.Read(c.Core, func(*state.State) int {
-		return slicesx.Count(c.fleet.Live(), func(p *fleet.Point) bool { return p.Knows != nil && p.Knows.Requests })
-	})
-	for _, a := range fleet.Decoded[order.Requests](c.Log, order.SubjectRequests, c.fleet.GatherWithin(ctx, hitTime, order.SubjectRequests, ask, listing)) {
-		if a.Why == "" {
-			answered++
-		}
+func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged) error {
+	ask := fleet.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: id, Limit: 1}, Within: hitTime, Needs: fleet.KnowsRequests}
+	answers, err := fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Requests) fleet.Extent { return fleet.Extent{Why: a.Why} })
+	calls := map[string]int64{}
+	for _, a := range answers.All {
 		o.Unsure = o.Unsure || m.Undecided > 0 && a.Distinct > int64(len(a.Callers))
 		for _, caller := range a.Callers {
 			calls[caller.Org] += caller.Requests
@@ -102,9 +116,11 @@ func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged, liv
 	}
 	delete(calls, "")
 	for org, n := range calls {
-		o.Hit[org], o.Shares[org] = true, max(o.Shares[org], min(1, Part(n, m.Recorded)))
+		o.Hit[org] = true
+		o.Shares[org] = max(o.Shares[org], min(1, Part(n, m.Recorded)))
 	}
-	o.Count = max(o.Count, int64(len(o.Shares)))
-	o.Complete = o.Complete && (m.Undecided == 0 || answered >= live)
-	return nil
+	if m.Undecided > 0 {
+		o.Gaps = append(o.Gaps, answers.Gaps...)
+	}
+	return err
 }

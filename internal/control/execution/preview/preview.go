@@ -29,17 +29,16 @@ const (
 
 // Preview asks every live gateway what a correction would do, and combines the answers.
 func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.Preview, error) {
-	live := c.fleet.LivePoints()
 	m, err := c.count(ctx, cor)
 	if err != nil {
 		return api.Preview{}, err
 	}
-	return c.describe(ctx, cor, &m, live), nil
+	return c.describe(ctx, cor, &m), nil
 }
 
-// describe returns the preview for what gateways have counted, of which so many were live.
-func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *Merged, live int) api.Preview {
-	v := api.Preview{Coverage: api.Coverage{Points: live}, Unknown: []string{}}
+// describe returns the preview for what gateways have counted.
+func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *Merged) api.Preview {
+	v := api.Preview{Coverage: api.Coverage{Points: m.live}, Unknown: []string{}}
 	if o := c.obstacleTo(cor); c.unserved(cor) || o.Extent == effect.All && len(o.ServedBy) == 0 {
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
@@ -56,8 +55,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	}
 	c.criticality(m, cor)
 	m.View(&v, cor)
-	c.noteDeparted(&v.Coverage)
-	c.noteDisconnected(&v)
+	noteGaps(&v, m.gaps)
 	c.countedByEarlier(&v, cor)
 	c.countedByKey(&v, cor)
 	c.monitored(&v, cor)
@@ -110,6 +108,9 @@ type Merged struct {
 	offered    map[string]*offered // tools that the correction names
 	rules      order.RulePreview
 	asked      int // gateways with recorded traffic
+
+	live int                 // gateways that were asked
+	gaps []api.MissingRecord // within the period of which gateways keep records
 }
 
 func (m *Merged) Add(p *order.Preview) {
@@ -376,10 +377,10 @@ func shares(m map[string]*order.Reach, most int) []api.Reach {
 
 // PreviewShareAtMost returns an upper bound of the share of traffic that a correction
 // affects, for rules that depend on it: requests that gateways could not decide count as
-// affected. It returns nil, which rules treat as everything, if a live gateway did not
-// answer or records no traffic, or if nothing was recorded.
+// affected. It returns nil, which rules treat as everything, if a gateway's records are
+// missing, or if nothing was recorded.
 func PreviewShareAtMost(v *api.Preview) *float64 {
-	if v.ShareOfTraffic == nil || v.Unrecorded || v.Coverage.Answered < v.Coverage.Points {
+	if v.ShareOfTraffic == nil || v.Unrecorded || len(v.Coverage.Missing) > 0 {
 		return nil
 	}
 	share := min(1, Part(*v.Requests+*v.Undecided, v.Coverage.Recorded))

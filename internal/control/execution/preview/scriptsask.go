@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -47,14 +45,14 @@ func (c *Service) findUnhooked(ctx context.Context, corrections []*correction.Co
 			}
 			question.Corrections = append(question.Corrections, data)
 		}
-		answers := c.askAboutScripts(ctx, question, gateways)
-		isComplete = isComplete && len(answers) == len(gateways)
+		answers, hasAll := c.askAboutScripts(ctx, question, gateways)
+		isComplete = isComplete && hasAll
 		if len(answers) > 1 && slices.ContainsFunc(answers, func(a *order.Scripts) bool { return len(a.Unhooked) > 0 }) {
 			question.Hooked = mergeHooked(answers)
 		}
 		if len(question.Hooked) > 0 { // A session may send its hooks to another gateway than its requests.
-			answers = c.askAboutScripts(ctx, question, gateways)
-			isComplete = isComplete && len(answers) == len(gateways)
+			answers, hasAll = c.askAboutScripts(ctx, question, gateways)
+			isComplete = isComplete && hasAll
 		}
 		for i := range batch {
 			isUnhooked := slices.ContainsFunc(answers, func(a *order.Scripts) bool { return slices.Contains(a.Unhooked, i) })
@@ -71,17 +69,18 @@ func newScriptQuestion(cor *correction.Correction) *correction.Correction {
 	return question
 }
 
-func (c *Service) askAboutScripts(ctx context.Context, question *order.ScriptsAsk, gateways []string) (answers []*order.Scripts) {
-	// Older gateways hear the question too, and take it for a search. The empty export makes that cost them nothing.
-	data, err := json.Marshal(&order.RequestsAsk{Scripts: question, Export: map[string]order.ExportPlace{"": {}}})
-	if err != nil {
-		return nil
+func (c *Service) askAboutScripts(ctx context.Context, question *order.ScriptsAsk, gateways []string) (answers []*order.Scripts, isComplete bool) {
+	if len(gateways) == 0 {
+		return nil, true
 	}
-	replies := c.fleet.GatherFrom(ctx, scriptsTime, order.SubjectRequests, data, gateways)
-	for _, reply := range fleet.Decoded[order.Requests](c.Log, order.SubjectRequests, replies) {
+	// Older gateways hear the question too, and take it for a search. The empty export makes that cost them nothing.
+	body := &order.RequestsAsk{Scripts: question, Export: map[string]order.ExportPlace{"": {}}}
+	ask := fleet.Question{Subject: order.SubjectRequests, Body: body, Within: scriptsTime, Only: gateways}
+	replies, err := fleet.Ask[order.Requests](ctx, c.fleet, ask, nil)
+	for _, reply := range replies.All {
 		answers = append(answers, cmp.Or(reply.Scripts, &order.Scripts{})) // The encoding leaves out an empty answer.
 	}
-	return answers
+	return answers, err == nil && len(replies.Gaps) == 0
 }
 
 // mergeHooked returns the newest hooked sessions of all gateways. A session that does not fit can only add a doubt.
@@ -111,8 +110,15 @@ func (c *Service) findOlderWithScripts(ctx context.Context, cor *correction.Corr
 	}
 	for _, q := range questions {
 		asked := slices.DeleteFunc(slices.Clone(older), func(name string) bool { return q.gateways[name].Name == "" })
-		replies := c.fleet.GatherFrom(ctx, scriptsTime, order.SubjectLive, q.data, asked)
-		for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, replies) {
+		if len(asked) == 0 {
+			continue
+		}
+		ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: scriptsTime, Only: asked}
+		replies, err := fleet.Ask[order.Preview](ctx, c.fleet, ask, nil)
+		if err != nil {
+			return before
+		}
+		for _, p := range replies.All {
 			offered[p.Gateway] = p.Requests+p.LiveStreams > 0
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/usage"
 )
 
 // Service is this package's part of a control plane.
@@ -16,13 +17,14 @@ type Service struct {
 	fleet    *fleet.Service
 	lists    *namedlist.Service
 	sessions *sessions.Service
+	usage    *usage.Service
 	bypasses bypassCache
 	scripts  scriptFindings
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service) *Service {
-	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service, usage *usage.Service) *Service {
+	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions, usage: usage}
 }
 
 // Module returns the package's routes and its job.

@@ -6,12 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -20,19 +17,14 @@ import (
 func (c *Service) Several(ctx context.Context, all []correction.Correction, brief bool) ([]api.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*Time)
 	defer cancel()
-	var live []*fleet.Point
-	var together bool
-	c.View(func(*state.State) {
-		live = c.fleet.Live()
-		together = len(all) <= order.MaxPreviews && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || !p.Knows.Previews })
-	})
+	together := len(all) <= order.MaxPreviews
 	questions := make([]question, len(all))
 	for i := range all {
 		forms, err := c.listQuestions(&all[i])
 		if err != nil {
 			return nil, err
 		}
-		if len(forms) != 1 {
+		if len(forms) != 1 || forms[0].lacksPreviews {
 			together = false
 			break
 		}
@@ -44,17 +36,12 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 		return err
 	}
 	if together {
-		answers, err := c.askTogether(ctx, questions, brief, len(live))
+		answers, err := c.askTogether(ctx, questions, order.PreviewsAsk{Brief: brief}, nil)
 		if err != nil {
 			return nil, err
 		}
 		count = func(i int) error {
-			for _, a := range answers {
-				if i < len(a.Previews) && a.Previews[i] != nil {
-					a.Previews[i].Gateway = a.Gateway // only that one is checked against the sender
-					counts[i].Add(questions[i].complete(a.Previews[i].Unpack(), &all[i]))
-				}
-			}
+			counts[i].addAnswers(&questions[i], &all[i], pickPreviews(answers, i))
 			return nil
 		}
 	}
@@ -65,7 +52,7 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 			var err error
 			panicked := c.Guard.Do("preview of a proposal", func() {
 				if err = count(i); err == nil {
-					out[i] = c.describe(ctx, &all[i], &counts[i], len(live))
+					out[i] = c.describe(ctx, &all[i], &counts[i])
 				}
 			})
 			if failed[i] = cmp.Or(panicked, err); brief {
@@ -78,14 +65,32 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 }
 
 // askTogether asks the gateways about all corrections in one question.
-func (c *Service) askTogether(ctx context.Context, all []question, brief bool, gateways int) ([]*order.Previews, error) {
-	q := order.PreviewsAsk{Brief: brief}
+func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string) (fleet.Answers[order.Previews], error) {
 	for _, one := range all {
-		q.Corrections = append(q.Corrections, one.data)
+		body.Corrections = append(body.Corrections, one.data)
 	}
-	ask, err := json.Marshal(&q)
-	if err != nil {
-		return nil, err
+	ask := fleet.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip}
+	return fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Previews) fleet.Extent {
+		if p := cmp.Or(a.Previews...); p != nil {
+			return fleet.Extent{Since: p.Since}
+		}
+		return fleet.Extent{}
+	})
+}
+
+// pickPreviews returns the answers about one of the corrections that were asked together.
+func pickPreviews(all fleet.Answers[order.Previews], index int) fleet.Answers[order.Preview] {
+	picked := fleet.Answers[order.Preview]{Asked: all.Asked, Gaps: slices.Clone(all.Gaps)}
+	for i, a := range all.All {
+		gateway := all.From[i]
+		if index >= len(a.Previews) || a.Previews[index] == nil {
+			picked.Gaps = append(picked.Gaps, api.MissingRecord{Gateway: gateway, Kind: api.GapOther, Why: "the gateway cannot read this correction"})
+			continue
+		}
+		p := a.Previews[index].Unpack()
+		p.Gateway = gateway // Only the outer name was checked against the sender.
+		picked.All = append(picked.All, p)
+		picked.From = append(picked.From, gateway)
 	}
-	return fleet.Decoded[order.Previews](c.Log, order.SubjectPreviews, c.fleet.GatherWithin(ctx, Time, order.SubjectPreviews, ask, gateways)), nil
+	return picked
 }

@@ -18,10 +18,12 @@ import (
 )
 
 const (
-	maxReachStops  = 20 // how many of an incident's stops are examined
-	maxLookBacks   = 3  // how many models get a step to look back
-	lookBackPeriod = 30 * 24 * time.Hour
+	maxReachStops = 20 // how many of an incident's stops are examined
+	maxLookBacks  = 3  // how many models get a step to look back
 )
+
+// LookBackPeriod is how far an operator looks back at who used a model.
+const LookBackPeriod = 30 * 24 * time.Hour
 
 // reachKinds and reachStates order the rows, the least reassuring first.
 var (
@@ -44,7 +46,7 @@ func (c *Service) AddReach(cl *core.Call, v *api.Incident) {
 		}
 		v.Reach = list.sort()
 	})
-	if v.ClosedAt.IsZero() && v.Status != incident.StatusResolved && cl.Op.MayCall(ops.ListRequests.Spec) == nil {
+	if v.ClosedAt.IsZero() && v.Status != incident.StatusResolved && cl.Op.MayCall(ops.GetCustomerUsage.Spec) == nil {
 		for _, model := range models[:min(len(models), maxLookBacks)] {
 			v.OtherSteps = append(v.OtherSteps, newLookBackStep(v, model))
 		}
@@ -58,10 +60,10 @@ func newLookBackStep(v *api.Incident, model string) api.Step {
 		noticed, event = v.FirstSignal, "the first signal"
 	}
 	until := noticed.UTC().Truncate(time.Second).Add(time.Second)
-	since := until.Add(-lookBackPeriod)
+	since := until.Add(-LookBackPeriod)
 	return api.Step{
 		Says:   "look back at who used " + model + " in the 30 days before " + event,
-		Action: words.ListRequests.New().Flag("model", model).Switch("callers").Flag("since", since.Format(time.RFC3339)).Flag("until", until.Format(time.RFC3339)),
+		Action: words.ListCustomers.New().Flag("model", model).Flag("since", since.Format(time.RFC3339)).Flag("until", until.Format(time.RFC3339)),
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
+	"andon/internal/control/records/usage"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -23,6 +24,7 @@ type Service struct {
 	casework *casework.Service
 	fleet    *fleet.Service
 	traffic  *traffic.Service
+	usage    *usage.Service
 	refusals refusals
 	listings listings
 
@@ -33,8 +35,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, casework: casework, fleet: fleet, traffic: traffic}
+func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, traffic *traffic.Service, usage *usage.Service) *Service {
+	return &Service{Core: c, casework: casework, fleet: fleet, traffic: traffic, usage: usage}
 }
 
 // Module returns the package's routes and its job.

@@ -89,6 +89,10 @@ type Exposure struct {
 	ByOrg        map[string]int64 // "" has the requests without an organization; nil: no records could be read
 	CompleteFrom time.Time
 	HasGaps      bool
+
+	// These are set if ByOrg counts the whole hours or days around the period.
+	CountedFrom  time.Time
+	CountedUntil time.Time
 }
 
 // startsLate reports whether the records lack the beginning of the period.
@@ -105,7 +109,11 @@ func (x *Exposure) formatTime(t time.Time) string {
 }
 
 func (x *Exposure) describePeriod() string {
-	return "from " + x.formatTime(x.From) + " (" + x.start + ") to " + x.formatTime(x.Until) + " (" + x.end + ")"
+	text := "from " + x.formatTime(x.From) + " (" + x.start + ") to " + x.formatTime(x.Until) + " (" + x.end + ")"
+	if !x.CountedFrom.IsZero() {
+		text += ", and also the other requests between " + FormatTime(x.CountedFrom) + " and " + FormatTime(x.CountedUntil) + ", because only totals by hour or day remain"
+	}
+	return text
 }
 
 func (x *Exposure) describeCoverage() string {
@@ -142,7 +150,9 @@ func (x *Exposure) Sum(models []string) *api.Served {
 	orgs := x.listOrgs()
 	sum := &api.Served{From: x.From.UTC(), Until: x.Until.UTC(), Orgs: int64(len(orgs)), Unattributed: x.ByOrg[""],
 		IsIncomplete: x.isIncomplete(), IsOfAllModels: len(models) == 0}
-	sum.IsEstimated = x.isInexact || sum.IsIncomplete || sum.IsOfAllModels
+	sum.CountedFrom = x.CountedFrom.UTC()
+	sum.CountedUntil = x.CountedUntil.UTC()
+	sum.IsEstimated = !x.CountedFrom.IsZero() || x.isInexact || sum.IsIncomplete || sum.IsOfAllModels
 	for _, n := range x.ByOrg {
 		sum.Requests += n
 	}

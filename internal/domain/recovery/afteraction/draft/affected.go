@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -57,7 +58,10 @@ func (f *Facts) describeAffected() []api.Sentence {
 // CountServed returns a phrase such as "at least 18 requests from 2 organizations".
 func CountServed(x *api.Served) string {
 	text := words.Plural(x.Requests, "request")
-	if x.IsIncomplete {
+	switch {
+	case !x.CountedFrom.IsZero():
+		text = "an estimated " + text
+	case x.IsIncomplete:
 		text = "at least " + text
 	}
 	switch {
@@ -80,7 +84,7 @@ func describeServed(x *api.Served) string {
 	if x.IsOfAllModels {
 		subject = "all models together"
 	}
-	text := "From " + formatMinute(x.From) + " to " + formatMinute(x.Until) + ", " + subject + " answered " + CountServed(x) + "."
+	text := "From " + formatMinute(cmp.Or(x.CountedFrom, x.From)) + " to " + formatMinute(cmp.Or(x.CountedUntil, x.Until)) + ", " + subject + " answered " + CountServed(x) + "."
 	shares := slicesx.Map(x.Largest, func(o api.ServedOrg) string { return o.Org + " (" + words.Plural(o.Requests, "request") + ")" })
 	if x.Orgs > int64(len(shares)) {
 		text += " The most came from " + words.And(shares) + "."
@@ -92,6 +96,9 @@ func describeServed(x *api.Served) string {
 	}
 	if x.IsIncomplete {
 		text += " The request records do not cover the whole period."
+	}
+	if !x.CountedFrom.IsZero() {
+		text += " This period is longer than the incident, because only totals by hour or day remain."
 	}
 	if x.ConfirmedFor != "" {
 		text += " These counts were confirmed for the report under " + x.ConfirmedFor + "."

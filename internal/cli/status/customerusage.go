@@ -1,0 +1,64 @@
+package status
+
+import (
+	"cmp"
+	"github.com/spf13/cobra"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
+)
+
+// customerUsageCmd returns andon callers usage.
+func (c *command) customerUsageCmd() *cobra.Command {
+	var model, org, since, until string
+	cmd := &cobra.Command{
+		Use: "usage", Short: "List all organizations that used a model", Args: term.Exactly(0),
+		Long: `List all organizations that used a model, also through gateways that have left.
+Totals are kept by hour for two days and by day after that, so the period can be longer than you ask for.`,
+		Example: "  andon callers usage --model sim-large --since 30d\n  andon callers usage --model sim-large --org acme",
+	}
+	cmd.Flags().StringVar(&model, "model", "", "only requests for this model")
+	cmd.Flags().StringVar(&org, "org", "", "list the API keys of this organization")
+	cmd.Flags().StringVar(&since, "since", "", "start of the period, such as 7d (default: 30 days before its end)")
+	cmd.Flags().StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		request := ops.Call(ops.GetCustomerUsage).With("model", model).With("org", org)
+		for _, flag := range []struct{ name, text string }{{"since", since}, {"until", until}} {
+			if flag.text == "" {
+				continue
+			}
+			at, err := term.Past("--"+flag.name, flag.text, c.Now())
+			if err != nil {
+				return err
+			}
+			request = request.With(flag.name, at.UTC().Format(time.RFC3339Nano))
+		}
+		return term.Run(c.Command, cmd, request, c.printCustomerUsage)
+	}
+	return cmd
+}
+
+// printCustomerUsage prints every customer, and then the period and its gaps.
+func (c *command) printCustomerUsage(v *api.CustomerUsage) error {
+	const layout = "2006-01-02 15:04 UTC"
+	rows := [][]string{{"ORG", "API KEYS", "REQUESTS", "SERVED", "VERSIONS"}}
+	for _, t := range v.Customers {
+		keys := cmp.Or(t.Key, words.Number(int64(t.Keys)))
+		rows = append(rows, []string{cmp.Or(t.Org, "(unknown)"), keys, words.Number(t.Requests), words.Number(t.Served), cmp.Or(strings.Join(t.Versions, ", "), "-")})
+	}
+	if len(v.Customers) == 0 {
+		c.Printf("No requests were counted.\n")
+	} else {
+		term.Table(c.Stdout, rows)
+	}
+	c.Printf("The period is from %s to %s.\n", v.Since.UTC().Format(layout), v.Until.UTC().Format(layout))
+	if !v.CompleteSince.IsZero() {
+		c.Printf("The totals are complete only since %s.\n", v.CompleteSince.UTC().Format(layout))
+	}
+	c.printMissing(v.Missing, 0)
+	return nil
+}
