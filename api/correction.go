@@ -118,7 +118,8 @@ type Hits struct {
 	Users   int64     `json:"users"`            // end users of these calls, an estimate. A user of several gateways is counted several times
 	Last    time.Time `json:"last,omitzero"`    // when the newest of these calls was decided
 	Since   time.Time `json:"since"`            // all gateways have counted since then
-	Partial bool      `json:"partial,omitzero"` // a gateway has started, or there was a restore, since the correction was made, so earlier calls may be missing
+	Partial bool      `json:"partial,omitzero"` // a gateway has ended without a last report, or there was a restore, since the correction was made, so earlier calls may be missing
+	Carried bool      `json:"carried,omitzero"` // the counts include calls from before a gateway restarted or left, or from before the time in since
 
 	Observed int64 `json:"observed,omitzero"` // requests that it matched on gateways in observe mode, which served them. The other fields leave them out
 
@@ -132,6 +133,9 @@ type Hits struct {
 
 // Period says for a person what the counts cover: "so far", unless they are partial.
 func (h *Hits) Period() string {
+	if h.Partial && h.Carried {
+		return "with gaps before " + h.Since.UTC().Format(time.RFC3339)
+	}
 	if h.Partial {
 		return "since " + h.Since.UTC().Format(time.RFC3339)
 	}

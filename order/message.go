@@ -44,6 +44,12 @@ type Beat struct {
 	// Crashes counts the starts within CrashWindow that followed no orderly shutdown. Older gateways do not send it.
 	Crashes int `json:"crashes,omitzero"`
 
+	// IsFinal means that the gateway has stopped serving, so Hits is complete. Older gateways do not send it.
+	IsFinal bool `json:"final,omitzero"`
+
+	// SpreadSessions counts the agent sessions of the last hour that came back after tool calls at another gateway.
+	SpreadSessions int `json:"spread_sessions,omitzero"`
+
 	// UncheckedCalls is zero if the gateway has checked all recent tool calls. Older gateways do not send it.
 	UncheckedCalls UncheckedCalls `json:"unchecked_calls,omitzero"`
 

@@ -59,4 +59,7 @@ type ReviewLapse struct {
 type SeenSessions struct {
 	Boot string   `json:"boot"` // of the sender
 	Seen []uint64 `json:"seen"` // hashes under the pseudonym key
+
+	// Advanced has such hashes of sessions, under a filter or not, whose latest tool call was no repetition.
+	Advanced []uint64 `json:"advanced,omitempty"`
 }

@@ -20,12 +20,23 @@ func (g *gate) routes() {
 		}
 		g.checkSurfaceProbe(i)
 		g.checkSurfaceServed(i)
-		for j, name := range s.Gateways {
-			subject, at := subject+"/"+name, ref("surfaces", i, "gateways")+index(j)
+		gateways := g.listGateways(s)
+		if len(gateways) == 0 {
+			g.ask(ruleUnknownGateway, subject, ref("surfaces", i, "name"), true, "No gateway serves surface %s. Set gateway.surface to that name, or give the surface to an API key", s.Name)
+		}
+		for j, name := range gateways {
+			subject := subject + "/" + name
+			at := ref("surfaces", i, "gateways") + index(j)
+			if s.hasUnnamedGateways() {
+				at = ref("surfaces", i, "name")
+			}
 			w := g.points[name]
 			g.ask(ruleUnknownGateway, subject, at, w == nil, "Surface %s lists gateway %s, which has never connected to the control plane", s.Name, name)
 			if w != nil {
 				g.ask(ruleStaleGateway, subject, at, w.State == "stale" || w.State == "refused", "Gateway %s of surface %s is in the state %q, so it may not enforce new corrections", name, s.Name, w.State)
+				if s.hasUnnamedGateways() { // A waiver names the subject, and has to outlast a rolling update.
+					subject = "surface/" + s.Name
+				}
 				g.ask(ruleLimitedGateway, subject, at, w.Limits != "", "Surface %s is not fully protected: %s", s.Name, strings.TrimSuffix(w.Limits, "."))
 			}
 		}
@@ -79,7 +90,7 @@ func (g *gate) isServed(m *Model) bool { return g.served[m.Name] != nil || g.isR
 func (g *gate) isReachedByHooks(m *Model) bool {
 	answersHooks := func(gateway string) bool { return g.points[gateway] != nil && g.points[gateway].AnswersHooks }
 	return slices.ContainsFunc(m.Surfaces, func(name string) bool {
-		return g.surfaces[name] != nil && slices.ContainsFunc(g.surfaces[name].Gateways, answersHooks)
+		return g.surfaces[name] != nil && slices.ContainsFunc(g.listGateways(g.surfaces[name]), answersHooks)
 	})
 }
 
@@ -129,7 +140,7 @@ func (g *gate) unplanned() {
 		g.ask(ruleUnplannedModel, "model/"+s.Name, "models", g.models[s.Name] == nil, "%s is served but missing from the plan", s.Name)
 	}
 	for _, w := range g.seen.Gateways {
-		used := slices.ContainsFunc(g.p.Surfaces, func(s Surface) bool { return slices.Contains(s.Gateways, w.Name) })
+		used := slices.ContainsFunc(g.p.Surfaces, func(s Surface) bool { return slices.Contains(g.listGateways(&s), w.Name) })
 		g.ask(ruleUnplannedPoint, "gateway/"+w.Name, "surfaces", !used, "Gateway %s is known to the control plane but missing from the plan", w.Name)
 	}
 }

@@ -166,7 +166,7 @@ var rules = []Rule{
 	{ruleOldBackup, Warning, "The latest backup is at most 7 days old", "Create a backup every day on the control plane's machine. For instructions, run: andon backups create --help", needsSetup},
 
 	{ruleDirect, Blocking, "Every route to a model goes through a gateway or a partner", "Send this traffic through a gateway (route: gateway), or through a partner that applies your corrections (route: partner).", nil},
-	{ruleUnknownGateway, Blocking, "Every gateway in the plan has connected to the control plane", "Start the gateway, or correct its name in the plan's surfaces section.", needsServer},
+	{ruleUnknownGateway, Blocking, "Every gateway in the plan has connected to the control plane", "Start the gateway, or correct its name in the plan's surfaces section. If names change, as those of pods do, remove the surface's gateways field.", needsServer},
 	{ruleStaleGateway, Blocking, "Every gateway in the plan is connected and accepts policy updates", "Find out what is wrong with the gateway: andon gateways", needsServer},
 	{rulePartnerControls, Blocking, "Each hosting partner has agreed to apply corrections", "Agree which kinds of correction the partner applies, and list them in its controls field.", nil},
 	{rulePartnerWithin, Warning, "Each hosting partner has agreed to a response time", "Agree on a response time with the partner, and enter it in the partner's within field.", nil},

@@ -109,6 +109,9 @@ type Gateway struct {
 	Detectors []string            `json:"detectors"`
 	Versions  map[string][]string `json:"versions,omitempty"`
 
+	// IsEphemeral means that the gateway has joined with the join secret, so its replacement may have another name.
+	IsEphemeral bool `json:"ephemeral,omitzero"`
+
 	// AnswersHooks means that the gateway also enforces corrections on models that it does not list.
 	AnswersHooks bool `json:"answers_hooks,omitzero"`
 

@@ -88,11 +88,18 @@ func describeInstallation(seen *Observed, org string, today time.Time) installat
 		in.Models = append(in.Models, installedModel{Served: m, Versions: seen.listVersions(m.Name)})
 	}
 	bySurface := map[string][]string{}
+	hasEphemeral := map[string]bool{}
 	for _, g := range seen.Gateways {
 		surface := seen.nameSurfaceOf(g.Name)
 		bySurface[surface] = append(bySurface[surface], g.Name)
+		hasEphemeral[surface] = hasEphemeral[surface] || g.IsEphemeral
 	}
 	for _, surface := range slices.Sorted(maps.Keys(bySurface)) {
+		if hasEphemeral[surface] {
+			in.Surfaces = append(in.Surfaces, Surface{Name: surface})
+			in.SurfaceNames = append(in.SurfaceNames, surface)
+			continue
+		}
 		name := surface
 		for some := range slices.Chunk(bySurface[surface], maxRefs) {
 			in.Surfaces = append(in.Surfaces, Surface{Name: name, Gateways: some})

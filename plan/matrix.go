@@ -259,7 +259,7 @@ func (g *gate) enforced(c *correction.Correction, models []string) (can string, 
 			if surface == nil || surface.Route != RouteGateway {
 				continue
 			}
-			for _, name := range surface.Gateways {
+			for _, name := range g.listGateways(surface) {
 				if w := g.points[name]; w != nil && !slices.ContainsFunc(points, func(p playbook.Point) bool { return p.Name == name }) {
 					points = append(points, w.point())
 					if gap := w.describeGap(c); gap != "" {

@@ -143,7 +143,7 @@ type Surface struct {
 	Name     string   `json:"name" yaml:"name"`
 	Internal bool     `json:"internal,omitzero" yaml:"internal,omitempty"`  // only used inside the organisation
 	Route    string   `json:"route" yaml:"route"`                           // gateway; partner; direct: no gateway and no partner is in between
-	Gateways []string `json:"gateways,omitempty" yaml:"gateways,omitempty"` // names of gateways, for route gateway
+	Gateways []string `json:"gateways,omitempty" yaml:"gateways,omitempty"` // names of gateways, for route gateway; default: all that serve the surface
 	Partner  string   `json:"partner,omitempty" yaml:"partner,omitempty"`   // for route partner
 	URL      string   `json:"url,omitempty" yaml:"url,omitempty"`           // its public address, for route gateway: probes check that a gateway answers there
 	Owner    string   `json:"owner" yaml:"owner"`                           // team

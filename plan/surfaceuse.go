@@ -18,7 +18,11 @@ type SurfaceUse struct {
 // reported its own surface is among them, because nothing is known against it.
 func (u *SurfaceUse) ListGateways(s *Surface) []string {
 	hasKey := slices.Contains(u.Keys, s.Name)
-	return slicesx.Filter(s.Gateways, func(gateway string) bool {
+	candidates := s.Gateways
+	if s.hasUnnamedGateways() {
+		candidates = slices.Sorted(maps.Keys(u.Gateways))
+	}
+	return slicesx.Filter(candidates, func(gateway string) bool {
 		own, isKnown := u.Gateways[gateway]
 		return isKnown && (hasKey || own == "" || own == s.Name)
 	})
@@ -36,6 +40,20 @@ func (u *SurfaceUse) ListSurfaces(p *Plan) (all []Surface) {
 		}
 	}
 	return all
+}
+
+// hasUnnamedGateways reports whether the surface consists of whichever gateways serve it.
+func (s *Surface) hasUnnamedGateways() bool { return s.Route == RouteGateway && len(s.Gateways) == 0 }
+
+// listGateways returns the gateways that a surface names, or else those that serve it now.
+func (g *gate) listGateways(s *Surface) []string {
+	switch {
+	case !s.hasUnnamedGateways():
+		return s.Gateways
+	case g.seen.SurfaceUse == nil:
+		return slices.Sorted(maps.Keys(g.points))
+	}
+	return g.seen.SurfaceUse.ListGateways(s)
 }
 
 // checkSurfaceServed checks that requests can have a surface. If none of its gateways is known, another rule says so.

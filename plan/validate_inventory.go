@@ -155,7 +155,7 @@ func (c *checker) surfaces() {
 	for i := range c.p.Surfaces {
 		s, path := &c.p.Surfaces[i], func(field string) string { return at("surfaces", i, field) }
 		c.word(path("route"), s.Route, true, routes...)
-		c.values(path("gateways"), s.Gateways, maxLine, s.Route == RouteGateway)
+		c.values(path("gateways"), s.Gateways, maxLine, false)
 		if s.Route != RouteGateway && len(s.Gateways) > 0 {
 			c.wrong(path("gateways"), "this field applies only to surfaces with \"route: gateway\"; remove it or change the route")
 		}

@@ -54,10 +54,10 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"cycle of derivatives": {func(p *Plan) {
 			p.Models[0].Derivatives = []Derivative{{"a", "fine-tune", "c"}, {"b", "adapter", "a"}, {"c", "alias", "b"}}
 		}, "models[0].derivatives[0].of", "the derivatives form a cycle (a → c → b → a)"},
-		"derivative of nothing":    {func(p *Plan) { p.Models[0].Derivatives = []Derivative{{"a", "fine-tune", "sim-larg"}} }, "models[0].derivatives[0].of", `did you mean "sim-large"?`},
-		"kind of derivative":       {func(p *Plan) { p.Models[0].Derivatives = []Derivative{{"a", "finetune", ""}} }, "models[0].derivatives[0].kind", `did you mean "fine-tune"?`},
-		"route":                    {func(p *Plan) { p.Surfaces[0].Route = "tunnel" }, "surfaces[0].route", "allowed: gateway, partner, direct"},
-		"gateway without gateways": {func(p *Plan) { p.Surfaces[0].Gateways = nil }, "surfaces[0].gateways", "missing"},
+		"derivative of nothing": {func(p *Plan) { p.Models[0].Derivatives = []Derivative{{"a", "fine-tune", "sim-larg"}} }, "models[0].derivatives[0].of", `did you mean "sim-large"?`},
+		"kind of derivative":    {func(p *Plan) { p.Models[0].Derivatives = []Derivative{{"a", "finetune", ""}} }, "models[0].derivatives[0].kind", `did you mean "fine-tune"?`},
+		"route":                 {func(p *Plan) { p.Surfaces[0].Route = "tunnel" }, "surfaces[0].route", "allowed: gateway, partner, direct"},
+
 		"partner that is not one": {func(p *Plan) {
 			p.Surfaces[0].Route, p.Surfaces[0].Partner, p.Surfaces[0].Gateways = "partner", "x", nil
 		}, "surfaces[0].partner", "add that section to the plan"},

@@ -65,6 +65,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.operators = operators.New(k)
 	c.audit = audit.New(k)
 	c.fleet = fleet.New(k, c.audit)
+	c.fleet.LoadHits()
 	c.signals = signallog.New(k, c.fleet)
 	c.usage = usage.New(k, c.fleet, c.signals)
 	c.traffic = traffic.New(k, c.fleet)

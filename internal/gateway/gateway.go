@@ -96,21 +96,22 @@ type Gateway struct {
 	hookWait  time.Duration // see maxHookWait
 
 	// What outlives a request.
-	limits      *limit.Limiter
-	autonomy    autonomy.Table
-	counters    *counters.Keeper
-	sessions    *sessions
-	lineage     *lineage.Table
-	jobs        *job.Store
-	stages      *stage.Set
-	pauses      *pause.Table // nil: no operator can be asked
-	heldCallers hold.Callers
-	releases    hold.Releases
-	reviewer    func() *review.Reviewer // creates it on first use; shared with the sandboxes of probes
-	sightings   *review.Sightings       // nil in a probe's sandbox
-	checked     guardrail.Table[*checkedRequest]
-	lastPrompts *lastprompt.Table // of checks; nil in a probe's sandbox
-	promptRoom  atomic.Int64      // bytes of system prompts that can still be stored
+	limits       *limit.Limiter
+	autonomy     autonomy.Table
+	counters     *counters.Keeper
+	sessions     *sessions
+	lineage      *lineage.Table
+	jobs         *job.Store
+	stages       *stage.Set
+	pauses       *pause.Table // nil: no operator can be asked
+	heldCallers  hold.Callers
+	releases     hold.Releases
+	reviewer     func() *review.Reviewer // creates it on first use; shared with the sandboxes of probes
+	pastSessions *review.Past            // nil in a probe's sandbox
+	sightings    *review.Sightings       // nil in a probe's sandbox
+	checked      guardrail.Table[*checkedRequest]
+	lastPrompts  *lastprompt.Table // of checks; nil in a probe's sandbox
+	promptRoom   atomic.Int64      // bytes of system prompts that can still be stored
 
 	// What responses have shown about providers. Reload clears the three maps.
 	silent         sync.Map            // has each *upstream.Host that refuses stream_options, which asks a stream for its usage

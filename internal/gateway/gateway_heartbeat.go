@@ -48,6 +48,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	k.Describe(b)
 	b.UncheckedCalls = g.recorder.ReportUnchecked()
+	b.SpreadSessions = g.conduct.CountSpread(time.Now())
 	b.Output = g.reportOutput()
 	if waiting := g.waiting.Load(); waiting != nil {
 		b.Waiting = *waiting

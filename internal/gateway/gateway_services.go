@@ -28,6 +28,7 @@ import (
 	"andon/internal/gateway/preview"
 	"andon/internal/gateway/questions"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/review"
 	"andon/internal/gateway/reviewcount"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/snapshot"
@@ -45,7 +46,8 @@ import (
 func (g *Gateway) openServices() error {
 	cfg := &g.cfg
 	g.observed = g.newCollector()
-	g.conduct = conduct.NewWatcher(g.observed.AddFor, cfg.Hooks.Agents)
+	g.conduct = conduct.NewWatcher(g.observed.AddFor, g.hashSighting, cfg.Hooks.Agents)
+	g.pastSessions = review.OpenPast(cfg.Name, cfg.Data, g.log)
 	g.monitors = monitor.NewPool(g.observed.Add, g.guard)
 	offer, err := g.newCatalog(cfg, nil)
 	if err != nil {

@@ -69,6 +69,7 @@ func (g *Gateway) background(ctx context.Context) error {
 			return err
 		}
 	}
+	g.keep(ctx, "list of reviewed sessions", func() { g.pastSessions.Run(ctx, g.cfg.Bus) })
 	if err := g.agent.Start(ctx, g.keep); err != nil {
 		g.stop()
 		return err
@@ -76,6 +77,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "sightings of sessions", func() { g.sightings.Send(ctx, g.cfg.Bus) })
+		g.keep(ctx, "advances of sessions", func() { g.conduct.SendAdvanced(ctx, g.boot, g.cfg.Bus.Publish) })
 		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
@@ -130,7 +132,7 @@ func (g *Gateway) subscribe(b Bus) error {
 	if err := g.pauses.Listen(); err != nil {
 		return err
 	}
-	if err := g.sightings.Listen(b); err != nil {
+	if err := g.sightings.Listen(b, g.conduct.NoteAdvanced); err != nil {
 		return err
 	}
 	if err := g.counters.Listen(); err != nil {

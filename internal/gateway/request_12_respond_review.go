@@ -334,12 +334,13 @@ func (s *reviewStage) readSubject(c *call) (subject *review.Subject, remember fu
 	from, to := s.nameHistory()
 	histories := &x.g.reviewer().Histories
 	earlier, hasGap := histories.Load(review.HistoryID{Org: subject.Org, Key: subject.Key, Name: from})
-	if x.hook != nil && earlier == nil && review.BeginsWithPrompt(sent) {
-		hasGap = false // The session begins here.
-	}
+	var name uint64
 	if from == to && from != "" { // A load balancer can give each gateway a part of such a history.
-		name := x.g.hashSighting("history", subject.Org, subject.Key, from)
-		hasGap = hasGap || x.g.sightings.IsElsewhere(name)
+		name = x.g.hashSighting("history", subject.Org, subject.Key, from)
+		if x.hook != nil && earlier == nil && review.BeginsWithPrompt(sent) {
+			hasGap = x.g.sightings.IsHere(name) // The session begins here, unless its steps had to make room for others.
+		}
+		hasGap = hasGap || x.g.sightings.IsElsewhere(name) || x.g.pastSessions.Has(name)
 		x.g.sightings.Announce(name)
 	}
 	sent = review.DropRepeatedSystem(earlier, sent)
@@ -354,7 +355,12 @@ func (s *reviewStage) readSubject(c *call) (subject *review.Subject, remember fu
 	id := review.HistoryID{Org: subject.Org, Key: subject.Key, Name: to}
 	steps := append(sent, subject.Response...)
 	if from == to {
-		return subject, func() { histories.Append(id, steps, subject.IsPartial) }
+		return subject, func() {
+			histories.Append(id, steps, subject.IsPartial)
+			if x.hook != nil && len(steps) > 0 && !x.g.sightings.IsHere(name) && x.g.pastSessions.Add(name) {
+				x.g.sightings.Note(name)
+			}
+		}
 	}
 	return subject, func() { histories.Store(id, from, steps, subject.IsPartial) }
 }

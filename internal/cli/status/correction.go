@@ -250,7 +250,7 @@ func (p correctionPage) hits() {
 	if h.Calls > 0 {
 		text = words.Plural(h.Calls, "request") + " affected, most recently " + words.Until(h.Last, p.now)
 	}
-	if h.Users == 1 || h.Users > 0 && p.v.Effect.Desired == 1 {
+	if h.Users == 1 || h.Users > 0 && p.v.Effect.Desired == 1 && !h.Carried {
 		text += ", from about " + words.Plural(h.Users, "end user")
 	} else if h.Users > 0 {
 		text += ", from up to about " + words.Plural(h.Users, "end user") + " (each gateway counts users separately)"

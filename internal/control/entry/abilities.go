@@ -37,6 +37,8 @@ type ModeBody struct {
 
 	Boot string `json:"boot,omitempty"` // of the order.ModeChange; missing if the gateway has reported none
 
+	Usual bool `json:"usual,omitzero"` // It is a new ephemeral gateway in a fleet in which all gateways were observing already.
+
 	// These are set if the control plane has learned of the change late. They are by the gateway's clock.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"` // when the mode changed again; missing: it has not

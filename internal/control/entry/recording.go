@@ -11,6 +11,7 @@ type RecordingBody struct {
 	Store       string `json:"store,omitempty"`     // ID of its transcripts; older gateways have none
 	Continues   bool   `json:"continues,omitempty"` // It was recording already, so only Store is news.
 	Lost        bool   `json:"lost,omitempty"`      // It no longer has the transcripts of its previous store.
+	Usual       bool   `json:"usual,omitzero"`      // It is a new ephemeral gateway in a fleet that was recording already.
 }
 
 // Text describes the entry.

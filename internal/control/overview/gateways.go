@@ -83,6 +83,8 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			t.Says = "The credential of gateway " + p.Name + " was revoked"
 		case !p.CredentialExpires.IsZero() && p.CredentialExpires.Sub(m.now) < credentialSoon:
 			t.Says, t.Due = "The credential of gateway "+p.Name+" expires soon. Check that the gateway is running, so that it can renew the credential", p.CredentialExpires
+		case p.State == "stale" && m.isListedAsDown(p.Name):
+			continue
 		case p.State == "stale":
 			t.Says = "Gateway " + p.Name + " is stale, so it may serve requests without your latest corrections. Reconnect it, or delete it if it is permanently shut down"
 			t.Late = true
@@ -92,6 +94,11 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 		out = append(out, t)
 	}
 	return out
+}
+
+// isListedAsDown reports whether another item already says that a gateway is down.
+func (m *maker) isListedAsDown(name string) bool {
+	return slices.ContainsFunc(m.downGateways, func(t api.WaitingItem) bool { return t.Kind == problem.NoGateway.Name || t.ID == name })
 }
 
 // listedFork reports whether a gateway's error is about a fork that has an item of its own.

@@ -54,9 +54,11 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 		r.Points = []api.Point{
 			{Name: "gw-1", State: "synced", Emergencies: []string{"e-1"}, Endpoints: []order.Endpoint{order.NewAgentHooks(true)}},
 			{Name: "gw-2", State: "stale", LastSeen: earlier},
+			{Name: "gw-3", State: "refused"},
 		}
 		r.Points[0].Overload = &order.Overload{Requests: 3, MaxBuffered: 256 << 20}
 		r.Points[0].UncheckedCalls.Count = 3
+		r.Points[0].SpreadSessions = 2
 	case *api.CorrectionList:
 		v := addTo(&r.Corrections)
 		v.Correction = correction.Correction{ID: "c-1", Kind: correction.Use, Params: correction.Params{Filter: &correction.Filter{}}}

@@ -169,11 +169,14 @@ var pointEvents = []declared{
 	}},
 	&Event[entry.ModeBody]{Type: entry.TypeModeChanged, Fold: foldModeChanged, Text: entry.ModeBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.ModeBody) []Alert {
+			if b.Usual {
+				return nil
+			}
 			return []Alert{{Event: alertevent.Gateway, Key: b.Mode + " " + b.Name, Text: makeSentence(b.Text())}}
 		}},
 	&Event[entry.RecordingBody]{Type: entry.TypeRecordingChanged, Fold: foldRecordingChanged, Text: entry.RecordingBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RecordingBody) []Alert {
-			if b.Continues {
+			if b.Continues || b.Usual {
 				return nil
 			}
 			return []Alert{{Event: alertevent.Gateway, Text: makeSentence(b.Text())}}

@@ -4,12 +4,12 @@
 //   - It sees only the names of rules and keyed hashes of calls, and stores nothing on disk.
 //   - A call that Andon refused, or that an operator allowed, causes no signal and is no part of a loop.
 //   - If the proxy and a hook of this gateway both see a call, there is one signal, and the hook's decision counts.
+//   - Repeated calls are no loop if another gateway reports that their session made different calls in between.
 //   - Memory is bounded, whatever sessions callers invent.
 //   - No request waits for it, except a check that is already held for an operator.
 package conduct
 
 import (
-	"hash/maphash"
 	"strconv"
 	"sync"
 	"time"
@@ -47,18 +47,27 @@ type Step struct {
 type Watcher struct {
 	report   func(user string, s order.GatewaySignal)
 	hasHooks bool
-	seed     maphash.Seed
+	hash     func(parts ...string) uint64
+	advanced chan uint64 // the sequences that other gateways have to hear about
 
 	mu              sync.Mutex
-	recent, earlier map[uint64]*loops.Finder // by a hash of the sequence
-	unpaired        []*finding               // oldest first
-	held            map[*Step]bool           // the checks that wait for an operator
+	recent, earlier map[uint64]*sequence // by their hashes
+	spread          map[uint64]time.Time // when each session last came back from another gateway
+	unpaired        []*finding           // oldest first
+	held            map[*Step]bool       // the checks that wait for an operator
 }
 
 // NewWatcher returns a watcher that passes its signals to report, which must not block. hasHooks says whether the
-// gateway answers the hooks of agents.
-func NewWatcher(report func(user string, s order.GatewaySignal), hasHooks bool) *Watcher {
-	return &Watcher{report: report, hasHooks: hasHooks, seed: maphash.MakeSeed(), held: map[*Step]bool{}}
+// gateway answers the hooks of agents. hash is keyed, and the same on all gateways.
+func NewWatcher(report func(user string, s order.GatewaySignal), hash func(parts ...string) uint64, hasHooks bool) *Watcher {
+	return &Watcher{
+		report:   report,
+		hasHooks: hasHooks,
+		hash:     hash,
+		advanced: make(chan uint64, maxUnsent),
+		spread:   map[uint64]time.Time{},
+		held:     map[*Step]bool{},
+	}
 }
 
 // AddCalls looks at the checked tool calls of a step. The watcher keeps step.
@@ -81,7 +90,7 @@ func (w *Watcher) AddCalls(step *Step, tools *calledtools.List, now time.Time) {
 	if !passedUnasked {
 		return
 	}
-	if cycle := w.findLoop(step, tools); cycle > 0 {
+	if cycle := w.findLoop(step, tools, now); cycle > 0 {
 		data := map[string]string{"cycle": strconv.Itoa(cycle)}
 		w.addFinding(&finding{step: step, kind: signaltype.SessionLoop, data: data}, now)
 	}
@@ -110,38 +119,54 @@ func describeRule(rule *ready.Rule) map[string]string {
 }
 
 // findLoop returns the number of calls in the cycle if a step's calls complete a loop, and otherwise 0.
-func (w *Watcher) findLoop(step *Step, tools *calledtools.List) (cycle int) {
-	finder := w.loadFinder(step)
+func (w *Watcher) findLoop(step *Step, tools *calledtools.List, now time.Time) (cycle int) {
+	s := w.loadSequence(step)
+	if s.wasElsewhere && !step.Restarts {
+		w.noteSpread(step, now)
+	}
+	s.wasElsewhere = false
 	hasUnreadCalls := tools.Hashes == nil && (len(tools.Calls) > 0 || tools.Incomplete)
 	if step.Restarts || hasUnreadCalls {
-		*finder = loops.Finder{}
+		s.finder = loops.Finder{}
 	}
+	hasAdvanced := hasUnreadCalls
 	for _, hash := range tools.Hashes {
-		cycle = max(cycle, finder.Add(hash))
+		hasAdvanced = hasAdvanced || !s.finder.IsRecent(hash)
+		cycle = max(cycle, s.finder.Add(hash))
+	}
+	if hasAdvanced && step.Sequence != "" {
+		w.announceAdvance(s)
 	}
 	return cycle
 }
 
-// loadFinder returns the finder of a step's sequence. The proxy and the hooks each have their own, because agents
+// sequence is what a gateway knows of the calls of one session or subagent.
+type sequence struct {
+	name         uint64
+	finder       loops.Finder
+	wasElsewhere bool // It has advanced at another gateway since its last step here.
+}
+
+// loadSequence returns a step's sequence. The proxy and the hooks each have their own, because agents
 // rename tools and change arguments between the two, so their calls cannot be compared.
-func (w *Watcher) loadFinder(step *Step) *loops.Finder {
+func (w *Watcher) loadSequence(step *Step) *sequence {
 	if step.Sequence == "" {
-		return new(loops.Finder)
+		return new(sequence)
 	}
-	key := maphash.Comparable(w.seed, [...]string{step.Org, step.Key, step.Sequence, step.nameEndpoint()})
-	if finder := w.recent[key]; finder != nil {
-		return finder
+	name := w.hash("sequence", step.Org, step.Key, step.Sequence, step.nameEndpoint())
+	if s := w.recent[name]; s != nil {
+		return s
 	}
-	finder := w.earlier[key]
-	if finder == nil {
-		finder = new(loops.Finder)
+	s := w.earlier[name]
+	if s == nil {
+		s = &sequence{name: name}
 	}
 	if w.recent == nil || len(w.recent) >= maxSequences {
 		w.earlier = w.recent
-		w.recent = map[uint64]*loops.Finder{}
+		w.recent = map[uint64]*sequence{}
 	}
-	w.recent[key] = finder
-	return finder
+	w.recent[name] = s
+	return s
 }
 
 func (s *Step) nameEndpoint() string {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/internal/gateway/calledtools"
 	"andon/order"
 )
@@ -27,7 +29,7 @@ func newScene(hasHooks bool) *scene {
 	s := &scene{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	s.Watcher = NewWatcher(func(_ string, signal order.GatewaySignal) {
 		s.signals = append(s.signals, fmt.Sprint(signal.Data["rule"], signal.Data["cycle"], " by ", signal.Session, " in ", signal.Data["seen_at"]))
-	}, hasHooks)
+	}, func(parts ...string) uint64 { return xxhash.Sum64String(strings.Join(parts, "\x00")) }, hasHooks)
 	return s
 }
 

@@ -17,23 +17,26 @@ const (
 // finalReportTimeout is how long a gateway that stops waits for the control plane to take its final counts.
 const finalReportTimeout = 500 * time.Millisecond
 
-// Finish saves the final counts of restorations and reports them, in case the gateway does not start again with this
-// data folder. It must be called once, after the gateway has stopped serving and the services of Start have returned.
+// Finish saves the final counts of restorations and reports them with the hits of corrections, in case the gateway does
+// not start again with this data folder. It must be called once, after the gateway has stopped serving and the services
+// of Start have returned.
 func (a *Agent) Finish() {
 	a.markStopped()
 	a.storePeerFaults()
-	if a.Stages.Finish(); !a.Stages.Any() || a.cfg.Bus == nil || a.undone {
+	a.Stages.Finish()
+	if a.gateway.InForce() == nil || a.cfg.Bus == nil || a.undone {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), finalReportTimeout)
 	defer cancel()
 	beat, _, _ := a.report()
-	data, err := Encode(beat)
+	beat.IsFinal = true
+	data, err := Encode(beat.Withhold())
 	if err == nil {
 		_, err = a.cfg.Bus.Request(ctx, order.SubjectBeat, data)
 	}
 	if err != nil {
-		a.log.Info("cannot send the final request counts of staged restorations to the control plane; they will be sent at the next start", "error", err)
+		a.log.Info("cannot send the final request counts to the control plane; those of staged restorations will be sent at the next start", "error", err)
 	}
 }
 

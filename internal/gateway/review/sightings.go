@@ -65,15 +65,18 @@ func (s *Sightings) IsElsewhere(names ...uint64) bool {
 	return s != nil && slices.ContainsFunc(names, func(name uint64) bool { return s.elsewhere().has(widen(name)) })
 }
 
+// IsHere reports whether this gateway has noted a name.
+func (s *Sightings) IsHere(name uint64) bool { return s != nil && s.here().has(widen(name)) }
+
 // IsAnywhere reports whether this gateway has noted a name, or another one has announced it.
 func (s *Sightings) IsAnywhere(name uint64) bool {
-	return s != nil && s.here().has(widen(name)) || s.IsElsewhere(name)
+	return s.IsHere(name) || s.IsElsewhere(name)
 }
 
-// Listen receives what other gateways announce.
-func (s *Sightings) Listen(b Bus) error {
+// Listen receives what other gateways announce, and passes on the sessions that have advanced there.
+func (s *Sightings) Listen(b Bus, noteAdvanced func(names []uint64)) error {
 	for _, subject := range []string{order.SubjectPaused, order.Named(order.SubjectPaused, "*")} {
-		_, err := b.Subscribe(subject, s.receive)
+		_, err := b.Subscribe(subject, func(m bus.Msg) { s.receive(m, noteAdvanced) })
 		if err != nil {
 			return err
 		}
@@ -81,11 +84,12 @@ func (s *Sightings) Listen(b Bus) error {
 	return nil
 }
 
-func (s *Sightings) receive(m bus.Msg) {
+func (s *Sightings) receive(m bus.Msg, noteAdvanced func(names []uint64)) {
 	var news order.SeenSessions
 	if json.Unmarshal(m.Data, &news) != nil || news.Boot == s.boot {
 		return
 	}
+	noteAdvanced(news.Advanced)
 	for _, name := range news.Seen {
 		s.elsewhere().add(widen(name))
 	}

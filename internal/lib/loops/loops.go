@@ -1,6 +1,8 @@
 // Package loops notices that an agent repeats the same few tool calls. It needs only a hash of each call.
 package loops
 
+import "slices"
+
 const (
 	// MaxCycle is the largest number of calls in a cycle.
 	MaxCycle = 5
@@ -46,3 +48,11 @@ func (f *Finder) findCycle() int {
 	}
 	return 0
 }
+
+// IsRecent reports whether a call equals one of the last MaxCycle calls, as each call in a loop does.
+func (f *Finder) IsRecent(call uint64) bool {
+	return slices.Contains(f.recent[:min(f.calls, MaxCycle)], call)
+}
+
+// Interrupt notes that the session has made another call, which the finder does not get. Repeats count from zero again.
+func (f *Finder) Interrupt() { f.matches = [MaxCycle]int{} }

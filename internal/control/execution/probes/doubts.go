@@ -97,7 +97,7 @@ func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *stat
 		found.MarkPending()
 		return
 	}
-	if p.HasActed(r) || found.CountIfOmitted(api.DoubtNotProbed) {
+	if c.fleet.HasActed(p, r) || found.CountIfOmitted(api.DoubtNotProbed) {
 		return
 	}
 	if errors.Is(unprobeable, ErrTooOld) {

@@ -126,7 +126,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	c.addFallbackDoubt(s, &found, r)
 	c.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()
-	result.Limits = c.describeUnaskedHooks(&r.Correction)
+	result.Limits = words.Join(" ", c.describeUnaskedHooks(&r.Correction), c.describeEarlierUsage(s, &r.Correction))
 	c.Probes.KeepAssessment(r, result)
 	return result
 }
@@ -267,12 +267,6 @@ func (c *Service) IsApplied(s *state.State, r *state.Record) bool {
 		hadItBeforeRestart := p.Seen.IsZero() && r.First != nil
 		return gateway.Applies(&r.Correction) && (p.Revision >= firstRevision || hadItBeforeRestart)
 	})
-}
-
-// HasActed reports whether the gateway has refused, limited or changed a real request because of a correction.
-func (p *Point) HasActed(r *state.Record) bool {
-	hits, _ := p.splitHits(r)
-	return hits.Calls > 0
 }
 
 // CountVerdicts returns how many active corrections have each verdict. The caller must not hold mu.

@@ -18,14 +18,14 @@ func (c *Service) ListUnprovenEndpoints(s *state.State, p *Point, r *state.Recor
 	if gateway := c.Abilities(s, p); !gateway.ServesModel(&r.Correction) {
 		return nil
 	}
-	hits, _ := p.splitHits(r)
+	hits := p.findHits(r)
 	isOnly := len(p.Endpoints) == 1
 	isOnlyForRequests := slicesx.Count(p.Endpoints, func(e order.Endpoint) bool { return !e.IsHook() }) == 1
 	check := s.Drills.LastCheck(p.Gateway)
 	for _, e := range p.Endpoints {
 		switch {
 		case e.Type == order.EndpointProxy, e.Precheck, e.IsHook():
-		case slices.Contains(hits.Endpoints, e.Type):
+		case slices.Contains(hits.Endpoints, e.Type), slices.Contains(c.listGroupProofs(p, r), e.Type):
 		case isOnly && hits.Calls > 0: // Older gateways do not report the endpoints of hits.
 		case isOnlyForRequests && e.Type == order.EndpointExtProc && check != nil && effect.Disprove(check.Level) == "":
 		default:

@@ -108,10 +108,7 @@ func (c *Service) FollowDeparture(s *state.State, e ledger.Entry) {
 		return
 	}
 	b, _ := api.Read[entry.RemovedBody](e.Body) // The state has accepted it.
-	if p := c.Points[b.Name]; p != nil {
-		c.keepEndedHits(s, p, &order.Beat{})
-	}
-	c.dropPoint(b.Name)
+	c.dropPoint(s, b.Name)
 	c.audit.ForgetWitness(b.Name)
 	if c.IsLeaving(b.Name) {
 		close(c.leaving[b.Name])
@@ -120,4 +117,18 @@ func (c *Service) FollowDeparture(s *state.State, e ledger.Entry) {
 	if j := c.Cfg.Joining; j != nil && j.Disconnect != nil {
 		go j.Disconnect(b.Name) // The bus may be waiting for mu to admit a connection.
 	}
+}
+
+// joinsPeers reports whether the gateway is a new ephemeral one, and the ledger has a peer with the same setting: a
+// listed gateway or, if none is left, the last one to leave. The setting is then no change for the fleet.
+func (p *Point) joinsPeers(s *state.State, hasSetting func(peer string) bool) bool {
+	if s.Points[p.Gateway] != nil || !s.Join.Credentials[p.Gateway].Ephemeral() {
+		return false
+	}
+	for name := range s.Points {
+		if hasSetting(name) {
+			return true
+		}
+	}
+	return len(s.Points) == 0 && hasSetting(s.Fleet.LastToLeave.Gateway)
 }

@@ -105,10 +105,19 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 
 // mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check
 // that matters to a correction. Only a filter needs the model of a prompt that a check of the model follows.
-func (p *Point) mayGetChecksWithoutModel(cor *correction.Correction) bool {
+func (c *Service) mayGetChecksWithoutModel(p *Point, cor *correction.Correction) bool {
+	if !slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook) {
+		return false
+	}
 	filtersPrompt := effect.Channel{Hook: true}.FindCheckEffect(cor).FiltersPrompt
 	knewModels := p.Knows != nil && (p.Knows.CheckModels || p.Knows.CallModels && !filtersPrompt)
-	return slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook) && !knewModels
+	for i := range c.hits.Processes { // The agents of the gateways that it has replaced now come here.
+		former := &c.hits.Processes[i]
+		if (former.CallsLackModel || former.ChecksLackModel && filtersPrompt) && c.hasReplaced(p, former) {
+			return true
+		}
+	}
+	return !knewModels
 }
 
 // leavesToMissingProxy reports whether a precheck skips a correction, although no gateway has a proxy to enforce it.
@@ -129,7 +138,7 @@ func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction) string {
 	misses := func(p *Point) bool {
 		gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
-		return p.mayGetChecksWithoutModel(cor) && gateway.MissesUnknownModel(cor)
+		return c.mayGetChecksWithoutModel(p, cor) && gateway.MissesUnknownModel(cor)
 	}
 	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, misses) {
 		return ""

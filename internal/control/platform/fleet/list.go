@@ -63,14 +63,15 @@ func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 	if err != nil {
 		return ops.None{}, err
 	}
-	c.Update(func(*state.State) {
-		c.dropPoint(name)
+	c.Update(func(s *state.State) {
+		c.dropPoint(s, name)
 	})
 	return ops.None{}, nil
 }
 
 // dropPoint takes a gateway off the list. The caller holds mu.
-func (c *Service) dropPoint(name string) {
+func (c *Service) dropPoint(s *state.State, name string) {
+	c.hits.End(name, knownCorrections{s}, core.UTC(c.Cfg.Now()))
 	delete(c.Points, name)
 	c.announcements.told.Delete(name)
 	c.Arrange()

@@ -54,7 +54,7 @@ func (p *Point) listUnrecordedModes(s *state.State) []order.ModeChange {
 func (p *Point) draftModeChanges(s *state.State, now time.Time) (drafts []core.Draft) {
 	changes := p.listUnrecordedModes(s)
 	for i, change := range changes {
-		b := entry.ModeBody{Name: p.Gateway, Mode: change.Mode, Boot: change.Boot}
+		b := entry.ModeBody{Name: p.Gateway, Mode: change.Mode, Boot: change.Boot, Usual: p.joinsObservers(s)}
 		since := timex.EarlierNonZero(change.At, now).UTC()
 		if i+1 < len(changes) {
 			b.Since = since
@@ -70,7 +70,14 @@ func (p *Point) draftModeChanges(s *state.State, now time.Time) (drafts []core.D
 	// An older gateway reports no changes, and neither does one that starts to enforce with a new data folder.
 	described := s.Points[p.Gateway]
 	if observed := described != nil && described.Observes; observed != p.Observes {
-		drafts = append(drafts, core.Draft{Kind: entry.TypeModeChanged, Body: entry.ModeBody{Name: p.Gateway, Mode: p.Mode()}})
+		drafts = append(drafts, core.Draft{Kind: entry.TypeModeChanged, Body: entry.ModeBody{Name: p.Gateway, Mode: p.Mode(), Usual: p.joinsObservers(s)}})
 	}
 	return drafts
+}
+
+// joinsObservers reports whether the gateway is a new ephemeral one that observes, as all others do. Beside a gateway
+// that enforces, each further observer lets more requests pass.
+func (p *Point) joinsObservers(s *state.State) bool {
+	mayEnforce := func(peer string) bool { return s.Points[peer] == nil || !s.Points[peer].Observes }
+	return p.Observes && p.joinsPeers(s, func(peer string) bool { return !mayEnforce(peer) }) && !p.joinsPeers(s, mayEnforce)
 }

@@ -72,6 +72,8 @@ type Point struct {
 	Known bool // the ledger has its current description
 
 	boot          string
+	group         string    // see nameGroup
+	spread        int       // reported: sessions that alternated between gateways
 	bootSeen      time.Time // when that process first reported
 	crashes       int       // reported
 	former        string    // boot id of the previous process
@@ -91,7 +93,6 @@ type Point struct {
 	Versions      map[string][]string       // reported, by model
 	names         []order.ModelNames        // reported, of its models
 	shadows       map[string]int64          // reported: requests that corrections in shadow mode would have affected
-	hitsServed    bool                      // the gateway was in observe mode when it counted hits
 	hits          map[string]order.Hits     // the same for all corrections, counted since started
 	started       time.Time                 // zero: an older gateway, which does not count them
 	Monitors      []order.Monitor           // reported
@@ -226,6 +227,9 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 		p.PointBody, p.Known = d, false
 		c.names.Store(nil)
 	}
+	if !p.Known || p.boot != b.Boot {
+		p.group = p.nameGroup(s)
+	}
 	if !sameNames(p.names, b.Names) || !maps.EqualFunc(p.Versions, b.Versions, slices.Equal) {
 		p.names, p.Versions = b.Names, b.Versions
 		c.names.Store(nil)
@@ -252,9 +256,10 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.Reviewers = b.Reviewers[:min(len(b.Reviewers), len(b.Detectors))]
-	c.keepEndedHits(s, p, &b)
+	c.noteHits(s, p, &b, now)
 	c.noteLapses(s, &b, now)
-	p.shadows, p.hits, p.started, p.hitsServed = b.Shadows, b.Hits, b.Started, d.Observes
+	p.started = b.Started
+	p.spread = b.SpreadSessions
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
 	p.unchecked = b.UncheckedCalls
@@ -383,6 +388,7 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	c.describeAbilities(s, p, &v)
 	if now.Sub(p.Seen) < time.Hour { // The report covers an hour.
 		v.UncheckedCalls = p.unchecked
+		v.SpreadSessions = p.spread
 	}
 	v.StandIns = standIns(s, p)
 	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !s.Adopted[id] })

@@ -184,6 +184,8 @@ func (l *reachList) describeSurface(r *state.Record, surface *plan.Surface, stop
 		row.Says = "Test requests have found that its address does not lead to a gateway."
 	case len(missing) > 0:
 		row.Says = "Your plan lists gateways for it that Andon does not know: " + words.Few(missing, maxNamedModels) + "."
+	case surface.Route == plan.RouteGateway && len(surface.Gateways) == 0 && len(l.ObserveSurfaces(l.s).ListGateways(surface)) == 0:
+		row.Says = "Andon knows of no gateway that serves it."
 	default:
 		l.describeStop(r, &row)
 	}

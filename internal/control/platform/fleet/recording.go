@@ -51,6 +51,7 @@ func (p *Point) draftRecordingChange(s *state.State, now time.Time) []core.Draft
 	if mayAlternate {
 		return nil
 	}
+	change.Usual = change.Transcripts && p.joinsPeers(s, func(peer string) bool { return s.Recording[peer] })
 	change.Lost = hasOtherStore && history.Store != ""
 	return []core.Draft{{Kind: entry.TypeRecordingChanged, Body: change}}
 }

@@ -139,11 +139,25 @@ func (c *Service) PinMismatch(pin *correction.Correction) string {
 	if pin.Params.Pin == "" {
 		return ""
 	}
+	text := ""
 	for _, p := range c.Ordered() {
-		for _, m := range p.pinMismatches {
-			if m.Pin == pin.ID {
-				return fmt.Sprintf("gateway %s requested the pinned version %s, but the provider responded with %q", p.Gateway, pin.Params.Pin, api.Short(m.Answered))
-			}
+		text = cmp.Or(text, describePinMismatch(pin, p.Gateway, p.pinMismatches))
+	}
+	for i := range c.hits.Processes {
+		former := &c.hits.Processes[i]
+		found := describePinMismatch(pin, former.Gateway, former.PinMismatches)
+		if found != "" && slices.ContainsFunc(c.ordered, func(p *Point) bool { return c.hasReplaced(p, former) }) {
+			text = cmp.Or(text, found)
+		}
+	}
+	return text
+}
+
+// describePinMismatch returns what one gateway has reported against a pin, or "".
+func describePinMismatch(pin *correction.Correction, gateway string, reported []order.PinMismatch) string {
+	for _, m := range reported {
+		if m.Pin == pin.ID {
+			return fmt.Sprintf("gateway %s requested the pinned version %s, but the provider responded with %q", gateway, pin.Params.Pin, api.Short(m.Answered))
 		}
 	}
 	return ""

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/hitbook"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
@@ -37,13 +38,14 @@ type Service struct {
 	ReadStages func(s *state.State)                    // has restorations take in the reported counts, under mu; package restorations sets it
 	FindHolds  func(requestID string) []api.HoldStatus // it comes from package holds, and is called without locks
 	LostCounts atomic.Pointer[[]counts.Loss]           // why limits lack counts, latest first; package savedcounts sets it
-	endedHits  map[string]api.Hits                     // by correction that has ended: the counts that gateways no longer report
-	matched    map[string]bool                         // corrections whose hits a gateway has reported and then forgotten
 	leaving    map[string]chan struct{}                // by gateway that has asked to leave; closed when it has left
 	firstKey   string                                  // the first pseudonym key that a gateway has reported
 	mixedKeys  bool                                    // another one was reported, too
 	syncs      stateCache
 	lapses     lapseTable // of session filters
+
+	hits         hitbook.Book  // The core's lock guards it.
+	hasFinalHits chan struct{} // The book has counts that no gateway will repeat.
 
 	// Sightings has the versions that providers have named, and SightingChanges counts how often one has changed. The
 	// core's lock guards them. Package changes saves the sightings.
@@ -69,8 +71,8 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{},
-		matched: map[string]bool{}, leaving: map[string]chan struct{}{}}
+	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{},
+		hasFinalHits: make(chan struct{}, 1), leaving: map[string]chan struct{}{}}
 }
 
 // Module returns the package's routes, clock and message handlers.
@@ -78,6 +80,7 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: slices.Concat(c.listRoutes(), c.requestRoutes(), c.failoverRoutes()),
 		Clock:  c.unrecorded,
+		Jobs:   []core.Job{{Name: "saved hits of corrections", Run: c.keepHitsSaved}},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectBeat: c.onHeartbeat,
 			order.SubjectSync: c.onSync,

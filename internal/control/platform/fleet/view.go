@@ -49,19 +49,9 @@ func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Recor
 	if v.Staged = NeedsStages(s, r, now); v.CurrentStatus.Lifted {
 		v.LiftedAt = r.Changed
 	}
+	v.Hits = c.viewHits(s, r)
 	if r.Mode == correction.Shadow && !r.EndRecorded() {
-		v.Counted = new(int64)
-		for _, p := range c.Points {
-			*v.Counted += p.shadows[r.ID]
-		}
-	}
-	if !r.EndRecorded() {
-		v.Hits = c.hitsOf(r)
-	} else {
-		v.Hits = c.hitsOfEnded(s, r)
-	}
-	if v.Hits != nil {
-		markPartial(s, r, v.Hits)
+		v.Counted = new(c.countShadowed(r))
 	}
 	if v.Hits != nil && r.Params.Filter.ReviewsSessions() {
 		v.SessionReviews = &v.Hits.Reviews
@@ -110,38 +100,6 @@ func stagedBy(s *state.State, id string, seq uint64) string {
 		}
 	}
 	return ""
-}
-
-// minuteCurrent is how long after a heartbeat its counts of the last minute are shown.
-const minuteCurrent = 30 * time.Second
-
-// hitsOf adds up what gateways have counted for a correction; nil if none of them counts. The
-// caller holds mu.
-func (c *Service) hitsOf(r *state.Record) *api.Hits {
-	var v *api.Hits
-	var lastMinute int64
-	heard, lately := 0, c.Cfg.Now().Add(-minuteCurrent)
-	for _, p := range c.Points {
-		if p.started.IsZero() {
-			continue
-		}
-		if v == nil {
-			v = &api.Hits{}
-		}
-		h, _ := p.splitHits(r)
-		if p.Seen.After(lately) && (h.LastMinute != nil || h.Calls == 0) {
-			if heard++; h.LastMinute != nil {
-				lastMinute += *h.LastMinute
-			}
-		}
-		*v = p.addHits(*v, r)
-	}
-	if v != nil {
-		if v.Unheard = len(c.Points) - heard; heard > 0 {
-			v.LastMinute = &lastMinute
-		}
-	}
-	return v
 }
 
 func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction, error) {

@@ -3,6 +3,8 @@
 //
 // Changes are stored once a second. A gateway's last request is answered only when it is stored. After a restart or
 // a failover, the running gateways send all their counts again.
+//
+// It also keeps the list of package reviewed.
 package savedcounts
 
 import (
@@ -20,6 +22,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
+	"andon/internal/domain/execution/reviewed"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
 )
@@ -43,11 +46,14 @@ type Service struct {
 
 	mu   sync.Mutex // no lock of Core is taken while it is held
 	book *counts.Book
+
+	sessions reviewedSessions
 }
 
 // New returns the service, with the stored counts read.
 func New(c *core.Core, gateways *fleet.Service) *Service {
 	s := &Service{Core: c, fleet: gateways}
+	s.loadReviewed()
 	var data []byte
 	var err error
 	if c.Cfg.Store != nil {
@@ -63,11 +69,11 @@ func New(c *core.Core, gateways *fleet.Service) *Service {
 	return s
 }
 
-// Module returns the package's message handler and job.
+// Module returns the package's message handlers and jobs.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Bus:  map[string]func(bus.Msg){counts.Subject: c.answerGateway},
-		Jobs: []core.Job{{Name: "saved counts of rate limits", Run: c.run}},
+		Bus:  map[string]func(bus.Msg){counts.Subject: c.answerGateway, reviewed.Subject: c.answerReviewed},
+		Jobs: []core.Job{{Name: "saved counts of rate limits", Run: c.run}, {Name: "list of reviewed sessions", Run: c.keepReviewedStored}},
 	}
 }
 

@@ -111,6 +111,7 @@ func addHits(main, part *api.Hits) *api.Hits {
 	sum.Observed += part.Observed
 	sum.Last = timex.Later(main.Last, part.Last)
 	sum.Partial = main.Partial || part.Partial
+	sum.Carried = main.Carried || part.Carried
 	if main.LastMinute != nil && part.LastMinute != nil {
 		sum.LastMinute = new(*main.LastMinute + *part.LastMinute)
 	}

@@ -26,6 +26,7 @@ func FindInFleet(gateways []api.Point, corrections []api.Correction) []api.Waiti
 		findMissingHooks(gateways),
 		findOlderRules(gateways, corrections),
 		findUncheckedCalls(gateways),
+		findSpreadSessions(gateways),
 	)
 }
 
@@ -169,4 +170,24 @@ func findUncheckedCalls(gateways []api.Point) []api.WaitingItem {
 func IsOlderGateway(p api.Point) bool {
 	all := correction.Correction{Needs: correction.KnownNeeds()}
 	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
+}
+
+// findSpreadSessions returns one item if a load balancer has recently spread agent sessions over several gateways.
+func findSpreadSessions(gateways []api.Point) []api.WaitingItem {
+	most := 0 // Several gateways report the same session, so their counts cannot be added.
+	for i := range gateways {
+		most = max(most, gateways[i].SpreadSessions)
+	}
+	if most == 0 {
+		return nil
+	}
+	return []api.WaitingItem{{
+		Kind: SpreadSessions.Name,
+		Says: "At least " + words.Plural(int64(most), "agent session") + " alternated between gateways in the last hour, so Andon may have missed a loop or a runaway agent. " +
+			"Make your load balancer keep each session on one gateway",
+		Details: "A new session cap also misses earlier steps at other gateways, an allowed request can be held again, and reviews and transcripts are repeated. " +
+			"See docs/operations/gateways.md",
+		Action: SpreadSessions.List,
+		Route:  ops.ListPoints.Spec.RequestLine(),
+	}}
 }

@@ -91,6 +91,10 @@ var (
 		Name: "unchecked-calls", Rank: RankDegraded, Noun: "detection gap", Icon: "agent",
 		List: words.ListAgents.With(), Page: "/agents",
 	})
+	SpreadSessions = declare(Kind{
+		Name: "spread-sessions", Rank: RankOther, Noun: "routing problem", Icon: "agent",
+		List: words.ListGateways.With(), Page: "/gateways",
+	})
 	Incident = declare(Kind{
 		Name: "incident", Rank: RankOther, Noun: "open incident", Icon: "alert",
 		List: words.ListIncidents.With(), Page: "/incidents", link: kinds.Incident.Link, HandledBy: ops.SetStatus.Spec,

@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/order"
 )
 
 func TestHitsArePartialAfterWhateverResetsThem(t *testing.T) {
@@ -28,6 +31,29 @@ func TestHitsArePartialAfterWhateverResetsThem(t *testing.T) {
 		h := api.Hits{Since: at(c.started)}
 		if markPartial(&s, &state.Record{History: c.history}, &h); h.Partial != c.partial || !h.Since.Equal(at(c.since)) {
 			t.Errorf("%s: %+v", name, h)
+		}
+	}
+}
+
+func TestGroup_InheritsProofsAndPinMismatches(t *testing.T) {
+	now := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
+	s := state.New()
+	pin := &state.Record{Correction: correction.Correction{ID: "c-1", Params: correction.Params{Pin: "v1"}}}
+	s.Insert(pin)
+	c := &Service{Core: &core.Core{}}
+	c.Started = now
+	c.Cfg.Now = func() time.Time { return now }
+	c.noteHits(s, &Point{group: "usual"}, &order.Beat{
+		Gateway:       "pod-1",
+		IsFinal:       true,
+		Hits:          map[string]order.Hits{"c-1": {Calls: 1, Endpoints: []string{order.EndpointExtProc}}},
+		PinMismatches: []order.PinMismatch{{Pin: "c-1", Answered: "v2"}},
+	}, now)
+	for group, want := range map[string]bool{"usual": true, "changed": false, "": false} {
+		c.ordered = []*Point{{Gateway: "pod-2", group: group}}
+		hasActed := c.HasActed(c.ordered[0], pin)
+		if mismatch := c.PinMismatch(&pin.Correction); hasActed != want || (mismatch != "") != want {
+			t.Errorf("group %q: has acted: %t; mismatch: %q", group, hasActed, mismatch)
 		}
 	}
 }
