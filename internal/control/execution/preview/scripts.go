@@ -187,17 +187,18 @@ func (c *Service) listDueCorrections(s *state.State, all bool) (due []*correctio
 }
 
 // checkScripts asks the gateways about corrections, and keeps the findings of those that have an ID. Only an answer
-// ends a doubt, so a gateway that is silent cannot make a correction look verified.
+// ends a doubt, so a gateway that is silent or has left cannot make a correction look verified.
 func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Correction) []scriptFinding {
 	current, older := c.splitByScripts()
 	answered, isComplete := c.findUnhooked(ctx, corrections, current)
 	findings := make([]scriptFinding, len(corrections))
+	mayEnd := isComplete && !c.hasLostRecentRecords()
 	previews := 0
 	for i, cor := range corrections {
 		finding, isAsked := c.scripts.get(cor.ID)
 		isOpen := cor.IsOpenToScripts()
-		finding.isUnhooked = isOpen && answered[i].isUnhooked || finding.isUnhooked && !isComplete
-		if isComplete {
+		finding.isUnhooked = isOpen && answered[i].isUnhooked || finding.isUnhooked && !mayEnd
+		if mayEnd {
 			finding.uses = nil
 		}
 		finding.uses = slicesx.AppendUnique(slices.Clone(finding.uses), answered[i].uses...)
@@ -215,4 +216,10 @@ func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Co
 		findings[i] = finding
 	}
 	return findings
+}
+
+// hasLostRecentRecords reports whether records of the last hour have left with a gateway or with its disk.
+func (c *Service) hasLostRecentRecords() bool {
+	lastHour := fleet.Period{Since: c.Cfg.Now().Add(-time.Hour)}
+	return core.Read(c.Core, func(s *state.State) bool { return len(c.fleet.ListLosses(s, fleet.RequestRecords, lastHour)) > 0 })
 }

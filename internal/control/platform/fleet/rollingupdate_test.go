@@ -102,7 +102,7 @@ func (p *pods) listAlertsOf(change func()) (alerts []string) {
 	change()
 	time.Sleep(3 * time.Minute)
 	for _, alert := range p.Alerts.Taken()[before:] {
-		alerts = append(alerts, string(alert.Body))
+		alerts = append(alerts, fmt.Sprintf("%+v", alert))
 	}
 	return alerts
 }
@@ -115,7 +115,7 @@ func TestRollingUpdate_RaisesNoDoubtAndSendsNoAlert(t *testing.T) {
 		p.chat("sim-small", 4)
 		p.apply("stop sim-large")
 		p.apply("filter --in session --detector reviewer org=acme")
-		p.apply("limit 100/1h org=acme")
+		p.apply("limit --requests 100/1h org=acme")
 		p.chat("sim-small", 4)
 		watch := func() {
 			for range 8 {
@@ -272,4 +272,20 @@ func TestSpreadSession_IsAGapAndNoFalseLoop(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRollingUpdate_KeepsADoubtAboutScripts(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startPods(t, 1, "")
+		p.apply("disable tool:send_email --all")
+		p.send("/v1/responses", `{"model":"sim-large","input":"hello","tools":[{"type":"custom","name":"exec"}]}`)
+		for range 2 {
+			time.Sleep(2 * time.Minute)
+			if !p.hasDoubt("c-1", api.DoubtUnhookedScripts) {
+				t.Fatalf("with %v, the assessment is %+v", p.ListGateways(), p.show("c-1").Assessment)
+			}
+			p.RollOut(p.config)
+		}
+	})
 }
