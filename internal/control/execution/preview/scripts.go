@@ -218,8 +218,8 @@ func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Co
 	return findings
 }
 
-// hasLostRecentRecords reports whether records of the last hour have left with a gateway or with its disk.
+// hasLostRecentRecords reports whether recent records have left with a gateway or with its disk.
 func (c *Service) hasLostRecentRecords() bool {
-	lastHour := fleet.Period{Since: c.Cfg.Now().Add(-time.Hour)}
-	return core.Read(c.Core, func(s *state.State) bool { return len(c.fleet.ListLosses(s, fleet.RequestRecords, lastHour)) > 0 })
+	recently := fleet.Period{Since: c.Cfg.Now().Add(-order.ScriptsRecent)}
+	return core.Read(c.Core, func(s *state.State) bool { return len(c.fleet.ListLosses(s, fleet.RequestRecords, recently)) > 0 })
 }

@@ -102,7 +102,7 @@ func (p *pods) listAlertsOf(change func()) (alerts []string) {
 	change()
 	time.Sleep(3 * time.Minute)
 	for _, alert := range p.Alerts.Taken()[before:] {
-		alerts = append(alerts, fmt.Sprintf("%+v", alert))
+		alerts = append(alerts, string(alert.Payload))
 	}
 	return alerts
 }
