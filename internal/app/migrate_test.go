@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/internal/app/transfer"
 	"andon/internal/cli"
+	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -39,6 +40,16 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	database := newClusterDatabase(t)
 	m := newMember(t, "sqlite", "gw-1").start()
 	key, token := m.createKey(), m.a.OperatorToken
+	m.awaitStatus(key, "sim-large", 200)
+	countServed := func(m *member) (served int64) {
+		var usage api.CustomerUsage
+		m.call("GET", "/usage/customers?model=sim-large", "", &usage)
+		for _, customer := range usage.Customers {
+			served += customer.Served
+		}
+		return served
+	}
+	testx.WaitFor(t, "the request in the usage table", func() bool { return countServed(m) == 1 })
 	m.stopModel("sim-large")
 	m.call("POST", "/incidents", `{"title":"Leak"}`, nil)
 	m.call("POST", "/incidents/i-1/notes", `{"text":"a private remark","personal":true}`, nil)
@@ -50,11 +61,17 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 		if status, _, _ := m.chat(key, "sim-large"); status == 200 || m.a.OperatorToken != token {
 			t.Fatalf("the stopped model responds with %d, or the operator's token has changed", status)
 		}
+		if served := countServed(m); served != 1 {
+			t.Errorf("the usage table has %d served requests, want 1", served)
+		}
 		m.runLocally(0, "1 stored value matched", "ledger", "verify")
 		m.runLocally(0, "correction.created", "ledger", "export", "--with-personal")
 	}
 	m.runLocally(1, "is in use", "ledger", "migrate", "--to", database)
 	m.stop()
+	if err := os.RemoveAll(filepath.Join(m.cfg.Data, "signals")); err != nil { // The usage table could be rebuilt from these.
+		t.Fatal(err)
+	}
 	m.runLocally(2, "URL of a PostgreSQL", "ledger", "migrate", "--to", "mysql://db/andon")
 	storeKey := m.cfg.Control.StoreKey
 	m.cfg.Control.StoreKey = ""

@@ -325,3 +325,29 @@ func TestAnAppendWithUnknownOutcomeIsUndone(t *testing.T) {
 		}
 	}
 }
+
+func TestTidy_TrafficPushesNoOtherSignalOut(t *testing.T) {
+	s := newSite(t)
+	began := s.time()
+	var totals []order.GatewaySignal
+	for i := range 100 {
+		totals = append(totals, order.GatewaySignal{Type: signaltype.TrafficCalls, Count: 1, Org: fmt.Sprint("org-", i)})
+	}
+	for number := range uint64(5) {
+		s.add("a", "acme", 1)
+		s.batch(number+1, totals...)
+		s.pass(time.Hour)
+	}
+	s.quota = fileBytes + 5*s.newest().Size/2
+	s.tidy()
+	s.reopen()
+	others := s.all(Filter{Except: signaltype.TrafficCalls})
+	traffic := s.all(Filter{Types: []string{signaltype.TrafficCalls}})
+	if len(others) != 5 || len(traffic) != 200 {
+		t.Errorf("The log has %d totals and %d other signals, want 200 and 5.", len(traffic), len(others))
+	}
+	gaps := s.Gaps(began, s.time())
+	if len(gaps) != 1 || gaps[0].Cause != GapEvicted || !gaps[0].To.Equal(began.Add(2*time.Hour)) {
+		t.Errorf("The gaps are %+v.", gaps)
+	}
+}
