@@ -182,14 +182,18 @@ type TraitTermsAsk struct {
 	Have    string `json:"have,omitempty"` // the version that it has applied
 
 	Fingerprint string `json:"fingerprint,omitempty"` // asks instead for the filter's fingerprint with this hash; the answer is its bytes, or empty
+
+	Senders *SenderReport `json:"senders,omitzero"` // has no entries until the control plane has sent a receipt
 }
 
-// TraitTerms answers a TraitTermsAsk. If the gateway has this version, it holds nothing else.
+// TraitTerms answers a TraitTermsAsk. If the gateway has this version, it holds only the receipt besides.
 type TraitTerms struct {
 	Version string       `json:"version"`
 	MarkKey []byte       `json:"mark_key,omitempty"`    // the secret for new fingerprints; it changes every week
 	Keep    int64        `json:"keep_seconds,omitzero"` // how long traits are kept; 0: until there is no room
 	Erased  []ErasedUser `json:"erased,omitempty"`
+
+	Receipt SenderReceipt `json:"receipt,omitzero"` // only if the gateway has sent Senders
 }
 
 // ErasedUser says that gateways have to delete what they knew about a user at some time.

@@ -122,7 +122,7 @@ var known = []Type{
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},
 	{Name: TrafficBypassed, From: Gateway, Sender: "the control plane", Says: "a model server or provider counted output tokens that no gateway reported", Fields: []string{"usage_source", "rule", "provider_key", "tokens"},
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},
-	{Name: TrafficCampaign, From: Gateway, Sender: gateways, Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
+	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: ModelFaultyVersion, From: Gateway, Sender: "the control plane", Says: "the provider responded with a version that has failed an eval, although gateways asked for another"},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session and its subagents made 500 tool calls, or doubled their calls since the last report", Fields: []string{"tool_calls"}},

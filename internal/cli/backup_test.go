@@ -28,7 +28,7 @@ func installed(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
 	for name, text := range map[string]string{"order.key": "secret", "lists/ab": "content", "gateway/gw-1/state.json": "{}", "lists/cd.part": "half",
-		"fingerprints.key": "weekly", "gateway/gw-1/traits/callers-0": "traits", "gateway/gw-1/transcripts/1/4096": "text"} {
+		"fingerprints.key": "weekly", "campaigns/callers-0": "callers", "gateway/gw-1/traits/callers-0": "traits", "gateway/gw-1/transcripts/1/4096": "text"} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestBackupAndBack(t *testing.T) {
 			t.Errorf("%s: %q %v", name, got, err)
 		}
 	}
-	for _, name := range []string{"lists/cd.part", "fingerprints.key", "gateway/gw-1/traits/callers-0", "gateway/gw-1/transcripts/1/4096"} {
+	for _, name := range []string{"lists/cd.part", "fingerprints.key", "campaigns/callers-0", "gateway/gw-1/traits/callers-0", "gateway/gw-1/transcripts/1/4096"} {
 		if _, err := os.Stat(filepath.Join(to, name)); err == nil {
 			t.Errorf("%s was kept", name)
 		}

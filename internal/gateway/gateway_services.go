@@ -207,7 +207,7 @@ func (g *Gateway) openCounters() {
 func (g *Gateway) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Erase: g.eraseUsers, Signal: g.observed.Add, Reaching: g.callerCorrections}
+		Recorded: g.recorder.Request, Erase: g.eraseUsers, Reaching: g.callerCorrections}
 	if !r.NoFingerprints {
 		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
 	}

@@ -188,11 +188,11 @@ func passing(name string) bool {
 	return strings.HasPrefix(name, ".key-")
 }
 
-// isAboutPrompts reports whether a file has the traits of callers or the weekly key of their prompts' fingerprints.
-// Both are deleted after days, and a backup would keep them for much longer.
+// isAboutPrompts reports whether a file has the traits of callers, their ages for the count of campaigns, or the weekly
+// key of their prompts' fingerprints. All are deleted after days, and a backup would keep them for much longer.
 func isAboutPrompts(name string) bool {
 	isTraits, _ := path.Match("gateway/*/traits/*", name) // The pattern is well formed.
-	return isTraits || name == "fingerprints.key"
+	return isTraits || name == "fingerprints.key" || strings.HasPrefix(name, "campaigns/")
 }
 
 // isTranscriptFolder reports whether a folder has a gateway's transcripts, which must not outlive their deletion.

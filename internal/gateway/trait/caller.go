@@ -27,7 +27,7 @@ const (
 	maxTraitsPerKind = 16  // A caller's next trait of this kind replaces the oldest one.
 	maxNameBytes     = 512 // maxNameBytes limits the name of an organization, a key or a user.
 
-	callerBytes = 368 // callerBytes is the memory of a caller without its strings and traits.
+	callerBytes = 384 // callerBytes is the memory of a caller without its strings and traits.
 	traitBytes  = 56
 
 	// flaggedGrace is how much longer than others a flagged caller may be inactive before it is evicted.
@@ -45,6 +45,10 @@ type caller struct {
 	traits              []traitRecord
 	flagged             bool // A filter, a correction or the provider has objected to a request.
 	dirty               bool // The caller has changed since it was last written.
+
+	// These fields describe the caller's last entry in the senderLog. They are not stored on disk.
+	loggedAt     int64
+	loggedPrompt uint64
 
 	// These fields come from the caller's last request, and decide which corrections apply to the caller.
 	model, tier, surface string

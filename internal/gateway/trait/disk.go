@@ -65,7 +65,7 @@ func (s *Store) loadFiles() {
 		})
 	}
 	s.loadPrompts()
-	s.recountCampaigns()
+	s.restoreSenders()
 }
 
 func (s *Store) loadPrompts() {

@@ -1,6 +1,6 @@
 // Package trait stores the traits that a gateway's callers can have in common, and finds related callers by them.
 // Traits are filter matches, tools, networks, verified attributes, use cases, and fingerprints of prompts (see
-// package mark).
+// package mark). It also tells the control plane who has sent which prompt, for the count of campaigns.
 //
 // Guarantees:
 //   - Requests never wait. Adding one costs a copy into a lock-free queue and a copy of its body. A separate
@@ -51,9 +51,6 @@ type Config struct {
 	// Reaching returns the corrections on callers that currently apply to a request. If the request names no model,
 	// it returns those for any model.
 	Reaching func(q *correction.Request) []string
-
-	// Signal reports a campaign. It may be nil.
-	Signal func(order.GatewaySignal)
 
 	// Erase removes users from the request history. It is called before their erasure counts as complete, and may be
 	// nil.
@@ -107,14 +104,14 @@ type Store struct {
 	skipped   atomic.Int64 // skipped counts the requests whose bodies were skipped.
 	skippedAt atomic.Int64 // skippedAt is when a body was last skipped, in Unix milliseconds.
 
-	loadOnce  sync.Once
-	drainMu   sync.Mutex // drainMu is held while the queue is drained, and guards scratch.
-	scratch   scratchSpace
-	shards    [shardCount]shard
-	prompts   promptLog
-	campaigns campaigns
-	terms     atomic.Pointer[terms]
-	disk      disk
+	loadOnce sync.Once
+	drainMu  sync.Mutex // drainMu is held while the queue is drained, and guards scratch.
+	scratch  scratchSpace
+	shards   [shardCount]shard
+	prompts  promptLog
+	senders  senderLog
+	terms    atomic.Pointer[terms]
+	disk     disk
 }
 
 const (
@@ -255,7 +252,7 @@ func (s *Store) drainQueue() {
 			s.fingerprintBody(call.Prompt)
 		}
 		if call.Request != nil {
-			s.detectCampaign(&call, s.storeTraits(&call))
+			s.logSender(&call, s.storeTraits(&call))
 			if wasReadAhead {
 				sparePrompts.Put(call.Prompt)
 			}

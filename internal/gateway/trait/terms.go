@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/lib/mark"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -58,31 +59,52 @@ func (s *Store) computeCutoffs() (traits, prompts int64) {
 	return traits, max(traits, now-s.cfg.KeepPrompts.Milliseconds())
 }
 
-// termsInterval is how often the gateway asks the control plane for new terms.
-const termsInterval = 5 * time.Second
+const (
+	termsInterval      = 5 * time.Second        // The gateway asks the control plane for new terms at least this often.
+	reportInterval     = 500 * time.Millisecond // It asks this often while it has senders to report.
+	finalReportTimeout = time.Second
+)
 
-// Follow polls the control plane for the terms until ctx ends. While it gets no response, the last terms stay active.
+// Follow polls the control plane for the terms, and reports the senders of prompts in the same messages. While it gets
+// no response, the last terms stay active. When ctx ends, it reports the remaining senders and returns.
 func (s *Store) Follow(ctx context.Context, gateway string, ask func(ctx context.Context, data []byte) ([]byte, error)) {
 	if s == nil {
 		return
 	}
 	s.loadOnce.Do(s.loadFiles)
-	for wait := 25 * time.Millisecond; ; wait = min(2*wait, termsInterval) {
+	for wait := 25 * time.Millisecond; ctx.Err() == nil; wait = min(2*wait, termsInterval) {
 		if s.fetchTerms(ctx, gateway, ask) {
-			wait = termsInterval
+			wait = reportInterval
+			s.awaitNextPoll(ctx)
+		} else {
+			_ = timex.Sleep(ctx, wait) // Its only error is that ctx has ended.
 		}
-		select {
-		case <-ctx.Done():
+	}
+	s.drainQueue()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalReportTimeout)
+	defer cancel()
+	for range 2 * maxSenders / order.MaxSenders {
+		if !s.hasUndeliveredSenders() || !s.fetchTerms(ctx, gateway, ask) {
 			return
-		case <-time.After(wait):
 		}
 	}
 }
 
+// awaitNextPoll returns when the terms are due, there are senders to report, or ctx ends.
+func (s *Store) awaitNextPoll(ctx context.Context) {
+	for range int(termsInterval / reportInterval) {
+		if timex.Sleep(ctx, reportInterval) != nil || s.hasUndeliveredSenders() {
+			return
+		}
+	}
+}
+
+// fetchTerms sends one report of senders, and applies the terms in the response.
 func (s *Store) fetchTerms(ctx context.Context, gateway string, ask func(context.Context, []byte) ([]byte, error)) (answered bool) {
 	ctx, cancel := context.WithTimeout(ctx, termsInterval)
 	defer cancel()
-	data, err := json.Marshal(order.TraitTermsAsk{Gateway: gateway, Have: s.terms.Load().Version})
+	report, upTo := s.draftSenderReport()
+	data, err := json.Marshal(order.TraitTermsAsk{Gateway: gateway, Have: s.terms.Load().Version, Senders: report})
 	if err == nil {
 		data, err = ask(ctx, data)
 	}
@@ -90,6 +112,7 @@ func (s *Store) fetchTerms(ctx context.Context, gateway string, ask func(context
 	if err != nil || json.Unmarshal(data, &got) != nil || got.Version == "" {
 		return false
 	}
+	s.acceptReceipt(got.Receipt, upTo)
 	s.Apply(&got)
 	return true
 }
@@ -144,6 +167,7 @@ func (s *Store) Apply(got *order.TraitTerms) {
 func (s *Store) eraseUsers(users map[uint64]bool) {
 	s.drainQueue()
 	s.prompts.eraseUsers(users)
+	s.eraseSenders(users)
 	s.eachShard(func(sh *shard) {
 		for _, c := range sh.callers {
 			if users[c.user] {

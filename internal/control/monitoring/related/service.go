@@ -2,6 +2,7 @@
 // incident, makes named lists of them, notices who comes back after a block, and reveals the name
 // behind a pseudonym. Gateways hold the traits and the names (gateway/trait); this package asks
 // them, and stores only the key for fingerprints of prompts, and the fingerprints that filters match.
+// It also runs the count of campaigns (package campaigns) on what gateways report.
 //
 // Guarantees:
 //   - An answer says which gateways are missing from it, and since when each knows its callers.
@@ -17,6 +18,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/monitoring/campaigns"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
@@ -37,11 +39,12 @@ type Service struct {
 	searches  searches
 	previewed choices
 	key       markKey
+	campaigns *campaigns.Counter
 }
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service, lists *namedlist.Service, signals *signallog.Service) *Service {
-	return &Service{Core: c, fleet: fleet, traffic: traffic, lists: lists, signals: signals, turns: make(chan struct{}, 2), searches: searches{at: map[searchKey]time.Time{}}}
+	return &Service{Core: c, fleet: fleet, traffic: traffic, lists: lists, signals: signals, campaigns: campaigns.New(c.Cfg.Store), turns: make(chan struct{}, 2), searches: searches{at: map[searchKey]time.Time{}}}
 }
 
 // Module returns the package's routes, actions, message handlers and jobs.
@@ -55,6 +58,6 @@ func (c *Service) Module() core.Module {
 		),
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": core.TypedAction(c.draftErasure)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
-		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}},
+		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}, {Name: "campaigns", Run: c.watchCampaigns}},
 	}
 }

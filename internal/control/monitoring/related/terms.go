@@ -63,7 +63,7 @@ func keep(s *state.State, now time.Time) time.Duration {
 	return cmp.Or(time.Duration(s.Retention.Rules["requests"].Keeps(now)), defaultKeep)
 }
 
-// onTerms tells a gateway how to keep traits, or sends it the fingerprint of a filter.
+// onTerms tells a gateway how to keep traits and counts the senders that it reports, or sends it the fingerprint of a filter.
 func (c *Service) onTerms(m bus.Msg) {
 	var q order.TraitTermsAsk
 	if json.Unmarshal(m.Data, &q) != nil || !c.Speaks(m, order.SubjectTraitTerms, q.Gateway) {
@@ -88,6 +88,7 @@ func (c *Service) onTerms(m bus.Msg) {
 	if t.Version = fmt.Sprintf("%.16x", sha256.Sum256(fmt.Append(nil, secret, t.Keep, len(t.Erased), last))); t.Version == q.Have {
 		t = order.TraitTerms{Version: t.Version}
 	}
+	t.Receipt = c.countSenders(q.Senders, now)
 	if data, err := json.Marshal(t); err == nil {
 		c.Answer(m, data)
 	}
