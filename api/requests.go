@@ -13,13 +13,26 @@ type RequestList struct {
 	Since       time.Time               `json:"since,omitzero"` // from this time on, the gateways that answered have all their requests; missing: none answered
 	Total       int64                   `json:"total"`          // number of requests that match, on all pages
 	Callers     []order.RequestCaller   `json:"callers"`        // who made them, the most requests first; at most 100
-	CallerCount int64                   `json:"caller_count"`   // number of different callers on all pages; if one gateway has more than 1,000, some may count twice
+	CallerCount int64                   `json:"caller_count"`   // number of different callers on all pages
 	Corrections []Correction            `json:"corrections"`    // those that the requests on this page name
 	Lost        int64                   `json:"lost,omitempty"` // number of requests that gateways could not record, since their start
 	Missing     []MissingRecord         `json:"missing"`        // what the answer lacks
 	Like        *Likeness               `json:"like,omitempty"` // only of a search for related callers, which lists callers by how close they are, and no requests
 
 	UpperBound bool `json:"upper_bound,omitzero"` // with the filter change: some of the requests may not have got the change
+
+	CallerCountEstimated bool      `json:"caller_count_estimated,omitzero"` // caller_count is not exact: there are more than 4,096 callers, or an older gateway has more than 1,000
+	UnreadBefore         time.Time `json:"unread_before,omitzero"`          // the search used up its budget; to go on, raise budget or send this value as until
+	OlderDeleted         bool      `json:"older_deleted,omitzero"`          // a gateway has deleted records from before since
+}
+
+// HeaderProgress is a request header of an export. If it is "true", the export has a line {"progress": ExportProgress}
+// about every second. Older control planes ignore it.
+const HeaderProgress = "Andon-Progress"
+
+// ExportProgress says how far an export is. It reads the oldest records first.
+type ExportProgress struct {
+	Reached time.Time `json:"reached,omitzero"` // every gateway has been read up to this time; missing: unknown
 }
 
 // HeaderMissing is a response header of an export. Each value is a MissingRecord as JSON.

@@ -2,6 +2,8 @@ package order
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
 	"strings"
 	"time"
 )
@@ -81,12 +83,21 @@ type RequestCaller struct {
 	Spend float64 `json:"spend,omitzero"` // US dollars at the current prices; older gateways do not send it
 }
 
+// Hash identifies the caller in a Sketch. It is the same at every gateway.
+func (c RequestCaller) Hash() uint64 {
+	sum := sha256.Sum256([]byte(c.Org + "\x00" + c.Key + "\x00" + strings.TrimPrefix(c.User, "~")))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
 // Bounds of a gateway's answer.
 const (
 	MaxRecordedRequests = 501 // a page, and one that says whether there are more
 	MaxRequestCallers   = 1000
 	MaxTrafficSlots     = 1500
 )
+
+// MaxSearchBudget limits RequestsAsk.BudgetMS, so that a search ends before clients and proxies give up.
+const MaxSearchBudget = 30 * time.Second
 
 // RequestsAsk asks for recorded requests. Each value that is set has to match.
 type RequestsAsk struct {
@@ -114,6 +125,11 @@ type RequestsAsk struct {
 	Version string        `json:"version,omitempty"` // the configured or the served version; older gateways ignore it
 	Change  *ChangeFilter `json:"change,omitzero"`   // older gateways ignore it
 	Prompts *PromptsAsk   `json:"prompts,omitzero"`  // replaces the rest of the question; older gateways ignore it
+
+	// BudgetMS is how long a gateway may go on searching, from its newest records back into its files. Without it, and
+	// at older gateways, a search reads only the records in memory.
+	BudgetMS   int64     `json:"budget_ms,omitzero"`
+	FilesSince time.Time `json:"files_since,omitzero"` // no earlier request can match, so earlier files need not be read
 
 	// Export asks the gateways that it names for a page of all their records, including those on
 	// disk, in the order in which they were recorded. Older gateways ignore it.
@@ -167,6 +183,10 @@ type Requests struct {
 
 	Until time.Time    `json:"until,omitzero"` // repeats that of the question, unless the gateway has ignored it
 	Next  *ExportPlace `json:"next,omitzero"`  // of an export; nil after its last page
+
+	Unread     bool      `json:"unread,omitzero"`      // with Deleted: it still has records before Since, but the budget did not allow reading them
+	Reached    time.Time `json:"reached,omitzero"`     // of an export: when the last request ended that this page has looked at
+	AllCallers *Sketch   `json:"all_callers,omitzero"` // the Hash of every caller, if Callers lacks some; older gateways do not send it
 
 	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
 

@@ -85,7 +85,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 		if len(ids) != 120 || ids[0] != "gw-1-A" || ids[1] != "gw-2-A" || ids[119] != "gw-2-|" {
 			t.Errorf("%d requests: %v", len(ids), ids)
 		}
-		if l.Total != 120 || !l.Since.Equal(at.Add(-time.Hour)) || l.CallerCount != 5 || l.Callers[0].Requests != 100 || l.Callers[0].Key != "k-1" || len(l.Corrections) != 1 || l.Corrections[0].ID != "c-1" {
+		if l.Total != 120 || !l.Since.Equal(at.Add(-time.Hour)) || l.CallerCount != 3 || !l.CallerCountEstimated || l.Callers[0].Requests != 100 || l.Callers[0].Key != "k-1" || len(l.Corrections) != 1 || l.Corrections[0].ID != "c-1" {
 			t.Errorf("%s", jsonText(l))
 		}
 		w.gate("gw-mute", true).recorder(noRequests, noTraffic)

@@ -3,6 +3,7 @@ package ops
 import (
 	"net/http"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/order"
@@ -79,6 +80,8 @@ var GetPointReport = declare[None, api.GatewayReport](Spec{
 	},
 })
 
+var requestBudget = number("budget", "seconds for which each gateway may search its records, newest first; 0 reads only those in memory; default: 1", 0, int(order.MaxSearchBudget/time.Second))
+
 var requestUntil = query("until", "only requests that ended before this time")
 
 var ListRequests = declare[None, api.RequestList](Spec{
@@ -86,7 +89,7 @@ var ListRequests = declare[None, api.RequestList](Spec{
 	ID:      "listRequests",
 	Summary: "List completed requests and their callers",
 	Details: "Gateways keep metadata about recent requests, with pseudonyms for users and without prompts or " +
-		"responses. Without `since`, all recorded requests are included.",
+		"responses. A search goes back as far as `budget` allows. In the response, `since` and `missing` say what it covers.",
 	Permission: mayExplainRequests,
 	Params: []Param{
 		requestModelFilter,
@@ -101,6 +104,7 @@ var ListRequests = declare[None, api.RequestList](Spec{
 		requestSince,
 		flag("brief", "if true, omits the summary of callers unless who is set"),
 		requestMaxAge,
+		requestBudget,
 		requestUntil,
 		query("order", "sort order; default: newest first", "newest", "oldest"),
 		query("after", "page cursor, from the next field of the previous page"),
@@ -110,7 +114,7 @@ var ListRequests = declare[None, api.RequestList](Spec{
 		flag("common", "with like, true: include callers who share only widespread traits"),
 		flag("common_text", "with like, true: include callers whose prompts share only text that is common for the API key"),
 		query("incident", "with like: ID of the open incident that the search belongs to"),
-		query("format", "jsonl: export every matching request, including those on disk, as JSON Lines. The audit log records the export. Each Andon-Missing header names a gap; if more gaps appear, a last line lists them as missing and the connection is cut", "json", "jsonl"),
+		query("format", "jsonl: export every matching request, including those on disk, as JSON Lines. The audit log records the export. Each Andon-Missing header names a gap; if more gaps appear, a last line lists them as missing and the connection is cut. With the request header Andon-Progress: true, lines with the field progress say how far the export is", "json", "jsonl"),
 	},
 })
 
@@ -135,6 +139,7 @@ var GetUsage = declare[None, api.Usage](Spec{
 		query("by", "return separate rows for each organization, API key or requested model", "org", "key", "model"),
 		number("slot", "return separate rows for time slots of this many seconds; since is then rounded down to a slot, and defaults to one hour ago", 10, 86400),
 		requestMaxAge,
+		requestBudget,
 	},
 })
 

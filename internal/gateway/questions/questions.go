@@ -2,12 +2,14 @@
 // what a correction would do, which requests and background jobs it has seen, which callers are related, and what a
 // snapshot for evidence holds.
 //
-// Answers are computed on the goroutines of the bus, and no request waits for them. A question that cannot be read gets
-// no answer. Every answer names the gateway, because all gateways can reply to the same question.
+// Answers are computed on the goroutines of the bus, or beside them for a search of files, and no request waits for
+// them. A question that cannot be read gets no answer.
+// Every answer names the gateway, because all gateways can reply to the same question.
 package questions
 
 import (
 	"cmp"
+	"sync/atomic"
 
 	"github.com/go-json-experiment/json"
 
@@ -54,7 +56,7 @@ func (r *Responder) Listen(b follow.Bus) error {
 		order.SubjectExplain:  respondWith(r.explainRequest),
 		order.SubjectLive:     r.respondWithPreview,
 		order.SubjectPreviews: respondWith(r.previewAll),
-		order.SubjectRequests: respondWith(r.ListRequests),
+		order.SubjectRequests: r.newRequestsHandler(),
 		order.SubjectTraffic:  r.respondWithTraffic,
 		order.SubjectWorks:    respondWith(r.listJobs),
 		order.SubjectTraits:   respondWith(r.findTraits),
@@ -126,6 +128,32 @@ func (r *Responder) previewAll(q *order.PreviewsAsk) *order.Previews {
 	return q.Answer(r.Name, r.Previews.Preview)
 }
 
+// maxFileSearches limits the searches that read files at the same time. A further one reads only the memory, and says so.
+const maxFileSearches = 8
+
+// newRequestsHandler returns the handler of order.SubjectRequests. The bus delivers one message at a time, so a search
+// with a budget runs beside it. Otherwise it would delay the questions that a preview asks.
+func (r *Responder) newRequestsHandler() func(bus.Msg) {
+	var running atomic.Int32
+	return func(m bus.Msg) {
+		q := new(order.RequestsAsk)
+		if json.Unmarshal(m.Data, q) != nil {
+			return
+		}
+		if q.BudgetMS == 0 || running.Load() >= maxFileSearches {
+			q.BudgetMS = 0
+			send(m, r.ListRequests(q))
+			return
+		}
+		running.Add(1)
+		go func() {
+			answer := r.ListRequests(q)
+			running.Add(-1)
+			send(m, answer)
+		}()
+	}
+}
+
 // ListRequests answers a question about recorded requests: a search, a page of an export, or a report.
 func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
 	a := r.findRequests(q)
@@ -145,7 +173,7 @@ func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 	case q.Scripts != nil:
 		return &order.Requests{Scripts: r.Previews.FindScripts(q.Scripts, r.Lineage)}
 	case q.Report != nil && q.Report.Gateway == r.Name:
-		a := r.Recorder.Report(q.Report.Since)
+		a := r.Recorder.Report(q.Report.Since, q.BudgetMS)
 		if a.Report != nil {
 			a.Report.Mode = cmp.Or(r.Mode, order.ModeEnforce)
 		}

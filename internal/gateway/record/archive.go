@@ -51,16 +51,25 @@ func (r *Recorder) archiveLocked(s *segment) {
 	if r.files.of == s {
 		r.files.close()
 	}
-	name, a := r.files.name(s.file), archived{number: s.file, first: math.MaxInt64, rows: len(s.rows)}
-	for i := range s.rows {
-		a.first, a.last = min(a.first, s.rows[i].end()), max(a.last, s.rows[i].end())
-	}
+	name := r.files.name(s.file)
+	a := archived{number: s.file, rows: len(s.rows)}
+	a.first, a.last = s.findPeriod()
 	if info, err := os.Stat(name); err != nil || os.Rename(name, r.pathOf(a)) != nil {
 		r.removeFile(name)
 	} else {
 		a.size = info.Size()
 		r.archive = append(r.archive, a)
 	}
+}
+
+// findPeriod returns when the segment's earliest and latest calls ended, in Unix ns.
+func (s *segment) findPeriod() (first, last int64) {
+	first = math.MaxInt64
+	for i := range s.rows {
+		first = min(first, s.rows[i].end())
+		last = max(last, s.rows[i].end())
+	}
+	return first, last
 }
 
 // pruneArchiveLocked deletes the files that are too old or do not fit.
@@ -83,8 +92,17 @@ func (r *Recorder) removeFile(name string) {
 
 // readArchived returns as much of an archived segment as can be read. It needs no lock.
 func (r *Recorder) readArchived(a archived) (s *segment, whole bool) {
-	s = &segment{file: a.number}
-	err := (&Recorder{names: r.names, table: newTable()}).readSegment(r.pathOf(a), s)
+	data, err := readSegmentFile(r.pathOf(a))
+	if err != nil {
+		return &segment{file: a.number}, false
+	}
+	return r.decodeArchived(a, data)
+}
+
+// decodeArchived is readArchived for a file whose bytes have been read.
+func (r *Recorder) decodeArchived(a archived, data []byte) (s *segment, whole bool) {
+	s = &segment{file: a.number, rows: make([]row, 0, min(max(a.rows, 0), len(data)/oldBytes))}
+	err := (&Recorder{names: r.names, table: newTable()}).decodeSegment(r.pathOf(a), data, s)
 	return s, err == nil && len(s.rows) == a.rows
 }
 

@@ -102,7 +102,7 @@ func (c *changeSearch) matchVersion(p *profile, f found, isAfter bool) (matches,
 }
 
 // countChange counts the matching requests and their users, by organization and model.
-func (w *search) countChange(segments []segment) {
+func (w *search) countChange() {
 	type member struct {
 		group int
 		user  uint64
@@ -110,7 +110,7 @@ func (w *search) countChange(segments []segment) {
 	counts := w.changeCounts
 	positions := map[[2]string]int{}
 	members := map[member]bool{}
-	w.scan(segments, func(p *profile, f found) {
+	w.scan(func(p *profile, f found) {
 		w.total++
 		name := [2]string{valid(p.req.Org), valid(p.findAnsweringModel(f.x))}
 		position, isKnown := positions[name]

@@ -8,7 +8,7 @@ import (
 	"andon/order"
 )
 
-// maxExportPage limits the rows that one page of an export looks at.
+// maxExportPage limits the calls on one page of an export.
 const maxExportPage = 8192
 
 // Export returns the page at a place, from the archive or from memory. A page may be empty without
@@ -23,19 +23,25 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	r.mu.Lock()
 	segments := r.viewLocked()
 	archive := r.archive
-	out.Since, out.Lost = r.exportableSinceLocked(), r.lost.Load()
+	out.Since, _ = r.findStartLocked()
+	out.Lost = r.lost.Load()
 	r.mu.Unlock()
 	lacks := func(end int64) { out.Since = timex.Later(out.Since, time.Unix(0, end+1)) }
-	w := r.newSearch(q)
+	forward := *q
+	forward.Oldest = true
+	w := r.newSearch(&forward)
 	out.Change = w.changeCounts
 	var s *segment
-	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && a.last >= w.since && a.first < w.until }); i >= 0 {
+	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && w.needsFile(a) }); i >= 0 {
 		var whole bool
-		if s, whole = r.readArchived(archive[i]); !whole {
+		s, whole = w.readFile(archive[i])
+		out.Reached = time.Unix(0, archive[i].last).UTC()
+		if !whole {
 			lacks(archive[i].last)
 		}
 	} else if i := slices.IndexFunc(segments, func(s segment) bool { return s.file >= at.Segment }); i >= 0 {
 		s = &segments[i]
+		out.Reached = latest(time.Time{}, s).UTC()
 	} else {
 		return out
 	}
@@ -45,9 +51,6 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	w.replaced.collect(*s)
 	w.replaced.collect(segments...)
 	s.rows, out.Next = s.rows[min(max(at.Row, 0), len(s.rows)):], &order.ExportPlace{Segment: s.file + 1}
-	if limit := min(max(q.Limit, 1), maxExportPage); len(s.rows) > limit {
-		s.rows, out.Next = s.rows[:limit], &order.ExportPlace{Segment: s.file, Row: at.Row + limit}
-	}
 	if n := len(s.rows); n > 0 && s.rows[n-1].call == 0 { // The first release recorded no IDs.
 		lacks(s.rows[n-1].end())
 	}
@@ -55,12 +58,26 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	if len(s.rows) > 0 && len(segments) > 0 && s.file == segments[len(segments)-1].file && s.rows[0].end()-lag > w.until {
 		out.Next = nil // Otherwise the export could follow new traffic forever.
 	}
-	w.segment(s, func(_ *profile, f found) { out.Requests = append(out.Requests, r.describePriced(f)) })
+	limit := min(max(q.Limit, 1), maxExportPage)
+	var left *row // the first match that does not fit
+	w.segment(s, func(_ *profile, f found) {
+		if len(out.Requests) < limit {
+			out.Requests = append(out.Requests, r.describePriced(f))
+		} else if left == nil {
+			left = f.x
+		}
+	})
+	for i := range s.rows {
+		if &s.rows[i] == left {
+			out.Next = &order.ExportPlace{Segment: s.file, Row: at.Row + i}
+			out.Reached = time.Unix(0, left.end()).UTC()
+		}
+	}
 	return out
 }
 
-// exportableSinceLocked returns the time from which no segment is missing.
-func (r *Recorder) exportableSinceLocked() time.Time {
+// findStartLocked returns the time from which no segment is missing, and whether there were earlier ones.
+func (r *Recorder) findStartLocked() (start time.Time, isDeleted bool) {
 	since, oldest := r.from.UnixNano(), r.numbered+1
 	if len(r.segments) > 0 {
 		oldest = r.segments[0].file
@@ -71,5 +88,5 @@ func (r *Recorder) exportableSinceLocked() time.Time {
 	if oldest == 1 { // The quiet time before the very first call is covered too.
 		since = min(since, r.traffic.coarse.from)
 	}
-	return time.Unix(0, since)
+	return time.Unix(0, since), oldest > 1
 }

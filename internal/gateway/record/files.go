@@ -97,16 +97,28 @@ func (f *files) name(n uint64) string { return filepath.Join(f.dir, fmt.Sprintf(
 
 // readSegment adds the contents of a file to s, up to the first damage. It deletes a file that is of no use.
 func (r *Recorder) readSegment(name string, s *segment) error {
-	if info, err := os.Stat(name); err != nil {
-		return err
-	} else if info.Size() > int64(MaxRequests*rowBytes)+maxProfiles*2 {
-		os.Remove(name)
-		return fmt.Errorf("the request history file is too large (%d bytes)", info.Size())
-	}
-	data, err := os.ReadFile(name)
+	data, err := readSegmentFile(name)
 	if err != nil {
 		return err
 	}
+	return r.decodeSegment(name, data, s)
+}
+
+// readSegmentFile returns the bytes of a file. It deletes one that is too large to be a segment.
+func readSegmentFile(name string) ([]byte, error) {
+	info, err := os.Stat(name)
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() > int64(MaxRequests*rowBytes)+maxProfiles*2 {
+		os.Remove(name)
+		return nil, fmt.Errorf("the request history file is too large (%d bytes)", info.Size())
+	}
+	return os.ReadFile(name)
+}
+
+// decodeSegment is readSegment for a file whose bytes have been read.
+func (r *Recorder) decodeSegment(name string, data []byte, s *segment) (err error) {
 	format, size := magic, rowBytes
 	if bytes.HasPrefix(data, []byte(untracedMagic)) {
 		format, size = untracedMagic, untracedBytes
@@ -157,19 +169,29 @@ func readHead(data []byte, prefix string) (rest []byte, boot string, err error) 
 	return rest[k+int(n):], string(rest[k : k+int(n)]), nil
 }
 
-// frame reads one frame with rows of the given size, completely or not at all.
-func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
+// cutFrame checks the first frame, and returns its payload and the frames after it.
+func cutFrame(data []byte) (payload, rest []byte, err error) {
 	le := binary.LittleEndian
 	if len(data) < 16 {
-		return nil, fmt.Errorf("the request history file is truncated")
+		return nil, nil, fmt.Errorf("the request history file is truncated")
 	}
 	size := le.Uint32(data)
 	if size < 8 || size > maxFrame || int(size) > len(data)-8 {
-		return nil, fmt.Errorf("the request history file is truncated")
+		return nil, nil, fmt.Errorf("the request history file is truncated")
 	}
-	payload, rest := data[8:8+size], data[8+size:]
+	payload = data[8 : 8+size]
 	if crc32.Checksum(payload, castagnoli) != le.Uint32(data[4:]) {
-		return nil, fmt.Errorf("a block of the request history file has a wrong checksum")
+		return nil, nil, fmt.Errorf("a block of the request history file has a wrong checksum")
+	}
+	return payload, data[8+size:], nil
+}
+
+// frame reads one frame with rows of the given size, completely or not at all.
+func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
+	le := binary.LittleEndian
+	payload, rest, err := cutFrame(data)
+	if err != nil {
+		return nil, err
 	}
 	profiles, rows := le.Uint32(payload), le.Uint32(payload[4:])
 	payload = payload[8:]

@@ -11,7 +11,7 @@ import (
 // requests newest first.
 type folder struct {
 	runs  map[runKey]*run
-	sizes map[*row]int64 // the length of each run of two or more requests, by its newest row
+	sizes map[callID]int64 // the length of each run of two or more requests, by its newest call
 }
 
 type runKey struct {
@@ -20,18 +20,19 @@ type runKey struct {
 }
 
 type run struct {
-	newest *row
-	calls  []order.CalledTool
-	goesOn bool // its oldest request so far repeats the one before
+	newest  callID
+	outcome Outcome
+	calls   []order.CalledTool
+	goesOn  bool // its oldest request so far repeats the one before
 }
 
-func newFolder() *folder { return &folder{runs: map[runKey]*run{}, sizes: map[*row]int64{}} }
+func newFolder() *folder { return &folder{runs: map[runKey]*run{}, sizes: map[callID]int64{}} }
 
 // fold reports whether a newer request stands for this one.
-func (f *folder) fold(key runKey, x *row, tools calledtools.List) bool {
+func (f *folder) fold(key runKey, call found, tools calledtools.List) bool {
 	current := f.runs[key]
-	if current == nil || !current.goesOn || current.newest.outcome != x.outcome || !slices.EqualFunc(current.calls, tools.Calls, isSameEntry) {
-		f.runs[key] = &run{newest: x, calls: tools.Calls, goesOn: tools.IsRepeat}
+	if current == nil || !current.goesOn || current.outcome != call.x.outcome || !slices.EqualFunc(current.calls, tools.Calls, isSameEntry) {
+		f.runs[key] = &run{newest: call.identify(), outcome: call.x.outcome, calls: tools.Calls, goesOn: tools.IsRepeat}
 		return false
 	}
 	current.goesOn = tools.IsRepeat

@@ -6,7 +6,8 @@
 //   - Storage is bounded: at most Config.Requests records of 152 bytes, a response ID, a version and on average 384 bytes for
 //     the session and tools, none older than Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
 //     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
-//   - Records that leave memory stay in files for exports, within Config.Disk and Config.Keep.
+//   - Records that leave memory stay in files for searches and exports, within Config.Disk and Config.Keep.
+//     A search reads them within a budget of time, one file at a time, and says how far back it got.
 //   - Records are pseudonymous: end users and addresses are stored only as pseudonyms (see
 //     [Pseudonyms]), and no prompts, answers, tool arguments or secrets at all. Orgs, key ids, tiers and verified
 //     attributes are stored as they are, since corrections and dependent systems refer to them.
@@ -142,6 +143,8 @@ type Recorder struct {
 
 	id string // see ID
 
+	memoryTurn, fileTurn turn // They are separate, so that a long search does not delay a question about recent calls.
+
 	mu       sync.Mutex // held by the worker for each batch, and to create a view
 	segments []*segment // oldest first; the last one is being filled
 	archive  []archived // oldest first
@@ -183,6 +186,8 @@ func New(cfg Config, names *Pseudonyms) *Recorder {
 	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
 		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
 	r.unchecked = queue.NewFair[calledtools.Caller, uncheckedCall](maxUnchecked, turnWork)
+	r.memoryTurn = make(turn, 1)
+	r.fileTurn = make(turn, 1)
 	if cfg.Dir != "" {
 		r.open()
 	}

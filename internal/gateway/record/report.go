@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -27,50 +28,50 @@ func ticksOf(added time.Duration) uint16 {
 	return uint16(min((added+addedTick-1)/addedTick, math.MaxUint16))
 }
 
-// Report summarizes the calls that have ended since the given time. It leaves Report.Mode empty.
-func (r *Recorder) Report(since time.Time) *order.Requests {
+// Report summarizes the calls that have ended since the given time, as far as the budget allows. It leaves
+// Report.Mode empty.
+func (r *Recorder) Report(since time.Time, budgetMS int64) *order.Requests {
 	if r == nil {
 		return &order.Requests{Why: unrecorded}
 	}
-	segments := r.view()
-	r.mu.Lock()
-	report := &order.Report{Since: slices.MaxFunc([]time.Time{since, r.from}, time.Time.Compare).UTC()}
-	r.mu.Unlock()
+	report := &order.Report{}
 	var added []uint16
-	byProfile := map[*profile]int64{}
-	r.newSearch(&order.RequestsAsk{Since: since}).scan(segments, func(p *profile, f found) {
+	corrections := map[string]int64{}
+	unknown := map[string]map[string]int64{UnknownModel: {}, UnknownRoute: {}}
+	w := r.startSearch(&order.RequestsAsk{Since: since, BudgetMS: budgetMS})
+	w.scan(func(p *profile, f found) {
 		if order.ReservedOrg(p.req.Org) {
 			return
 		}
-		byProfile[p]++
+		report.Requests++
+		if p.req.Org != "" {
+			report.WithOrg++
+		}
 		if f.x.first() != 0 {
 			report.WithUser++
 		}
 		if f.x.added != 0 {
 			added = append(added, f.x.added)
 		}
-	})
-	corrections, unknown := map[string]int64{}, map[string]map[string]int64{UnknownModel: {}, UnknownRoute: {}}
-	for p, n := range byProfile {
-		if report.Requests += n; p.req.Org != "" {
-			report.WithOrg += n
-		}
 		for _, id := range p.shadows {
-			corrections[id] += n
+			corrections[id]++
 		}
 		if p.code == Unreadable {
-			report.Unreadable += n
+			report.Unreadable++
 		} else if names := unknown[p.code]; names != nil {
-			names[valid(p.name)] += n
+			names[valid(p.name)]++
 		}
-	}
+	})
+	out := &order.Requests{Report: report}
+	w.reportExtent(out)
+	report.Since = timex.Later(since, out.Since).UTC()
 	for _, id := range slices.Sorted(maps.Keys(corrections)) {
 		report.Corrections = append(report.Corrections, order.CorrectionRequests{ID: id, Requests: corrections[id]})
 	}
 	report.UnknownModels, report.UnknownRoutes = listCommonest(unknown[UnknownModel]), listCommonest(unknown[UnknownRoute])
 	slices.Sort(added)
 	report.AddedMS = order.AddedLatency{P50: findPercentile(added, 50), P99: findPercentile(added, 99)}
-	return &order.Requests{Report: report}
+	return out
 }
 
 func listCommonest(requests map[string]int64) (list []order.NamedRequests) {

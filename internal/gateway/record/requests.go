@@ -46,12 +46,24 @@ type caller struct {
 	user     uint64
 }
 
+// describe returns the caller as answers name it, without totals.
+func (k caller) describe() order.RequestCaller {
+	c := order.RequestCaller{Org: k.org, Key: k.key}
+	if k.user != 0 {
+		c.User = text(k.user)
+	}
+	return c
+}
+
 // found is a call that was asked for.
 type found struct {
 	end int64 // Unix ns
 	s   *segment
 	x   *row
 }
+
+// identify returns an ID of the call that does not refer to its segment.
+func (f found) identify() callID { return callID{f.s.boot, f.x.call >> 16} }
 
 // search is the state of one question for calls.
 type search struct {
@@ -68,7 +80,15 @@ type search struct {
 	by    map[caller]*order.RequestCaller
 	total int64
 
-	folded map[*row]int64 // how many calls a found one stands for, if that is more than one
+	allCallers order.Sketch // Until the search ends, it has only those that do not fit into by.
+
+	history       history
+	budget        time.Duration // 0: it reads all segments in memory, and no file
+	deadline      time.Time
+	unreadSegment uint64    // the newest one that the budget did not allow reading; 0: there is none
+	unreadBefore  time.Time // when that segment ends
+
+	folded map[callID]int64 // how many calls a found one stands for, if that is more than one
 
 	change       *changeSearch
 	changeCounts *order.ChangeCounts // nil without a filter for a change or a version
@@ -85,32 +105,34 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 		out.Why = unrecorded
 		return out
 	}
-	segments := r.view()
-	r.mu.Lock()
-	out.Since, out.Deleted, out.Lost = r.from.UTC(), r.deleted, r.lost.Load()
-	r.mu.Unlock()
-	out.Unlisted = out.Deleted && len(segments) > 0 && len(segments[0].rows) > 0 && segments[0].rows[0].call == 0
-	w := r.newSearch(q)
+	w := r.startSearch(q)
 	out.Change = w.changeCounts
 	switch {
 	case q.Change != nil && q.Change.Count:
-		w.countChange(segments)
+		w.countChange()
 	case q.Usage != nil:
-		out.Usage = r.sumUsage(w, segments)
+		out.Usage = r.sumUsage(w)
 	case q.Sessions != nil:
-		out.Sessions = w.sumSessions(segments)
+		out.Sessions = w.sumSessions()
 	default:
-		w.scan(segments, w.keep)
+		w.scan(w.keep)
 	}
+	w.reportExtent(out)
 	w.sort()
 	for _, f := range w.found {
 		request := r.describePriced(f)
-		request.Folded = w.folded[f.x]
+		request.Folded = w.folded[f.identify()]
 		out.Requests = append(out.Requests, request)
 	}
 	out.Total, out.Distinct = w.total, int64(len(w.by))
 	for _, c := range w.by {
 		out.Callers = append(out.Callers, *c)
+	}
+	if len(out.Callers) > order.MaxRequestCallers {
+		for _, c := range out.Callers {
+			w.allCallers.Add(c.Hash())
+		}
+		out.AllCallers = &w.allCallers
 	}
 	slices.SortFunc(out.Callers, order.RequestCaller.Compare)
 	out.Callers = out.Callers[:min(len(out.Callers), order.MaxRequestCallers)]
@@ -178,18 +200,7 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 			}
 		}
 	}
-	return nil
-}
-
-// scan passes each call that matches the question to visit.
-func (w *search) scan(segments []segment, visit func(*profile, found)) {
-	w.replaced.collect(segments...)
-	for i := range segments { // what comes first in the answer is looked at first
-		if !w.q.Oldest {
-			i = len(segments) - 1 - i
-		}
-		w.segment(&segments[i], visit)
-	}
+	return r.findInFiles(id)
 }
 
 // segment looks for calls in one segment.
@@ -279,12 +290,11 @@ func (w *search) count(p *profile, f found) {
 	c := w.by[k]
 	if c == nil {
 		if len(w.by) >= mostCallers {
+			w.allCallers.Add(k.describe().Hash())
 			return
 		}
-		c = &order.RequestCaller{Org: k.org, Key: k.key, App: FindApplication(p.req.Attributes)}
-		if k.user != 0 {
-			c.User = text(k.user)
-		}
+		c = new(k.describe())
+		c.App = FindApplication(p.req.Attributes)
 		w.by[k] = c
 	}
 	c.Requests++

@@ -37,7 +37,7 @@ type sessionSums struct {
 }
 
 // sumSessions returns the totals of sessions, and keeps their calls with tools for the answer's list.
-func (w *search) sumSessions(segments []segment) *order.SessionTotals {
+func (w *search) sumSessions() *order.SessionTotals {
 	ids := w.q.Sessions.IDs
 	ids = ids[:min(len(ids), order.MaxAskedSessions)]
 	sums := sessionSums{w: w, byID: make(map[string][]*order.SessionTotal, len(ids))}
@@ -49,7 +49,7 @@ func (w *search) sumSessions(segments []segment) *order.SessionTotals {
 		sums.folder = newFolder()
 		w.folded = sums.folder.sizes
 	}
-	w.scan(segments, sums.addCall)
+	w.scan(sums.addCall)
 	for total, checked := range sums.checked {
 		addCheckedTools(total, checked)
 	}
@@ -100,7 +100,7 @@ func (s *sessionSums) addCall(p *profile, f found) {
 
 // listCall keeps a call for the answer's list, unless it is not asked for or a newer call stands for it.
 func (s *sessionSums) listCall(key runKey, f found, tools calledtools.List) {
-	isFolded := s.folder != nil && s.folder.fold(key, f.x, tools)
+	isFolded := s.folder != nil && s.folder.fold(key, f, tools)
 	isMatch := func(t order.CalledTool) bool { return len(t.Matched) > 0 }
 	if s.w.q.Sessions.OnlyMatched && !slices.ContainsFunc(tools.Calls, isMatch) {
 		return

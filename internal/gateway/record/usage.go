@@ -87,10 +87,10 @@ func (s *segment) applyOptions(tariff *spend.Tariff, x *row) wire.Usage {
 }
 
 // sumUsage adds up the calls that match a search.
-func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage {
+func (r *Recorder) sumUsage(w *search) *order.RecordedUsage {
 	ask, usage := w.q.Usage, &order.RecordedUsage{}
 	slots := min(max(ask.Slots, 1), order.MaxTrafficSlots)
-	names := w.busiestNames(segments)
+	names := w.busiestNames()
 	if limit := order.MaxUsageRows / slots; len(names) > limit {
 		names, usage.Truncated = names[:limit], true
 	}
@@ -98,7 +98,7 @@ func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage 
 	for _, name := range names {
 		sums[name] = make([]order.UsageSum, slots)
 	}
-	w.scan(segments, func(p *profile, f found) {
+	w.scan(func(p *profile, f found) {
 		if w.total++; w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
 			w.count(p, f)
 		}
@@ -125,12 +125,15 @@ func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage 
 }
 
 // busiestNames returns the names by which usage is grouped, the one with the most calls first.
-func (w *search) busiestNames(segments []segment) []string {
+func (w *search) busiestNames() []string {
 	if w.q.Usage.By == "" {
 		return []string{""}
 	}
 	calls := map[string]int{}
-	w.scan(segments, func(p *profile, _ found) { calls[p.usageName(w.q.Usage.By)]++ })
+	deadline := w.deadline
+	w.deadline = deadline.Add(-w.budget * 3 / 5) // The sums need a second, slower scan.
+	w.scan(func(p *profile, _ found) { calls[p.usageName(w.q.Usage.By)]++ })
+	w.deadline = deadline
 	return slices.SortedFunc(maps.Keys(calls), func(a, b string) int { return cmp.Or(calls[b]-calls[a], cmp.Compare(a, b)) })
 }
 

@@ -176,7 +176,7 @@ type Record struct {
 	Requests int `yaml:"requests"`
 	// How long requests stay in the history, 1m to 744h.
 	Keep time.Duration `yaml:"keep"`
-	// The disk space for older requests, which only exports read. 0 keeps none.
+	// The disk space for older requests, which searches and exports read, but not previews. 0 keeps none.
 	Disk Size `yaml:"disk"`
 	// Turns off prompt fingerprints. A search for related callers then compares neither prompts
 	// nor the tools that were called.

@@ -46,7 +46,7 @@ func (c *Service) listRequests(cl *core.Call) (api.RequestList, error) {
 func (c *Service) listCallersLike(cl *core.Call) (api.RequestList, error) {
 	q := cl.Query()
 	const why = "This parameter filters requests, but the like parameter lists related callers. Remove one of the two."
-	if err := refuseParameters(q, why, "model", "who", "outcome", "correction", "trace_id", "order", "after", "until"); err != nil {
+	if err := refuseParameters(q, why, "model", "who", "outcome", "correction", "trace_id", "order", "after", "until", "budget"); err != nil {
 		return api.RequestList{}, err
 	}
 	return c.findRelatedCallers(cl, api.Like{
@@ -65,7 +65,7 @@ func (c *Service) listCallersLike(cl *core.Call) (api.RequestList, error) {
 func (c *Service) exportRequests(cl *core.Call) error {
 	q := cl.Query()
 	const why = "An export has every matching request, so it does not take this parameter. Remove it."
-	if err := refuseParameters(q, why, "like", "by", "common", "common_text", "incident", "order", "after", "limit"); err != nil {
+	if err := refuseParameters(q, why, "like", "by", "common", "common_text", "incident", "order", "after", "limit", "budget"); err != nil {
 		return err
 	}
 	several := &api.RequestList{Total: 2} // The export may match several requests.

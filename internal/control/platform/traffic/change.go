@@ -15,13 +15,6 @@ import (
 	"andon/order"
 )
 
-const tooOldForChanges = "the gateway runs an older version of Andon that does not record served versions and system prompts"
-
-// ignoresChange reports whether a gateway has ignored the filter for a change or a version.
-func ignoresChange(ask *order.RequestsAsk, a *order.Requests) bool {
-	return (ask.Change != nil || ask.Version != "") && a.Change == nil && a.Why == ""
-}
-
 // buildChangeFilter returns the filter for the requests that got a change.
 func (c *Service) buildChangeFilter(id string) (*order.ChangeFilter, error) {
 	return core.ReadPair(c.Core, func(s *state.State) (*order.ChangeFilter, error) {
@@ -41,23 +34,16 @@ func (c *Service) CountAffected(ctx context.Context, id string) (api.ChangeReach
 		return api.ChangeReach{}, err
 	}
 	filter.Count = true
-	ask := &order.RequestsAsk{Change: filter, Limit: 1}
+	ask := &order.RequestsAsk{Change: filter, Limit: 1, BudgetMS: defaultBudgetMS}
 	var reach api.ChangeReach
 	var groups []order.ChangeGroup
-	live, missing := c.recording()
-	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *order.Requests) answer {
-		if a.Change == nil {
-			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, tooOldForChanges)}
-		}
+	reach.Missing, err = c.readRecords(ctx, recordQuery{ask: ask}, func(a *order.Requests) {
 		reach.Requests += a.Total
 		reach.Lost += a.Lost
 		reach.UpperBound = reach.UpperBound || a.Change.Uncertain > 0
 		reach.Truncated = reach.Truncated || a.Change.Truncated
 		groups = append(groups, a.Change.Groups...)
-		return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
 	})
-	reach.Missing = append(missing, more...)
-	slices.SortFunc(reach.Missing, byGateway)
 	addGroups(&reach, groups)
 	return reach, err
 }

@@ -4,19 +4,20 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/internal/control/platform/fleet"
 	"andon/order"
 )
 
 func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
 	t.Parallel()
 	for _, ask := range []order.RequestsAsk{{Version: "v2", Limit: 5}, {Change: &order.ChangeFilter{}, Limit: 5}} {
-		var older answer
-		m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
-			older = add(&order.Requests{Total: 400})
+		var older fleet.Extent
+		m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
+			older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
 			add(&order.Requests{Total: 7, Change: &order.ChangeCounts{Uncertain: 1}})
 			return nil, nil
 		})
-		if err != nil || m.Total != 7 || !m.UpperBound || older.why != tooOldForChanges {
+		if err != nil || m.Total != 7 || !m.UpperBound || older.Kind != api.GapTooOld {
 			t.Errorf("%+v, %+v, %v", m, older, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -93,9 +94,9 @@ func slotFor(since, now time.Time) (time.Time, int) {
 // count asks the gateways for their counts and adds them up.
 func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffic, error) {
 	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
-	live, missing := c.recording()
 	by := map[string]*order.ModelTraffic{}
-	more, err := askAbout(ctx, c, countTime, order.SubjectTraffic, ask, live, ask.Since, period{since: ask.Since}, func(a *order.Traffic) answer {
+	question := fleet.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Needs: fleet.KnowsRequests, Period: fleet.Period{Since: ask.Since}}
+	answers, err := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Traffic) fleet.Extent {
 		v.Lost += a.Lost
 		for i := range a.Models {
 			m := &a.Models[i]
@@ -114,7 +115,7 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 				}
 			}
 		}
-		return answer{a.Gateway, a.Why, a.Since, a.Deleted, false}
+		return fleet.Extent{Why: a.Why, Since: a.Since, IsDeleted: a.Deleted}
 	})
 	if err != nil {
 		return nil, err
@@ -125,7 +126,6 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 	slices.SortFunc(v.Models, func(a, b order.ModelTraffic) int {
 		return cmp.Or(cmp.Compare(b.Sum(), a.Sum()), strings.Compare(a.Model, b.Model))
 	})
-	v.Missing = append(missing, more...)
-	slices.SortFunc(v.Missing, byGateway)
+	v.Missing = answers.Gaps
 	return v, nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/order"
@@ -22,6 +23,8 @@ const (
 	exportRound  = 16384           // requests that are in memory at once, from all gateways together
 	exportTime   = 5 * time.Second // for one page of a gateway
 	maxGapHeader = 16              // More gaps might not fit through a proxy.
+
+	progressInterval = time.Second
 )
 
 // Export answers with all matching requests as JSON Lines. Gaps that are known at the start go into
@@ -36,41 +39,52 @@ func (c *Service) Export(cl *core.Call) error {
 		return err
 	}
 	ctx := cl.R.Context()
-	live, missing := c.recording()
-	ask.Oldest, ask.Export = true, map[string]order.ExportPlace{}
-	for _, name := range live {
-		ask.Export[name] = order.ExportPlace{}
-	}
-	x := &export{Service: c, ask: ask, live: live, gaps: map[string]api.MissingRecord{}, recordsSince: map[string]time.Time{}}
-	for _, m := range missing {
-		x.gaps[m.Gateway] = m
-	}
+	x := c.newExport(ask)
 	page, err := x.readRound(ctx)
 	if err != nil {
 		return err
 	}
-	x.addDeparted()
-	told := x.listGaps()[:min(len(x.gaps), maxGapHeader)]
+	told := x.gaps[:min(len(x.gaps), maxGapHeader)]
 	for _, m := range told {
 		cl.W.Header().Add(api.HeaderMissing, string(core.Body(m)))
 	}
+	// The server's timeout for reading must not end a long export.
+	_ = http.NewResponseController(cl.W).SetReadDeadline(time.Time{})
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error {
 		for ; err == nil; page, err = x.readRound(ctx) {
-			c.concealRequests(cl.Op, page)
-			for i := 0; i < len(page) && err == nil; i++ {
-				err = writeLine(w, &page[i])
-			}
+			err = x.writeRound(cl, w, page)
 			if err != nil || len(x.ask.Export) == 0 {
 				break
 			}
 		}
-		if gaps := x.listGaps(); err == nil && !slices.Equal(gaps, told) {
-			writeLine(w, map[string][]api.MissingRecord{"missing": gaps})
+		if err == nil && !slices.Equal(x.gaps, told) {
+			writeLine(w, map[string][]api.MissingRecord{"missing": x.gaps})
 			http.NewResponseController(cl.W).Flush()
-			return fmt.Errorf("the export lacks requests of %d gateways", len(gaps))
+			return fmt.Errorf("the export lacks requests of %d gateways", len(x.gaps))
 		}
 		return err
 	})
+}
+
+// writeRound sends a round's requests at once, and the progress if the client has asked for it. It sends the response's
+// header even if nothing has matched so far, because clients wait only a minute for that.
+func (x *export) writeRound(cl *core.Call, w io.Writer, page []order.RecordedRequest) error {
+	x.concealRequests(cl.Op, page)
+	for i := range page {
+		if err := writeLine(w, &page[i]); err != nil {
+			return err
+		}
+	}
+	now := x.Cfg.Now()
+	if cl.R.Header.Get(api.HeaderProgress) == "true" && now.Sub(x.reportedAt) >= progressInterval {
+		x.reportedAt = now
+		if err := writeLine(w, map[string]api.ExportProgress{"progress": x.progress}); err != nil {
+			return err
+		}
+	}
+	_, err := w.Write(nil) // Each write extends the connection's deadline.
+	http.NewResponseController(cl.W).Flush()
+	return err
 }
 
 func writeLine(w io.Writer, v any) error {
@@ -100,76 +114,68 @@ func (c *Service) recordExport(cl *core.Call, ask *order.RequestsAsk) error {
 type export struct {
 	*Service
 	ask  order.RequestsAsk // Export has the gateways that have more.
-	live []string          // the gateways that answer
-	gaps map[string]api.MissingRecord
+	gaps []api.MissingRecord
 
-	recordsSince map[string]time.Time // by gateway that has answered
+	progress   api.ExportProgress
+	reportedAt time.Time // when the client last got the progress
+	hasBegun   bool
 }
 
-// addDeparted notes the gateways that have left during the period. Without a start, that is all time.
-func (x *export) addDeparted() {
-	p := x.findPeriod(&x.ask)
-	if p.since.IsZero() {
-		p.since = time.Unix(0, 0)
+// newExport returns an export that starts with the oldest record of each gateway.
+func (c *Service) newExport(ask order.RequestsAsk) *export {
+	sources, gaps := c.listSources(time.Time{})
+	ask.Oldest = true
+	ask.BudgetMS = 0 // A page reads at most one file.
+	ask.Export = map[string]order.ExportPlace{}
+	for _, name := range sources {
+		ask.Export[name] = order.ExportPlace{}
 	}
-	for _, gap := range x.findDeparted(p, x.recordsSince) {
-		if _, known := x.gaps[gap.Gateway]; !known {
-			x.gaps[gap.Gateway] = gap
-		}
-	}
-}
-
-func (x *export) listGaps() []api.MissingRecord {
-	return slices.SortedFunc(maps.Values(x.gaps), byGateway)
+	return &export{Service: c, ask: ask, gaps: gaps}
 }
 
 // readRound returns the next page of every gateway. It gives way to commands first.
 func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, err error) {
 	x.Priority.Yield(ctx)
-	waiting, next := x.ask.Export, map[string]order.ExportPlace{}
+	waiting := slices.AppendSeq([]string{}, maps.Keys(x.ask.Export))
 	x.ask.Limit = max(256, exportRound/max(1, len(waiting)))
-	var answered []string
-	_, err = askRecords(ctx, x.Service, exportTime, order.SubjectRequests, &x.ask, x.live, time.Time{}, func(a *order.Requests) answer {
-		answered = append(answered, a.Gateway)
-		x.recordsSince[a.Gateway] = a.Since
-		if _, asked := waiting[a.Gateway]; asked {
-			delete(waiting, a.Gateway)
-			page = append(page, x.takePage(a)...)
-			if a.Next != nil {
-				next[a.Gateway] = *a.Next
-			}
+	next := map[string]order.ExportPlace{}
+	var reached []time.Time
+	gaps, err := x.readRecords(ctx, recordQuery{ask: &x.ask, only: waiting, within: exportTime}, func(a *order.Requests) {
+		for _, r := range a.Requests {
+			r.Gateway = a.Gateway
+			r.User = order.Pseudonym(r.User)
+			page = append(page, r)
 		}
-		return answer{}
+		if a.Next != nil {
+			next[a.Gateway] = *a.Next
+			reached = append(reached, a.Reached)
+		}
 	})
-	for name := range waiting {
-		x.gaps[name] = api.MissingRecord{Gateway: name, Why: "the gateway did not respond"}
+	if x.hasBegun { // A gateway that leaves after its last page takes nothing from the export.
+		gaps = slices.DeleteFunc(gaps, func(gap api.MissingRecord) bool { return !slices.Contains(waiting, gap.Gateway) })
 	}
-	x.ask.Export, x.live = next, answered
+	x.hasBegun = true
+	x.gaps = fleet.MergeGaps(slices.Concat(x.gaps, gaps))
+	x.ask.Export = next
+	if len(reached) > 0 {
+		x.progress.Reached = slices.MinFunc(reached, time.Time.Compare)
+	}
 	slices.SortFunc(page, func(a, b order.RecordedRequest) int { return a.Place().Compare(b.Place()) })
 	return page, err
 }
 
-// takePage returns the requests of a gateway's page, and notes what that gateway lacks.
-func (x *export) takePage(a *order.Requests) []order.RecordedRequest {
-	gap := api.MissingRecord{Gateway: a.Gateway, Why: a.Why}
+// findExportExtent returns what a gateway lacks, by a page of its export.
+func findExportExtent(ask *order.RequestsAsk, a *order.Requests) fleet.Extent {
+	extent := fleet.Extent{Since: a.Since}
 	switch {
-	case a.Until.IsZero():
-		gap.Why, a.Requests = "the gateway runs an older version of Andon that does not record response IDs", nil
-	case ignoresChange(&x.ask, a):
-		gap.Why = tooOldForChanges
-		a.Requests = nil
-	case !x.ask.Start().IsZero() && a.Since.After(x.ask.Start()):
-		gap.Why, gap.Until = "the gateway's complete records start at that time", a.Since.UTC()
+	case !ask.Start().IsZero() && a.Since.After(ask.Start()):
+		extent.Kind = api.GapNotKept
+		extent.Why = "the gateway's complete records start at that time"
+		extent.Until = a.Since.UTC()
 	case a.Lost > 0:
-		gap.Why = "the gateway was too busy to record some requests"
+		extent.Why = "the gateway was too busy to record some requests"
 	}
-	if gap.Why != "" && !gap.Until.Before(x.gaps[a.Gateway].Until) {
-		x.gaps[a.Gateway] = gap
-	}
-	for i := range a.Requests {
-		a.Requests[i].Gateway, a.Requests[i].User = a.Gateway, order.Pseudonym(a.Requests[i].User)
-	}
-	return a.Requests
+	return extent
 }
 
 // concealRequests removes the corrections of incidents that the operator may not see, and applies

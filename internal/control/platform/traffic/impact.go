@@ -45,8 +45,8 @@ func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.Chang
 				end = at
 			}
 		}
-		before = append(before, askForTotal(subjects[i], period{changed.Add(-comparedSpan), changed}))
-		after = append(after, askForTotal(subjects[i], period{changed, end}))
+		before = append(before, askForTotal(subjects[i], changed.Add(-comparedSpan), changed))
+		after = append(after, askForTotal(subjects[i], changed, end))
 	}
 	sums, err := c.sumEach(ctx, slices.Concat(before, after))
 	if err != nil {
@@ -71,6 +71,7 @@ func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []
 			ask.Change = t.BuildFilter(nil)
 			ask.Oldest = true
 			ask.Limit = 2
+			ask.BudgetMS = defaultBudgetMS
 			page, err := c.list(ctx, ask, true)
 			if err == nil && len(page.Requests) > 0 {
 				arrivals[i] = page.Requests[0].At
@@ -82,9 +83,9 @@ func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []
 }
 
 // askForTotal returns the question that adds up the selected requests of a period.
-func askForTotal(ask order.RequestsAsk, p period) order.RequestsAsk {
-	ask.Since = p.since
-	ask.Until = p.until
+func askForTotal(ask order.RequestsAsk, since, until time.Time) order.RequestsAsk {
+	ask.Since = since
+	ask.Until = until
 	ask.Usage = &order.UsageAsk{Slots: 1}
 	return ask
 }
@@ -236,6 +237,7 @@ func (c *Service) sumEach(ctx context.Context, asks []order.RequestsAsk) ([]api.
 	for first := range sumsAtOnce {
 		workers.Go(func() {
 			for i := first; i < len(asks); i += sumsAtOnce {
+				asks[i].BudgetMS = defaultBudgetMS
 				usage, err := c.sumUsage(ctx, &asks[i], c.Cfg.Now())
 				if err != nil {
 					failures[i] = err

@@ -17,6 +17,7 @@ import (
 
 const (
 	reportTimeout       = 10 * time.Second // It only passes if a gateway does not respond.
+	reportBudgetMS      = 3000
 	defaultReportPeriod = 24 * time.Hour
 	maxReportedName     = 200 // characters of a model or route
 )
@@ -40,38 +41,39 @@ func (c *Service) getPointReport(cl *core.Call) (api.GatewayReport, error) {
 	case since.IsZero():
 		since = now.Add(-defaultReportPeriod)
 	}
-	live, missing := c.recording()
-	if at := slices.IndexFunc(missing, func(m api.MissingRecord) bool { return m.Gateway == name }); at >= 0 {
-		return api.GatewayReport{}, newNoReportProblem(name, missing[at].Why)
-	}
-	if !slices.Contains(live, name) {
-		for _, gap := range c.findDeparted(period{since: since}, nil) {
-			if gap.Gateway == name {
-				return api.GatewayReport{}, newNoReportProblem(name, "it left at "+gap.Until.Format(time.RFC3339)+", and took its request records with it")
-			}
+	sources, gaps := c.listSources(since)
+	var report *order.Report
+	if slices.Contains(sources, name) {
+		// Older gateways ignore Report and list requests instead. With Since, they have almost none to search.
+		ask := &order.RequestsAsk{Since: now, Limit: 1, BudgetMS: reportBudgetMS, Report: &order.ReportAsk{Gateway: name, Since: since.UTC()}}
+		query := recordQuery{ask: ask, only: []string{name}, within: reportTimeout}
+		gaps, err = c.readRecords(cl.R.Context(), query, func(a *order.Requests) { report = a.Report })
+		if err != nil {
+			return api.GatewayReport{}, err
 		}
+	}
+	if report == nil {
+		return api.GatewayReport{}, explainMissingReport(name, gaps)
+	}
+	return tidyReport(*report), nil
+}
+
+// explainMissingReport returns the error for a gateway that has sent no report.
+func explainMissingReport(name string, gaps []api.MissingRecord) error {
+	at := slices.IndexFunc(gaps, func(m api.MissingRecord) bool { return m.Gateway == name })
+	if at < 0 {
 		p := api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+".")
 		p.Hint = "andon gateways"
-		return api.GatewayReport{}, p
+		return p
 	}
-	// Older gateways ignore Report and list requests instead. With Since, they have almost none to search.
-	ask := order.RequestsAsk{Since: now, Limit: 1, Report: &order.ReportAsk{Gateway: name, Since: since.UTC()}}
-	var reply *order.Requests
-	_, err = askRecords(cl.R.Context(), c, reportTimeout, order.SubjectRequests, ask, live, time.Time{}, func(a *order.Requests) answer {
-		if a.Gateway == name {
-			reply = a
-		}
-		return answer{gateway: a.Gateway}
-	})
+	gap := gaps[at]
 	switch {
-	case err != nil:
-		return api.GatewayReport{}, err
-	case reply == nil:
-		return api.GatewayReport{}, api.NewProblem("not_answered", "Gateway "+name+" did not send its report within "+words.Span(reportTimeout)+". Try again, or ask for a shorter period.")
-	case reply.Report == nil:
-		return api.GatewayReport{}, newNoReportProblem(name, cmp.Or(reply.Why, "the gateway runs an older version of Andon. Upgrade the gateway to get reports"))
+	case gap.Kind == api.GapSilent:
+		return api.NewProblem("not_answered", "Gateway "+name+" did not send its report within "+words.Span(reportTimeout)+". Try again, or ask for a shorter period.")
+	case gap.Kind == api.GapDeparted && !gap.Until.IsZero():
+		return newNoReportProblem(name, "it left at "+gap.Until.Format(time.RFC3339)+", and took its request records with it")
 	}
-	return tidyReport(*reply.Report), nil
+	return newNoReportProblem(name, gap.Why)
 }
 
 func newNoReportProblem(gateway, why string) error {

@@ -1,30 +1,21 @@
 package traffic
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/order"
 )
-
-// requestsTime bounds how long gateways may take. It only passes if one of them does not answer.
-const requestsTime = 2 * time.Second
 
 // shownCallers limits the callers in one answer.
 const shownCallers = 100
@@ -32,78 +23,12 @@ const shownCallers = 100
 // traceID matches the ID of a trace, alone or in the value of a traceparent header.
 var traceID = regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
 
-// recording returns the live gateways that answer questions about recorded requests, and why the
-// others do not.
-func (c *Service) recording() (live []string, missing []api.MissingRecord) {
-	return c.answering(func(k *order.Knows) bool { return k.Requests })
-}
-
-// answering is recording for another kind of question.
-func (c *Service) answering(answers func(*order.Knows) bool) (live []string, missing []api.MissingRecord) {
-	return core.ReadPair(c.Core, func(*state.State) (live []string, missing []api.MissingRecord) {
-		now := c.Cfg.Now()
-		missing = []api.MissingRecord{}
-		for name, p := range c.fleet.Points {
-			switch {
-			case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
-				live = append(live, name)
-			case now.Before(p.Lease) && !p.Seen.IsZero():
-				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway runs an older version of Andon that does not support this query"})
-			case p.Seen.IsZero():
-				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has not connected since the control plane started"})
-			default:
-				missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has been disconnected since " + p.Seen.UTC().Format(time.RFC3339)})
-			}
-		}
-		slices.Sort(live)
-		return live, missing
-	})
-}
-
-// answer is what is common to the gateways' answers.
-type answer struct {
-	gateway, why string
-	since        time.Time
-	deleted      bool
-	unlisted     bool // of the deleted ones, previews and counts still have some
-}
-
-// askRecords sends a question to the gateways in live, and passes each answer to add. It returns
-// what the answers lack of the time since the given one, apart from the gateways that are not in
-// live.
-func askRecords[T any](ctx context.Context, c *Service, within time.Duration, subject string, question any, live []string, since time.Time, add func(*T) answer) ([]api.MissingRecord, error) {
-	ask, err := json.Marshal(question)
-	if err != nil {
-		return nil, err
-	}
-	var missing []api.MissingRecord
-	answered := map[string]bool{}
-	for _, v := range fleet.Decoded[T](c.Log, subject, c.fleet.GatherWithin(ctx, within, subject, ask, len(live))) {
-		a := add(v)
-		answered[a.gateway] = true
-		if a.why != "" {
-			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: a.why})
-		} else if a.unlisted && a.since.After(since) {
-			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "an older version of Andon recorded these requests without their IDs and corrections", Until: a.since})
-		} else if a.deleted && a.since.After(since) && !since.IsZero() {
-			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "the gateway has deleted its older request records", Until: a.since})
-		}
-	}
-	for _, name := range live {
-		if !answered[name] {
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: fmt.Sprintf("the gateway did not respond within %s", within)})
-		}
-	}
-	return missing, nil
-}
-
-func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
-
 // readFilters reads the parameters that select requests.
 func (c *Service) readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 	q := cl.Query()
 	ask = order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction")}
 	ask.Version = q.Get("version")
+	ask.BudgetMS = 1000 * int64(q.Number("budget", defaultBudgetMS/1000))
 	if id := q.Get("change"); id != "" {
 		ask.Change, err = c.buildChangeFilter(id)
 		if err != nil {
@@ -169,51 +94,22 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 
 // list asks the gateways for a page, which has one request fewer than ask.Limit. brief leaves out the callers.
 func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (*api.RequestList, error) {
-	live, missing := c.recording()
-	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
-		if !brief {
-			return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), add)
-		}
-		return askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *withoutCallers) answer {
-			a.Distinct = 0
-			return add(&a.Requests)
-		})
+	sources, _ := c.listSources(time.Time{})
+	m, err := gatherPage(ask, len(sources), func(ask *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
+		return c.readRecords(ctx, recordQuery{ask: ask, isBrief: brief}, add)
 	})
 	if err != nil {
 		return nil, err
 	}
-	v := m.page(ask.Limit - 1)
-	v.Missing = append(missing, v.Missing...)
-	slices.SortFunc(v.Missing, byGateway)
-	return v, nil
-}
-
-// withoutCallers is an answer whose callers are skipped. They are most of it.
-type withoutCallers struct {
-	order.Requests
-	Callers skipped `json:"callers"`
-}
-
-// Reserve makes no room for the callers.
-func (a *withoutCallers) Reserve(answer []byte) {
-	requests, _, _ := bytes.Cut(answer, []byte(`"callers":`))
-	a.Requests.Reserve(requests)
-}
-
-// skipped is a value that is not read.
-type skipped struct{}
-
-func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
-	_, err := d.ReadValue()
-	return err
+	return m.page(ask.Limit - 1), nil
 }
 
 // gatherPage returns the first ask.Limit requests of all gateways, or more, in order. In a large
 // fleet each gateway has few of them, so it is first asked for little more than its share. Only if one
-// of them may have more are all asked again, for a whole page.
-func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsAsk, func(*order.Requests) answer) ([]api.MissingRecord, error)) (*merged, error) {
+// of them may have more are all asked again, for a whole page. A long search is never asked twice.
+func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsAsk, func(*order.Requests)) ([]api.MissingRecord, error)) (*merged, error) {
 	whole := ask.Limit
-	if share := 5 + 2*whole/max(gateways, 1); 2*share <= whole {
+	if share := 5 + 2*whole/max(gateways, 1); 2*share <= whole && ask.BudgetMS <= defaultBudgetMS {
 		ask.Limit = share
 	}
 	compare := func(a, b order.RecordedRequest) int {
@@ -226,20 +122,11 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 		m := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 		m.Requests = make([]order.RecordedRequest, 0, min(gateways*ask.Limit, 1000))
 		var ends []order.RecordedRequest // after which a gateway may have more
-		missing, err := round(&ask, func(a *order.Requests) answer {
-			if ignoresChange(&ask, a) {
-				return answer{gateway: a.Gateway, why: tooOldForChanges}
-			}
-			if a.TraceID != ask.TraceID {
-				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not record trace IDs"}
-			}
-			if !a.Until.Equal(ask.Until) {
-				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not support until"}
-			}
+		missing, err := round(&ask, func(a *order.Requests) {
 			if len(a.Requests) >= ask.Limit {
 				ends = append(ends, slices.MaxFunc(a.Requests, compare))
 			}
-			return m.add(a)
+			m.add(a)
 		})
 		m.Missing = missing
 		slices.SortFunc(m.Requests, compare)
@@ -265,11 +152,19 @@ func readPlace(text string) (p order.RequestPlace, err error) {
 type merged struct {
 	api.RequestList
 	callers map[order.RequestCaller]*order.RequestCaller // by org, key and user
-	unnamed int64                                        // callers that gateways have only counted
+
+	allCallers  order.Sketch // of the gateways that have not named all their callers
+	mostCallers int64        // of one gateway
+	hasUnnamed  bool         // A gateway has not named all its callers.
+	hasUnknown  bool         // Such a gateway is too old to send a sketch.
 }
 
-func (m *merged) add(a *order.Requests) answer {
+func (m *merged) add(a *order.Requests) {
 	m.Since = timex.Later(m.Since, a.Since)
+	if a.Unread {
+		m.UnreadBefore = timex.Later(m.UnreadBefore, a.Since)
+	}
+	m.OlderDeleted = m.OlderDeleted || a.Deleted && !a.Unread
 	m.Total += a.Total
 	m.Lost += a.Lost
 	m.UpperBound = m.UpperBound || a.Change != nil && a.Change.Uncertain > 0
@@ -291,8 +186,27 @@ func (m *merged) add(a *order.Requests) answer {
 		have.App = cmp.Or(have.App, r.App)
 		have.Last = timex.Later(have.Last, r.Last)
 	}
-	m.unnamed += max(0, a.Distinct-int64(len(a.Callers)))
-	return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
+	m.mostCallers = max(m.mostCallers, a.Distinct)
+	if a.Distinct > int64(len(a.Callers)) {
+		m.hasUnnamed = true
+		m.hasUnknown = m.hasUnknown || a.AllCallers == nil
+	}
+	if a.AllCallers != nil {
+		m.allCallers.Merge(a.AllCallers)
+	}
+}
+
+// countCallers counts each caller once, however many gateways have served that caller.
+func (m *merged) countCallers() (count int64, isEstimated bool) {
+	named := int64(len(m.callers))
+	if !m.hasUnnamed {
+		return named, false
+	}
+	for caller := range m.callers {
+		m.allCallers.Add(caller.Hash())
+	}
+	count, isExact := m.allCallers.Count()
+	return max(count, named, m.mostCallers), !isExact || m.hasUnknown
 }
 
 // page returns the answer with at most limit requests.
@@ -305,7 +219,7 @@ func (m *merged) page(limit int) *api.RequestList {
 	for _, r := range m.callers {
 		v.Callers = append(v.Callers, *r)
 	}
-	v.CallerCount = int64(len(v.Callers)) + m.unnamed
+	v.CallerCount, v.CallerCountEstimated = m.countCallers()
 	slices.SortFunc(v.Callers, order.RequestCaller.Compare)
 	v.Requests, v.Callers = slices.Clone(v.Requests), slices.Clone(v.Callers[:min(len(v.Callers), shownCallers)]) // it may be kept, unlike the rest
 	return v

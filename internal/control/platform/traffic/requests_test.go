@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/fleet"
 	"andon/order"
 )
 
@@ -30,7 +31,7 @@ func TestShortAnswersMakeTheSamePage(t *testing.T) {
 			recorded[g], all = append(recorded[g], order.RecordedRequest{ID: strconv.Itoa(i), At: at}), append(all, strconv.Itoa(i))
 		}
 		rounds := 0
-		m, err := gatherPage(ask, gateways, func(q *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+		m, err := gatherPage(ask, gateways, func(q *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
 			rounds++
 			for _, list := range recorded {
 				add(&order.Requests{Total: int64(len(list)), Requests: list[:min(len(list), q.Limit)]})
@@ -75,13 +76,13 @@ func TestOnlyCompleteCountsAreKeptLonger(t *testing.T) {
 
 func TestGatherPage_DiscardsGatewaysThatIgnoreTheTraceID(t *testing.T) {
 	t.Parallel()
-	var older answer
-	m, err := gatherPage(order.RequestsAsk{TraceID: "0a", Limit: 10}, 2, func(q *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+	var older fleet.Extent
+	m, err := gatherPage(order.RequestsAsk{TraceID: "0a", Limit: 10}, 2, func(q *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
 		add(&order.Requests{Gateway: "gw-1", TraceID: q.TraceID, Total: 1, Requests: []order.RecordedRequest{{ID: "traced"}}})
-		older = add(&order.Requests{Gateway: "gw-2", Total: 1, Requests: []order.RecordedRequest{{ID: "unrelated"}}})
+		older = acceptAnswer(q, &order.Requests{Gateway: "gw-2", Total: 1, Requests: []order.RecordedRequest{{ID: "unrelated"}}}, add)
 		return nil, nil
 	})
-	if err != nil || m.Total != 1 || len(m.Requests) != 1 || m.Requests[0].ID != "traced" || older.gateway != "gw-2" || older.why == "" {
+	if err != nil || m.Total != 1 || len(m.Requests) != 1 || m.Requests[0].ID != "traced" || older.Kind != api.GapTooOld {
 		t.Errorf("page %+v, older gateway %+v, error %v", m.RequestList, older, err)
 	}
 }

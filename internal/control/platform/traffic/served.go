@@ -22,7 +22,7 @@ var answeredOutcomes = []string{order.OutcomeServed, order.OutcomeChanged, order
 // counts all of them. The caller holds no lock.
 func (c *Service) CountServed(ctx context.Context, models []string, since, until time.Time) (Served, error) {
 	var v Served
-	if live, _ := c.recording(); len(live) == 0 {
+	if live, _ := c.listSources(time.Time{}); len(live) == 0 {
 		return v, nil
 	}
 	if len(models) == 0 {
@@ -30,6 +30,7 @@ func (c *Service) CountServed(ctx context.Context, models []string, since, until
 	}
 	for _, model := range models {
 		ask := order.RequestsAsk{Model: model, Answered: model != "", Since: since, Until: until, Usage: &order.UsageAsk{By: "org", Slots: 1}}
+		ask.BudgetMS = defaultBudgetMS
 		usage, err := c.sumUsage(ctx, &ask, c.Cfg.Now())
 		if err != nil {
 			return v, err

@@ -20,28 +20,22 @@ type SessionRecords struct {
 // SumSessions asks the gateways for the totals of sessions, and for at most limit of their requests. org may be empty.
 // since is when the first of the sessions began, so that earlier gaps in the records are not reported.
 func (c *Service) SumSessions(ctx context.Context, sessions order.SessionsAsk, org string, since time.Time, limit int) (*SessionRecords, error) {
-	live, missing := c.recording()
 	ask := &order.RequestsAsk{Sessions: &sessions, Org: org, Limit: limit}
+	if limit > 1 { // Only a timeline reads files, because the status and corrections wait for totals.
+		ask.BudgetMS = defaultBudgetMS
+	}
 	records := &SessionRecords{}
 	var all merged
-	add := func(a *order.Requests) answer {
-		if a.Sessions == nil && a.Why == "" {
-			return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not record agent sessions"}
-		}
-		if a.Sessions != nil {
-			records.Totals = append(records.Totals, a.Sessions.Sessions...)
-		}
-		a.Callers = nil
-		return all.add(a)
-	}
-	gaps, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, since, period{since: since}, add)
+	gaps, err := c.readRecords(ctx, recordQuery{ask: ask, since: since, isBrief: true}, func(a *order.Requests) {
+		records.Totals = append(records.Totals, a.Sessions.Sessions...)
+		all.add(a)
+	})
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(all.Requests, func(a, b order.RecordedRequest) int { return b.Place().Compare(a.Place()) })
 	records.Requests = all.Requests[:min(len(all.Requests), limit)]
 	records.Count = all.Total
-	records.Missing = append(missing, gaps...)
-	slices.SortFunc(records.Missing, byGateway)
+	records.Missing = gaps
 	return records, nil
 }

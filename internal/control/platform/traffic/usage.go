@@ -67,24 +67,14 @@ func countSlots(since, now time.Time, width time.Duration) (int, error) {
 // sumUsage asks the gateways for their sums and merges them. The question is a variant of the one for
 // requests, because the bus of an older control plane would not let gateways subscribe to a new subject.
 func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time.Time) (*Usage, error) {
-	live, missing := c.recording()
 	matched := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 	v, sums, total := api.Usage{Until: now, Slot: ask.Usage.Slot}, usageSums{}, &order.UsageSum{}
-	more, err := askAbout(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Start(), c.findPeriod(ask), func(a *order.Requests) answer {
-		if a.Usage == nil {
-			return answer{gateway: a.Gateway, why: cmp.Or(a.Why, "the gateway runs an older version of Andon that does not report usage")}
-		}
-		if !ask.Until.IsZero() && a.Until.IsZero() {
-			return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that cannot end a period in the past"}
-		}
-		if ignoresChange(ask, a) {
-			return answer{gateway: a.Gateway, why: tooOldForChanges}
-		}
+	gaps, err := c.readRecords(ctx, recordQuery{ask: ask}, func(a *order.Requests) {
 		total.Merge(&a.Usage.Total)
 		sums.add(a.Usage.Rows, ask.Usage.Slots)
 		v.Truncated = v.Truncated || a.Usage.Truncated
 		v.Since = timex.Later(v.Since, timex.Later(a.Since, ask.Since))
-		return matched.add(a)
+		matched.add(a)
 	})
 	if err != nil {
 		return nil, err
@@ -95,8 +85,7 @@ func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time
 	if v.Slot > 0 {
 		v.From, v.Until = ask.Since, ask.Since.Add(time.Duration(ask.Usage.Slots*v.Slot)*time.Second)
 	}
-	v.Total, v.Lost, v.Missing = newUsageRow(total), matched.Lost, append(missing, more...)
-	slices.SortFunc(v.Missing, byGateway)
+	v.Total, v.Lost, v.Missing = newUsageRow(total), matched.Lost, gaps
 	sums.fillRows(&v)
 	return &Usage{v, matched.page(1)}, nil
 }

@@ -1,0 +1,151 @@
+package traffic
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+const (
+	// defaultBudgetMS is how long gateways may search, unless an operator allows more. A question that a correction
+	// waits for has no budget, so it reads no files.
+	defaultBudgetMS = 1000
+
+	answerTime   = time.Second     // for a gateway's answer, after its budget is used up
+	requestsTime = 2 * time.Second // the shortest wait for a gateway that does not answer
+)
+
+// recordQuery is a question about request records. Only ask is required.
+type recordQuery struct {
+	ask     *order.RequestsAsk
+	since   time.Time     // the earliest time at which a request can match, if ask has no start
+	only    []string      // the gateways to ask; nil: all
+	within  time.Duration // replaces requestsTime
+	isBrief bool          // The answers' callers are not needed.
+}
+
+// readRecords is the only place where this package reads request records. It passes each part of the answer to add,
+// and returns what the parts lack. add never gets a part that has ignored some of the question.
+func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*order.Requests)) ([]api.MissingRecord, error) {
+	ask := *q.ask
+	ask.FilesSince = cmp.Or(ask.Start(), q.since, c.findCreation(ask.Correction))
+	question := fleet.Question{
+		Subject: order.SubjectRequests,
+		Body:    &ask,
+		Within:  max(cmp.Or(q.within, requestsTime), time.Duration(ask.BudgetMS)*time.Millisecond+answerTime),
+		Needs:   fleet.KnowsRequests,
+		Only:    q.only,
+		Period:  fleet.Period{Since: cmp.Or(ask.FilesSince, c.fleet.FindKeptPeriod().Since), Until: ask.Until},
+	}
+	if ask.Export != nil && ask.FilesSince.IsZero() {
+		question.Period.Since = fleet.AllTime
+	}
+	read := func(_ string, a *order.Requests) fleet.Extent { return acceptAnswer(&ask, a, add) }
+	if !q.isBrief {
+		answers, err := fleet.Ask(ctx, c.fleet, question, read)
+		return answers.Gaps, err
+	}
+	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *withoutCallers) fleet.Extent {
+		a.Distinct = 0
+		return read(gateway, &a.Requests)
+	})
+	return answers.Gaps, err
+}
+
+// listSources returns the gateways whose records can be read now, and why the others' cannot. Unless since is zero,
+// that includes the gateways that have left since then.
+func (c *Service) listSources(since time.Time) ([]string, []api.MissingRecord) {
+	return c.fleet.ListAskable(fleet.Question{Needs: fleet.KnowsRequests, Period: fleet.Period{Since: since}})
+}
+
+// findCreation returns when a correction was created, or the zero time if there is none with that ID.
+func (c *Service) findCreation(id string) time.Time {
+	return core.Read(c.Core, func(s *state.State) time.Time {
+		if r := s.Correction(id); r != nil {
+			return r.Created()
+		}
+		return time.Time{}
+	})
+}
+
+// acceptAnswer passes a gateway's answer to add if it fits the question, and returns what it lacks.
+func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Requests)) fleet.Extent {
+	if a.Why != "" {
+		return fleet.Extent{Why: a.Why}
+	}
+	extent := fleet.Extent{Since: a.Since}
+	if lack := findUnsupported(ask, a); lack != "" {
+		extent.Kind = api.GapTooOld
+		extent.Why = "the gateway runs an older version of Andon that " + lack
+		return extent
+	}
+	add(a)
+	hasStart := !ask.FilesSince.IsZero()
+	switch {
+	case ask.Export != nil:
+		return findExportExtent(ask, a)
+	case !a.Since.After(ask.FilesSince):
+	case a.Unlisted:
+		extent.Why = "an older version of Andon recorded these requests without their IDs and corrections"
+	case a.Unread && ask.BudgetMS > 0:
+		extent.Why = "the gateway has older records, but could not search them within " + words.Span(time.Duration(ask.BudgetMS)*time.Millisecond)
+	case a.Unread && hasStart:
+		extent.Why = "the gateway has older records on its disk, which this summary does not read"
+	default:
+		extent.IsDeleted = a.Deleted && hasStart
+	}
+	extent.Until = a.Since
+	return extent
+}
+
+// findUnsupported says which part of a question an older gateway has ignored, or returns "".
+func findUnsupported(ask *order.RequestsAsk, a *order.Requests) string {
+	switch {
+	case ask.Report != nil && a.Report == nil:
+		return "has no reports. Upgrade the gateway to get reports"
+	case ask.Export != nil && a.Until.IsZero():
+		return "does not record response IDs"
+	case ask.Usage != nil && a.Usage == nil:
+		return "does not report usage"
+	case ask.Sessions != nil && a.Sessions == nil:
+		return "does not record agent sessions"
+	case (ask.Change != nil || ask.Version != "") && a.Change == nil:
+		return "does not record served versions and system prompts"
+	case ask.Export == nil && a.TraceID != ask.TraceID:
+		return "does not record trace IDs"
+	case !ask.Until.IsZero() && a.Until.IsZero():
+		return "cannot end a period in the past"
+	}
+	return ""
+}
+
+// withoutCallers is an answer whose callers are skipped. They are most of it.
+type withoutCallers struct {
+	order.Requests
+	Callers    skipped `json:"callers"`
+	AllCallers skipped `json:"all_callers"`
+}
+
+// Reserve makes no room for the callers.
+func (a *withoutCallers) Reserve(answer []byte) {
+	requests, _, _ := bytes.Cut(answer, []byte(`"callers":`))
+	a.Requests.Reserve(requests)
+}
+
+// skipped is a value that is not read.
+type skipped struct{}
+
+func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	_, err := d.ReadValue()
+	return err
+}
