@@ -222,7 +222,8 @@ const (
 // ExplainRequest asks gateways what happened to one request.
 type ExplainRequest struct {
 	RequestID string `json:"request_id"`
-	All       bool   `json:"all,omitempty"` // gateways that do not know the request answer, too, with a Decision that has only their name
+	All       bool   `json:"all,omitempty"`  // gateways that do not know the request answer, too, with a Decision that has only their name
+	Files     bool   `json:"files,omitzero"` // also look in the files of older requests; older gateways ignore it
 }
 
 // Decision is a gateway's record of a request that a correction affected. It has no prompt text

@@ -247,7 +247,7 @@ func (v *visit) model() error {
 			}
 		}
 		query := url.Values{"since": {d.Card.start.Format(time.RFC3339)}, "model": {name}, "outcome": {"not_served"}, "limit": {"10"}, "brief": {"true"}}
-		awaitUnserved := startReading(v, ops.Call(ops.ListRequests).WithQuery(query))
+		awaitUnserved := startReading(v, ops.Call(ops.ListRequests).WithQuery(query).With("budget", memoryOnly))
 		d.Unserved, err = awaitUnserved()
 		if err != nil {
 			d.Unavailable = explainUnavailable(err)

@@ -147,10 +147,11 @@ const maxRequestCallers = 8
 
 // requestCallers are the busiest callers of some requests.
 type requestCallers struct {
-	Title    string
-	Rows     []callerRow
-	Others   int64  // callers that are not named
-	Restrict string // address of a new correction for those with requests that were not served
+	Title       string
+	Rows        []callerRow
+	Others      int64  // callers that are not named
+	IsEstimated bool   // Others is not exact.
+	Restrict    string // address of a new correction for those with requests that were not served
 }
 
 type callerRow struct {
@@ -163,7 +164,7 @@ func (c callerRow) Cost() string { return formatSpend(c.Spend) }
 
 func (d *requestsData) setCallers(title string, list *api.RequestList) {
 	named := list.Callers[:min(len(list.Callers), maxRequestCallers)]
-	d.Callers = requestCallers{Title: title, Others: list.CallerCount - int64(len(named))}
+	d.Callers = requestCallers{Title: title, Others: list.CallerCount - int64(len(named)), IsEstimated: list.CallerCountEstimated}
 	var affected []order.RequestCaller
 	for _, c := range named {
 		d.Callers.Rows = append(d.Callers.Rows, callerRow{c, d.link("who", cmp.Or(c.User, c.Key), "org", c.Org, "after", "")})

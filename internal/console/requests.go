@@ -104,6 +104,7 @@ type requestsData struct {
 	Models      []string
 	Corrections []api.Correction // the newest ones, and those that the list names
 	Export      string           // the address that downloads all matching requests
+	Budget      string           // seconds for the list, if the reader has asked for a longer search
 	Every       int              // seconds until the page is read again
 
 	List          api.RequestList
@@ -137,6 +138,7 @@ func (v *visit) requests() error {
 	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
 		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}}
+	d.Budget = value("budget")
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
 	}
@@ -208,7 +210,7 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	if id != "" { // The page then names the callers with the same result instead.
 		listQuery.Set("brief", "true")
 	}
-	d.List, err = fetch(v, ops.Call(ops.ListRequests).WithQuery(listQuery))
+	d.List, err = fetch(v, ops.Call(ops.ListRequests).WithQuery(listQuery).With("budget", d.Budget))
 	if err != nil {
 		return err
 	}
@@ -226,7 +228,7 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	}
 	for _, r := range d.List.Requests {
 		// The list stands still while a request is open.
-		link := requestLink(r.ID, d.link("after", cmp.Or(d.After, above(d.List.Requests[0].Place()))))
+		link := requestLink(r.ID, d.link("after", cmp.Or(d.After, above(d.List.Requests[0].Place())), "budget", d.Budget))
 		d.Rows = append(d.Rows, requestRow{RecordedRequest: r, Why: why(&r, d.List.Corrections), Link: link, Selected: r.ID == id})
 	}
 	if id == "" {
@@ -305,6 +307,20 @@ func requestLink(id, list string) string {
 // With returns the address of the first page with one parameter changed.
 func (d *requestsData) With(name, value string) string { return d.link("after", "", name, value) }
 
+// IsLongSearch reports whether the page costs the gateways too much to be read again every few seconds.
+func (d *requestsData) IsLongSearch() bool { return d.Budget != "" || !d.List.UnreadBefore.IsZero() }
+
+// MaxBudget returns the seconds of the longest search.
+func (d *requestsData) MaxBudget() string { return strconv.Itoa(int(order.MaxSearchBudget.Seconds())) }
+
+// NextLink returns the address of the next page of the same search.
+func (d *requestsData) NextLink() string { return d.link("after", d.List.Next, "budget", d.Budget) }
+
+// UnreadLink returns the address of the period that the search did not reach.
+func (d *requestsData) UnreadLink() string {
+	return d.link("after", "", "until", d.List.UnreadBefore.UTC().Format(time.RFC3339Nano), "budget", d.Budget)
+}
+
 // CloseLink returns the address of the list without the open request.
 func (d *requestsData) CloseLink() string {
 	if d.Who == d.Open.ID {
@@ -340,6 +356,9 @@ func (d *requestsData) Command() string {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
 		}
+	}
+	if d.Budget != "" {
+		args = append(args, "--budget", d.Budget+"s")
 	}
 	return words.Command(args...)
 }

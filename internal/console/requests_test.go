@@ -76,3 +76,13 @@ func TestWhatIsMissingIsSaidShortly(t *testing.T) {
 		t.Errorf("after a rolling update: %+v", got)
 	}
 }
+
+func TestRequests_OffersToSearchFurther(t *testing.T) {
+	a := traffic()
+	list := a["/requests"].(api.RequestList)
+	list.UnreadBefore = night.Add(-time.Hour)
+	list.CallerCountEstimated = true
+	a["/requests"] = list
+	says(t, a.page(t, "/requests?since=6h"), "The search got back to 02:14 UTC. Search for up to 30 seconds Search earlier requests", "And about 21 other callers")
+	says(t, a.page(t, "/requests?since=6h&budget=30"), "02:14 UTC. Search earlier requests", "--budget 30s")
+}

@@ -24,6 +24,9 @@ import (
 // up on a silent gateway's counts a little earlier, so those of the other gateways still arrive.
 const gatewayPatience = 700 * time.Millisecond
 
+// memoryOnly is the budget of a search that must end within gatewayPatience.
+const memoryOnly = "0"
+
 // startReading sends a request in the background. The returned function waits for the result, but not
 // beyond gatewayPatience.
 func startReading[T any](v *visit, request ops.Request[T]) func() (*T, error) {
@@ -151,7 +154,7 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 	}
 	query := v.newTrafficQuery(model, card.start)
 	awaitTraffic := startReading(v, ops.Call(ops.GetTraffic).WithQuery(query))
-	awaitUsage := startReading(v, ops.Call(ops.GetUsage).WithQuery(query))
+	awaitUsage := startReading(v, ops.Call(ops.GetUsage).WithQuery(query).With("budget", memoryOnly))
 	if traffic, err := awaitTraffic(); err != nil {
 		card.Warnings = append(card.Warnings, "Requests and errors are unavailable. "+explainUnavailable(err))
 	} else {
@@ -178,7 +181,7 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 // mentionChecks points to the checks from hooks in a period without traffic, because the card leaves them out.
 func (card *trafficCard) mentionChecks(v *visit) {
 	request := ops.Call(ops.ListRequests).With("since", card.start.Format(time.RFC3339)).With("limit", "1").With("brief", "true")
-	list, err := startReading(v, request)()
+	list, err := startReading(v, request.With("budget", memoryOnly))()
 	if err != nil || len(list.Requests) == 0 || list.Requests[0].Hook == "" { // Not every role may list requests.
 		return
 	}
@@ -229,7 +232,7 @@ func (card *trafficCard) zoomToData(v *visit, model string) {
 		if traffic, err := startReading(v, ops.Call(ops.GetTraffic).WithQuery(query))(); err == nil {
 			card.drawTraffic(traffic)
 		}
-	} else if usage, err := startReading(v, ops.Call(ops.GetUsage).WithQuery(query))(); err == nil {
+	} else if usage, err := startReading(v, ops.Call(ops.GetUsage).WithQuery(query).With("budget", memoryOnly))(); err == nil {
 		card.drawUsage(usage)
 	}
 }

@@ -292,6 +292,7 @@ func (g *Gateway) newResponder() *questions.Responder {
 		return classifier
 	}
 	return &questions.Responder{
+		Guard:     g.guard,
 		Name:      g.cfg.Name,
 		Mode:      g.cfg.Mode,
 		Decisions: g.decisions,

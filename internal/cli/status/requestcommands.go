@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -29,6 +30,7 @@ type requestsOptions struct {
 	model, org, outcome, correction, trace, since, until, export string
 	change, version, key, user                                   string
 	oldest, callers, answered                                    bool
+	budget                                                       time.Duration
 	like                                                         likeFlags
 	limit                                                        int
 	search                                                       api.TranscriptSearch
@@ -63,7 +65,7 @@ func (c *command) listRequestsCmd() *cobra.Command {
 WHO is an API key ID, a user or a request ID. Looking up a user by name is recorded in the audit log.`,
 		Example: "  andon requests list --key k-17 --outcome not_served\n  andon requests list --correction c-1 --callers",
 	}
-	o := addRequestFlags(cmd, filterFlags+" callers oldest limit")
+	o := addRequestFlags(cmd, filterFlags+" callers oldest limit budget")
 	term.SetCommonFlags(cmd, commonFilterFlags+" version")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return c.listRequests(cmd, args, o) }
 	return cmd
@@ -181,6 +183,7 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 	f.BoolVar(&o.callers, "callers", false, "list the callers instead of their requests")
 	f.IntVar(&o.limit, "limit", 50, "maximum number of results, up to 500")
 	f.StringVar(&o.export, "export", "", "write every matching request to this new `FILE`")
+	f.DurationVar(&o.budget, "budget", time.Second, "how long gateways may search their records, up to 30s")
 	o.like.add(cmd)
 	addSearchFlags(cmd, &o.search)
 	names := strings.Fields(shown)
@@ -188,13 +191,14 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 
 	term.MustNotBeEmpty(cmd, "change", "version", "export", "key", "user")
 	term.CheckIDsIn(cmd, "incident", "correction")
-	for _, other := range []string{"like", "callers", "limit", "oldest"} {
+	for _, other := range []string{"like", "callers", "limit", "oldest", "budget"} {
 		cmd.MarkFlagsMutuallyExclusive("export", other)
 	}
 	cmd.MarkFlagsMutuallyExclusive("until", "like")
 	for _, other := range []string{"like", "search", "ask"} {
 		cmd.MarkFlagsMutuallyExclusive("change", other)
 		cmd.MarkFlagsMutuallyExclusive("version", other)
+		cmd.MarkFlagsMutuallyExclusive("budget", other)
 	}
 	return o
 }

@@ -38,14 +38,16 @@ func (c *command) exportRequests(ctx context.Context, request ops.Request[api.Re
 	if err != nil {
 		return err
 	}
-	resp, err := request.With("format", "jsonl").Message.Open(ctx, &cl.Client)
+	message := request.With("format", "jsonl").Message
+	message.Header = http.Header{api.HeaderProgress: {"true"}}
+	resp, err := message.Open(ctx, &cl.Client)
 	if err != nil {
 		_, _ = file.Close(), os.Remove(name)
 		return err
 	}
 	defer resp.Body.Close()
 	result, out := exportResult{File: name}, bufio.NewWriter(file)
-	if err := cmp.Or(result.copyLines(out, resp), out.Flush(), file.Close()); err != nil {
+	if err := cmp.Or(result.copyLines(out, resp, c.StartProgress()), out.Flush(), file.Close()); err != nil {
 		return fmt.Errorf("the export in %s is incomplete, so delete the file and run the command again: %w", name, err)
 	}
 	if c.Output == "json" {
@@ -67,7 +69,8 @@ func (c *command) exportRequests(ctx context.Context, request ops.Request[api.Re
 }
 
 // copyLines copies and counts the complete lines of an export, and reads its gaps.
-func (r *exportResult) copyLines(out io.Writer, resp *http.Response) error {
+func (r *exportResult) copyLines(out io.Writer, resp *http.Response, progress *term.Progress) error {
+	defer progress.Clear()
 	for _, text := range resp.Header.Values(api.HeaderMissing) {
 		var gap api.MissingRecord
 		if err := json.Unmarshal([]byte(text), &gap); err != nil {
@@ -75,7 +78,8 @@ func (r *exportResult) copyLines(out io.Writer, resp *http.Response) error {
 		}
 		r.Missing = append(r.Missing, gap)
 	}
-	for in := bufio.NewReader(resp.Body); ; r.Requests++ {
+	in := bufio.NewReader(resp.Body)
+	for {
 		line, err := in.ReadBytes('\n')
 		switch {
 		case errors.Is(err, io.EOF) && len(line) == 0:
@@ -84,9 +88,25 @@ func (r *exportResult) copyLines(out io.Writer, resp *http.Response) error {
 			return err
 		case bytes.HasPrefix(line, []byte(`{"missing":`)):
 			return json.Unmarshal(line, r)
+		case bytes.HasPrefix(line, []byte(`{"progress":`)):
+			progress.Show("%s", r.describeProgress(line))
+			continue
 		}
 		if _, err := out.Write(line); err != nil {
 			return err
 		}
+		r.Requests++
 	}
+}
+
+// describeProgress returns the text for an export's line of progress.
+func (r *exportResult) describeProgress(line []byte) string {
+	text := "Found " + words.Plural(r.Requests, "request")
+	var report struct {
+		Progress api.ExportProgress `json:"progress"`
+	}
+	if json.Unmarshal(line, &report) != nil || report.Progress.Reached.IsZero() {
+		return text + " so far"
+	}
+	return text + " in the records up to " + report.Progress.Reached.Local().Format(time.DateTime)
 }

@@ -58,7 +58,16 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	if o.change != "" && !cmd.Flags().Changed("limit") {
 		o.limit = maxListedRequests
 	}
+	if err := checkBudget(o.budget); err != nil {
+		return err
+	}
+	if cmd.Flags().Changed("budget") { // An older control plane rejects the parameter.
+		request = request.With("budget", strconv.Itoa(int(o.budget.Seconds())))
+	}
+	stopProgress := c.showSearchProgress(o.budget)
+	defer stopProgress()
 	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
+		stopProgress()
 		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
 			if err := c.CheckExists(cmd.Context(), who); err != nil {
 				return err
@@ -126,7 +135,7 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 	if !isEmpty && !areVictims && !o.callers {
 		c.suggestInvestigation(l)
 	}
-	if isEmpty && !l.Since.IsZero() {
+	if (isEmpty || l.OlderDeleted && o.since == "") && !l.Since.IsZero() && l.UnreadBefore.IsZero() {
 		c.Printf("The gateways' records cover the time since %s.\n", c.Clock(l.Since))
 	}
 	if isEmpty && o.model != "" && !o.answered {
@@ -138,6 +147,7 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 	if isEmpty || o.callers { // Otherwise, printRequests has done it.
 		c.printMissing(l.Missing, l.Lost)
 	}
+	c.suggestOlderSearch(l, o.budget)
 }
 
 // isFilter reports whether an argument is a filter such as org=acme. The name of a user can have an equals sign too.
@@ -281,7 +291,11 @@ func (c *command) printCallers(l *api.RequestList) {
 	}
 	term.Table(c.Stdout, rows)
 	if more := l.CallerCount - int64(len(l.Callers)); more > 0 {
-		c.Printf("The table omits %s.\n", words.Plural(more, "other caller"))
+		omitted := words.Plural(more, "other caller")
+		if l.CallerCountEstimated {
+			omitted = "about " + omitted
+		}
+		c.Printf("The table omits %s.\n", omitted)
 	}
 	if slices.ContainsFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Tools) > 0 }) {
 		c.PrintHint("To see what their agents have done: %s", words.ListAgents.With())

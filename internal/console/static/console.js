@@ -248,9 +248,9 @@
 
   // The page is read again after an event, and each minute or as often as it says, since times on it pass.
   let heard = Date.now(), seen = Date.now(), read = Date.now(), due = 0, took = 0, busy = false, again = false;
-  // What is to be confirmed stays as it was read, and so does the answer to a form, with its text.
+  // What is to be confirmed stays as it was read, and so does the answer to a form, with its text, or a long search.
   // For these, a cheap page tells that the control plane is there, and has the navigation.
-  const fixed = main.matches("[data-answers], :has(.confirm, [name=digest], [data-preview], [data-passkey])"), made = live.textContent;
+  const fixed = main.matches("[data-answers], :has(.confirm, [name=digest], [data-preview], [data-passkey], [data-fixed])"), made = live.textContent;
   const refresh = async () => {
     due = 0;
     if (busy) { again = true; return; }

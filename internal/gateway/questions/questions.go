@@ -27,6 +27,7 @@ import (
 	"andon/internal/gateway/transcript"
 	"andon/internal/gateway/transcript/search"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/guard"
 	"andon/order"
 )
 
@@ -35,6 +36,7 @@ type Responder struct {
 	Name string // of the gateway
 	Mode string // as configured
 
+	Guard     *guard.Guard
 	Decisions *explain.Log
 	Recorder  *record.Recorder
 	Prompts   *sysprompt.Detector // may be nil
@@ -96,6 +98,9 @@ func send(m bus.Msg, answer any) {
 // explainRequest stays silent about an unknown request, unless the control plane wants to hear from all gateways.
 func (r *Responder) explainRequest(q *order.ExplainRequest) *order.Decision {
 	recorded := r.Recorder.Request(q.RequestID)
+	if recorded == nil && q.Files {
+		recorded = r.Recorder.FindInFiles(q.RequestID)
+	}
 	d := r.Decisions.Find(q.RequestID)
 	if d == nil {
 		d = explain.FromRecord(r.Name, q.RequestID, recorded)
@@ -129,7 +134,7 @@ func (r *Responder) previewAll(q *order.PreviewsAsk) *order.Previews {
 }
 
 // maxFileSearches limits the searches that read files at the same time. A further one reads only the memory, and says so.
-const maxFileSearches = 8
+const maxFileSearches = 16
 
 // newRequestsHandler returns the handler of order.SubjectRequests. The bus delivers one message at a time, so a search
 // with a budget runs beside it. Otherwise it would delay the questions that a preview asks.
@@ -147,9 +152,8 @@ func (r *Responder) newRequestsHandler() func(bus.Msg) {
 		}
 		running.Add(1)
 		go func() {
-			answer := r.ListRequests(q)
-			running.Add(-1)
-			send(m, answer)
+			defer running.Add(-1)
+			r.Guard.Do("search of request records", func() { send(m, r.ListRequests(q)) })
 		}()
 	}
 }

@@ -180,7 +180,7 @@ func (r *Recorder) describePriced(f found) order.RecordedRequest {
 }
 
 // Request returns what is recorded about one call, without the gateway's name; nil if it is not
-// recorded.
+// in memory.
 func (r *Recorder) Request(id string) *order.RecordedRequest {
 	if r == nil {
 		return nil
@@ -200,7 +200,7 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 			}
 		}
 	}
-	return r.findInFiles(id)
+	return nil
 }
 
 // segment looks for calls in one segment.

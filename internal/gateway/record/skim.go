@@ -13,7 +13,7 @@ import (
 	"andon/order"
 )
 
-// lookupBudget is how long Request may look for one call in the files.
+// lookupBudget is how long FindInFiles may look for one call in the files.
 const lookupBudget = 400 * time.Millisecond
 
 // readFile is Recorder.readArchived for a search. Decoding is most of the work, so an intact file whose bytes lack a
@@ -65,9 +65,12 @@ func countRows(frames []byte) (rows int) {
 	}
 }
 
-// findInFiles returns the archived call with an ID, or nil. Every gateway is asked for it, so only the files of the
+// FindInFiles returns the archived call with an ID, or nil. Every gateway is asked for it, so only the files of the
 // process that gave out the ID are read.
-func (r *Recorder) findInFiles(id string) (request *order.RecordedRequest) {
+func (r *Recorder) FindInFiles(id string) (request *order.RecordedRequest) {
+	if r == nil {
+		return nil
+	}
 	w := r.startSearch(&order.RequestsAsk{Who: id, BudgetMS: lookupBudget.Milliseconds()})
 	for _, a := range slices.Backward(w.history.archive) {
 		if request != nil || w.mustStopAt(a.number) {

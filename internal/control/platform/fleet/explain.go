@@ -66,7 +66,7 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 	}
 	v = api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
 	owner := c.findOwner(id)
-	question := Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: id, All: true}, Within: explainTime, Period: c.FindKeptPeriod()}
+	question := Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: id, All: true, Files: true}, Within: explainTime, Period: c.FindKeptPeriod()}
 	answers, err := Ask[order.Decision](ctx, c, question, nil)
 	if err != nil {
 		return v, err

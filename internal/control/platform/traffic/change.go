@@ -34,7 +34,7 @@ func (c *Service) CountAffected(ctx context.Context, id string) (api.ChangeReach
 		return api.ChangeReach{}, err
 	}
 	filter.Count = true
-	ask := &order.RequestsAsk{Change: filter, Limit: 1, BudgetMS: defaultBudgetMS}
+	ask := &order.RequestsAsk{Change: filter, Limit: 1, BudgetMS: evidenceBudgetMS}
 	var reach api.ChangeReach
 	var groups []order.ChangeGroup
 	reach.Missing, err = c.readRecords(ctx, recordQuery{ask: ask}, func(a *order.Requests) {

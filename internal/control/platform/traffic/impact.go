@@ -71,7 +71,7 @@ func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []
 			ask.Change = t.BuildFilter(nil)
 			ask.Oldest = true
 			ask.Limit = 2
-			ask.BudgetMS = defaultBudgetMS
+			ask.BudgetMS = evidenceBudgetMS
 			page, err := c.list(ctx, ask, true)
 			if err == nil && len(page.Requests) > 0 {
 				arrivals[i] = page.Requests[0].At
@@ -237,7 +237,7 @@ func (c *Service) sumEach(ctx context.Context, asks []order.RequestsAsk) ([]api.
 	for first := range sumsAtOnce {
 		workers.Go(func() {
 			for i := first; i < len(asks); i += sumsAtOnce {
-				asks[i].BudgetMS = defaultBudgetMS
+				asks[i].BudgetMS = evidenceBudgetMS
 				usage, err := c.sumUsage(ctx, &asks[i], c.Cfg.Now())
 				if err != nil {
 					failures[i] = err

@@ -21,6 +21,9 @@ const (
 	// waits for has no budget, so it reads no files.
 	defaultBudgetMS = 1000
 
+	// evidenceBudgetMS is for the figures of changes and outages, for which a case's page waits less than a second.
+	evidenceBudgetMS = 200
+
 	answerTime   = time.Second     // for a gateway's answer, after its budget is used up
 	requestsTime = 2 * time.Second // the shortest wait for a gateway that does not answer
 )
