@@ -102,7 +102,11 @@ func (w *search) scanFiles(visit func(*profile, found)) {
 
 // needsFile reports whether a file has calls of the search's period.
 func (w *search) needsFile(a archived) bool {
-	return a.last >= w.since && a.first < w.until && !time.Unix(0, a.last).Before(w.q.FilesSince)
+	earliest := w.q.FilesSince
+	if w.change != nil { // Calls can have a change before it is known to have begun.
+		earliest = w.change.Since
+	}
+	return a.last >= w.since && a.first < w.until && !time.Unix(0, a.last).Before(earliest)
 }
 
 // mustStopAt reports whether the budget is used up, or was used up at this segment in an earlier scan.
