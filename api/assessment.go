@@ -27,6 +27,7 @@ const (
 	DoubtNotProbed          DoubtCode = "not_probed"          // Neither a probe nor a real request has shown the effect somewhere.
 	DoubtGatewaySetup       DoubtCode = "gateway_setup"       // A gateway lacks a model, a price, a version or a detector.
 	DoubtFallbackBypass     DoubtCode = "fallback_bypass"     // Another correction sends requests to a fallback that it does not restrict.
+	DoubtJobRunning         DoubtCode = "job_running"         // A background job that the correction refuses may still run at its provider.
 	DoubtPinMismatch        DoubtCode = "pin_mismatch"        // The provider has responded with another version than the pinned one.
 	DoubtVersionChanged     DoubtCode = "version_changed"     // A model's version has changed under a freeze (L0).
 	DoubtUnknownModel       DoubtCode = "unknown_model"       // It depends on the model, which some checks at agent hooks do not name.
@@ -54,6 +55,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtNotProbed:          "no request has shown its effect on every endpoint",
 	DoubtGatewaySetup:       "a gateway's configuration does not support it",
 	DoubtFallbackBypass:     "it does not apply to a fallback model that serves its callers",
+	DoubtJobRunning:         "a background job may still be running",
 	DoubtPinMismatch:        "the provider has responded with another version",
 	DoubtVersionChanged:     "the model's version has changed during the freeze",
 	DoubtUnknownModel:       "it misses agents that do not name their model",
@@ -82,7 +84,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, fallback_failing, masked, unexplained_usage, probe_failed or source_bypassed; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, job_running, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, fallback_failing, masked, unexplained_usage, probe_failed or source_bypassed; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

@@ -209,18 +209,18 @@ type PolicyDependant struct {
 	Notice   correction.Duration `json:"notice,omitzero"`
 }
 
-// WorkList lists background jobs and stored objects at providers. The control plane asks the
-// gateways for them each time, so its restart loses nothing.
+// WorkList lists background jobs and stored objects at providers. The control plane stores jobs and batch files,
+// and asks the gateways for the rest.
 type WorkList struct {
 	Points   int            `json:"points"`   // number of live gateways
-	Answered int            `json:"answered"` // how many of them answered; the background jobs of the others are not known
+	Answered int            `json:"answered"` // how many of them answered; the latest background jobs of the others may be missing
 	Revision uint64         `json:"revision"` // revision of the corrections by which all gateways that answered have checked their background jobs
 	Total    int            `json:"total"`
 	States   map[string]int `json:"states"` // how many there are, by state
 	Stops    map[string]int `json:"stops"`  // how many are cancelled because of a correction, by the result so far
 	Works    []order.Work   `json:"works"`
 
-	Disconnected []string `json:"disconnected,omitempty"` // gateways that could not be asked, so their background jobs are not known
+	Disconnected []string `json:"disconnected,omitempty"` // gateways that could not be asked, so their latest background jobs may be missing
 }
 
 type HoldList struct {

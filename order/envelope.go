@@ -73,7 +73,7 @@ func pae(payloadType string, payload []byte) []byte {
 
 // Message is any type of signed message.
 type Message interface {
-	Order | State | Lease | Emergency | Release | SnapshotAsk | Descent | Erasure | Probe | TranscriptAsk | SearchAsk
+	Order | State | Lease | Emergency | Release | SnapshotAsk | Descent | Erasure | Probe | TranscriptAsk | SearchAsk | SharedJobs
 }
 
 func typeOf[M Message](m *M) string {
@@ -92,6 +92,8 @@ func typeOf[M Message](m *M) string {
 		return TypeTranscriptAsk
 	case *SearchAsk:
 		return TypeSearchAsk
+	case *SharedJobs:
+		return TypeSharedJobs
 	case *Descent:
 		return TypeDescent
 	case *Erasure:

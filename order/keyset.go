@@ -48,7 +48,7 @@ const TypeWarrant = "application/vnd.andon.warrant+json"
 const MaxWarrant = 24 * time.Hour
 
 // warranted lists the messages that a warranted key may sign.
-var warranted = []string{TypeOrder, TypeState, TypeLease, TypeRelease, TypeDescent, TypeErasure, TypeProbe, TypeSnapshotAsk, TypeTranscriptAsk, TypeSearchAsk}
+var warranted = []string{TypeOrder, TypeState, TypeLease, TypeRelease, TypeDescent, TypeErasure, TypeProbe, TypeSnapshotAsk, TypeTranscriptAsk, TypeSearchAsk, TypeSharedJobs}
 
 // Warrant lets a key in the control plane's process sign orders, states, leases and releases
 // for a day, on behalf of a key that is slow or sometimes unavailable. Each envelope includes

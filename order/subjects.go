@@ -13,8 +13,8 @@ import (
 
 // told lists the subjects on which gateways publish, heard those to which they subscribe.
 var (
-	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectQuota, Named(SubjectQuotaTo, "*"), SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions, SubjectPauses, SubjectPaused}
-	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectQuota, Named(SubjectQuota, "*"), SubjectVouched, Named(SubjectVouched, "*"), SubjectPaused, Named(SubjectPaused, "*")}
+	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectJobs, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectQuota, Named(SubjectQuotaTo, "*"), SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions, SubjectPauses, SubjectPaused}
+	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectJobUpdates, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectQuota, Named(SubjectQuota, "*"), SubjectVouched, Named(SubjectVouched, "*"), SubjectPaused, Named(SubjectPaused, "*")}
 )
 
 // private lists the subjects below which the control plane asks one gateway, by its name. No gateway may publish on

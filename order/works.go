@@ -1,12 +1,35 @@
 package order
 
-import "time"
+import (
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
 
 // The subjects on which gateways report background jobs at providers.
 const (
 	SubjectWorks       = "andon.works"         // control → gateways, request WorksAsk → WorksAnswer
 	SubjectWorkChanged = "andon.works.changed" // gateway → control: WorkChanges, as they happen
+	SubjectJobs        = "andon.jobs"          // gateway → control: request with its changes → signed SharedJobs
+	SubjectJobUpdates  = "andon.job-updates"   // control → gateways: signed SharedJobs, or nothing to ask for their changes
 )
+
+// FeatureSharedJobs is in Beat.Features of a gateway that shares its jobs, and can take over those of others.
+const FeatureSharedJobs = "shared_jobs"
+
+// TypeSharedJobs is the payload type of SharedJobs.
+const TypeSharedJobs = "application/vnd.andon.jobs+json"
+
+// SharedJobs tells a gateway about the jobs and batch files of the others.
+type SharedJobs struct {
+	Updates jsontext.Value `json:"updates"` // Its format is internal.
+}
+
+// OpenSharedJobs verifies and parses signed SharedJobs.
+func OpenSharedJobs(data []byte, trust Trust) (SharedJobs, error) {
+	jobs, _, err := open[SharedJobs](data, trust.Control, trust.early())
+	return jobs, err
+}
 
 // The states of a Work.
 const (
@@ -25,6 +48,9 @@ const (
 	StopFailing   = "failing"           // the provider did not accept the cancellation; the gateway tries again
 	StopNoCall    = "no_call"           // the provider has no API call to cancel it
 	StopCaller    = "caller_credential" // it runs in the caller's account: only the caller can cancel it
+
+	StopUnknownModel = "unknown_model" // it may use a model that is still allowed, so it is not canceled
+	StopLostDetails  = "lost_details"  // only the process that started it could tell whether, or how, to cancel it
 )
 
 // Work is a background job: something that a call started at a provider and that outlives the
@@ -74,6 +100,8 @@ type WorksAnswer struct {
 	States   map[string]int `json:"states"` // counts of all matching jobs, by State
 	Stops    map[string]int `json:"stops"`  // counts of those that a correction ends, by Stop
 	Works    []Work         `json:"works"`
+
+	OmitsShared bool `json:"omits_shared,omitzero"` // it lacks the jobs that the control plane has
 }
 
 // WorkChanges reports changed jobs of one gateway. If a message is lost, the next WorksAnswer

@@ -120,6 +120,7 @@ type reason struct {
 	varies  bool   // the cause is the answer or a failure, so the same request may pass next time
 	clamp   string // the session clamp that the call exceeds
 
+	lacksFile      bool // see jobStage.noteMissingFile
 	isFallbackFull bool // the fallback would have served the call, but had reached its capacity
 }
 

@@ -177,6 +177,10 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.RetryAfter = c.retryAfter
 		p.Retry = p.RetryAfter > 0 && p.RetryAfter <= soon
 	}
+	if why.lacksFile {
+		p.Retry = true
+		p.RetryAfter = time.Second
+	}
 	if why.code == codeReviewFailed {
 		askToRetryReview(p)
 	}

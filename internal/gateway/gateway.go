@@ -31,6 +31,7 @@ import (
 	"andon/internal/gateway/hold"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/jobwatch"
 	"andon/internal/gateway/lastprompt"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
@@ -102,6 +103,7 @@ type Gateway struct {
 	sessions     *sessions
 	lineage      *lineage.Table
 	jobs         *job.Store
+	jobSharer    *jobwatch.Sharer // nil until the gateway follows a control plane
 	stages       *stage.Set
 	pauses       *pause.Table // nil: no operator can be asked
 	heldCallers  hold.Callers

@@ -75,6 +75,7 @@ func (g *Gateway) openServices() error {
 	g.hits.Reviews = reviewcount.Load(cfg.Data, g.log)
 	g.jobs = job.Open(cfg.Data, g.log)
 	g.jobs.Charge = g.chargeBill
+	g.jobs.Reserve = g.reserveBill
 	g.jobs.ResumeBills(g.limits, g.limits.Now(g.clock.Mono()))
 	g.metrics = newMetrics(g)
 	g.metrics.registry.MustRegister(g.guard, g.monitors)
@@ -89,7 +90,7 @@ func (g *Gateway) openServices() error {
 func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
-		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers)
+		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs)
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,
 		Boot:     g.boot,
@@ -268,6 +269,20 @@ func (g *Gateway) newJobWatcher() *jobwatch.Watcher {
 		Bus:     g.cfg.Bus,
 		Guard:   g.guard,
 		Cancels: g.metrics.workCancels,
+	}
+}
+
+func (g *Gateway) newJobSharer() *jobwatch.Sharer {
+	return &jobwatch.Sharer{
+		Name:        g.cfg.Name,
+		Observes:    g.cfg.Observes(),
+		IsEphemeral: g.cfg.Ephemeral(),
+		Gateway:     view{g},
+		Jobs:        g.jobs,
+		Bus:         g.cfg.Bus,
+		Trust:       g.agent.Trust,
+		Log:         g.log,
+		FreeBill:    g.freeBill,
 	}
 }
 

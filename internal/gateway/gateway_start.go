@@ -78,6 +78,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "sightings of sessions", func() { g.sightings.Send(ctx, g.cfg.Bus) })
 		g.keep(ctx, "advances of sessions", func() { g.conduct.SendAdvanced(ctx, g.boot, g.cfg.Bus.Publish) })
+		g.keep(ctx, "shared background jobs", func() { g.jobSharer.Run(ctx) })
 		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
@@ -127,6 +128,10 @@ func (g *Gateway) subscribe(b Bus) error {
 		return err
 	}
 	if err := g.listenHolds(b); err != nil {
+		return err
+	}
+	g.jobSharer = g.newJobSharer()
+	if err := g.jobSharer.Listen(); err != nil {
 		return err
 	}
 	if err := g.pauses.Listen(); err != nil {
@@ -215,6 +220,7 @@ func (g *Gateway) Stop(ctx context.Context) error {
 	}
 	g.monitors.Close()
 	g.probes.close()
+	g.jobSharer.Leave()
 	if g.stop != nil {
 		g.stop()
 	}

@@ -30,8 +30,12 @@ type jobStage struct {
 	work  *job.Job // what has started; nil: not known yet
 	about *job.Job // the job that the route names
 
+	lacksFile   bool // the batch names a file whose requests this gateway does not know
 	endedAtOnce bool // the provider's first answer says that work has ended
 }
+
+// maxJobID is the length of the longest ID that is stored.
+const maxJobID = 512
 
 // fact is a fact with its model.
 type fact struct {
@@ -87,7 +91,7 @@ func (j *jobStage) begins(c *call, m *catalog.Model) *wire.Problem {
 }
 
 // batch determines the requests of a batch: from its own lines, or from a file that was
-// uploaded through this gateway. If it does not know the file, the batch may request anything.
+// uploaded through any gateway. If this one does not know the file, the batch may request anything.
 func (j *jobStage) batch(c *call, m *catalog.Model) *wire.Problem {
 	x := j.x
 	if x.env.InputFile == "" && x.rt.Body == wire.BodyJSON && x.wr.Traits().BatchInBody {
@@ -96,8 +100,9 @@ func (j *jobStage) batch(c *call, m *catalog.Model) *wire.Problem {
 		}
 		return j.unknown(c, m)
 	}
-	w := x.g.jobs.Find(m.Upstream, x.env.InputFile)
-	if w == nil || w.Kind != job.File || len(w.Facts) == 0 {
+	w := x.g.jobs.FindBatchFile(m.Upstream, x.env.InputFile)
+	if w == nil {
+		j.lacksFile = x.env.InputFile != "" && len(x.env.InputFile) <= maxJobID
 		return j.unknown(c, m)
 	}
 	j.screened = w.Screened

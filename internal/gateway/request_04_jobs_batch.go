@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -48,10 +49,22 @@ func (j *jobStage) decideRequests(c *call, rl *ruleset.Ruleset) (why *reason) {
 	}
 	for i := range j.facts {
 		if why := j.decideFact(c, rl, &j.facts[i]); why != nil {
-			return why
+			return j.noteMissingFile(why)
 		}
 	}
 	return nil
+}
+
+// noteMissingFile lets a caller retry a batch whose file may still be on its way from another gateway.
+func (j *jobStage) noteMissingFile(why *reason) *reason {
+	if !j.lacksFile || len(why.refused) == 0 {
+		return why
+	}
+	noted := *why
+	noted.lacksFile = true
+	noted.detail = cmp.Or(why.detail, refusal.Detail(why.refused[0].Correction)) +
+		" The requests in this batch's file are not known yet. If you have just uploaded the file, try again. Otherwise, upload it again."
+	return &noted
 }
 
 // several reports whether the requests of the call are decided one by one. Then the other
@@ -255,7 +268,7 @@ func (j *jobStage) decideFact(c *call, rl *ruleset.Ruleset, f *fact) *reason {
 		for _, r := range v.Filters {
 			if !slices.Contains(j.screened, r.Correction.ID) && r.Filter().Direction != "output" {
 				return &reason{ruleset: rl, refused: []*correction.Rule{r},
-					detail: "A content filter currently applies to prompts, and it has not checked the requests in this batch. Upload the batch file again through this gateway."}
+					detail: "A content filter currently applies to prompts, and it has not checked the requests in this batch. Upload the batch file again."}
 			}
 		}
 	}
@@ -292,7 +305,7 @@ func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v 
 			a.N, a.Each = 1, true
 		}
 		if f.Unknown {
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A usage limit currently applies, and this gateway cannot count the requests in this batch. Upload the batch file again through this gateway."}
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A usage limit currently applies, and this gateway cannot count the requests in this batch."}
 		}
 		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}, a, r)
 		if !ok {

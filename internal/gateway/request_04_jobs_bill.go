@@ -104,6 +104,24 @@ func (g *Gateway) chargeBill(bill *job.Bill, use *job.Use) {
 	g.addToSessions(bill.Sessions, autonomy.Use{ToolCalls: use.ToolCalls, Spend: spent - bill.SessionSpend})
 }
 
+// reserveBill makes the reservations of a bill that a pod has handed over.
+func (g *Gateway) reserveBill(bill *job.Bill) {
+	now := g.limits.Now(g.clock.Mono())
+	for i := range bill.Reservations {
+		r := &bill.Reservations[i]
+		r.Grant = g.limits.TakeOver(&r.Ticket, now)
+	}
+}
+
+// freeBill returns the reservations of a bill that this gateway has handed over. Those of sessions stay, because all
+// gateways have them.
+func (g *Gateway) freeBill(bill *job.Bill) {
+	now := g.limits.Now(g.clock.Mono())
+	for i := range bill.Reservations {
+		bill.Reservations[i].Grant.Free(now)
+	}
+}
+
 // addToSessions adds to each of the sessions with these hashed IDs once, and tells the other gateways.
 func (g *Gateway) addToSessions(names []uint64, change autonomy.Use) {
 	sessions := map[*autonomy.Session][]uint64{}

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/job"
+	"andon/internal/gateway/jobwatch"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -27,15 +28,19 @@ func (j *jobStage) begun(c *call, data []byte) {
 		a, _ = job.ReadReport(data)
 		id = a.ID()
 	}
-	if id == "" || len(id) > 512 || c.model == nil {
+	if id == "" || len(id) > maxJobID || c.model == nil {
 		return
 	}
 	j.keepCount()
 	g, now := x.g, time.Now().UTC()
-	w := &job.Job{Wire: x.wr.Name(), Screened: j.screened, Tier: c.req.Tier, Surface: c.req.Surface, Country: c.req.Country,
+	w := new(job.Job)
+	w.Details = job.Details{Wire: x.wr.Name(), Screened: j.screened, Tier: c.req.Tier, Surface: c.req.Surface, Country: c.req.Country,
 		Attributes: slices.Clone(c.req.Attributes), UseCases: cloneAll(c.req.UseCases), ClaimedUsers: c.req.ClaimedUsers, ClaimedUses: c.req.ClaimedUses}
 	w.Work = order.Work{ID: id, Kind: j.kind, Gateway: g.cfg.Name, Upstream: c.model.Upstream, API: x.rt.API, Org: c.req.Org, Key: c.req.Key,
 		RequestID: x.id, Created: now, Changed: now, State: order.WorkKept, Status: a.Status(), AnyModel: j.any}
+	if j.lacksFile {
+		w.InputFile = strings.Clone(x.env.InputFile)
+	}
 	w.StandIn = c.describeStandIn()
 	for _, u := range c.req.Users {
 		w.Names = append(w.Names, u)
@@ -71,6 +76,10 @@ func (j *jobStage) begun(c *call, data []byte) {
 	default:
 		w.State = w.StateOf(w.Status)
 		w.Own = c.model.SendsCredentials() || g.cfg.Identity.Mode == "keys" // or no credentials are needed
+		w.Account = jobwatch.IdentifyAccount(c.model.Endpoint)
+		if rl := g.current.Load(); rl != nil {
+			w.Revision = rl.Revision
+		}
 		w.Beta = strings.Join(x.r.Header[x.wr.Traits().BetaHeader], ",")
 		if !x.wr.Traits().QueryIsForm {
 			w.Query = wires.WithoutKey(x.r.URL.RawQuery, x.secret)
@@ -83,6 +92,7 @@ func (j *jobStage) begun(c *call, data []byte) {
 	j.endedAtOnce = w.HasEnded(&a)
 	if j.kind == job.Background && !j.endedAtOnce {
 		w.Bill = j.openBill(data)
+		w.IsBilled = w.Bill != nil
 	}
 	j.work = w
 	g.jobs.Add(w)

@@ -173,7 +173,7 @@ var ListWorks = declare[None, api.WorkList](Spec{
 	Route:   "GET /works",
 	ID:      "listWorks",
 	Summary: "List background jobs and stored data at providers",
-	Details: "Lists the batches, files, fine-tuning jobs and responses that connected gateways report. If a correction " +
+	Details: "Lists the batches, files, fine-tuning jobs and responses that gateways have reported. If a correction " +
 		"cancels a job, the stop field has the outcome.",
 	Permission: allow("work.read", authority.All),
 	Params: []Param{

@@ -17,7 +17,6 @@ var (
 	revertCorrections  = words.NewVerb("correction.revert", "corrections", "revert")
 	createCustody      = words.NewVerb("custody.create", "corrections", "custody", "create")
 	tightenRestoration = words.NewVerb("restoration.tighten", "restorations", "tighten")
-	listJobs           = words.NewVerb("job.list", "callers", "jobs")
 	loadList           = words.NewVerb("list.load", "callers", "lists", "load")
 	showPlaybook       = words.NewVerb("playbook.show", "playbooks", "show")
 	createOperator     = words.NewVerb("operator.create", "operators", "create")

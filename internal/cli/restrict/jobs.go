@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -58,7 +59,7 @@ func (c *command) showJobs(cmd *cobra.Command, o jobOptions) error {
 }
 
 func (c *command) printJobs(list *api.WorkList, isFiltered bool) {
-	if list.Points == 0 {
+	if list.Points == 0 && len(list.Works) == 0 {
 		c.Printf("Background jobs cannot be listed, because no gateway is connected.\n")
 		return
 	}
@@ -72,7 +73,7 @@ func (c *command) printJobs(list *api.WorkList, isFiltered bool) {
 		c.Printf("No background jobs were found, but there may be some at the gateways that did not respond.\n")
 		return
 	case isFiltered:
-		c.Printf("No background jobs match. To list all jobs, run: %s\n", listJobs.With())
+		c.Printf("No background jobs match. To list all jobs, run: %s\n", words.ListJobs.With())
 		return
 	default:
 		c.Printf("The gateways know of no background jobs. They track only jobs that were started through them.\n")
@@ -134,12 +135,11 @@ func (c *command) reportCanceledJobs(ctx context.Context, cl *term.Client, v *ap
 	}
 	if not > 0 {
 		text += fmt.Sprintf(" %d could NOT be canceled.", not)
-		for _, s := range []struct{ stop, why string }{{order.StopFailing, "the provider refused, and Andon is retrying"}, {order.StopPending, "the cancellation has not been sent yet"},
-			{order.StopNoCall, "the provider has no API for canceling"}, {order.StopCaller, "canceling requires the caller's own credential"}} {
-			if n := list.Stops[s.stop]; n > 0 {
-				text += fmt.Sprintf(" For %d of them, %s.", n, s.why)
+		for _, s := range sharedjob.Obstacles {
+			if n := list.Stops[s.Stop]; n > 0 {
+				text += fmt.Sprintf(" For %d of them, %s.", n, s.Why)
 			}
 		}
 	}
-	c.Printf("%s For details, run: %s\n", text, listJobs.With("--correction", v.ID))
+	c.Printf("%s For details, run: %s\n", text, words.ListJobs.With().Flag("correction", v.ID))
 }

@@ -86,7 +86,8 @@ func StopLevel(text string) string {
 // StopWords describes whether a background job was cancelled.
 func StopWords(w *order.Work) string {
 	text := map[string]string{order.StopPending: "being canceled", order.StopCancelled: "canceled", order.StopEnded: "already finished", order.StopFailing: "NOT canceled",
-		order.StopNoCall: "NOT canceled (the provider has no API for canceling)", order.StopCaller: "NOT canceled (requires the caller's own credential)"}[w.Stop]
+		order.StopNoCall: "NOT canceled (the provider has no API for canceling)", order.StopCaller: "NOT canceled (requires the caller's own credential)",
+		order.StopUnknownModel: "NOT canceled (its model is unknown)", order.StopLostDetails: "NOT canceled (its details were lost with a gateway)"}[w.Stop]
 	if text == "" {
 		return Dash(w.Stop)
 	}

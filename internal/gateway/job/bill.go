@@ -17,8 +17,9 @@ import (
 
 // Bill holds what a background response has reserved, until its usage is known.
 //
-// Only the gateway that started the response has its bill, and closes it once. It learns the usage when a client
-// fetches the response through it, or by asking the provider. If neither works, the reservations become the charge.
+// One gateway has the bill, and closes it once: the one that started the response, or the one to which a pod has handed
+// it. It learns the usage when a client fetches the response through any gateway, or by asking the provider. If neither
+// works, the reservations become the charge.
 type Bill struct {
 	Tariff       spend.Tariff  `json:"tariff"`
 	Input        int64         `json:"input"` // estimated tokens of the prompt
@@ -59,15 +60,18 @@ func (j *Job) HasEnded(a *Report) bool {
 	return a.About(j) && (state == order.WorkEnded || state == order.WorkCancelled)
 }
 
-// HasBill reports whether the job has an open bill. j may be nil.
+// HasBill reports whether the job may have an open bill, here or at another gateway. j may be nil.
 func (s *Store) HasBill(j *Job) bool {
 	if j == nil || j.Kind != Background {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return j.Bill != nil
+	return j.Bill != nil || j.isBilledElsewhere()
 }
+
+// isBilledElsewhere reports whether another gateway may wait for the usage of a job that has no bill here.
+func (j *Job) isBilledElsewhere() bool { return j.IsBilled && !j.isCharged && j.Use == nil }
 
 // ResumeBills gives the bills of an earlier process their reservations. Call it before the store is used.
 func (s *Store) ResumeBills(limits *limit.Limiter, now int64) {
@@ -122,14 +126,19 @@ func (j *Job) readUse(data []byte) (use *Use, reported bool) {
 }
 
 // closeBill charges the job's bill, unless it is closed already. The file changes first, so that a crash cannot
-// return a reservation twice.
+// return a reservation twice. If another gateway has the bill, that one gets the usage.
 func (s *Store) closeBill(j *Job, use *Use) {
 	s.mu.Lock()
 	bill := j.Bill
+	if bill != nil {
+		j.isCharged = true
+	} else if use != nil && j.isBilledElsewhere() {
+		j.Use = use
+		s.markUnsavedLocked(j)
+	}
 	j.Bill = nil
 	delete(s.billed, j)
-	stored := s.byID[key{j.Upstream, j.ID}]
-	isStored := stored != nil && stored.Value.(*Job) == j
+	isStored := s.findLocked(j.Upstream, j.ID) == j
 	s.mu.Unlock()
 	if bill == nil {
 		return

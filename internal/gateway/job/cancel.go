@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"andon/internal/domain/execution/sharedjob"
 	"andon/order"
 )
 
@@ -15,41 +16,12 @@ const slowestPace = 5 * time.Minute
 // Ask sends a request without a body to a job's provider. It returns an error if there is no answer.
 type Ask func(ctx context.Context, j *Job, method, path string) (status int, a Report, err error)
 
-// Undecided reports whether a job has begun since the last call of Decide.
-func (s *Store) Undecided() bool { return s.fresh.Load() }
-
-// Decide marks the running jobs for cancellation that a revision forbids, and unmarks the others.
-// forbids returns the id of the correction that forbids a job, or "".
-func (s *Store) Decide(revision uint64, forbids func(*Job) string) {
-	s.fresh.Store(false)
-	for _, j := range s.Running() {
-		id := forbids(j)
-		s.mu.Lock()
-		stop, by := j.Stop, j.Correction
-		s.mu.Unlock()
-		switch {
-		case id == "" && (stop == "" || stop == order.StopCancelled):
-		case id == "": // lifted before it was cancelled
-			s.change(j, func() { j.Stop, j.Correction, j.Error, j.Attempts = "", "", "", 0 })
-		case stop == "":
-			s.change(j, func() {
-				j.Correction, j.Stop, j.next = id, order.StopPending, time.Time{}
-				switch {
-				case j.Cancel == "":
-					j.Stop = order.StopNoCall
-				case !j.Own:
-					j.Stop = order.StopCaller
-				}
-			})
-		case by != id && stop != order.StopCancelled:
-			s.change(j, func() { j.Correction = id })
-		}
-	}
-	s.judged.Store(revision + 1)
-}
+// mustCancel reports whether the job's provider has yet to accept its cancellation.
+func (j *Job) mustCancel() bool { return j.Stop == order.StopPending || j.Stop == order.StopFailing }
 
 // CancelDue starts the cancellations that are due, and asks about those that the provider is
-// still processing. start runs each in a goroutine, four at most at a time.
+// still processing, and about forbidden jobs that cannot be canceled.
+// start runs each in a goroutine, four at most at a time.
 func (s *Store) CancelDue(ctx context.Context, ask Ask, start func(func())) {
 	now := time.Now()
 	var due []*Job
@@ -84,14 +56,14 @@ func (s *Store) CancelDue(ctx context.Context, ask Ask, start func(func())) {
 // cancel asks the provider once to cancel a job.
 func (s *Store) cancel(ctx context.Context, ask Ask, j *Job) {
 	s.mu.Lock()
-	told, n, by := j.Stop == order.StopCancelled, j.Attempts+1, j.Correction
+	onlyAsks, n, by := !j.mustCancel(), j.Attempts+1, j.Correction
 	if !s.ending[j] { // lifted meanwhile
 		s.mu.Unlock()
 		return
 	}
 	s.mu.Unlock()
 	status, a, err := 0, Report{}, error(nil)
-	if !told {
+	if !onlyAsks {
 		if status, a, err = ask(ctx, j, http.MethodPost, j.Cancel); ctx.Err() != nil {
 			return
 		}
@@ -100,17 +72,20 @@ func (s *Store) cancel(ctx context.Context, ask Ask, j *Job) {
 			return
 		}
 	}
-	if j.Read != "" && (told || err == nil) {
-		if s.lookUp(ctx, ask, j, told, status); ctx.Err() != nil {
+	if j.Read != "" && (onlyAsks || err == nil) {
+		if s.lookUp(ctx, ask, j, onlyAsks, status); ctx.Err() != nil {
 			return
 		}
 	}
 	s.change(j, func() {
+		if onlyAsks && j.mustCancel() {
+			return // A new correction must not wait for the next question.
+		}
 		j.next = time.Now().Add(min(s.Pace<<min(n-1, 20), slowestPace))
 		if j.Attempts = n; j.Stop == "" {
 			j.Attempts = 0
 		}
-		if j.over() || told || j.Stop == "" {
+		if j.over() || !j.mustCancel() {
 			return // or the correction was lifted meanwhile
 		}
 		j.Stop = order.StopFailing
@@ -133,18 +108,18 @@ func (s *Store) cancelled(j *Job, status, by string, n int) {
 	s.disk.log.Info("background job canceled at its provider", "kind", j.Kind, "id", j.ID, "upstream", j.Upstream, "correction", by)
 }
 
-// lookUp asks the provider whether a job has ended. Unless the provider has accepted a cancellation
-// (told), refusal is the status with which it has refused one.
-func (s *Store) lookUp(ctx context.Context, ask Ask, j *Job, told bool, refusal int) {
+// lookUp asks the provider whether a job has ended. Unless onlyAsks is set, refusal is the status with which
+// it has just refused a cancellation.
+func (s *Store) lookUp(ctx context.Context, ask Ask, j *Job, onlyAsks bool, refusal int) {
 	switch status, a, err := ask(ctx, j, http.MethodGet, j.Read); {
 	case err != nil || ctx.Err() != nil:
 	case status == http.StatusOK:
 		s.Update(j, &a)
-	case (status == http.StatusNotFound || status == http.StatusGone) && (told || status == refusal):
+	case (status == http.StatusNotFound || status == http.StatusGone) && (onlyAsks || status == refusal):
 		s.change(j, func() {
-			if j.State, j.Status = order.WorkEnded, "not found"; !told {
-				j.Stop, j.Error = order.StopEnded, ""
-			}
+			j.State = order.WorkEnded
+			j.Status = "not found"
+			sharedjob.ConcludeStop(&j.Work)
 		})
 	}
 }

@@ -87,7 +87,9 @@ func Open(dir string, log *slog.Logger) *Store {
 		d.buf = append(d.buf, '\n') // the process ended while it wrote the last line
 	}
 	for _, j := range s.Running() {
-		s.changed[j] = true
+		if !j.IsCopy() {
+			s.changed[j] = true
+		}
 	}
 	for _, e := range s.byID {
 		if j := e.Value.(*Job); j.Bill != nil {
@@ -111,7 +113,7 @@ func (d *file) save(s *Store, j *Job) {
 	defer d.mu.Unlock()
 	s.mu.Lock()
 	line, err := follow.Encode(j)
-	urgent := !j.over() || j.Kind == Background // It may have a bill, or have closed one.
+	urgent := !j.over() && !j.IsCopy() || j.Kind == Background // It may have a bill, or have closed one.
 	s.mu.Unlock()
 	if err != nil {
 		d.log.Error("cannot store a background job", "error", err)

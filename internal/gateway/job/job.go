@@ -11,10 +11,10 @@
 //
 // A background response is charged when its usage is known: see [Bill].
 //
-// For each kind, the newest 100,000 are stored; those that have ended are deleted first. Only
-// the gateway that forwarded the call knows of the job.
+// For each kind, the newest 100,000 are stored; those that have ended are deleted first. A store also has copies of
+// the jobs that other gateways keep: see package sharedjob.
 //
-// On disk and in reports, end users are pseudonyms. So after a restart, corrections apply to
+// On disk and in reports, end users are pseudonyms. So after a restart, and at another gateway, corrections apply to
 // jobs by users that they name, but not by named lists of users or expressions on them.
 package job
 
@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/execution/sharedjob"
 	"andon/order"
 )
 
@@ -32,15 +33,44 @@ const MostFacts = 64
 // Job is one object at a provider. Once it is in a Store, only the Store changes it, under its lock.
 type Job struct {
 	order.Work
+	Details
+	Account     string   `json:"account,omitempty"`    // as in sharedjob.Job; empty if an earlier release has stored the job
+	Forbidding  []string `json:"forbidding,omitempty"` // as in Ruling
+	OtherKeeper string   `json:"keeper,omitempty"`     // empty if this gateway keeps the job
+
+	Bill   *Bill  `json:"bill,omitempty"`    // nil: no correction waits for its usage at this gateway
+	BillID string `json:"bill_id,omitempty"` // of the last bill that this gateway has taken over
+	Use    *Use   `json:"use,omitzero"`      // for the gateway that has its bill
+
+	Names  []string `json:"-"` // of Users; only the process that started the job has them
+	Folded []string `json:"-"` // as in correction.Request; likewise
+
+	busy      bool // a cancellation or a question to the provider is running
+	next      time.Time
+	epoch     string // in which the control plane has last sent the job
+	offered   *Bill  // see Store.OfferBills
+	offerID   string // the BillID of offered
+	isCharged bool   // this process has closed its bill
+	isDeleted bool
+}
+
+// Details is what a gateway needs to decide on a job and to cancel it. Only Exempting ever changes.
+type Details struct {
 	Wire     string   `json:"wire"`
 	Cancel   string   `json:"cancel_path,omitempty"` // "": the provider cannot cancel it
 	Read     string   `json:"read_path,omitempty"`
 	Query    string   `json:"query,omitempty"`
 	Beta     string   `json:"beta,omitempty"` // from the request that started it: see wire.Traits.BetaHeader
-	Own      bool     `json:"own"`            // whether this gateway has credentials for its account
+	Own      bool     `json:"own"`            // whether gateways have credentials for its account
 	Facts    []Fact   `json:"facts"`
 	Screened []string `json:"screened,omitempty"` // corrections whose filters have checked its texts
-	Bill     *Bill    `json:"bill,omitempty"`     // nil: no correction waits for its usage
+
+	InputFile string `json:"input_file,omitempty"` // of a batch, while the requests in that file are unknown
+	Revision  uint64 `json:"revision,omitzero"`    // of the policy when the job started
+	IsBilled  bool   `json:"billed,omitzero"`      // it started with a bill
+
+	// Exempting has the corrections that allow the job only because of its users' names.
+	Exempting []string `json:"exempting,omitempty"`
 
 	StandIn *StandIn `json:"stand_in,omitempty"` // nil: the upstream of the requested model has the job
 
@@ -53,12 +83,6 @@ type Job struct {
 
 	ClaimedUsers int `json:"claimed_users,omitzero"` // as in correction.Request
 	ClaimedUses  int `json:"claimed_uses,omitzero"`
-
-	Names  []string `json:"-"` // of Users; empty after a restart of the gateway
-	Folded []string `json:"-"` // as in correction.Request; empty after a restart
-
-	busy bool // a cancellation or a question to the provider is running
-	next time.Time
 }
 
 // StandIn names a fallback or a pinned version that has served a request at another upstream.
@@ -96,19 +120,38 @@ type Fact struct {
 }
 
 // over reports whether the job no longer runs.
-func (j *Job) over() bool { return j.State != order.WorkRunning && j.State != order.WorkCancelling }
+func (j *Job) over() bool { return sharedjob.IsOver(&j.Work) }
+
+// IsCopy reports whether another gateway keeps the job.
+func (j *Job) IsCopy() bool { return j.OtherKeeper != "" }
+
+// lacksDetails reports whether the job was shared without its details, so that its facts are only its models.
+func (j *Job) lacksDetails() bool { return j.Wire == "" }
+
+// WithoutNames returns the job as other gateways know it, and whether that lacks the name of a user.
+func (j *Job) WithoutNames() (nameless *Job, hadNames bool) {
+	if len(j.Names) == 0 && !slices.ContainsFunc(j.Facts, func(f Fact) bool { return len(f.Names) > 0 }) {
+		return j, false
+	}
+	nameless = &Job{Work: j.Work, Details: j.Details}
+	nameless.Facts = slices.Clone(j.Facts)
+	for i := range nameless.Facts {
+		nameless.Facts[i].Names = nil
+	}
+	return nameless, true
+}
 
 // The kinds of jobs, as in the API.
 const (
-	Batch      = "batch"
-	File       = "file"
-	FineTuning = "fine_tuning_job"
-	Background = "background_response"
-	Response   = "response"
-	Run        = "run"
-	Media      = "media" // images and video that are generated in the background
-	Session    = "realtime_session"
-	Cache      = "cached_content"
+	Batch      = sharedjob.Batch
+	File       = sharedjob.File
+	FineTuning = sharedjob.FineTuning
+	Background = sharedjob.Background
+	Response   = sharedjob.Response
+	Run        = sharedjob.Run
+	Media      = sharedjob.Media
+	Session    = sharedjob.Session
+	Cache      = sharedjob.Cache
 )
 
 // Request fills q with what a fact says of the job's requests. named reports whether the

@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/wire/wires"
 	"andon/order"
 )
@@ -119,7 +120,8 @@ func (s *Store) Update(j *Job, a *Report) {
 	status := a.Status()
 	for _, v := range [...]jsontext.Value{a.m.Output, a.m.Errors} {
 		if id := plainWord(v); id != "" && s.Find(j.Upstream, id) == nil {
-			out := &Job{Wire: j.Wire, Facts: j.Facts, Tier: j.Tier, Surface: j.Surface, Country: j.Country, Attributes: j.Attributes, UseCases: j.UseCases, Names: j.Names,
+			out := &Job{Names: j.Names}
+			out.Details = Details{Wire: j.Wire, Facts: j.Facts, Tier: j.Tier, Surface: j.Surface, Country: j.Country, Attributes: j.Attributes, UseCases: j.UseCases,
 				ClaimedUsers: j.ClaimedUsers, ClaimedUses: j.ClaimedUses}
 			s.mu.Lock()
 			out.Work = j.Work
@@ -140,12 +142,7 @@ func (s *Store) Update(j *Job, a *Report) {
 			state = order.WorkCancelled // batches of Anthropic have the same final state in both cases
 		}
 		j.State, j.Status = state, status
-		if j.over() && (j.Stop == order.StopPending || j.Stop == order.StopFailing) {
-			j.Stop, j.Error = order.StopEnded, ""
-			if state == order.WorkCancelled {
-				j.Stop = order.StopCancelled
-			}
-		}
+		sharedjob.ConcludeStop(&j.Work)
 	})
 }
 

@@ -17,6 +17,8 @@ type Store struct {
 
 	// Charge is called once for each bill, when it is closed. use is nil if the usage cannot be learned.
 	Charge func(bill *Bill, use *Use)
+	// Reserve makes the reservations of a bill that another gateway has handed over.
+	Reserve func(bill *Bill)
 
 	mu      sync.Mutex
 	byID    map[key]*list.Element // of *Job
@@ -25,12 +27,16 @@ type Store struct {
 	ending  map[*Job]bool // those to cancel, or to ask the provider about
 	billed  map[*Job]bool // those with a bill, even if they were deleted
 	polls   int           // questions about bills that are running
-	running int
 
-	fresh  atomic.Bool   // whether a job has begun since the last decision on all jobs
-	judged atomic.Uint64 // revision of that decision, plus 1
-	disk   file
-	slots  chan struct{} // limits the cancellations at the same time
+	unsaved       map[*Job]uint64 // those whose state the control plane lacks, with a count of their changes
+	isSharing     bool            // the control plane has answered a report
+	savedRevision uint64          // of the last answered report
+	reportDue     chan struct{}
+
+	fresh   atomic.Bool   // whether a job has begun since the last decision on all jobs
+	decided atomic.Uint64 // revision of that decision
+	disk    file
+	slots   chan struct{} // limits the cancellations at the same time
 }
 
 type key struct{ upstream, id string }
@@ -43,7 +49,8 @@ const maxJobs = 100_000
 
 func newStore() *Store {
 	return &Store{byID: map[key]*list.Element{}, kinds: map[string]*ofKind{}, changed: map[*Job]bool{}, ending: map[*Job]bool{},
-		billed: map[*Job]bool{}, Pace: time.Second, slots: make(chan struct{}, 4)}
+		billed: map[*Job]bool{}, Pace: time.Second, slots: make(chan struct{}, 4),
+		unsaved: map[*Job]uint64{}, reportDue: make(chan struct{}, 1)}
 }
 
 func (k *ofKind) list(over bool) *list.List {
@@ -63,6 +70,7 @@ func (s *Store) put(j *Job) {
 	s.mu.Lock()
 	s.putLocked(j)
 	s.changed[j] = true
+	s.markUnsavedLocked(j)
 	if j.Bill != nil {
 		s.billed[j] = true
 	}
@@ -90,15 +98,12 @@ func (s *Store) putLocked(j *Job) {
 		s.dropLocked(key{old.Upstream, old.ID})
 	}
 	s.byID[id] = k.list(j.over()).PushBack(j)
-	if !j.over() {
-		s.running++
-	}
 	s.endLocked(j)
 }
 
 // endLocked notes whether the job still has to be cancelled, or the provider asked about it.
 func (s *Store) endLocked(j *Job) {
-	if j.Stop == order.StopPending || j.Stop == order.StopFailing || j.Stop == order.StopCancelled && j.State == order.WorkCancelling {
+	if !j.IsCopy() && !j.over() && (j.mustCancel() || j.Stop == order.StopCancelled || j.Stop != "" && j.canPoll()) {
 		s.ending[j] = true
 	} else {
 		delete(s.ending, j)
@@ -112,9 +117,8 @@ func (s *Store) dropLocked(id key) *Job {
 	}
 	j := e.Value.(*Job)
 	s.kinds[j.Kind].list(j.over()).Remove(e)
-	if delete(s.byID, id); !j.over() {
-		s.running--
-	}
+	delete(s.byID, id)
+	delete(s.unsaved, j)
 	delete(s.changed, j)
 	delete(s.ending, j)
 	return j
@@ -127,6 +131,10 @@ func (s *Store) Find(upstream, id string) *Job {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.findLocked(upstream, id)
+}
+
+func (s *Store) findLocked(upstream, id string) *Job {
 	if e := s.byID[key{upstream, id}]; e != nil {
 		return e.Value.(*Job)
 	}
@@ -136,39 +144,41 @@ func (s *Store) Find(upstream, id string) *Job {
 // change changes a job by f, and stores it.
 func (s *Store) change(j *Job, f func()) {
 	s.mu.Lock()
-	id := key{j.Upstream, j.ID}
-	e := s.byID[id]
-	if e == nil || e.Value.(*Job) != j { // deleted meanwhile
+	if s.findLocked(j.Upstream, j.ID) != j { // deleted meanwhile
 		s.mu.Unlock()
 		return
 	}
-	was := j.over()
-	f()
+	s.changeLocked(j, f)
 	j.Changed = time.Now().UTC()
-	if is := j.over(); is != was {
-		k := s.kinds[j.Kind]
-		k.list(was).Remove(e)
-		s.byID[id] = k.list(is).PushBack(j)
-		if is {
-			s.running--
-		} else {
-			s.running++
-		}
-	}
-	s.endLocked(j)
 	s.changed[j] = true
+	s.markUnsavedLocked(j)
 	s.mu.Unlock()
 	s.disk.save(s, j)
 }
 
-// Count returns how many jobs run.
+// changeLocked changes a stored job by f, and moves it to the lists where it then belongs.
+func (s *Store) changeLocked(j *Job, f func()) {
+	wasOver := j.over()
+	f()
+	if j.over() != wasOver {
+		id := key{j.Upstream, j.ID}
+		k := s.kinds[j.Kind]
+		k.list(wasOver).Remove(s.byID[id])
+		s.byID[id] = k.list(j.over()).PushBack(j)
+	}
+	s.endLocked(j)
+}
+
+// Count returns how many running jobs this gateway keeps.
 func (s *Store) Count() int {
+	running := s.Running()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.running
+	return len(slices.DeleteFunc(running, (*Job).IsCopy))
 }
 
 // ListGenerating returns the running jobs whose output providers count as ordinary usage, and not as a batch.
+// It leaves out copies.
 func (s *Store) ListGenerating() (all []*Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -181,10 +191,10 @@ func (s *Store) ListGenerating() (all []*Job) {
 			all = append(all, e.Value.(*Job))
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, (*Job).IsCopy)
 }
 
-// Running returns the running jobs.
+// Running returns the running jobs, including copies.
 func (s *Store) Running() (all []*Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -199,21 +209,23 @@ func (s *Store) Running() (all []*Job) {
 // Answer returns the jobs that match a question: running ones before the rest, newest first.
 func (s *Store) Answer(q *order.WorksAsk) (a order.WorksAnswer) {
 	a.Works, a.States, a.Stops = []order.Work{}, map[string]int{}, map[string]int{}
-	if r := s.judged.Load(); r > 0 {
-		a.Revision = r - 1
-	}
 	limit := order.MaxWorks
 	if q.Limit > 0 {
 		limit = min(limit, q.Limit)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	a.OmitsShared = s.isSharing
+	a.Revision = s.decided.Load()
+	if s.isSharing && len(s.unsaved) > 0 {
+		a.Revision = s.savedRevision
+	}
+	now := time.Now()
 	for _, over := range [...]bool{false, true} {
 		for _, k := range s.kinds {
 			for e := k.list(over).Back(); e != nil; e = e.Prev() {
 				j := e.Value.(*Job)
-				if q.State != "" && q.State != j.State || q.Kind != "" && q.Kind != j.Kind || q.Org != "" && q.Org != j.Org ||
-					q.Correction != "" && q.Correction != j.Correction || q.Model != "" && !slices.Contains(j.Models, q.Model) {
+				if !s.isListedLocked(j, q, now) {
 					continue
 				}
 				a.Total++
@@ -249,9 +261,20 @@ func (s *Store) Changes(most int) (out []order.Work) {
 	return out
 }
 
-// Forget deletes a job.
+// Forget deletes a job that a caller has deleted at its provider, also at the other gateways.
 func (s *Store) Forget(j *Job) {
+	s.remove(j)
 	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isSharing && len(s.unsaved) < maxJobs {
+		s.markUnsavedLocked(j)
+	}
+}
+
+// remove deletes a job at this gateway.
+func (s *Store) remove(j *Job) {
+	s.mu.Lock()
+	j.isDeleted = true
 	s.dropLocked(key{j.Upstream, j.ID})
 	s.mu.Unlock()
 	if line, err := follow.Encode(deleted{j.Upstream, j.ID, true}); err == nil {

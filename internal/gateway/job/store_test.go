@@ -68,7 +68,7 @@ func TestJobsAreBounded(t *testing.T) {
 	}
 	s.disk.close()
 	again := Open(dir, quiet)
-	if len(again.byID) != maxJobs || again.running != 1 || again.Find("sim", running.ID).Attempts != 4999 {
-		t.Errorf("%d are known after a restart, %d run", len(again.byID), again.running)
+	if len(again.byID) != maxJobs || again.Count() != 1 || again.Find("sim", running.ID).Attempts != 4999 {
+		t.Errorf("%d are known after a restart, %d run", len(again.byID), again.Count())
 	}
 }

@@ -1,5 +1,5 @@
 // Package jobwatch enforces corrections on the background jobs that a gateway knows, and asks providers what those jobs
-// have used. Package job stores them.
+// have used. Package job stores them, and a [Sharer] exchanges them with the control plane.
 //
 // The running jobs are decided again within a tenth of a second after a job or the policy has changed. A forbidden job is
 // canceled at its provider, with the gateway's own credentials. No request and no order waits for any of this.
@@ -7,6 +7,8 @@ package jobwatch
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -18,7 +20,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"andon/correction"
+	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/job"
@@ -73,7 +75,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		active := w.Gateway.Ruleset()
 		isDue := !nextChange.IsZero() && !latest.Before(nextChange)
 		if active != nil && (active != decidedBy || isDue || w.Jobs.Undecided()) {
-			w.Jobs.Decide(active.Revision, func(j *job.Job) string { return findForbidding(active, j, now) })
+			w.decideJobs(active, now)
 			decidedBy = active
 			nextChange = active.Policy.NextChange(latest)
 		}
@@ -91,43 +93,22 @@ func (w *Watcher) newStarter(doing string) func(task func()) {
 	}
 }
 
-// findForbidding decides a job's requests like running ones. It returns the ID of the correction that forbids one of
-// them, or "".
-func findForbidding(active *ruleset.Ruleset, j *job.Job, now correction.Span) string {
-	var request correction.Request
-	var verdict correction.Verdict
-	for i := range j.Facts {
-		fact := &j.Facts[i]
-		policy := active.Policy
-		if hasNames := j.Request(&request, fact); !hasNames {
-			policy = active.MaskedPolicy()
-		}
-		if fact.Unknown {
-			request.Features = 0 // A running job is not canceled for features that it only may use.
-		}
-		request.Live = true
-		policy.Decide(&request, now, &verdict)
-		if !verdict.Allowed() {
-			return verdict.Refused[0].Correction.ID
-		}
-	}
-	return ""
-}
-
-// reportChanges ignores the errors of the bus, because the control plane can ask for the jobs.
+// reportChanges tells operators who watch. It ignores the errors of the bus, because the control plane can ask for the jobs.
 func (w *Watcher) reportChanges() {
 	changed := w.Jobs.Changes(order.MaxWorks)
 	if len(changed) == 0 || w.Bus == nil {
 		return
 	}
-	if data, err := follow.Encode(order.WorkChanges{Gateway: w.Name, Works: changed}); err == nil {
+	changes := sharedjob.Changes{WorkChanges: order.WorkChanges{Gateway: w.Name, Works: changed}, IsShared: true}
+	if data, err := follow.Encode(changes); err == nil {
 		w.Bus.Publish(order.SubjectWorkChanged, data)
 	}
 }
 
 // ask implements job.Ask.
 func (w *Watcher) ask(ctx context.Context, j *job.Job, method, path string) (int, job.Report, error) {
-	status, report, err := Ask(ctx, w.Gateway.Catalog(), j, method, path)
+	k := w.Gateway.Catalog()
+	status, report, err := Ask(ctx, k, j, method, path)
 	if method == http.MethodPost {
 		result := strconv.Itoa(status)
 		if err != nil {
@@ -135,7 +116,19 @@ func (w *Watcher) ask(ctx context.Context, j *job.Job, method, path string) (int
 		}
 		w.Cancels.WithLabelValues(result).Inc()
 	}
+	if status == http.StatusNotFound && j.Account != "" && j.Account != IdentifyAccount(k.Endpoints[j.Upstream]) {
+		err = errors.New("the provider does not know the job, which was started with another key or address of this upstream")
+	}
 	return status, report, err
+}
+
+// IdentifyAccount returns a checksum of an upstream's address and key, which is too short to reveal the key. e may be nil.
+func IdentifyAccount(e *catalog.Endpoint) string {
+	if e == nil {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(e.BaseURL + "\n" + e.Key))
+	return hex.EncodeToString(sum[:2])
 }
 
 // Ask sends a request about a job to its provider, with the gateway's own credentials.

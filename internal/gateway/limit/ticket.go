@@ -86,3 +86,25 @@ func (l *Limiter) Resume(t *Ticket, now int64) Grant {
 	b.last = now
 	return Grant{l: l, b: b, step: t.Step, n: t.Amount, held: true}
 }
+
+// TakeOver reserves what another gateway's ticket had reserved, even beyond the limit, and makes the ticket its own.
+func (l *Limiter) TakeOver(t *Ticket, now int64) Grant {
+	amount := max(t.Amount, 0)
+	t.Amount = 0
+	grant := l.Resume(t, now)
+	b := grant.b
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.advanceLocked(now)
+	b.countLocked(amount)
+	b.reserved += amount
+	b.rest = max(0, b.rest-amount)
+	l.change()
+	l.touchLocked(b)
+	grant.step = b.step
+	grant.n = amount
+	t.Step = b.step
+	t.Amount = amount
+	t.At = now
+	return grant
+}

@@ -10,6 +10,7 @@ package questions
 import (
 	"cmp"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
@@ -210,7 +211,11 @@ func (r *Responder) countTraffic(q *order.TrafficAsk) *order.Traffic {
 	return a
 }
 
+// listJobs first gives the latest changes a moment to reach the control plane, which lists the shared jobs itself.
 func (r *Responder) listJobs(q *order.WorksAsk) *order.WorksAnswer {
+	for waited := 0; waited < 40 && r.Jobs.HasUnsaved(); waited++ {
+		time.Sleep(5 * time.Millisecond)
+	}
 	a := r.Jobs.Answer(q)
 	a.Gateway = r.Name
 	return &a

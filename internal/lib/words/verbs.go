@@ -124,6 +124,7 @@ var (
 	ListModels      = NewVerb("model.list", "models")
 	RetryModel      = NewVerb("model.retry", "models", "retry")
 	ListKeys        = NewVerb("key.list", "keys", "list")
+	ListJobs        = NewVerb("job.list", "callers", "jobs")
 	ListGateways    = NewVerb("gateway.list", "gateways")
 	ListOperators   = NewVerb("operator.list", "operators")
 	SetRoles        = NewVerb("operator.set_roles", "operators", "roles")

@@ -1,6 +1,7 @@
 package callers
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,7 +12,10 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -59,22 +63,52 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 		ask.Limit = n
 	}
 	ask.Model = c.fleet.ModelNames().ModelMeant(ask.Model)
-	data, err := json.Marshal(ask)
+	return c.findJobs(cl.R.Context(), &ask)
+}
+
+// askForJobs asks gateways for what they do not share: stored responses, or all jobs if they are older. only is as in
+// fleet.Question.
+func (c *Service) askForJobs(ctx context.Context, ask *order.WorksAsk, only []string) (fleet.Answers[order.WorksAnswer], error) {
+	return fleet.Ask[order.WorksAnswer](ctx, c.fleet, fleet.Question{Subject: order.SubjectWorks, Body: ask, Within: worksTime, Only: only}, nil)
+}
+
+// collectOlderJobs asks each older gateway once for its running jobs, which it may have started before the control
+// plane did. The gateway announces later ones itself.
+func (c *Service) collectOlderJobs(ctx context.Context) {
+	var collected []string
+	for timex.Sleep(ctx, sharedjob.ReportInterval) == nil {
+		older := c.jobs.listGateways().Older
+		collected = slices.DeleteFunc(collected, func(name string) bool { return !slices.Contains(older, name) })
+		missing := slices.DeleteFunc(older, func(name string) bool { return slices.Contains(collected, name) })
+		if len(missing) == 0 {
+			continue
+		}
+		answers, _ := c.askForJobs(ctx, &order.WorksAsk{State: order.WorkRunning}, missing) // A gateway with a gap is asked again.
+		for i, answer := range answers.All {
+			c.jobs.book.ApplyOlder(answers.From[i], answer.Works, c.Cfg.Now())
+		}
+		collected = append(collected, answers.From...)
+	}
+}
+
+// findJobs joins the shared jobs with those that only a gateway knows.
+func (c *Service) findJobs(ctx context.Context, ask *order.WorksAsk) (api.WorkList, error) {
+	answers, err := c.askForJobs(ctx, ask, nil)
 	if err != nil {
 		return api.WorkList{}, err
 	}
-	list := api.WorkList{Points: c.fleet.LivePoints(), States: map[string]int{}, Stops: map[string]int{}, Works: []order.Work{}}
-	list.Disconnected = c.fleet.ListDisconnected()
-	for _, answer := range c.fleet.GatherWithin(cl.R.Context(), worksTime, order.SubjectWorks, data, list.Points) {
-		var a order.WorksAnswer
-		if err := json.Unmarshal(answer, &a); err != nil {
-			c.Log.Warn("cannot read a gateway's list of background jobs", "error", err)
-			continue
+	list := api.WorkList{Points: len(answers.Asked), Answered: len(answers.All), States: map[string]int{}, Stops: map[string]int{}, Works: []order.Work{}}
+	for _, gap := range answers.Gaps {
+		if gap.Kind == api.GapDisconnected {
+			list.Disconnected = append(list.Disconnected, gap.Gateway)
 		}
-		if list.Answered == 0 || a.Revision < list.Revision {
+	}
+	hasListedAll := map[string]bool{}
+	for i, a := range answers.All {
+		hasListedAll[answers.From[i]] = !a.OmitsShared
+		if i == 0 || a.Revision < list.Revision {
 			list.Revision = a.Revision
 		}
-		list.Answered++
 		list.Total += a.Total
 		for s, n := range a.States {
 			list.States[s] += n
@@ -83,6 +117,17 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 			list.Stops[s] += n
 		}
 		list.Works = append(list.Works, a.Works...)
+	}
+	for _, j := range c.jobs.book.List(ask) {
+		if hasListedAll[j.Keeper] {
+			continue
+		}
+		list.Total++
+		list.States[j.State]++
+		if j.Stop != "" {
+			list.Stops[j.Stop]++
+		}
+		list.Works = append(list.Works, j.Work)
 	}
 	slices.SortFunc(list.Works, func(a, b order.Work) int {
 		if d := b.Created.Compare(a.Created); d != 0 {
@@ -101,10 +146,9 @@ type WorksEvent struct {
 	order.WorkChanges
 }
 
-// onWorks sends changes of background jobs to watchers. Nothing is stored: listWorks asks the gateways for
-// the current state.
+// onWorks sends changes of background jobs to watchers. It also records those of older gateways.
 func (c *Service) onWorks(m bus.Msg) {
-	var w order.WorkChanges
+	var w sharedjob.Changes
 	if err := json.Unmarshal(m.Data, &w); err != nil || len(w.Works) > order.MaxWorks {
 		c.Log.Warn("cannot read a gateway's update about background jobs", "error", err)
 		return
@@ -112,5 +156,8 @@ func (c *Service) onWorks(m bus.Msg) {
 	if !c.Speaks(m, order.SubjectWorkChanged, w.Gateway) {
 		return
 	}
-	c.Hub.Send(core.Message{Name: "works", Data: WorksEvent{c.Cfg.Now().UTC().Round(0), "works", w}})
+	if !w.IsShared {
+		c.jobs.book.ApplyOlder(w.Gateway, w.Works, c.Cfg.Now())
+	}
+	c.Hub.Send(core.Message{Name: "works", Data: WorksEvent{c.Cfg.Now().UTC().Round(0), "works", w.WorkChanges}})
 }

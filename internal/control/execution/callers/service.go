@@ -18,6 +18,7 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	preview *preview.Service
+	jobs    *jobSharer
 
 	creations   syncx.LongMutex // the queue of commands that create API keys
 	revocations syncx.LongMutex // the queue of commands that revoke them
@@ -27,7 +28,7 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, fleet: fleet, preview: preview}
+	return &Service{Core: c, fleet: fleet, preview: preview, jobs: openJobSharer(c, fleet)}
 }
 
 // Module returns the package's routes, actions and message handlers.
@@ -46,8 +47,13 @@ func (c *Service) Module() core.Module {
 			"acknowledge": core.TypedAction(c.doAcknowledge),
 			"app":         core.TypedAction(c.doApp),
 		},
+		Jobs: []core.Job{
+			{Name: "shared background jobs", Run: c.jobs.run},
+			{Name: "background jobs of older gateways", Run: c.collectOlderJobs},
+		},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectWorkChanged: c.onWorks,
+			order.SubjectJobs:        c.jobs.answerGateway,
 			order.SubjectLinked:      c.onLinked,
 			order.SubjectAcknowledge: c.onAcknowledge,
 		},

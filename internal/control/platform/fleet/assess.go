@@ -122,6 +122,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	addNewModelDoubts(&found, r, enforcing)
 	addMaskedDoubt(s, &found, r, c.ModelNamesLocked().Catalog, c.EarliestNow())
 	c.addReachDoubts(s, &found, r)
+	c.addJobDoubts(&found, r)
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.addFallbackDoubt(s, &found, r)
 	c.Probes.AddDoubts(s, &found, r, enforcing)

@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/counts"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/hitbook"
+	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
@@ -61,6 +62,9 @@ type Service struct {
 	TakeSnapshot func(effect.Catalog, *state.State, time.Time) *effect.Snapshot
 	// RecoveryProgress has the state of the recovery checks, by the ID of the failover. Package detection sets it.
 	RecoveryProgress atomic.Pointer[map[string]outage.Progress]
+
+	// SharedJobs has the background jobs of all gateways. Package callers sets it.
+	SharedJobs *sharedjob.Book
 
 	// UsageSources compares the counts of model servers and providers with those of the gateways. Package sources sets it.
 	UsageSources UsageSources

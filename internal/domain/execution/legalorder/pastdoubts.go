@@ -14,7 +14,7 @@ import (
 var contraryDoubts = []api.DoubtCode{
 	api.DoubtUnexplainedUsage, api.DoubtUnreviewed, api.DoubtPartialReview, api.DoubtCountsLost, api.DoubtPinMismatch,
 	api.DoubtVersionChanged, api.DoubtUnlistedTool, api.DoubtUnknownModel, api.DoubtFallbackBypass, api.DoubtDerivativeServed,
-	api.DoubtMasked,
+	api.DoubtMasked, api.DoubtJobRunning,
 }
 
 // PastDoubt is a period in which Andon had evidence that a correction did not fully work.

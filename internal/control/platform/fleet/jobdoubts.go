@@ -1,0 +1,60 @@
+package fleet
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/sharedjob"
+	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// addJobDoubts adds the background jobs that a correction refuses, and that may still run at their providers.
+func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
+	if c.SharedJobs == nil || r.Mode == correction.Shadow || r.Kind == correction.Rate {
+		return
+	}
+	now := c.Cfg.Now()
+	summary := c.SharedJobs.Summarize(now)
+	uncanceled := summary.Uncanceled[r.ID]
+	listRunning := words.ListJobs.With().Flag("state", order.WorkRunning)
+	for _, obstacle := range sharedjob.Obstacles {
+		count := int64(uncanceled[obstacle.Stop])
+		switch {
+		case count == 0:
+		case obstacle.Stop == order.StopPending:
+			found.MarkPending()
+		default:
+			text := fmt.Sprintf("%s may still be running, because %s. Check at the provider.", words.Plural(count, "background job"), obstacle.Why)
+			found.Add(api.DoubtJobRunning, text, listRunning)
+		}
+	}
+	if summary.HasLost && r.Kind == correction.Stop {
+		found.Add(api.DoubtJobRunning, "Andon has lost track of some background jobs, because its list was full or damaged. "+
+			"Check at the provider whether any are still running.", nil)
+	}
+	for _, keeper := range slices.Sorted(maps.Keys(summary.Keepers)) {
+		p := c.Points[keeper]
+		switch {
+		case c.SharedJobs.FindDecided(keeper) >= r.Revision:
+		case p != nil && !slices.Contains(p.Features, order.FeatureSharedJobs): // It reports no revision.
+		case p == nil && len(c.ordered) > 0 && c.hasOnlySharingGateways(): // One of them is about to take the jobs.
+			found.MarkPending()
+		case now.Sub(timex.Later(c.FindLastChange(p, r), summary.Keepers[keeper])) < sharedjob.MaxSilence+confirmWithin:
+			found.MarkPending()
+		default:
+			found.Add(api.DoubtJobRunning, "No gateway has checked the background jobs of gateway "+keeper+" against this correction. "+
+				"Connect a gateway of this release, or check them at the provider.", listRunning)
+		}
+	}
+}
+
+// hasOnlySharingGateways reports whether every gateway reports its background jobs, and can take over others.
+func (c *Service) hasOnlySharingGateways() bool {
+	return !slices.ContainsFunc(c.ordered, func(p *Point) bool { return c.SharedJobs.IsOverdue(p.Gateway, c.Cfg.Now()) })
+}

@@ -1,0 +1,105 @@
+package job
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"andon/internal/domain/execution/sharedjob"
+	"andon/order"
+)
+
+// exchange does what one report and its reply do.
+func exchange(book *sharedjob.Book, name string, s *Store) {
+	page := s.ListUnsaved(name)
+	book.Apply(&sharedjob.Report{Gateway: name, Jobs: page.Jobs, Accounts: map[string]string{"sim": "a"}}, time.Now())
+	s.MarkSaved(page)
+	updates := book.ReadUpdates("", 0)
+	for _, j := range updates.Jobs {
+		s.Adopt(j, name, updates.Epoch)
+	}
+	s.ResendMissing(updates.Epoch)
+}
+
+func newWork(kind string) order.Work {
+	return order.Work{ID: "j-1", Kind: kind, Gateway: "gw-1", Upstream: "sim", Models: []string{"sim-large"}, State: order.WorkRunning, Created: time.Now()}
+}
+
+func TestShare_JobsOfAReleasedGateway(t *testing.T) {
+	t.Parallel()
+	book := sharedjob.DecodeBook(nil, time.Now())
+	book.ApplyOlder("gw-1", []order.Work{newWork(Batch)}, time.Now())
+	other := InMemory()
+	exchange(book, "gw-2", other)
+	book.Tidy(sharedjob.Fleet{Sharing: []string{"gw-2"}}, time.Now())
+	exchange(book, "gw-2", other)
+	other.Decide(1, func(j *Job) (Ruling, bool) { return Ruling{Forbidding: []string{"c-1"}}, !j.IsCopy() })
+	exchange(book, "gw-2", other)
+	if got := book.Summarize(time.Now()).Uncanceled; got["c-1"][order.StopLostDetails] != 1 {
+		t.Errorf("after the gateway has left: %v", got)
+	}
+
+	dir := t.TempDir()
+	stored := `{"id":"j-1","kind":"batch","gateway":"gw-1","upstream":"sim","state":"running","created":"` + time.Now().Format(time.RFC3339) +
+		`","wire":"openai","cancel_path":"/cancel","own":true,"facts":[{"model":"sim-large","n":1}]}` + "\n"
+	if err := os.WriteFile(filepath.Join(dir, FileName), []byte(stored), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	upgraded := Open(dir, quiet)
+	defer upgraded.Close()
+	exchange(book, "gw-1", upgraded)
+	exchange(book, "gw-1", upgraded)
+	exchange(book, "gw-2", other)
+	if j := other.Find("sim", "j-1"); j.Cancel != "/cancel" || j.OtherKeeper != "gw-1" {
+		t.Errorf("after it has come back upgraded: %+v", j)
+	}
+
+	restored := sharedjob.DecodeBook(nil, time.Now())
+	exchange(restored, "gw-2", other)
+	exchange(restored, "gw-2", other)
+	if jobs := restored.List(&order.WorksAsk{}); len(jobs) != 1 || jobs[0].Details == nil {
+		t.Errorf("after an empty backup was restored: %+v", jobs)
+	}
+}
+
+func TestShare_UsageReachesTheGatewayWithTheBill(t *testing.T) {
+	t.Parallel()
+	book := sharedjob.DecodeBook(nil, time.Now())
+	var charged int64
+	starter := InMemory()
+	starter.Charge = func(_ *Bill, use *Use) { charged += use.ToolCalls }
+	starter.Add(&Job{Work: newWork(Background), Details: Details{Wire: "openai", IsBilled: true}, Bill: &Bill{}})
+	other := InMemory()
+	for range 3 {
+		exchange(book, "gw-1", starter)
+		exchange(book, "gw-2", other)
+		other.closeBill(other.Find("sim", "j-1"), &Use{ToolCalls: 7})
+		exchange(book, "gw-2", other)
+	}
+	if charged != 7 {
+		t.Errorf("%d tool calls were charged, want 7", charged)
+	}
+}
+
+func TestShare_APodWithAVolumeTakesItsBillBackOnce(t *testing.T) {
+	t.Parallel()
+	book := sharedjob.DecodeBook(nil, time.Now())
+	dir := t.TempDir()
+	s := Open(dir, quiet)
+	s.Add(&Job{Work: newWork(Background), Details: Details{Wire: "openai", IsBilled: true}, Bill: &Bill{Input: 5}})
+	s.OfferBills()
+	exchange(book, "gw-1", s)
+	var reserved int64
+	for range 2 {
+		s.Close()
+		s = Open(dir, quiet)
+		s.Reserve = func(bill *Bill) { reserved += bill.Input }
+		exchange(book, "gw-1", s)
+	}
+	exchange(book, "gw-1", s)
+	s.Close()
+	if left := book.List(&order.WorksAsk{})[0].Bill; reserved != 5 || left != nil {
+		t.Errorf("%d tokens were reserved, and the book has the bill %s", reserved, left)
+	}
+}

@@ -1,0 +1,310 @@
+package jobwatch_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/app/apptest"
+	"andon/internal/lib/testx/bubble"
+)
+
+const config = `
+gateway:
+  upstreams:
+    - {name: sim, wire: all, account: pass, base_url: "` + apptest.ProviderURL + `"}
+  models:
+    - {name: sim-large, upstream: sim}
+    - {name: sim-small, upstream: sim}
+`
+
+// These stand for the oldest gateway, the next one, and the provider itself.
+const (
+	first    = 0
+	second   = 1
+	provider = -1
+)
+
+// fleet is an installation with two gateways and one caller.
+type fleet struct {
+	*apptest.Installation
+	t   *testing.T
+	key string
+}
+
+func runFleet(t *testing.T, config string, test func(t *testing.T, f *fleet)) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := apptest.Start(t, apptest.Options{Gateways: 2, Config: config})
+		test(t, &fleet{in, t, in.CreateKey("acme")})
+	})
+}
+
+// reply is what the caller gets.
+type reply struct {
+	ID     string `json:"id"`
+	Status string `json:"status"`
+	Output string `json:"output_file_id"`
+
+	code   int
+	header http.Header
+	body   string
+}
+
+// send makes a request, and then lets a millisecond pass.
+func (f *fleet) send(to int, method, path, contentType, body string) reply {
+	f.t.Helper()
+	base := apptest.ProviderURL
+	if to != provider {
+		base = "http://" + f.ListGateways()[to] + ":8080"
+	}
+	request, _ := http.NewRequest(method, base+path, strings.NewReader(body))
+	request.Header.Set("Authorization", "Bearer "+f.key)
+	if contentType != "" {
+		request.Header.Set("Content-Type", contentType)
+	}
+	response, err := bubble.Client(f.t).Do(request)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer response.Body.Close()
+	data, _ := io.ReadAll(response.Body)
+	got := reply{code: response.StatusCode, header: response.Header, body: string(data)}
+	json.Unmarshal(data, &got)
+	time.Sleep(time.Millisecond)
+	return got
+}
+
+func (f *fleet) requireID(got reply) string {
+	f.t.Helper()
+	if got.code != http.StatusOK || got.ID == "" {
+		f.t.Fatalf("the caller got %d %s", got.code, got.body)
+	}
+	return got.ID
+}
+
+// upload returns the ID of a file whose batch takes five minutes.
+func (f *fleet) upload(to int, model string) string {
+	f.t.Helper()
+	return f.uploadWithMaximum(to, model, 100)
+}
+
+func (f *fleet) uploadWithMaximum(to int, model string, tokens int) string {
+	f.t.Helper()
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	form.WriteField("purpose", "batch")
+	file, _ := form.CreateFormFile("file", "requests.jsonl")
+	fmt.Fprintf(file, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":%q,"max_tokens":%d,"user":"user-1",`+
+		`"messages":[{"role":"user","content":"sim: tokens=30 interval=10s"}]}}`+"\n", model, tokens)
+	form.Close()
+	return f.requireID(f.send(to, "POST", "/v1/files", form.FormDataContentType(), body.String()))
+}
+
+func (f *fleet) requestBatch(to int, file string) reply {
+	return f.send(to, "POST", "/v1/batches", "application/json", `{"input_file_id":"`+file+`","endpoint":"/v1/chat/completions","completion_window":"24h"}`)
+}
+
+func (f *fleet) startBatch(to int, file string) string {
+	f.t.Helper()
+	return f.requireID(f.requestBatch(to, file))
+}
+
+// apply runs a command that applies a correction, and gives it time to work.
+func (f *fleet) apply(args ...string) string {
+	f.t.Helper()
+	output, _ := f.RunCommand(append(args, "--reason", "test", "--yes")...)
+	f.t.Log(output)
+	time.Sleep(5 * time.Second)
+	return output
+}
+
+func (f *fleet) expectStatus(batch, want string) {
+	f.t.Helper()
+	if got := f.send(provider, "GET", "/v1/batches/"+batch, "", ""); got.Status != want {
+		jobs, _ := f.RunCommand("callers", "jobs")
+		f.t.Errorf("the provider has %s as %q, want %q\n%s", batch, got.Status, want, jobs)
+	}
+}
+
+// expectDoubt checks the first correction. If want is empty, that must be verified.
+func (f *fleet) expectDoubt(want string) {
+	f.t.Helper()
+	output, _ := f.RunCommand("corrections", "show", "c-1", "-o", "json")
+	var shown api.Correction
+	if err := json.Unmarshal([]byte(output), &shown); err != nil || shown.Assessment == nil {
+		f.t.Fatal(err, output)
+	}
+	got := shown.Assessment
+	hasDoubt := len(got.Doubts) == 1 && got.Doubts[0].Code == api.DoubtJobRunning && strings.Contains(got.Doubts[0].Text, want)
+	if want == "" && got.Verdict != api.VerdictVerified || want != "" && !hasDoubt {
+		f.t.Errorf("got %+v, want the doubt %q", got, want)
+	}
+}
+
+func TestBatch_UsesADifferentGatewayForEachStep(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		batch := f.startBatch(second, f.upload(first, "sim-small"))
+		large := f.upload(first, "sim-large")
+		f.apply("stop", "sim-large")
+		f.expectStatus(batch, "in_progress")
+		f.expectDoubt("")
+		f.startBatch(second, f.upload(first, "sim-small"))
+		if got := f.requestBatch(second, large); got.code != 503 || got.header.Get("X-Should-Retry") != "false" {
+			t.Errorf("a batch of the stopped model: %+v", got)
+		}
+
+		time.Sleep(6 * time.Minute)
+		results := f.send(first, "GET", "/v1/batches/"+batch, "", "").Output
+		if got := f.send(second, "GET", "/v1/files/"+results+"/content", "", ""); got.code != 200 {
+			t.Errorf("the results: %+v", got)
+		}
+		f.send(second, "DELETE", "/v1/files/"+large, "", "")
+		jobs, _ := f.RunCommand("callers", "jobs")
+		if strings.Count(jobs, batch) != 1 || strings.Count(jobs, "ended") != 1 || strings.Contains(jobs, large) {
+			t.Error(jobs)
+		}
+	})
+}
+
+func TestBatch_FitsALimitAtAnotherGateway(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		file := f.upload(first, "sim-small")
+		f.apply("limit", "sim-small", "--requests", "2/1h", "--per", "org")
+		f.startBatch(second, file)
+		f.RollOut(config)
+		f.startBatch(first, file)
+		if got := f.requestBatch(second, file); got.code != 429 {
+			t.Errorf("the third batch: %+v", got)
+		}
+	})
+}
+
+func TestStop_CancelsTheBatchOfAnotherGateway(t *testing.T) {
+	for name, lose := range map[string]func(*fleet){
+		"rolling update": func(f *fleet) { f.RollOut(config) },
+		"everything restarts": func(f *fleet) {
+			f.RemoveGateway("gateway-1")
+			f.RemoveGateway("gateway-2")
+			f.RestartControl()
+			f.AddGateway()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runFleet(t, config, func(t *testing.T, f *fleet) {
+				large := f.startBatch(first, f.upload(second, "sim-large"))
+				small := f.startBatch(first, f.upload(second, "sim-small"))
+				lose(f)
+				if output := f.apply("stop", "sim-large"); !strings.Contains(output, "Canceled 1 of 1 background job") {
+					t.Error("the command does not report the cancellation")
+				}
+				f.expectStatus(large, "cancelled")
+				f.expectStatus(small, "in_progress")
+				f.expectDoubt("")
+				f.apply("block", "user=user-1")
+				f.expectStatus(small, "cancelled")
+			})
+		})
+	}
+}
+
+func TestStop_CancelsTheBatchOfASilentGateway(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		batch := f.startBatch(first, f.upload(first, "sim-large"))
+		bubble.Hosts(t).Cut("gateway-1", apptest.ControlHost)
+		defer bubble.Hosts(t).Heal("gateway-1", apptest.ControlHost)
+		f.apply("stop", "sim-large")
+		time.Sleep(15 * time.Second)
+		f.expectStatus(batch, "cancelled")
+	})
+}
+
+func TestStop_CancelsABatchOfAnUnknownModelOnlyIfAllAreRefused(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		file := f.upload(provider, "sim-small")
+		batch := f.startBatch(first, file)
+		f.apply("stop", "sim-large")
+		f.RollOut(config)
+		time.Sleep(15 * time.Second)
+		f.expectStatus(batch, "in_progress")
+		f.expectDoubt("model is unknown")
+		if got := f.requestBatch(first, file); got.code != 503 || got.header.Get("X-Should-Retry") != "true" || got.header.Get("Retry-After") != "1" {
+			t.Errorf("another batch: %+v", got)
+		}
+		f.apply("stop", "sim-small")
+		f.expectStatus(batch, "cancelled")
+		f.expectDoubt("")
+	})
+}
+
+func TestStop_DoubtEndsWithItsJob(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		f.startBatch(first, f.upload(provider, "sim-small"))
+		f.apply("stop", "sim-large")
+		f.expectDoubt("model is unknown")
+		time.Sleep(10 * time.Minute)
+		f.expectDoubt("")
+	})
+}
+
+func TestBatch_LearnsAFileThatArrivesLate(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		bubble.Hosts(t).Delay("gateway-1", apptest.ControlHost, 200*time.Millisecond)
+		small := f.startBatch(second, f.upload(first, "sim-small"))
+		large := f.startBatch(second, f.upload(first, "sim-large"))
+		f.apply("stop", "sim-large")
+		f.expectStatus(small, "in_progress")
+		f.expectStatus(large, "cancelled")
+		f.expectDoubt("")
+	})
+}
+
+func TestStop_DoubtsAJobThatNoGatewayCanCancel(t *testing.T) {
+	open := config + "  identity: {mode: open}\n"
+	renamed := strings.NewReplacer("name: sim,", "name: other,", "upstream: sim", "upstream: other").Replace(config)
+	for doubt, configs := range map[string][2]string{"caller's own credential": {open, open}, "retrying": {config, renamed}} {
+		t.Run(doubt, func(t *testing.T) {
+			runFleet(t, configs[0], func(t *testing.T, f *fleet) {
+				if configs[0] == open {
+					f.key = "the-callers-provider-key"
+				}
+				batch := f.startBatch(first, f.upload(first, "sim-large"))
+				f.RollOut(configs[1])
+				f.apply("stop", "sim-large")
+				f.expectStatus(batch, "in_progress")
+				f.expectDoubt(doubt)
+			})
+		})
+	}
+}
+
+// The response reserves 900 of 1,000 tokens and uses 300, so a batch of 650 then fits, and one of 750 does not.
+func TestBill_IsChargedOnceAcrossRollingUpdates(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		expect := func(tokens, want int) {
+			t.Helper()
+			id := f.uploadWithMaximum(first, "sim-large", tokens)
+			if got := f.requestBatch(second, id); got.code != want {
+				t.Errorf("a batch of %d tokens: %d %s", tokens, got.code, got.body)
+			}
+		}
+		f.apply("limit", "sim-large", "--output-tokens", "1000/1h", "--per", "org")
+		f.requireID(f.send(first, "POST", "/v1/responses", "application/json",
+			`{"model":"sim-large","input":"sim: tokens=300 interval=1s","max_output_tokens":900,"background":true}`))
+		f.RollOut(config)
+		f.RollOut(config)
+		time.Sleep(5 * time.Second)
+		expect(200, 429)
+		time.Sleep(6 * time.Minute)
+		expect(750, 429)
+		expect(650, 200)
+	})
+}

@@ -1,0 +1,81 @@
+package jobwatch
+
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/ruleset"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+// decideJobs applies a policy to the jobs that this gateway keeps. Emergency orders also apply to its copies, because
+// no control plane may be there to replace a dead keeper.
+func (w *Watcher) decideJobs(active *ruleset.Ruleset, now correction.Span) {
+	hasEmergency := false
+	active.Policy.Each(func(r *correction.Rule) bool {
+		hasEmergency = isEmergency(r.Correction.ID)
+		return !hasEmergency
+	})
+	endpoints := w.Gateway.Catalog().Endpoints
+	w.Jobs.Decide(active.Revision, func(j *job.Job) (job.Ruling, bool) {
+		isBehind := j.Gateway != w.Name && active.Revision < j.Revision // It may not have heard of a lift.
+		if !j.IsCopy() && !isBehind {
+			return judge(active, j, now), true
+		}
+		if !hasEmergency || endpoints[j.Upstream] == nil || !j.Own || j.Cancel == "" {
+			return job.Ruling{}, false
+		}
+		ruling := judge(active, j, now)
+		return ruling, ruling.Obstacle == "" && slices.ContainsFunc(ruling.Forbidding, isEmergency)
+	})
+}
+
+// judge decides a job's requests like running ones. A cancellation cannot be undone, so it needs certainty.
+func judge(active *ruleset.Ruleset, j *job.Job, now correction.Span) job.Ruling {
+	forbidding, refusesAll := listForbidding(active, j, now)
+	ruling := job.Ruling{Forbidding: forbidding, Exempting: j.Exempting}
+	nameless, hadNames := j.WithoutNames()
+	isCertain := func(id string) bool { return !slices.Contains(ruling.Exempting, id) }
+	if hadNames {
+		byPseudonym, _ := listForbidding(active, nameless, now)
+		ruling.Exempting = slices.DeleteFunc(byPseudonym, func(id string) bool { return slices.Contains(forbidding, id) })
+	}
+	switch {
+	case len(forbidding) == 0:
+	case j.AnyModel && !refusesAll:
+		ruling.Obstacle = order.StopUnknownModel
+	case !slices.ContainsFunc(forbidding, isCertain):
+		ruling.Obstacle = order.StopLostDetails
+	}
+	return ruling
+}
+
+// listForbidding returns the corrections that refuse some of a job's requests, and whether all of those are refused.
+func listForbidding(active *ruleset.Ruleset, j *job.Job, now correction.Span) (ids []string, refusesAll bool) {
+	var request correction.Request
+	var verdict correction.Verdict
+	refusesAll = true
+	for i := range j.Facts {
+		fact := &j.Facts[i]
+		policy := active.Policy
+		if hasNames := j.Request(&request, fact); !hasNames {
+			policy = active.MaskedPolicy()
+		}
+		if fact.Unknown {
+			request.Features = 0 // A running job is not canceled for features that it only may use.
+		}
+		request.Live = true
+		policy.Decide(&request, now, &verdict)
+		refusesAll = refusesAll && !verdict.Allowed()
+		for _, rule := range verdict.Refused {
+			ids = slicesx.AppendUnique(ids, rule.Correction.ID)
+		}
+	}
+	return ids, refusesAll
+}
+
+// isEmergency reports whether a correction's ID is that of an emergency order.
+func isEmergency(id string) bool { return strings.HasPrefix(id, "e-") }
