@@ -39,7 +39,7 @@ func TestCoverage_ALostDiskIsAGapOfTranscriptsAndSnapshots(t *testing.T) {
 		p.expectGaps(readSession, "gw-2 lost_disk")
 		p.expectGaps(`POST /transcripts/search {"pattern":"hello","incident":"i-1","reason":"r"}`, "gw-2 lost_disk")
 
-		p.run(`POST /corrections {"kind":"stop","params":{"level":3},"scope":{"sessions":["run-1"]},"incident":"i-1","reason":"r"}`)
+		p.run(`POST /corrections {"kind":"stop","params":{"level":"L3"},"scope":{"sessions":["run-1"]},"incident":"i-1","reason":"r"}`)
 		time.Sleep(time.Minute)
 		if snapshot := p.run("GET /evidence/e-1"); !strings.Contains(snapshot, "its earlier transcripts are lost") {
 			t.Errorf("the snapshot does not report the loss: %s", snapshot)
