@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -70,6 +71,7 @@ func (m *member) Request(ctx context.Context, subject string, data []byte) ([]by
 		var beat order.Beat
 		require(0, json.Unmarshal(data, &beat))
 		beat.Knows = &order.Knows{Identity: beat.Knows.Identity, Pseudonyms: beat.Knows.Pseudonyms}
+		beat.Features = slices.DeleteFunc(beat.Features, func(feature string) bool { return feature == order.FeatureDelivery })
 		data = require(json.Marshal(beat))
 	}
 	return m.Bus.Request(ctx, subject, data)

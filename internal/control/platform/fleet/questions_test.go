@@ -53,24 +53,33 @@ var questions = []question{
 	{askers: "evidence.askPoints evidence.askPoint", call: `POST /evidence {"models":["sim-large"],"reason":"r"}`, gapsIn: "missing", noGap: everyRelease},
 	{askers: "transcripts.listGateways transcripts.askGateway", call: readSession, gapsIn: "missing"},
 	{askers: "transcripts.searchGateways transcripts.askForPage", call: `POST /transcripts/search {"pattern":"hello","incident":"i-1","reason":"r"}`, gapsIn: "missing"},
-	{call: "GET /requests", gapsIn: "missing"},
-	{call: "GET /traffic", gapsIn: "missing"},
+	{askers: "traffic.readRecords", call: "GET /requests", gapsIn: "missing"},
+	{call: "GET /requests?format=jsonl"},
+	{askers: "traffic.count", call: "GET /traffic", gapsIn: "missing"},
 	{call: "GET /usage", gapsIn: "missing"},
 	{call: "GET /agents", gapsIn: "missing"},
-	{call: "GET /points/gw-2/report"},
-	{call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "unknown", noGap: everyRelease},
+	{askers: "traffic.listSources", call: "GET /points/gw-2/report"},
+	{askers: "usage.requestDelivery", call: "GET /usage/customers", gapsIn: "missing", noGap: map[string]string{
+		"stale": "it delivered its totals when it shut down", "removed": "it delivered its totals when it shut down"}},
+	{askers: "callers.askForJobs", call: "GET /works", gapsIn: "disconnected", noGap: map[string]string{
+		"older": "every release answers it", "removed": "the control plane has its running jobs",
+		"frozen": "the list counts the gateways that have answered, instead of naming the others"}},
+	{askers: "preview.askAlone preview.countWith", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "coverage", noGap: everyRelease},
 	{askers: "fleet.Baseline", gapsIn: "warnings", noGap: map[string]string{"older": "only its answer shows whether a release knows baselines"},
 		call: `POST /restorations {"corrections":["c-1"],"reason":"r","steps":[{"share":1,"pass":"error_rate <= before.error_rate"}]}`},
 }
 
 // unreported says, for each other function that asks gateways, why no gap can be taken for an answer.
 var unreported = map[string]string{
-	"fleet.Ping":                 "It only asks who responds.",
-	"appeals.mayGatewayReturn":   "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
-	"probes.route":               "It relays a probe through one gateway, and a gap is that probe's error.",
-	"namedlist.namesOf":          "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
-	"drills.findCheckedGateways": "It credits only the gateways that confirm a request of the running check.",
-	"changes.askAboutPrompts":    "It asks about the present, and any gap keeps a change from counting as rolled back.",
+	"preview.addHit":               "It only adds recipients to those of the table of usage, and passes its gaps on to the notice.",
+	"preview.askAboutScripts":      "It looks for doubts, and an incomplete round clears none.",
+	"preview.findOlderWithScripts": "A gateway that does not answer keeps its earlier result.",
+	"fleet.Ping":                   "It only asks who responds.",
+	"appeals.mayGatewayReturn":     "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
+	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",
+	"namedlist.namesOf":            "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
+	"drills.findCheckedGateways":   "It credits only the gateways that confirm a request of the running check.",
+	"changes.askAboutPrompts":      "It asks about the present, and any gap keeps a change from counting as rolled back.",
 }
 
 func TestQuestions_NameTheirGaps(t *testing.T) {
