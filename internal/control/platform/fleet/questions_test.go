@@ -65,6 +65,7 @@ var questions = []question{
 		"older": "every release answers it", "removed": "the control plane has its running jobs",
 		"frozen": "the list counts the gateways that have answered, instead of naming the others"}},
 	{askers: "preview.askAlone preview.countWith", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "coverage", noGap: everyRelease},
+	{askers: "preview.askTogether", call: `POST /proposals {"threat":"overload","scope":{"all":true}}`, gapsIn: "proposals", noGap: everyRelease},
 	{askers: "fleet.Baseline", gapsIn: "warnings", noGap: map[string]string{"older": "only its answer shows whether a release knows baselines"},
 		call: `POST /restorations {"corrections":["c-1"],"reason":"r","steps":[{"share":1,"pass":"error_rate <= before.error_rate"}]}`},
 }
