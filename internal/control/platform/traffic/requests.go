@@ -20,6 +20,9 @@ import (
 // shownCallers limits the callers in one answer.
 const shownCallers = 100
 
+// maxDistinct is the number of callers at which a gateway stops counting exactly.
+const maxDistinct = 1 << 16
+
 // traceID matches the ID of a trace, alone or in the value of a traceparent header.
 var traceID = regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
 
@@ -155,6 +158,7 @@ type merged struct {
 
 	allCallers  order.Sketch // of the gateways that have not named all their callers
 	mostCallers int64        // of one gateway
+	withCallers int          // gateways
 	hasUnnamed  bool         // A gateway has not named all its callers.
 	hasUnknown  bool         // Such a gateway is too old to send a sketch.
 }
@@ -186,6 +190,9 @@ func (m *merged) add(a *order.Requests) {
 		have.App = cmp.Or(have.App, r.App)
 		have.Last = timex.Later(have.Last, r.Last)
 	}
+	if a.Distinct > 0 {
+		m.withCallers++
+	}
 	m.mostCallers = max(m.mostCallers, a.Distinct)
 	if a.Distinct > int64(len(a.Callers)) {
 		m.hasUnnamed = true
@@ -201,6 +208,9 @@ func (m *merged) countCallers() (count int64, isEstimated bool) {
 	named := int64(len(m.callers))
 	if !m.hasUnnamed {
 		return named, false
+	}
+	if m.withCallers == 1 && m.mostCallers < maxDistinct {
+		return m.mostCallers, false
 	}
 	for caller := range m.callers {
 		m.allCallers.Add(caller.Hash())
