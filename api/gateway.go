@@ -78,7 +78,7 @@ type Point struct {
 	Transcripts bool `json:"transcripts,omitzero"` // it records transcripts
 
 	UncheckedCalls order.UncheckedCalls `json:"unchecked_calls,omitzero"` // tool calls of the last hour that it has not fully checked
-	SpreadSessions int                  `json:"spread_sessions,omitzero"` // agent sessions of the last hour that alternated between this gateway and others
+	SpreadSessions int                  `json:"spread_sessions,omitzero"` // agent sessions of the last hour that alternated between gateways, as this gateway or one that has since ended has seen
 
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger
 	SplitView string `json:"split_view,omitempty"`      // how the ledger that it has seen differs from this one; it continues to enforce

@@ -388,7 +388,7 @@ func (c *Service) pointView(s *state.State, p *Point, now time.Time) api.Point {
 	c.describeAbilities(s, p, &v)
 	if now.Sub(p.Seen) < time.Hour { // The report covers an hour.
 		v.UncheckedCalls = p.unchecked
-		v.SpreadSessions = p.spread
+		v.SpreadSessions = c.countSpread(p, now)
 	}
 	v.StandIns = standIns(s, p)
 	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !s.Adopted[id] })

@@ -259,6 +259,7 @@ func TestSpreadSession_IsAGapAndNoFalseLoop(t *testing.T) {
 						p.checkCommand("run-1", fmt.Sprint("cat file-", i))
 					}
 				}
+				p.RollOut(p.config)
 				time.Sleep(time.Minute)
 				signals := p.run("signals", "list", "--type", "session.loop", "-o", "json")
 				status := p.run("status")

@@ -64,6 +64,19 @@ func (c *Service) hasReplaced(p *Point, former *hitbook.Process) bool {
 	return p.group != "" && p.group == former.Group && c.EarliestNow().Before(former.Ended.Add(inheritFor))
 }
 
+// countSpread returns how many sessions a gateway has seen alternate between gateways, or the higher count of a process
+// that has ended within inheritFor.
+func (c *Service) countSpread(p *Point, now time.Time) int {
+	count := p.spread
+	for i := range c.hits.Processes {
+		former := &c.hits.Processes[i]
+		if former.SpreadSessions > count && now.Before(former.Ended.Add(inheritFor)) {
+			count = former.SpreadSessions
+		}
+	}
+	return count
+}
+
 // noteHits takes in the counts of a heartbeat. The caller holds mu for writing.
 func (c *Service) noteHits(s *state.State, p *Point, b *order.Beat, now time.Time) {
 	p.shadows = b.Shadows

@@ -75,8 +75,9 @@ type Process struct {
 	Ended   time.Time `json:"ended,omitzero"`
 	IsFinal bool      `json:"final,omitzero"`
 
-	Hits          map[string]order.Hits `json:"hits,omitempty"`
-	PinMismatches []order.PinMismatch   `json:"pin_mismatches,omitempty"`
+	Hits           map[string]order.Hits `json:"hits,omitempty"`
+	PinMismatches  []order.PinMismatch   `json:"pin_mismatches,omitempty"`
+	SpreadSessions int                   `json:"spread_sessions,omitzero"`
 
 	// These are the opposites of the fields of order.Knows. Only a final report sets them.
 	ChecksLackModel bool `json:"checks_lack_model,omitzero"`
@@ -96,10 +97,11 @@ func (b *Book) Add(beat *order.Beat, group string, known Corrections, now time.T
 	if p.IsFinal {
 		return // The final report has overtaken this one.
 	}
-	if !slices.Equal(p.PinMismatches, beat.PinMismatches) {
+	if !slices.Equal(p.PinMismatches, beat.PinMismatches) || p.SpreadSessions != beat.SpreadSessions {
 		b.Changes++
 	}
 	p.Group = group
+	p.SpreadSessions = beat.SpreadSessions
 	p.Ended = time.Time{}
 	p.PinMismatches = beat.PinMismatches[:min(len(beat.PinMismatches), order.MaxPinMismatches)]
 	reported := map[string]order.Hits{}
