@@ -20,7 +20,10 @@ import (
 // recordsTranscripts is a line for the section gateway of a configuration.
 const recordsTranscripts = "  record: {transcripts: {key: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}}\n"
 
-// pods is an installation with agent hooks, a detector that passes every session, and one API key.
+// answersHooks is another such line.
+const answersHooks = "  hooks: {agents: true}\n"
+
+// pods is an installation with a detector that passes every session, and one API key.
 type pods struct {
 	*apptest.Installation
 	t           *testing.T
@@ -28,12 +31,16 @@ type pods struct {
 }
 
 func startPods(t *testing.T, count int, settings string) *pods {
-	detector := bubble.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	listener, err := bubble.Hosts(t).Host("detector").Listen(t.Context(), ":80")
+	if err != nil {
+		t.Fatal(err)
+	}
+	detector := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"choices":[{"finish_reason":"stop","message":{"content":%q}}]}`, `{"score":0.1,"reason":"harmless"}`)
-	}))
-	t.Cleanup(detector.Close)
-	config := apptest.DefaultConfig + "  hooks: {agents: true}\n" +
-		"  detectors: [{name: reviewer, type: chat, url: '" + detector.URL + "', model: m, policy: p}]\n" + settings
+	})}
+	go detector.Serve(listener)
+	t.Cleanup(func() { detector.Close() })
+	config := apptest.DefaultConfig + "  detectors: [{name: reviewer, type: chat, url: 'http://detector', model: m, policy: p}]\n" + settings
 	in := apptest.Start(t, apptest.Options{Gateways: count, Config: config, AlertDetails: true})
 	return &pods{Installation: in, t: t, config: config, key: in.CreateKey("acme")}
 }
@@ -176,7 +183,7 @@ func TestRollingUpdate_KeepsHits(t *testing.T) {
 func TestRollingUpdate_KeepsADoubtAboutUnknownModels(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		p := startPods(t, 1, "")
+		p := startPods(t, 1, answersHooks)
 		p.apply("stop sim-large")
 		p.checkCommand("run-1", "ls")
 		p.RollOut(p.config)
@@ -194,7 +201,7 @@ func TestRollingUpdate_KeepsADoubtAboutUnknownModels(t *testing.T) {
 func TestRollingUpdate_MakesTheReviewOfARunningSessionPartial(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		p := startPods(t, 1, "")
+		p := startPods(t, 1, answersHooks)
 		p.apply("filter --in session --detector reviewer org=acme")
 		work := func(session string, passed, partial int64) {
 			t.Helper()
@@ -251,7 +258,7 @@ func TestSpreadSession_IsAGapAndNoFalseLoop(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Run(t, func(t *testing.T) {
-				p := startPods(t, tc.gateways, "")
+				p := startPods(t, tc.gateways, answersHooks)
 				for i := range tc.calls {
 					if i%tc.repeatEvery == 0 {
 						p.checkCommand("run-1", "make test")
@@ -266,7 +273,7 @@ func TestSpreadSession_IsAGapAndNoFalseLoop(t *testing.T) {
 				if strings.Contains(signals, "run-1") != tc.wantLoop || strings.Contains(status, "1 agent session alternated") != tc.wantGap {
 					t.Errorf("%s\n%s", signals, status)
 				}
-				p.apply("clamp session_steps=25 --all")
+				p.RunCommand("clamp", "session_steps=25", "--all", "--reason", "test", "--yes") // It exits with 4, because hooks cannot clamp.
 				if limits := p.show("c-1").Assessment.Limits; strings.Contains(limits, "several gateways") != tc.wantGap {
 					t.Errorf("the limits of a new cap are %q", limits)
 				}
@@ -278,7 +285,7 @@ func TestSpreadSession_IsAGapAndNoFalseLoop(t *testing.T) {
 func TestRollingUpdate_KeepsADoubtAboutScripts(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		p := startPods(t, 1, "")
+		p := startPods(t, 1, answersHooks)
 		p.apply("disable tool:send_email --all")
 		p.send("/v1/responses", `{"model":"sim-large","input":"hello","tools":[{"type":"custom","name":"exec"}]}`)
 		for range 2 {
