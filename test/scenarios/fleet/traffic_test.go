@@ -89,6 +89,7 @@ func (w *world) startBatch(org, model string) {
 	fmt.Fprintf(lines, `{"custom_id":"a","method":"POST","url":%q,"body":%s}`+"\n", chatPath, request)
 	form.Close()
 	file := w.post(org, "/v1/files", form.FormDataContentType(), body.String())
+	time.Sleep(time.Millisecond) // The network in memory has no latency, but a real caller has.
 	batch := fmt.Sprintf(`{"input_file_id":%q,"endpoint":%q,"completion_window":"24h"}`, file.ID, chatPath)
 	w.batches[org] = w.post(org, "/v1/batches", jsonType, batch).ID
 	time.Sleep(time.Second)

@@ -104,7 +104,7 @@ func TestCampaign_IgnoresTemplatesShortPromptsAndErasedUsers(t *testing.T) {
 		}
 		s.send(makePrompt(0), 1, 9)
 		time.Sleep(5 * time.Second)
-		if output, code := s.RunCommand("ledger", "retention", "erase-user", "user-1", "--reason", "request", "--yes"); code != 0 {
+		if output, code := s.RunCommand("ledger", "retention", "erase-user", "user-1", "--reason", "request"); code != 0 {
 			s.t.Fatal(output)
 		}
 		s.send(makePrompt(0), 10, 10)
