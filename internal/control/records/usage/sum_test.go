@@ -155,6 +155,7 @@ func TestSum_NamesLostTotals(t *testing.T) {
 	f.report(newTotal("big", "globex", 1))
 	f.pass(40 * day)
 	check(t, f.signals.Tidy(f.signals.Oldest()))
+	f.restart() // The log keeps its newest signals in memory too.
 	f.expect(Query{Orgs: []string{"globex"}}, "(all) other, killed other, orgs other")
 }
 
