@@ -97,7 +97,7 @@ func startPair(t *testing.T) *pair {
 	log := require(ledger.OpenSQLite(filepath.Join(t.TempDir(), "ledger.db"), signer))
 	t.Cleanup(func() { log.Close() })
 	p.config = core.Config{Network: bubble.Network(t), Listen: "127.0.0.1:0", Log: log, Signer: require(order.GenerateSigner()),
-		LedgerKey: public, Lease: pairLease, Store: store.Dir(t.TempDir())}
+		LedgerKey: public, Lease: pairLease, Evidence: true, Store: store.Dir(t.TempDir())}
 	p.startControl()
 	token, _, err := p.control.EnsureOperator("admin")
 	p.token = require(token, err)

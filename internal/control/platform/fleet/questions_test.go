@@ -110,6 +110,9 @@ func (p *pair) askForGaps(q question) string {
 	call := strings.NewReplacer("REQUEST-1", p.first.request, "REQUEST-2", p.second.request).Replace(q.call)
 	response, body := p.try(call)
 	if response.StatusCode >= 300 {
+		if !strings.Contains(body, "gw-2") {
+			p.t.Errorf("%s failed for another reason than a gap: %s", call, body)
+		}
 		return body
 	}
 	if q.gapsIn == "" {
