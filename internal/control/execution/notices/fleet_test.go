@@ -215,6 +215,8 @@ org: acme
 owner: operations
 review_by: 2100-01-01
 teams: [{name: operations, members: [ann, bea], roles: [administrator]}]
+surfaces: [{name: api, route: direct, owner: operations}]
+models: [{name: sim-large, surfaces: [api], owner: operations}]
 authority:
   - {name: alone, acts: [tighten, loosen, plan, staff], roles: [administrator], approvals: 0}
   - {name: broad, acts: [tighten], share_over: 0.5, roles: [administrator], approvals: 1, approvers: [administrator], within: 1h, then: stay}
