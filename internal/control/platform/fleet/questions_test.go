@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
@@ -37,7 +36,7 @@ var conditions = map[string]func(*pair){
 type question struct {
 	askers string // the functions that build its fleet.Question, as package.function
 	call   string // REQUEST-1 and REQUEST-2 stand for the requests of gw-1 and gw-2.
-	gapsIn string // the member of the response that names gaps; errors and the header of exports count too
+	gapsIn string // the members that name gaps, at any depth; errors and the header of exports count too
 
 	noGap map[string]string // why a condition leaves no gap
 }
@@ -60,12 +59,12 @@ var questions = []question{
 	{call: "GET /agents", gapsIn: "missing"},
 	{askers: "traffic.listSources", call: "GET /points/gw-2/report"},
 	{askers: "usage.requestDelivery", call: "GET /usage/customers", gapsIn: "missing", noGap: map[string]string{
-		"stale": "it delivered its totals when it shut down", "removed": "it delivered its totals when it shut down"}},
+		"frozen": "it hears no question, but still delivers its totals", "removed": "it delivered its totals when it shut down"}},
 	{askers: "callers.askForJobs", call: "GET /works", gapsIn: "disconnected", noGap: map[string]string{
 		"older": "every release answers it", "removed": "the control plane has its running jobs",
 		"frozen": "the list counts the gateways that have answered, instead of naming the others"}},
-	{askers: "preview.askAlone preview.countWith", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "coverage", noGap: everyRelease},
-	{askers: "preview.askTogether", call: `POST /proposals {"threat":"overload","scope":{"all":true}}`, gapsIn: "proposals", noGap: everyRelease},
+	{askers: "preview.askAlone preview.countWith", call: `POST /corrections/preview {"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, gapsIn: "missing", noGap: everyRelease},
+	{askers: "preview.askTogether", call: `POST /proposals {"threat":"overload","scope":{"all":true}}`, gapsIn: "missing", noGap: everyRelease},
 	{askers: "fleet.Baseline", gapsIn: "warnings", noGap: map[string]string{"older": "only its answer shows whether a release knows baselines"},
 		call: `POST /restorations {"corrections":["c-1"],"reason":"r","steps":[{"share":1,"pass":"error_rate <= before.error_rate"}]}`},
 }
@@ -118,9 +117,11 @@ func (p *pair) askForGaps(q question) string {
 	if q.gapsIn == "" {
 		return strings.Join(slices.Concat(response.Header.Values(api.HeaderMissing), response.Trailer.Values(api.HeaderMissing)), " ")
 	}
-	var members map[string]jsontext.Value
-	require(0, json.Unmarshal([]byte(body), &members))
-	return string(members[q.gapsIn])
+	var gaps strings.Builder
+	for _, rest := range strings.Split(body, `"`+q.gapsIn+`":`)[1:] {
+		gaps.Write(require(jsontext.NewDecoder(strings.NewReader(rest)).ReadValue()))
+	}
+	return gaps.String()
 }
 
 func TestQuestions_NoneIsLeftOut(t *testing.T) {
