@@ -114,7 +114,7 @@ func TestFinish_ReportsFinalCounts(t *testing.T) {
 		failed  bool
 	}{
 		"of a stage":        {func(*rig) {}, 1, false},
-		"without a stage":   {func(r *rig) { r.deliver(r.issue(putStop("c-1"))) }, 0, false},
+		"without a stage":   {func(r *rig) { r.deliver(r.issue(putStop("c-1"))) }, 1, false}, // It has the hits.
 		"without a bus":     {func(r *rig) { r.a.cfg.Bus = nil }, 0, false},
 		"after a panic":     {func(r *rig) { r.do(func() { r.a.undone = true }) }, 0, false},
 		"without an answer": {func(r *rig) { r.bus.broken[order.SubjectBeat] = true }, 1, true},
