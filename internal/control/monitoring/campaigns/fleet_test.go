@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/api"
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/ops"
@@ -104,6 +105,7 @@ func TestCampaign_IgnoresTemplatesShortPromptsAndErasedUsers(t *testing.T) {
 		}
 		s.send(makePrompt(0), 1, 9)
 		time.Sleep(5 * time.Second)
+		verifyIdentity(s.t, s.Installation)
 		if output, code := s.RunCommand("ledger", "retention", "erase-user", "user-1", "--reason", "request"); code != 0 {
 			s.t.Fatal(output)
 		}
@@ -136,4 +138,17 @@ func TestCampaign_NewGatewaysMakeNoCallerNew(t *testing.T) {
 		s.send(makePrompt(1), 13, 25)
 		s.expectCampaigns(1)
 	})
+}
+
+// verifyIdentity lets the administrator erase users.
+func verifyIdentity(t *testing.T, in *apptest.Installation) {
+	t.Helper()
+	const password = "correct horse battery staple"
+	_, err := ops.Do(t.Context(), in.Operator, ops.Send(ops.SetPassword, api.NewPassword{Password: password}))
+	if err == nil {
+		_, err = ops.Do(t.Context(), in.Operator, ops.Send(ops.StepUp, api.StepUp{Password: password}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
