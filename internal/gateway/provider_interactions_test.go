@@ -166,7 +166,7 @@ func TestAgentsByName(t *testing.T) {
 }
 
 // A stop cancels an interaction in the background, whether it was started normally, as a
-// stream that its caller has left, or with an agent.
+// stream that its caller has left, or with an agent. An unlisted agent's model is unknown, so all models must be stopped.
 func TestStopCancelsInteractions(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
@@ -184,6 +184,10 @@ func TestStopCancelsInteractions(t *testing.T) {
 			p.awaitWork(id, func(w *order.Work) bool { return w.State == order.WorkRunning })
 		}
 		p.apply(1, stopLarge)
+		p.awaitWork(jobs[0], stopped(order.StopCancelled))
+		p.awaitWork(jobs[1], stopped(order.StopUnknownModel))
+		p.awaitWork(jobs[2], stopped(order.StopCancelled))
+		p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"test"}`)
 		for _, id := range jobs {
 			p.awaitWork(id, func(w *order.Work) bool { return w.State == order.WorkCancelled && w.Stop == order.StopCancelled })
 			if at := provided(t, s, interactionsAt+"/"+id); !strings.Contains(at, `"cancelled"`) {
