@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
@@ -211,7 +212,28 @@ func (ss *signalStage) observeEnd(c *call) {
 		ended.Session.Answer = "response:" + id
 	}
 	x.describeModels(c, &ended)
+	if ended.Model == "" && x.job.hasKnownBatch() {
+		x.reportBatch(&ended)
+		return
+	}
 	x.g.observed.Ended(&ended)
+}
+
+// reportBatch reports the start of a batch once for each model that its requests ask for, so that the usage table
+// lists its caller. The signals have no model of their own, because they show nothing about a model's health.
+func (x *exchange) reportBatch(ended *observe.Call) {
+	var reported []outcomes.Models
+	for i := range x.job.facts {
+		f := &x.job.facts[i]
+		ended.Models = outcomes.Models{AskedModel: f.Model, AskedDerivative: f.Derivative, AskedVersion: f.Version}
+		if slices.Contains(reported, ended.Models) {
+			continue
+		}
+		reported = append(reported, ended.Models)
+		x.g.observed.Ended(ended)
+		ended.Tokens = 0 // The first report has the amounts.
+		ended.Spend = 0
+	}
 }
 
 // describeModels adds the versions to a request that has ended, and the requested model if another one got it.

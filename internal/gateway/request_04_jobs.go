@@ -111,6 +111,11 @@ func (j *jobStage) batch(c *call, m *catalog.Model) *wire.Problem {
 	return nil
 }
 
+// hasKnownBatch reports whether the request starts a batch whose models are known.
+func (j *jobStage) hasKnownBatch() bool {
+	return j.kind == job.Batch && !j.any && len(j.facts) > 0
+}
+
 // unknown adds facts for a batch whose requests are unknown: it may request anything of any
 // model that it can reach.
 func (j *jobStage) unknown(c *call, m *catalog.Model) *wire.Problem {

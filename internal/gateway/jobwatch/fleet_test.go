@@ -6,6 +6,7 @@ import (
 	"io"
 	"mime/multipart"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -148,6 +149,27 @@ func (f *fleet) expectDoubt(want string) {
 	if want == "" && got.Verdict != api.VerdictVerified || want != "" && !hasDoubt {
 		f.t.Errorf("got %+v, want the doubt %q", got, want)
 	}
+}
+
+func TestBatch_MakesItsCallerACustomerAfterARollingUpdate(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		f.RunCommand("callers", "contacts", "create", "--org", "acme", "--email", "desk@acme.example")
+		f.startBatch(second, f.upload(first, "sim-large"))
+		f.key = f.CreateKey("globex")
+		f.RunCommand("callers", "contacts", "create", "--org", "globex", "--email", "desk@globex.example")
+		f.startBatch(second, f.upload(first, "sim-small"))
+		f.RollOut(config)
+
+		usage, _ := f.RunCommand("callers", "usage", "--model", "sim-large")
+		if !regexp.MustCompile(`VERSIONS\nacme +1 +1 +1 .*\nThe period`).MatchString(usage) {
+			t.Errorf("want only acme, with one served request:\n%s", usage)
+		}
+		f.apply("stop", "sim-large")
+		notice, _ := f.RunCommand("notices", "send", "--to", "customers", "--incident", "c-1", "--preview")
+		if !strings.Contains(notice, "desk@acme.example") || strings.Contains(notice, "globex") {
+			t.Errorf("want a notice only to acme:\n%s", notice)
+		}
+	})
 }
 
 func TestBatch_UsesADifferentGatewayForEachStep(t *testing.T) {

@@ -34,9 +34,10 @@ func buildRows(records []signallog.Record) []usagetable.Row {
 	return rows
 }
 
-// convertSignal returns the row of a signal's model, and one for the requested model if that was another.
+// convertSignal returns the row of a signal's model, and one for the requested model if that was another. The start
+// of a batch has only a requested model.
 func convertSignal(r *signallog.Record) []usagetable.Row {
-	if !r.IsTraffic() || len(r.Subject.Models) == 0 {
+	if !r.IsTraffic() {
 		return nil
 	}
 	var data map[string]string
@@ -46,11 +47,15 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 		return nil
 	}
 	models := outcomes.DecodeModels(data)
+	model := cmp.Or(r.Subject.Models...)
+	if model == "" && models.AskedModel == "" {
+		return nil
+	}
 	first := max(r.ObservedAt.UnixMilli(), 0)
 	row := usagetable.Row{
 		Bucket: usagetable.FindBucket(usagetable.Hour, first),
 		Key: usagetable.Key{
-			Model:         cleanName(r.Subject.Models[0]),
+			Model:         cleanName(model),
 			Derivative:    cleanName(cmp.Or(models.Derivative, data["entry"])),
 			Version:       cleanName(models.Version),
 			ServedVersion: cleanName(models.ServedVersion),
@@ -70,6 +75,10 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 	asked.Derivative = cleanName(models.AskedDerivative)
 	asked.Version = cleanName(models.AskedVersion)
 	asked.ServedVersion = ""
+	if model == "" {
+		asked.Served = row.Served
+		return []usagetable.Row{asked}
+	}
 	return []usagetable.Row{row, asked}
 }
 
