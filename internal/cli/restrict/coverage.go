@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/words"
 )
 
@@ -57,7 +58,11 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 		c.Printf("%s\n", known)
 	}
 	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 {
-		c.PrintWarning("None of the %s recent requests matches this correction. Check the names in its scope.", words.Number(p.Coverage.Recorded))
+		advice := "Check the names in its scope."
+		if len(p.Coverage.Missing) > 0 {
+			advice = "Other requests may have matched, because " + recordgap.Summarize(p.Coverage.Missing) + "."
+		}
+		c.PrintWarning("None of the %s recent requests matches this correction. %s", words.Number(p.Coverage.Recorded), term.Prose(advice))
 	}
 }
 

@@ -59,6 +59,16 @@ func (c *command) printCustomerUsage(v *api.CustomerUsage) error {
 	if !v.CompleteSince.IsZero() {
 		c.Printf("The totals are complete only since %s.\n", v.CompleteSince.UTC().Format(layout))
 	}
-	c.printMissing(v.Missing, 0)
+	for i, gap := range v.Missing { // Unlike a search, the table keeps what these gateways reported earlier.
+		if i == mostMissing {
+			c.PrintWarning("The totals have %s. To list them, add -o json.", words.Plural(int64(len(v.Missing)-i), "other gap"))
+			break
+		}
+		when := ""
+		if !gap.Until.IsZero() {
+			when = " before " + gap.Until.UTC().Format(time.RFC3339)
+		}
+		c.PrintWarning("The totals may omit some requests from gateway %s%s, because %s.", gap.Gateway, when, term.Prose(gap.Why))
+	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -54,12 +55,12 @@ func (c *command) exportRequests(ctx context.Context, request ops.Request[api.Re
 		err = c.JSON(result)
 	} else {
 		c.Printf("Exported %s to %s.\n", words.Plural(result.Requests, "request"), name)
-		for _, m := range result.Missing {
+		for _, m := range recordgap.Merge(result.Missing) {
 			when := ""
 			if !m.Until.IsZero() {
 				when = " before " + m.Until.Format(time.RFC3339)
 			}
-			c.PrintWarning("The export may lack requests from gateway %s%s, because %s.", m.Gateway, when, term.Prose(m.Why))
+			c.PrintWarning("The export may lack requests from gateway %s%s, because %s.%s", m.Gateway, when, term.Prose(m.Why), describeOtherGateways(m))
 		}
 	}
 	if len(result.Missing) > 0 {

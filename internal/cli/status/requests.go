@@ -327,6 +327,14 @@ func (c *command) printNone(none string, missing []api.MissingRecord) {
 	c.Printf("%s\n", none)
 }
 
+// describeOtherGateways returns a sentence to append about the other gateways of a group, or "" if it has none.
+func describeOtherGateways(gap recordgap.Group) string {
+	if len(gap.Others) == 0 {
+		return ""
+	}
+	return " Earlier requests from " + gap.NameOthers() + " are missing for the same reason."
+}
+
 // mostMissing limits the warnings about gateways whose requests are missing.
 const mostMissing = 10
 
@@ -343,11 +351,7 @@ func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 		if !gap.Until.IsZero() {
 			what = "requests before " + gap.Until.Local().Format("2006-01-02 15:04:05")
 		}
-		others := ""
-		if len(gap.Others) > 0 {
-			others = " Earlier requests from " + gap.NameOthers() + " are missing for the same reason."
-		}
-		c.PrintWarning("The results omit %s from gateway %s (%s).%s", what, gap.Gateway, term.Prose(gap.Why), others)
+		c.PrintWarning("The results omit %s from gateway %s (%s).%s", what, gap.Gateway, term.Prose(gap.Why), describeOtherGateways(gap))
 	}
 	if lost > 0 {
 		c.PrintWarning("The results may be incomplete, because gateways could not record %s.", words.Plural(lost, "request"))

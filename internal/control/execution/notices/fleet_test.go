@@ -128,6 +128,21 @@ func TestAudience_OutlastsARollingUpdate(t *testing.T) {
 	}
 }
 
+func TestWarnings_NameTheGatewaysThatHaveLeft(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		s := startUpdatedSite(t)
+		output, _ := s.RunCommand("requests", "export", filepath.Join(t.TempDir(), "requests.jsonl"))
+		if strings.Count(output, "the gateway left") != 1 || !strings.Contains(output, "for the same reason") {
+			t.Errorf("want one warning for both gateways:\n%s", output)
+		}
+		output = s.run("block", "org=globex", "--reason", "abuse", "--yes")
+		if !strings.Contains(output, "Other requests may have matched") {
+			t.Errorf("the block does not mention the missing records:\n%s", output)
+		}
+	})
+}
+
 func TestAudience_HasCustomersWhoseRequestsHaveLeftMemory(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
