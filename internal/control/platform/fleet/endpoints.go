@@ -21,7 +21,7 @@ func (c *Service) ListUnprovenEndpoints(s *state.State, p *Point, r *state.Recor
 	hits := p.findHits(r)
 	isOnly := len(p.Endpoints) == 1
 	isOnlyForRequests := slicesx.Count(p.Endpoints, func(e order.Endpoint) bool { return !e.IsHook() }) == 1
-	check := s.Drills.LastCheck(p.Gateway)
+	check := c.findLastCheck(s, p)
 	for _, e := range p.Endpoints {
 		switch {
 		case e.Type == order.EndpointProxy, e.Precheck, e.IsHook():

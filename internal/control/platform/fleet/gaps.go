@@ -47,7 +47,7 @@ func (c *Service) Abilities(s *state.State, p *Point) effect.Gateway {
 	g.IgnoresDeployments = !slices.Contains(p.Features, correction.NeedsDeploymentFailover)
 	g.LacksRules = !slices.Contains(p.Features, correction.NeedsReady)
 	g.FailsOver = p.Knows != nil && p.Knows.Failover
-	if check := s.Drills.LastCheck(p.Gateway); check != nil {
+	if check := c.findLastCheck(s, p); check != nil {
 		g.Disproved = effect.Disprove(check.Level)
 	}
 	return g
@@ -166,7 +166,7 @@ func (c *Service) describeAbilities(s *state.State, p *Point, v *api.Point) {
 	g := c.Abilities(s, p)
 	v.Mode, v.Endpoints, v.Limits = p.Mode(), g.WorkingEndpoints(), g.DescribeLimits()
 	v.LimitsHarmless = v.Limits != "" && g.DescribeSetupLimits() == "" && !c.hasActiveHookGap(s, &g)
-	if check := s.Drills.LastCheck(p.Gateway); check != nil {
+	if check := c.findLastCheck(s, p); check != nil {
 		v.Check = &api.GatewayCheck{Level: check.Level, URL: check.URL, At: core.UTC(check.At)}
 	}
 }

@@ -71,6 +71,7 @@ func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 
 // dropPoint takes a gateway off the list. The caller holds mu.
 func (c *Service) dropPoint(s *state.State, name string) {
+	c.passOnCheck(s, c.Points[name])
 	c.hits.End(name, knownCorrections{s}, core.UTC(c.Cfg.Now()))
 	delete(c.Points, name)
 	c.announcements.told.Delete(name)

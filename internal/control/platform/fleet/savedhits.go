@@ -84,10 +84,15 @@ func (c *Service) noteHits(s *state.State, p *Point, b *order.Beat, now time.Tim
 	c.hits.Add(b, p.group, knownCorrections{s}, core.UTC(now))
 	state.LimitEnded(s, c.hits.Totals)
 	if b.IsFinal {
-		select {
-		case c.hasFinalHits <- struct{}{}:
-		default:
-		}
+		c.saveHitsSoon()
+	}
+}
+
+// saveHitsSoon makes keepHitsSaved save what no gateway will report again.
+func (c *Service) saveHitsSoon() {
+	select {
+	case c.hasFinalHits <- struct{}{}:
+	default:
 	}
 }
 

@@ -28,6 +28,9 @@ type Book struct {
 	Totals    map[string]Total `json:"totals"`    // by correction
 	Processes []Process        `json:"processes"` // oldest first
 	Changes   uint64           `json:"-"`         // It grows whenever the book needs to be saved.
+
+	// LastChecked names, for each group, the departed gateway with the newest conformance check.
+	LastChecked map[string]string `json:"last_checked,omitempty"`
 }
 
 // Total is what all gateways have counted for one correction. Its slices are never changed in place.
@@ -274,7 +277,20 @@ func (b *Book) forgetOldProcesses() {
 	b.Processes = slices.DeleteFunc(b.Processes, func(p Process) bool { return !p.Ended.IsZero() && p.Ended.Before(oldestKept) })
 }
 
+// SetLastChecked notes which departed gateway of a group has the newest conformance check.
+func (b *Book) SetLastChecked(group, gateway string) {
+	if b.LastChecked == nil {
+		b.LastChecked = map[string]string{}
+	}
+	b.LastChecked[group] = gateway
+	b.Changes++
+}
+
 // Clone returns a copy that later changes of the book do not affect.
 func (b *Book) Clone() Book {
-	return Book{Began: b.Began, Totals: maps.Clone(b.Totals), Processes: slices.Clone(b.Processes), Changes: b.Changes}
+	clone := *b
+	clone.Totals = maps.Clone(b.Totals)
+	clone.Processes = slices.Clone(b.Processes)
+	clone.LastChecked = maps.Clone(b.LastChecked)
+	return clone
 }
