@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/propose"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -46,6 +47,9 @@ type Preview struct {
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
 	Context  correction.Context  `json:"context,omitzero"`   // what the correction's title says beyond its own fields
 
+	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel; gateways of release 0.5 or earlier count none
+	UncanceledJobs int64 `json:"uncanceled_jobs,omitzero"` // other background jobs that it may refuse, but may not be able to cancel
+
 	Prompt *PromptPreview `json:"prompt,omitempty"` // of a filter for similar prompts
 
 	Rules *RulePreview `json:"rules,omitempty"` // of a filter with params.ready, unless it names other arguments than the default ones
@@ -60,6 +64,17 @@ type Preview struct {
 	Tools      []order.ToolOffered `json:"-"` // tools that the correction names; nil if a gateway does not report them
 
 	StatusVaries bool `json:"status_varies,omitzero"` // as in Correction
+}
+
+// DescribeJobs returns sentences about the background jobs that the correction would affect, if there are any.
+func (p *Preview) DescribeJobs() (sentences []string) {
+	if p.CanceledJobs > 0 {
+		sentences = append(sentences, "This would cancel "+words.Plural(p.CanceledJobs, "background job")+" at providers. Canceled jobs cannot be resumed.")
+	}
+	if p.UncanceledJobs > 0 {
+		sentences = append(sentences, "Andon may be unable to cancel "+words.Plural(p.UncanceledJobs, "background job")+" that this correction could apply to.")
+	}
+	return sentences
 }
 
 // Partial reports whether the counts of recorded requests and their callers are only lower bounds:

@@ -153,6 +153,10 @@ type Lease struct {
 	// that reports none never gets it.
 	ModeRecorded string `json:"mode_recorded,omitempty"`
 
+	// SharesJobs says that the control plane shares background jobs, and doubts a correction while one may still run.
+	// Only gateways with FeatureSharedJobs get it.
+	SharesJobs bool `json:"shares_jobs,omitzero"`
+
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

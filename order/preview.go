@@ -35,6 +35,9 @@ type Preview struct {
 
 	LiveStreams int64 `json:"live_streams"` // running requests that it would end now
 
+	CanceledJobs   int64 `json:"canceled_jobs,omitzero"`   // background jobs that it would cancel; gateways of release 0.5 or earlier count none
+	UncanceledJobs int64 `json:"uncanceled_jobs,omitzero"` // other background jobs that it may refuse, but may not be able to cancel
+
 	Users  Sketch  `json:"users"`
 	Orgs   Sketch  `json:"orgs"`
 	Keys   Sketch  `json:"keys"`

@@ -89,9 +89,10 @@ func (p impactView) Cautions() (all []string) {
 	case c.Recorded > 0 && 2*p.countRefused() > c.Recorded:
 		all = append(all, "This correction refuses more than half of all traffic.")
 	case p.Rules != nil && p.Rules.Checked > 0: // No match is no sign of a mistake, because dangerous calls are rare.
-	case p.Known(p.Requests) && *p.Requests == 0 && whole(p.LiveStreams) == 0:
+	case p.Known(p.Requests) && *p.Requests == 0 && whole(p.LiveStreams) == 0 && p.DescribeJobs() == nil:
 		all = append(all, "No recent request would have been affected. Check the values and the scope.")
 	}
+	all = append(all, p.DescribeJobs()...)
 	if c := p.Coverage; c.Answered > 0 && c.Answered < c.Points {
 		all = append(all, "The figures cover only "+words.Number(int64(c.Answered))+" of "+words.Plural(int64(c.Points), "gateway")+".")
 	}

@@ -253,7 +253,7 @@ func (g *Gateway) reportSessions(ctx context.Context) {
 }
 
 func (g *Gateway) newPreviewer() *preview.Previewer {
-	return &preview.Previewer{Name: g.cfg.Name, Gateway: view{g}, Clock: g.clock, Recorder: g.recorder, Pseudonyms: g.pseudo}
+	return &preview.Previewer{Name: g.cfg.Name, Gateway: view{g}, Clock: g.clock, Recorder: g.recorder, Pseudonyms: g.pseudo, Jobs: g.jobs}
 }
 
 func (g *Gateway) newEmergencyHandler() *emergency.Handler {
@@ -269,6 +269,8 @@ func (g *Gateway) newJobWatcher() *jobwatch.Watcher {
 		Bus:     g.cfg.Bus,
 		Guard:   g.guard,
 		Cancels: g.metrics.workCancels,
+
+		LacksSharing: &g.agent.LacksJobSharing,
 	}
 }
 

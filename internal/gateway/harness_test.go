@@ -82,7 +82,7 @@ func newPlane(t testing.TB) *plane {
 		b.Reveal()
 		p.beats++
 		p.known = b.Models
-		l := order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: p.state.Revision, Head: p.state.Head,
+		l := order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, SharesJobs: true, Revision: p.state.Revision, Head: p.state.Head,
 			At: time.Now(), TTL: correction.Duration(time.Minute), Mode: b.Mode}
 		if p.onBeat != nil {
 			p.onBeat(b, &l)

@@ -82,9 +82,7 @@ func (c *command) printImpact(p *api.Preview, scope *correction.Scope, now time.
 		c.printCallerCounts(p)
 		c.printPeriod(&p.Coverage, now)
 	}
-	if n := p.LiveStreams; n != nil && *n > 0 {
-		c.Printf("This would end %s.\n", words.Plural(*n, "running request"))
-	}
+	c.printRunning(p)
 	for _, m := range term.Meant(p.Named) {
 		c.Printf("%s\n", term.Tidy(m))
 	}
@@ -101,15 +99,23 @@ func (c *command) printImpact(p *api.Preview, scope *correction.Scope, now time.
 	c.printUnknown(p.Unknown)
 }
 
+// printRunning prints the running requests and background jobs that a correction would end.
+func (c *command) printRunning(p *api.Preview) {
+	if n := p.LiveStreams; n != nil && *n > 0 {
+		c.Printf("This would end %s.\n", words.Plural(*n, "running request"))
+	}
+	for _, sentence := range p.DescribeJobs() {
+		c.Printf("%s\n", sentence)
+	}
+}
+
 // printAgentImpact prints the preview of a correction for certain agents. Gateways count only their running requests.
 func (c *command) printAgentImpact(p *api.Preview) {
 	c.Printf("%s\n", term.Tidy(p.OtherTraffic))
 	if text := term.Sessions(p.Sessions, p.MoreSessions); text != "" {
 		c.Printf("Agent sessions: %s\n", term.Tidy(text))
 	}
-	if n := p.LiveStreams; n != nil && *n > 0 {
-		c.Printf("This would end %s.\n", words.Plural(*n, "running request"))
-	}
+	c.printRunning(p)
 	for _, m := range term.Meant(p.Named) {
 		c.Printf("%s\n", term.Tidy(m))
 	}

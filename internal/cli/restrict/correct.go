@@ -252,6 +252,9 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 		streams += ". Callers of " + fallback
 	}
 	c.Eprintf("You are about to %s.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
+	for _, sentence := range p.DescribeJobs() {
+		c.Eprintf("%s\n", sentence)
+	}
 	for _, meant := range term.Meant(p.Named) {
 		c.Eprintf("%s\n", meant)
 	}

@@ -34,6 +34,9 @@ type Agent struct {
 	// CaughtUp is set once this process has enforced the newest order, with the contents of all its lists.
 	CaughtUp atomic.Bool
 
+	// LacksJobSharing is set if the last lease came from a control plane that shares no background jobs.
+	LacksJobSharing atomic.Bool
+
 	Stages *stage.Set // of restorations; requests may use its counters
 
 	cfg      Config

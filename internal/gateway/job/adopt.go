@@ -64,6 +64,9 @@ func (s *Store) mergeLocked(received *Job) *Job {
 		return j
 	}
 	s.putLocked(received)
+	if !received.IsCopy() {
+		s.takeovers.Add(1)
+	}
 	if !received.IsCopy() || received.Kind == File { // A running batch may wait for this file.
 		s.fresh.Store(true)
 	}
@@ -77,6 +80,7 @@ func (s *Store) updateLocked(j, received *Job) {
 		s.markUnsavedLocked(j)
 	}
 	if j.IsCopy() && !received.IsCopy() {
+		s.takeovers.Add(1)
 		s.fresh.Store(true)
 	}
 	isFromKeeper := j.IsCopy() || received.IsCopy()

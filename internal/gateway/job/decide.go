@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/execution/sharedjob"
 	"andon/order"
 )
 
@@ -21,6 +22,7 @@ func (s *Store) Undecided() bool { return s.fresh.Load() }
 // of each job, also of copies, and returns false to leave the job as it is.
 func (s *Store) Decide(revision uint64, judge func(*Job) (Ruling, bool)) {
 	s.fresh.Store(false)
+	takeovers := s.takeovers.Load()
 	running := s.Running()
 	var before Job
 	for _, j := range running {
@@ -36,9 +38,27 @@ func (s *Store) Decide(revision uint64, judge func(*Job) (Ruling, bool)) {
 	s.decided.Store(revision)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(running) > 0 && s.savedRevision != revision { // A correction is not verified before this report.
+	if len(running) > 0 && s.savedRevision != revision || s.decidedTakeovers != takeovers { // A correction is not verified before this report.
 		s.RequestReport()
 	}
+	s.decidedTakeovers = takeovers
+}
+
+// CountStops counts the jobs that this gateway keeps and that may still run, by the order.Work.Stop to which judge's
+// rulings would lead. It changes nothing.
+func (s *Store) CountStops(judge func(*Job) Ruling) map[string]int64 {
+	counts := map[string]int64{}
+	now := time.Now()
+	var snapshot Job
+	for _, j := range s.Running() {
+		s.mu.Lock()
+		snapshot = *j
+		s.mu.Unlock()
+		if !snapshot.IsCopy() && snapshot.State == order.WorkRunning && now.Before(sharedjob.EstimateEnd(&snapshot.Work)) {
+			counts[snapshot.findStop(judge(&snapshot))]++
+		}
+	}
+	return counts
 }
 
 // findStop returns the value of Stop that a ruling leads to.

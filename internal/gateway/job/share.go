@@ -15,9 +15,10 @@ import (
 
 // Unsaved is one page of the changes that the control plane lacks.
 type Unsaved struct {
-	Jobs     []*sharedjob.Job
-	Revision uint64 // as in sharedjob.Report
-	HasMore  bool
+	Jobs       []*sharedjob.Job
+	Revision   uint64 // as in sharedjob.Report
+	HasMore    bool
+	IsDeciding bool // as in sharedjob.Report
 
 	versions map[*Job]uint64
 }
@@ -65,6 +66,7 @@ func (s *Store) ListUnsaved(gateway string) Unsaved {
 		page.Jobs = append(page.Jobs, shared)
 		page.versions[j] = version
 	}
+	page.IsDeciding = page.HasMore || s.decidedTakeovers != s.takeovers.Load()
 	return page
 }
 

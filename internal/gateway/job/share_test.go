@@ -63,6 +63,29 @@ func TestShare_JobsOfAReleasedGateway(t *testing.T) {
 	}
 }
 
+func TestShare_AHandoverEndsWithTheNewKeepersDecision(t *testing.T) {
+	t.Parallel()
+	book := sharedjob.DecodeBook(nil, time.Now())
+	book.ApplyOlder("gw-1", []order.Work{newWork(Batch)}, time.Now())
+	other := InMemory()
+	expectKeeper := func(when, want string) {
+		t.Helper()
+		epoch, position := book.Position()
+		page := other.ListUnsaved("gw-2")
+		book.Apply(&sharedjob.Report{Gateway: "gw-2", Epoch: epoch, After: position, Jobs: page.Jobs, IsDeciding: page.IsDeciding}, time.Now())
+		keepers := book.Summarize(time.Now()).Keepers
+		if _, ok := keepers[want]; !ok {
+			t.Errorf("%s: the summary has %v, want %s", when, keepers, want)
+		}
+	}
+	exchange(book, "gw-2", other)
+	book.Tidy(sharedjob.Fleet{Sharing: []string{"gw-2"}}, time.Now())
+	exchange(book, "gw-2", other)
+	expectKeeper("before the decision", "gw-1")
+	other.Decide(1, func(*Job) (Ruling, bool) { return Ruling{}, true })
+	expectKeeper("after the decision", "gw-2")
+}
+
 func TestShare_UsageReachesTheGatewayWithTheBill(t *testing.T) {
 	t.Parallel()
 	book := sharedjob.DecodeBook(nil, time.Now())

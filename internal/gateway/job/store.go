@@ -33,6 +33,9 @@ type Store struct {
 	savedRevision uint64          // of the last answered report
 	reportDue     chan struct{}
 
+	takeovers        atomic.Uint64 // counts the jobs that the control plane has handed to this gateway
+	decidedTakeovers uint64        // that count at the start of the last finished decision
+
 	fresh   atomic.Bool   // whether a job has begun since the last decision on all jobs
 	decided atomic.Uint64 // revision of that decision
 	disk    file

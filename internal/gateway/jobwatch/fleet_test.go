@@ -330,3 +330,28 @@ func TestBill_IsChargedOnceAcrossRollingUpdates(t *testing.T) {
 		expect(650, 200)
 	})
 }
+
+func TestPreview_CountsEachJobOnceAfterARollingUpdate(t *testing.T) {
+	runFleet(t, config, func(t *testing.T, f *fleet) {
+		batch := f.startBatch(second, f.upload(first, "sim-large"))
+		f.startBatch(first, f.upload(first, "sim-small"))
+		f.startBatch(first, f.upload(provider, "sim-small"))
+		f.RollOut(config)
+		time.Sleep(time.Second)
+		for command, want := range map[string]string{
+			"stop sim-large":            "would cancel 1 background job, unable to cancel 1 background job",
+			"block user=user-1":         "would cancel 2 background job",
+			"block org=acme":            "would cancel 3 background job",
+			"block org=globex":          "",
+			"stop sim-large --level L1": "",
+		} {
+			output, _ := f.RunCommand(strings.Fields(command + " --preview")...)
+			counts := regexp.MustCompile(`(would|unable to) cancel \d+ background job`).FindAllString(output, -1)
+			if !strings.Contains(output, "Preview:") || strings.Join(counts, ", ") != want {
+				t.Errorf("%s: want %q in:\n%s", command, want, output)
+			}
+		}
+		time.Sleep(time.Second)
+		f.expectStatus(batch, "in_progress")
+	})
+}

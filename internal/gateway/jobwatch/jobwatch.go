@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -53,6 +54,8 @@ type Watcher struct {
 	Guard   *guard.Guard
 	Cancels *prometheus.CounterVec // counts the attempts to cancel, by their result
 
+	LacksSharing *atomic.Bool // see follow.Agent.LacksJobSharing
+
 	asking sync.WaitGroup
 }
 
@@ -61,6 +64,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
 	var decidedBy *ruleset.Ruleset
+	var lackedSharing bool
 	var nextChange time.Time // when the verdicts change without a new order; zero: never
 	for {
 		select {
@@ -74,8 +78,10 @@ func (w *Watcher) Run(ctx context.Context) {
 		latest := time.Unix(0, now.Late)
 		active := w.Gateway.Ruleset()
 		isDue := !nextChange.IsZero() && !latest.Before(nextChange)
-		if active != nil && (active != decidedBy || isDue || w.Jobs.Undecided()) {
-			w.decideJobs(active, now)
+		lacksSharing := w.LacksSharing.Load()
+		if active != nil && (active != decidedBy || isDue || lacksSharing != lackedSharing || w.Jobs.Undecided()) {
+			w.decideJobs(active, now, lacksSharing)
+			lackedSharing = lacksSharing
 			decidedBy = active
 			nextChange = active.Policy.NextChange(latest)
 		}

@@ -133,9 +133,8 @@ func (s *Sharer) reportOrPause(ctx context.Context) {
 
 // sendReport exchanges one page of changes in each direction.
 func (s *Sharer) sendReport(ctx context.Context, isLeaving bool) error {
-	page := s.Jobs.ListUnsaved(s.Name)
 	report := sharedjob.Report{
-		Gateway: s.Name, Nonce: rand.Text(), Jobs: page.Jobs, Revision: page.Revision,
+		Gateway: s.Name, Nonce: rand.Text(),
 		Accounts: map[string]string{}, Observes: s.Observes, IsLeaving: isLeaving,
 	}
 	for name, endpoint := range s.Gateway.Catalog().Endpoints {
@@ -145,6 +144,10 @@ func (s *Sharer) sendReport(ctx context.Context, isLeaving bool) error {
 	report.Epoch = s.epoch
 	report.After = s.position
 	s.mu.Unlock()
+	page := s.Jobs.ListUnsaved(s.Name) // It is read after the position, so it covers all jobs up to there.
+	report.Jobs = page.Jobs
+	report.Revision = page.Revision
+	report.IsDeciding = page.IsDeciding
 	updates, err := s.requestUpdates(ctx, &report)
 	if err != nil {
 		return err

@@ -13,6 +13,8 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/jobwatch"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/slicesx"
@@ -38,10 +40,11 @@ type Previewer struct {
 	Clock      *follow.Clock
 	Recorder   *record.Recorder
 	Pseudonyms *record.Pseudonyms
+	Jobs       *job.Store
 }
 
 // Preview returns what a correction, which is given as JSON, would have done to the recorded requests, and how many
-// running requests it would end now.
+// running requests and background jobs it would end now.
 func (p *Previewer) Preview(data []byte) (*order.Preview, error) {
 	out, err := p.compute(data, false)
 	if err != nil {
@@ -82,7 +85,13 @@ func (p *Previewer) compute(data []byte, allOrgs bool) (*order.Preview, error) {
 		return nil, err
 	}
 	alone = alone.WithPseudonyms(p.Pseudonyms.Of, len(c.Scope.Lists) > 0)
-	p.Gateway.VisitForbidden(ruleset.ForPreview(alone), now, func(q *correction.Request) {
+	masked, err := effect.MaskUsers(alone, lists, p.Pseudonyms.User)
+	if err != nil {
+		masked = alone // Enforcement does the same.
+	}
+	previewed := ruleset.ForPreview(alone, masked)
+	out.CanceledJobs, out.UncanceledJobs = jobwatch.CountForbidden(p.Jobs, previewed, now)
+	p.Gateway.VisitForbidden(previewed, now, func(q *correction.Request) {
 		p.countRunning(q, out)
 		if allOrgs {
 			out.ByOrg = append(out.ByOrg, order.Reach{Name: strings.Clone(q.Org)})

@@ -121,8 +121,8 @@ func (c *Compiler) Recompile(before *Ruleset, classifiers map[string]filter.Scor
 }
 
 // ForPreview returns a ruleset that tells which running requests a policy would end. It has no content filters, because
-// those end no request by themselves.
-func ForPreview(policy *correction.Policy) *Ruleset {
+// those end no request by themselves. masked is the result of MaskedPolicy.
+func ForPreview(policy, masked *correction.Policy) *Ruleset {
 	compiled := map[*correction.Correction]*compiledFilter{}
 	policy.Each(func(r *correction.Rule) bool {
 		if r.Filter() == nil {
@@ -130,7 +130,7 @@ func ForPreview(policy *correction.Policy) *Ruleset {
 		}
 		return true
 	})
-	return &Ruleset{Policy: policy, filters: &filters{byCorrection: compiled}}
+	return &Ruleset{Policy: policy, filters: &filters{byCorrection: compiled}, masked: func() *correction.Policy { return masked }}
 }
 
 // compilePolicy returns a ruleset without its filters.

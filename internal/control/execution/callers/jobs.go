@@ -118,6 +118,11 @@ func (c *Service) findJobs(ctx context.Context, ask *order.WorksAsk) (api.WorkLi
 		}
 		list.Works = append(list.Works, a.Works...)
 	}
+	for keeper := range c.jobs.book.Summarize(c.Cfg.Now()).Keepers {
+		if !hasListedAll[keeper] { // It may have left before it could decide its jobs.
+			list.Revision = min(list.Revision, c.jobs.book.FindDecided(keeper))
+		}
+	}
 	for _, j := range c.jobs.book.List(ask) {
 		if hasListedAll[j.Keeper] {
 			continue

@@ -129,6 +129,8 @@ func (m *Merged) Add(p *order.Preview) {
 		m.Until = p.Until
 	}
 	m.Recorded, m.Lost, m.LiveStreams = m.Recorded+p.Recorded, m.Lost+p.Lost, m.LiveStreams+p.LiveStreams
+	m.CanceledJobs += p.CanceledJobs
+	m.UncanceledJobs += p.UncanceledJobs
 	m.Requests, m.Reached, m.Undecided, m.Already = m.Requests+p.Requests, m.Reached+p.Reached, m.Undecided+p.Undecided, m.Already+p.Already
 	m.Refused, m.Limited, m.Changed, m.Maybe = m.Refused+p.Refused, m.Limited+p.Limited, m.Changed+p.Changed, m.Maybe+p.Maybe
 	if m.users[p.Pseudonyms] == nil {
@@ -213,6 +215,8 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		m.dependants(v)
 	}
 	v.LiveStreams = &m.LiveStreams
+	v.CanceledJobs = m.CanceledJobs
+	v.UncanceledJobs = m.UncanceledJobs
 	var users int64
 	exact := true
 	for _, s := range m.users {

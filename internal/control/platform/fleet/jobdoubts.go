@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/sharedjob"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -43,6 +44,8 @@ func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
 		switch {
 		case c.SharedJobs.FindDecided(keeper) >= r.Revision:
 		case p != nil && !slices.Contains(p.Features, order.FeatureSharedJobs): // It reports no revision.
+		case endsAllRequests(&r.Correction, summary.BareModels[keeper]): // The stop's alert does not wait for a gateway to say so.
+			found.Add(api.DoubtJobRunning, "A background job may still be running, because Andon lacks the details to cancel it. Check at the provider.", listRunning)
 		case p == nil && len(c.ordered) > 0 && c.hasOnlySharingGateways(): // One of them is about to take the jobs.
 			found.MarkPending()
 		case now.Sub(timex.Later(c.FindLastChange(p, r), summary.Keepers[keeper])) < sharedjob.MaxSilence+confirmWithin:
@@ -52,6 +55,15 @@ func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
 				"Connect a gateway of this release, or check them at the provider.", listRunning)
 		}
 	}
+}
+
+// endsAllRequests reports whether a correction ends every caller's running requests to one of the models.
+func endsAllRequests(c *correction.Correction, models []string) bool {
+	if len(models) == 0 || c.Kind != correction.Stop || c.Params.Level == "L0" || c.Params.Level == "L1" {
+		return false
+	}
+	isForEveryone := c.Scope.HasOnly(correction.DimModels) && c.Except == nil
+	return isForEveryone && (c.Scope.All || slicesx.Overlap(c.Scope.Models, models))
 }
 
 // hasOnlySharingGateways reports whether every gateway reports its background jobs, and can take over others.

@@ -243,6 +243,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
 	lease.ModeRecorded = p.noteModeChanges(s, &b)
+	lease.SharesJobs = slices.Contains(b.Features, order.FeatureSharedJobs)
 	p.noteWaiting(&b)
 	p.noteFailovers(&b)
 	if b.Knows != nil && b.Knows.Failover {

@@ -29,6 +29,7 @@ type Book struct {
 	bytes     int
 	lostUntil time.Time // Jobs that the book has lost may run until then.
 	members   map[string]member
+	handovers map[key]handover
 	summary   *Summary // nil: it has to be computed again
 }
 
@@ -51,6 +52,7 @@ func (b *Book) Apply(report *Report, now time.Time) {
 	for _, j := range report.Jobs {
 		b.mergeLocked(j, report.Gateway, now)
 	}
+	b.confirmHandoversLocked(report)
 }
 
 // ApplyOlder records the jobs of a released gateway. No other gateway can cancel them, but they can raise a doubt.
@@ -218,5 +220,5 @@ func (b *Book) ReadUpdates(epoch string, after uint64) *Updates {
 
 // newBook returns an empty book with a new epoch.
 func newBook(now time.Time) *Book {
-	return &Book{epoch: rand.Text(), opened: now, byKey: map[key]*list.Element{}, members: map[string]member{}}
+	return &Book{epoch: rand.Text(), opened: now, byKey: map[key]*list.Element{}, members: map[string]member{}, handovers: map[key]handover{}}
 }

@@ -1,10 +1,12 @@
 package sharedjob
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 )
 
@@ -18,6 +20,31 @@ type member struct {
 	accounts map[string]string
 	observes bool
 	hasLeft  bool
+}
+
+// handover is the move of a job whose new keeper has not reported a decision on it yet.
+type handover struct {
+	from     string // the last keeper that has decided the job
+	position uint64 // of the move
+}
+
+// findDeciderLocked returns the gateway whose decision on a job the book has.
+func (b *Book) findDeciderLocked(j *Job) string {
+	return cmp.Or(b.handovers[key{j.Upstream, j.ID}].from, j.Keeper)
+}
+
+// confirmHandoversLocked ends the handovers that a report covers, and those of deleted jobs.
+func (b *Book) confirmHandoversLocked(report *Report) {
+	if report.IsDeciding || report.Epoch != b.epoch {
+		return
+	}
+	for id, move := range b.handovers {
+		e := b.byKey[id]
+		if e == nil || e.Value.(entry).job.Keeper == report.Gateway && report.After >= move.position {
+			delete(b.handovers, id)
+			b.summary = nil
+		}
+	}
 }
 
 // fitness says how well a gateway can keep a job. A higher value is better.
@@ -71,6 +98,7 @@ func (b *Book) Tidy(fleet Fleet, now time.Time) {
 			moved := *j
 			moved.Keeper = keeper
 			b.putLocked(&moved)
+			b.handovers[key{j.Upstream, j.ID}] = handover{from: b.findDeciderLocked(j), position: b.position}
 		}
 	}
 }
@@ -116,7 +144,8 @@ func (b *Book) FindDecided(gateway string) uint64 {
 // Summary describes the jobs that may still run. It is never changed.
 type Summary struct {
 	Uncanceled map[string]map[string]int // by correction and by order.Work.Stop
-	Keepers    map[string]time.Time      // their keepers, each with the last change of one of its jobs
+	Keepers    map[string]time.Time      // their keepers, each with the last change of one of its jobs; during a handover, the former keeper
+	BareModels map[string][]string       // by the same keepers: the models of jobs that were shared without details
 	HasLost    bool                      // The book lacks some, because it was full or damaged.
 }
 
@@ -127,12 +156,16 @@ func (b *Book) Summarize(now time.Time) *Summary {
 	if b.summary != nil {
 		return b.summary
 	}
-	s := &Summary{Uncanceled: map[string]map[string]int{}, Keepers: map[string]time.Time{}, HasLost: now.Before(b.lostUntil)}
+	s := &Summary{Uncanceled: map[string]map[string]int{}, Keepers: map[string]time.Time{}, BareModels: map[string][]string{}, HasLost: now.Before(b.lostUntil)}
 	for _, j := range b.listLocked(0) {
 		if !j.mayRun(now) {
 			continue
 		}
-		s.Keepers[j.Keeper] = timex.Later(s.Keepers[j.Keeper], j.Changed)
+		keeper := b.findDeciderLocked(j)
+		s.Keepers[keeper] = timex.Later(s.Keepers[keeper], j.Changed)
+		if j.Details == nil {
+			s.BareModels[keeper] = slicesx.SortUnique(append(s.BareModels[keeper], j.Models...))
+		}
 		for _, id := range j.Forbidding {
 			if s.Uncanceled[id] == nil {
 				s.Uncanceled[id] = map[string]int{}

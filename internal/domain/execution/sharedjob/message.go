@@ -67,6 +67,8 @@ type Report struct {
 	Accounts  map[string]string `json:"accounts"` // by upstream: a checksum of its address and key
 	Observes  bool              `json:"observes,omitzero"`
 	IsLeaving bool              `json:"leaving,omitzero"`
+
+	IsDeciding bool `json:"deciding,omitzero"` // Revision does not cover some jobs that the gateway has just taken over.
 }
 
 // Updates has the jobs that have changed between two positions in the book.
