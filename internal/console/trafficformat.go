@@ -11,18 +11,20 @@ import (
 	"andon/internal/lib/pricetext"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // trafficFunctions are what the pages about traffic format values with, in addition to functions.
 func (s *site) trafficFunctions() template.FuncMap {
 	return template.FuncMap{
-		"segment":    url.PathEscape, // of an address
-		"price":      pricetext.Describe,
-		"lacks":      lacks,
-		"rateErrors": rateErrors,
-		"took":       func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
-		"second":     func(t time.Time) string { return second(t, s.Now()) },
-		"cut":        func(n int, text string) string { return words.Shorten(text, n) },
+		"segment":        url.PathEscape, // of an address
+		"price":          pricetext.Describe,
+		"lacks":          lacks,
+		"isUnknownModel": func(name string) bool { return name == order.UnknownModel },
+		"rateErrors":     rateErrors,
+		"took":           func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
+		"second":         func(t time.Time) string { return second(t, s.Now()) },
+		"cut":            func(n int, text string) string { return words.Shorten(text, n) },
 	}
 }
 

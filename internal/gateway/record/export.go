@@ -23,13 +23,17 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	r.mu.Lock()
 	segments := r.viewLocked()
 	archive := r.archive
-	out.Since, _ = r.findStartLocked()
+	out.Since, out.Deleted = r.findStartLocked()
 	out.Lost = r.lost.Load()
 	r.mu.Unlock()
-	lacks := func(end int64) { out.Since = timex.Later(out.Since, time.Unix(0, end+1)) }
+	lacks := func(end int64) {
+		out.Since = timex.Later(out.Since, time.Unix(0, end+1))
+		out.Deleted = true
+	}
 	forward := *q
 	forward.Oldest = true
 	w := r.newSearch(&forward)
+	w.isListing = true
 	out.Change = w.changeCounts
 	var s *segment
 	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && w.needsFile(a) }); i >= 0 {

@@ -124,7 +124,7 @@ func appendProfile(b []byte, c *Call, bare bool) []byte {
 		b = appendTexts(b, c.OtherDerivatives, &cut)
 		b = binary.AppendUvarint(b, uint64(q.ClaimedUses))
 	}
-	listed := c.Name != ""
+	listed := c.Name != "" || c.Code != "" || len(c.Corrections)+len(c.Shadows) > 0
 	if listed {
 		var long bool // says nothing about tools and use cases
 		b = appendText(b, c.Name, &long)

@@ -80,6 +80,8 @@ type search struct {
 	by    map[caller]*order.RequestCaller
 	total int64
 
+	isListing bool // It lists single calls, so it includes those without a model, such as uploads.
+
 	allCallers order.Sketch // Until the search ends, it has only those that do not fit into by.
 
 	history       history
@@ -115,6 +117,7 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	case q.Sessions != nil:
 		out.Sessions = w.sumSessions()
 	default:
+		w.isListing = true
 		w.scan(w.keep)
 	}
 	w.reportExtent(out)
@@ -194,7 +197,7 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 			continue
 		}
 		for i := range s.rows {
-			if x := &s.rows[i]; x.call>>16 == n && s.profiles[x.profile].name != "" && !replaced.hides(&s, x) {
+			if x := &s.rows[i]; x.call>>16 == n && !replaced.hides(&s, x) {
 				d := s.describe(x)
 				return &d
 			}
@@ -209,7 +212,7 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 	org := valid(q.Org[:min(len(q.Org), maxName)]) // as it is recorded
 	wanted := make([]bool, len(s.profiles))
 	for i, p := range s.profiles {
-		wanted[i] = p.name != "" && p.ofModel(q) && (q.Org == "" || valid(p.req.Org) == org) &&
+		wanted[i] = w.matchesModel(p) && (q.Org == "" || valid(p.req.Org) == org) &&
 			!(q.Answered && p.req.Org == order.EvalOrg) && // an incident's exposure is that of callers
 			(q.Correction == "" || slices.Contains(p.corrections, q.Correction) || slices.Contains(p.shadows, q.Correction))
 	}
@@ -249,6 +252,15 @@ func (w *search) remember(f found) {
 	if w.found = append(w.found, f); len(w.found) >= 2*w.limit {
 		w.sort()
 	}
+}
+
+// matchesModel reports whether the search includes the calls of a profile, as far as their model is concerned.
+func (w *search) matchesModel(p *profile) bool {
+	if p.name != "" {
+		return p.ofModel(w.q)
+	}
+	needsModel := !w.isListing || w.q.Answered || w.changeCounts != nil
+	return !needsModel && (w.q.Model == "" || w.q.Model == order.UnknownModel)
 }
 
 // ofModel reports whether the calls of a profile are those of the model that q names.
@@ -324,7 +336,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	p := s.profiles[x.profile]
 	in, out, _ := x.used()
 	c := Call{Request: p.req, ID: s.id(x), TraceID: x.trace, At: time.Unix(0, x.at), Took: time.Duration(x.end() - x.at),
-		Name: p.name, Served: p.served, ServedVersion: p.servedVersion, ServedDerivative: p.derivative,
+		Name: cmp.Or(p.name, order.UnknownModel), Served: p.served, ServedVersion: p.servedVersion, ServedDerivative: p.derivative,
 		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
 		Input: in, Output: out, Hook: p.hook, ProviderID: NewProviderID(s.providerID(x))}
 	d := c.Describe()

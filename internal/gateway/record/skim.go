@@ -41,7 +41,7 @@ func (w *search) mayMatch(frames []byte, boot string) bool {
 	}
 	q := w.q
 	switch {
-	case lacksName(q.Org) || lacksName(q.Model):
+	case lacksName(q.Org) || q.Model != order.UnknownModel && lacksName(q.Model):
 		return false
 	case lacksName(q.Correction) || q.TraceID != "" && !has(w.trace[:]):
 		return !lacksName(ResponseBlocked)
@@ -72,6 +72,7 @@ func (r *Recorder) FindInFiles(id string) (request *order.RecordedRequest) {
 		return nil
 	}
 	w := r.startSearch(&order.RequestsAsk{Who: id, BudgetMS: lookupBudget.Milliseconds()})
+	w.isListing = true
 	for _, a := range slices.Backward(w.history.archive) {
 		if request != nil || w.mustStopAt(a.number) {
 			break
