@@ -26,10 +26,21 @@
   const formatTime = (time) => new Date(time).toISOString().slice(0, 19).replace("T", " ") + " UTC";
   const countRequests = (n) => n.toLocaleString("en-US") + (n === 1 ? " request" : " requests");
 
-  // describeGaps names the first three gaps of an export, and counts the rest.
+  // describeGroup describes the latest of some gaps with the same reason, and counts the others.
+  const describeGroup = (gaps) => {
+    const latest = gaps.reduce((a, b) => (Date.parse(b.until) > Date.parse(a.until) ? b : a));
+    const when = latest.until ? " before " + formatTime(latest.until) : "";
+    const others = gaps.length - 1;
+    return ` It may lack requests from gateway ${latest.gateway}${when}, because ${latest.why}.` +
+      (others ? ` Requests from ${others} other gateway${others > 1 ? "s" : ""} are missing for the same reason.` : "");
+  };
+
+  // describeGaps gives the first three reasons for an export's gaps, and counts the remaining gateways.
   const describeGaps = (gaps) => {
-    const describe = (gap) => ` It may lack requests from gateway ${gap.gateway}${gap.until ? " before " + formatTime(gap.until) : ""}, because ${gap.why}.`;
-    return gaps.slice(0, 3).map(describe).join("") + (gaps.length > 3 ? ` Other gateways with gaps: ${gaps.length - 3}.` : "");
+    const reasons = [...new Set(gaps.map((gap) => gap.why))];
+    const groups = reasons.map((why) => gaps.filter((gap) => gap.why === why));
+    const rest = groups.slice(3).flat().length;
+    return groups.slice(0, 3).map(describeGroup).join("") + (rest ? ` Other gateways with gaps: ${rest}.` : "");
   };
 
   // readExport returns the parts of the file, the number of requests and the gaps.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"maps"
 	"time"
 
@@ -27,6 +28,7 @@ type fleetHistory struct {
 	LastToLeave Departure             // the latest departure; zero if an operator has deleted that gateway
 	LostDisks   map[string]LostDisk   // by gateway
 	joined      map[string]time.Time  // by listed gateway
+	firstJoined time.Time             // when the installation got its first gateway
 	lastServed  map[string]time.Time  // by model: when a gateway last stopped listing it
 }
 
@@ -34,6 +36,12 @@ type fleetHistory struct {
 func (h *fleetHistory) WasServed(model string, now time.Time) bool {
 	at, ok := h.lastServed[model]
 	return ok && now.Sub(at) < ServedRecently
+}
+
+// FindJoining returns when a gateway joined, and whether it is listed and came after the installation's first one.
+func (h *fleetHistory) FindJoining(gateway string) (at time.Time, isLater bool) {
+	at = h.joined[gateway]
+	return at, at.After(h.firstJoined)
 }
 
 // describeGateway lists a gateway, or replaces its description.
@@ -49,6 +57,7 @@ func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
 			h.joined = map[string]time.Time{}
 		}
 		h.joined[b.Name] = at
+		h.firstJoined = cmp.Or(h.firstJoined, at)
 	}
 	s.noteFrozenModels(at)
 	s.Points[b.Name] = b

@@ -25,6 +25,7 @@ const (
 	maxGapHeader = 16              // More gaps might not fit through a proxy.
 
 	progressInterval = time.Second
+	maxClockLead     = time.Second // of a gateway over the control plane
 )
 
 // Export answers with all matching requests as JSON Lines. Gaps that are known at the start go into
@@ -164,11 +165,20 @@ func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, e
 	return page, err
 }
 
+// mayLackEarlierRequests reports whether the time before a gateway's records is a gap. It is none if the gateway had not
+// joined yet, except for the first gateway, whose gap says that a period starts before Andon recorded anything.
+func (c *Service) mayLackEarlierRequests(gateway string, recordsSince time.Time) bool {
+	return core.Read(c.Core, func(s *state.State) bool {
+		joined, isLater := s.Fleet.FindJoining(gateway)
+		return !isLater || recordsSince.After(joined.Add(maxClockLead))
+	})
+}
+
 // findExportExtent returns what a gateway lacks, by a page of its export.
 func findExportExtent(ask *order.RequestsAsk, a *order.Requests) fleet.Extent {
 	extent := fleet.Extent{Since: a.Since}
 	switch {
-	case !ask.Start().IsZero() && a.Since.After(ask.Start()):
+	case a.Deleted && !ask.Start().IsZero() && a.Since.After(ask.Start()):
 		extent.Kind = api.GapNotKept
 		extent.Why = "the gateway's complete records start at that time"
 		extent.Until = a.Since.UTC()

@@ -53,7 +53,12 @@ func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*orde
 	if ask.Export != nil && ask.FilesSince.IsZero() {
 		question.Period.Since = fleet.AllTime
 	}
-	read := func(_ string, a *order.Requests) fleet.Extent { return acceptAnswer(&ask, a, add) }
+	read := func(gateway string, a *order.Requests) fleet.Extent {
+		if ask.Export != nil && c.mayLackEarlierRequests(gateway, a.Since) {
+			a.Deleted = true // A gateway knows only what it has deleted, and an older one does not report even that.
+		}
+		return acceptAnswer(&ask, a, add)
+	}
 	if !q.isBrief {
 		answers, err := fleet.Ask(ctx, c.fleet, question, read)
 		return answers.Gaps, err

@@ -112,3 +112,17 @@ func TestSearch_CountsACallerOfTwoGatewaysOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestExport_HasNoGapBeforeAGatewayJoined(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := apptest.Start(t, apptest.Options{})
+		time.Sleep(2 * time.Minute)
+		in.AddGateway()
+		time.Sleep(5 * time.Second)
+		sendRequests(t, in, "acme", 1, 2)
+		command := "requests export " + filepath.Join(t.TempDir(), "requests")
+		expectOutput(t, in, command+"-minute.jsonl --since 1m", 0, "Exported 2 requests")
+		expectOutput(t, in, command+"-hour.jsonl --since 1h", 1, "gateway gateway-1 before")
+	})
+}
