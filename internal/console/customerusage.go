@@ -1,9 +1,6 @@
 package console
 
 import (
-	"andon/api"
-	"andon/api/client"
-	"andon/internal/ops"
 	"errors"
 	"maps"
 	"net/http"
@@ -12,11 +9,18 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
+	"andon/api/client"
 	"andon/correction"
+	"andon/internal/lib/words"
+	"andon/internal/ops"
 )
 
 // customersPerPage is the number of rows on a page of customers.
 const customersPerPage = 200
+
+// customerFilters names the page's parameters, which are also the flags of its command.
+var customerFilters = []string{"model", "org", "since", "until"}
 
 // customerUsageData is the page that lists who used a model.
 type customerUsageData struct {
@@ -35,11 +39,38 @@ func (d *customerUsageData) LinkWith(name, value string) string {
 	return addQuery("/customers", query)
 }
 
+// Command returns the command that shows the same in a terminal.
+func (d *customerUsageData) Command() string {
+	args := []string{"callers", "usage"}
+	for _, name := range customerFilters {
+		if d.Query.Has(name) {
+			args = append(args, "--"+name, d.Query.Get(name))
+		}
+	}
+	return words.Command(args...)
+}
+
+// DescribeGaps says what the totals may omit. Unlike a search, they include what these gateways reported earlier.
+func (d *customerUsageData) DescribeGaps() (sentences []string) {
+	for i, gap := range d.Usage.Missing {
+		if i == mostLacks {
+			others := words.Plural(int64(len(d.Usage.Missing)-i), "other gap")
+			return append(sentences, "The totals have "+others+", which the export lists.")
+		}
+		when := ""
+		if !gap.Until.IsZero() {
+			when = " before " + gap.Until.UTC().Format("2 Jan 2006, 15:04:05 UTC")
+		}
+		sentences = append(sentences, "The totals may omit some requests from gateway "+gap.Gateway+when+", because "+gap.Why+".")
+	}
+	return sentences
+}
+
 // showCustomerUsage shows who used a model.
 func (v *visit) showCustomerUsage() error {
 	given := v.r.URL.Query()
 	d := &customerUsageData{Query: url.Values{}}
-	for _, name := range []string{"model", "org", "since", "until"} {
+	for _, name := range customerFilters {
 		if value := strings.TrimSpace(given.Get(name)); value != "" {
 			d.Query.Set(name, value)
 		}

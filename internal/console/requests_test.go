@@ -86,3 +86,10 @@ func TestRequests_OffersToSearchFurther(t *testing.T) {
 	says(t, a.page(t, "/requests?since=6h"), "The search got back to 02:14 UTC. Search for up to 30 seconds Search earlier requests", "And about 21 other callers")
 	says(t, a.page(t, "/requests?since=6h&budget=30"), "02:14 UTC. Search earlier requests", "--budget 30s")
 }
+
+func TestCustomerUsage_ShowsItsGapsAndItsCommand(t *testing.T) {
+	a := traffic()
+	a["/usage/customers"] = api.CustomerUsage{Missing: []api.MissingRecord{{Gateway: "gw-3", Why: "the gateway did not respond"}}}
+	says(t, a.page(t, "/customers?model=sim-large&since=7d"),
+		"may omit some requests from gateway gw-3, because the gateway did not respond.", "andon callers usage --model sim-large --since 7d")
+}
