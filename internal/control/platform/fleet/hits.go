@@ -90,7 +90,7 @@ func (c *Service) viewHits(s *state.State, r *state.Record) *api.Hits {
 // addLastMinute adds the requests of the last minute, and how many gateways have not reported them.
 func (c *Service) addLastMinute(r *state.Record, v *api.Hits) {
 	lately := c.Cfg.Now().Add(-minuteCurrent)
-	var calls int64
+	calls := c.estimateDepartedHits(r)
 	for _, p := range c.Points {
 		hits := p.findHits(r)
 		switch {
@@ -103,6 +103,22 @@ func (c *Service) addLastMinute(r *state.Record, v *api.Hits) {
 	if v.Unheard < len(c.Points) {
 		v.LastMinute = &calls
 	}
+}
+
+// estimateDepartedHits returns a correction's requests of the last minute at gateways that have since left or restarted.
+func (c *Service) estimateDepartedHits(r *state.Record) (calls int64) {
+	now := c.Cfg.Now()
+	for i := range c.hits.Processes {
+		process := &c.hits.Processes[i]
+		if process.FinalMinute == nil || process.WasObserving && r.Mode != correction.Shadow {
+			continue
+		}
+		listed := c.Points[process.Gateway]
+		if listed == nil || listed.boot != process.Boot {
+			calls += process.EstimateLastMinute(r.ID, now)
+		}
+	}
+	return calls
 }
 
 // markPartial says whether counts may lack earlier calls, and since when they lack none. A restored backup

@@ -297,3 +297,20 @@ func TestRollingUpdate_KeepsADoubtAboutScripts(t *testing.T) {
 		}
 	})
 }
+
+func TestLastMinute_IncludesGatewaysThatHaveLeft(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := startPods(t, 2, "")
+		p.apply("stop sim-small --fallback none")
+		p.chat("sim-small", 1)
+		p.RollOut(p.config)
+		for _, want := range []int64{1, 0} {
+			hits := p.show("c-1").Hits
+			if hits.LastMinute == nil || *hits.LastMinute != want {
+				t.Errorf("want %d in the last minute:\n%s", want, p.run("corrections", "show", "c-1"))
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}

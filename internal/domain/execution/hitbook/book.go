@@ -70,7 +70,7 @@ func (c Counts) Plus(more Counts) Counts {
 	return c
 }
 
-// Process is what one run of a gateway has reported last. Its map and its slice are never changed in place.
+// Process is what one run of a gateway has reported last. Its maps and its slice are never changed in place.
 type Process struct {
 	Gateway string    `json:"gateway"`
 	Boot    string    `json:"boot"`
@@ -81,6 +81,10 @@ type Process struct {
 	Hits           map[string]order.Hits `json:"hits,omitempty"`
 	PinMismatches  []order.PinMismatch   `json:"pin_mismatches,omitempty"`
 	SpreadSessions int                   `json:"spread_sessions,omitzero"`
+
+	// FinalMinute has, by correction, the requests of the minute before the final report. It is too short-lived to save.
+	FinalMinute  map[string]Counts `json:"-"`
+	WasObserving bool              `json:"-"`
 
 	// These are the opposites of the fields of order.Knows. Only a final report sets them.
 	ChecksLackModel bool `json:"checks_lack_model,omitzero"`
@@ -121,6 +125,7 @@ func (b *Book) Add(beat *order.Beat, group string, known Corrections, now time.T
 	p.Hits = reported
 	if beat.IsFinal {
 		p.IsFinal = true
+		p.noteFinalMinute(beat)
 		p.ChecksLackModel = beat.Knows != nil && !beat.Knows.CheckModels
 		p.CallsLackModel = beat.Knows != nil && !beat.Knows.CallModels
 		b.endProcess(p, known, now)
