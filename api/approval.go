@@ -150,6 +150,8 @@ type Ratification struct {
 	YourWord  string   `json:"your_word,omitempty"`  // why your ratification would not count. Not in the corrections of a run
 
 	Provisional bool `json:"provisional,omitzero"` // its share of traffic is being measured, and fewer approvals may then be needed
+
+	ShareGap string `json:"share_gap,omitempty"` // why that share cannot be measured; it takes the place of provisional
 }
 
 // Answer is one operator's answer to an approval.

@@ -70,3 +70,12 @@ func TestTraffic_PointsToChecks(t *testing.T) {
 		f.run(t, "traffic").want(t, 0, "Agent hooks sent 21 checks", "andon requests")
 	})
 }
+
+func TestRequests_ExplainsARejectedBudget(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		f := newFake(t).on("GET /requests", 400, `{"status":400,"code":"invalid_query","field":"budget","detail":"Unknown."}`)
+		f.run(t, "requests", "list", "--budget", "5").want(t, 2, "must be a duration with a unit", "--budget 5s")
+		f.run(t, "requests", "list", "--budget", "5s").want(t, 2, "Upgrade the control plane")
+	})
+}

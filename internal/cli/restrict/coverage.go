@@ -62,7 +62,7 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 		if len(p.Coverage.Missing) > 0 {
 			advice = "Other requests may have matched, because " + recordgap.Summarize(p.Coverage.Missing) + "."
 		}
-		c.PrintWarning("None of the %s recent requests matches this correction. %s", words.Number(p.Coverage.Recorded), term.Prose(advice))
+		c.PrintWarning("%s matches this correction. %s", words.NoneOf(p.Coverage.Recorded, "recent request"), term.Prose(advice))
 	}
 }
 

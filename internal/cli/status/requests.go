@@ -66,7 +66,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 	}
 	stopProgress := c.showSearchProgress(o.budget)
 	defer stopProgress()
-	return term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
+	err = term.Run(c.Command, cmd, request.With("limit", strconv.Itoa(o.limit)), func(l *api.RequestList) error {
 		stopProgress()
 		if len(l.Requests) == 0 && slices.Contains(kinds.Find(who), kinds.APIKey) { // A proxy may send keys that Andon has not issued.
 			if err := c.CheckExists(cmd.Context(), who); err != nil {
@@ -82,6 +82,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 		}
 		return nil
 	})
+	return explainUnknownBudget(err)
 }
 
 // selectRequests returns the API request with all filters, but without a limit.

@@ -39,6 +39,9 @@ func ToRatify(r *api.Ratification, id string, now time.Time) Text {
 	case r.Then == authority.Lapse:
 		text += " Otherwise, it is lifted automatically."
 	}
+	if r.ShareGap != "" {
+		text += " Andon cannot measure how much traffic is affected, because " + r.ShareGap + "."
+	}
 	if r.Provisional {
 		text += " This may change once Andon has measured how much traffic is affected."
 	}

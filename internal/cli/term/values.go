@@ -204,6 +204,10 @@ func flagError(err error) error {
 		return u
 	}
 	var bad *pflag.InvalidValueError
+	if errors.As(err, &bad) && bad.GetFlag().Value.Type() == "duration" {
+		name := bad.GetFlag().Name
+		return Usagef("--"+name+" 5s", "The value of --%s must be a duration with a unit (s, m or h), not %q.", name, bad.GetValue())
+	}
 	var number *strconv.NumError
 	if !errors.As(err, &bad) || !errors.As(err, &number) {
 		return nil

@@ -1,10 +1,6 @@
 package notices_test
 
 import (
-	"andon/api"
-	"andon/internal/app/apptest"
-	"andon/internal/lib/testx/bubble"
-	"andon/internal/ops"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +12,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/api"
+	"andon/internal/app/apptest"
+	"andon/internal/lib/testx/bubble"
+	"andon/internal/ops"
 )
 
 // site is a whole installation with the incident i-1 about sim-large.
@@ -243,9 +244,10 @@ authority:
 		dir := t.TempDir()
 		must(t, os.WriteFile(filepath.Join(dir, "plan.yaml"), []byte(rules), 0o600))
 		s.run("plan", "apply", dir, "--reason", "first plan")
+		var printed string
 		needsConfirmation := func(id string, command ...string) bool {
 			s.callWithKey(2, "sim-small", "acme", "")
-			s.run(append(command, "--reason", "harmful", "--yes")...)
+			printed = s.run(append(command, "--reason", "harmful", "--yes")...)
 			time.Sleep(15 * time.Second)
 			applied, err := ops.Do(t.Context(), s.Operator, ops.Call(ops.GetCorrection, id))
 			must(t, err)
@@ -255,6 +257,9 @@ authority:
 		s.RollOut(config)
 		if !needsConfirmation("c-1", "stop", "sim-large") {
 			t.Error("the rolling update has waived the approval rule")
+		}
+		if !strings.Contains(printed, "cannot measure how much traffic is affected, because gateway") || strings.Contains(printed, "This may change") {
+			t.Errorf("the stop does not say why its share is unknown:\n%s", printed)
 		}
 		output := s.run("block", "org=globex", "--preview")
 		if !strings.Contains(output, "The impact is unknown") || !strings.Contains(output, "gateway-1") {

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // All conditions of a scope have to match. A list of users together with an org only
@@ -24,29 +25,29 @@ func combined(s *correction.Scope) string {
 	if len(s.Lists) == 0 {
 		return ""
 	}
-	words := []string{"is on list " + strings.Join(s.Lists, " or ")}
+	conditions := []string{"is on list " + strings.Join(s.Lists, " or ")}
 	for d := range (correction.CallerDims &^ correction.DimLists).Each() {
 		if values := *s.Values(d); len(values) > 0 {
-			words = append(words, "has "+d.Flag()+" "+strings.Join(values[:min(len(values), 3)], " or "))
+			conditions = append(conditions, "has "+d.Flag()+" "+strings.Join(values[:min(len(values), 3)], " or "))
 		}
 	}
 	if s.GivenWhen() != "" {
-		words = append(words, "matches the --when expression")
+		conditions = append(conditions, "matches the --when expression")
 	}
-	if len(words) == 1 {
+	if len(conditions) == 1 {
 		return ""
 	}
-	return strings.Join(words, " and ")
+	return strings.Join(conditions, " and ")
 }
 
 // ReachesNobody warns about a scope with a list and other conditions that matches no
 // recorded request, by the counts of a preview.
 func ReachesNobody(cor *correction.Correction, v *api.Preview) []api.Warning {
-	words := combined(&cor.Scope)
-	if words == "" || v.Reached == nil || *v.Reached > 0 || v.Coverage.Recorded == 0 {
+	conditions := combined(&cor.Scope)
+	if conditions == "" || v.Reached == nil || *v.Reached > 0 || v.Coverage.Recorded == 0 {
 		return nil
 	}
-	return []api.Warning{{Code: "reaches_nobody", Field: "scope", Detail: fmt.Sprintf("None of the %d recent requests matches this correction, which affects only a caller that %s. To affect callers that match any one condition, create a correction for each.", v.Coverage.Recorded, words)}}
+	return []api.Warning{{Code: "reaches_nobody", Field: "scope", Detail: fmt.Sprintf("%s matches this correction, which affects only a caller that %s. To affect callers that match any one condition, create a correction for each.", words.NoneOf(v.Coverage.Recorded, "recent request"), conditions)}}
 }
 
 // RecordedWarnings returns the warnings of ReachesNobody and UnofferedTools for a new

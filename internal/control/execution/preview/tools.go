@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -62,14 +63,14 @@ func UnofferedTools(cor *correction.Correction, v *api.Preview) (out []api.Warni
 			continue
 		}
 		t := &v.Tools[at]
-		text := fmt.Sprintf("None of the %d recent requests offered a tool named %q. Check the name.", v.Coverage.Recorded, api.Short(t.Name))
+		text := fmt.Sprintf("%s offered a tool named %q. Check the name.", words.NoneOf(v.Coverage.Recorded, "recent request"), api.Short(t.Name))
 		field := fmt.Sprintf("params.disable[%d]", i)
 		if n := i - len(cor.Params.Disable); n >= 0 {
 			if isPrefixInUse {
 				continue
 			}
 			prefix := api.Short(cor.Params.DisablePrefixes[n])
-			text = fmt.Sprintf("None of the %d recent requests offered or called a tool whose name starts with %q. If you expected some, check the prefix.", v.Coverage.Recorded, prefix)
+			text = fmt.Sprintf("%s offered or called a tool whose name starts with %q. If you expected some, check the prefix.", words.NoneOf(v.Coverage.Recorded, "recent request"), prefix)
 			field = fmt.Sprintf("params.disable_prefixes[%d]", n)
 		}
 		text += suggestTools(t.Name, t.Similar, "tool:")
@@ -124,7 +125,7 @@ func (c *Service) warnOfUnoffered(ctx context.Context, field string, tools []str
 		if at < 0 || v.Tools[at].Requests > 0 {
 			continue
 		}
-		text := fmt.Sprintf("None of the %d recent requests offered a tool named %q, so this correction may affect no callers.", v.Coverage.Recorded, api.Short(name))
+		text := fmt.Sprintf("%s offered a tool named %q, so this correction may affect no callers.", words.NoneOf(v.Coverage.Recorded, "recent request"), api.Short(name))
 		text += suggestTools(name, v.Tools[at].Similar, "")
 		out = append(out, api.Warning{Code: "unknown_tool", Field: fmt.Sprintf("%s[%d]", field, i), Detail: text})
 	}

@@ -53,7 +53,7 @@ func (c *Service) viewRun(st *state.State, r *playbook.Run) api.Run {
 		if k := st.Correction(id); k != nil {
 			one := api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
 				ExpiresAt: k.ExpiresAt, Says: st.Title(&k.Correction),
-				Ratification: fleet.RatificationOf(st, k, c.EarliestNow())}
+				Ratification: c.fleet.RatificationOf(st, k, c.EarliestNow())}
 			if lead := fleet.Leads(st, k); lead != k {
 				one.With = lead.ID
 			}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
@@ -55,16 +56,19 @@ func (p Period) overlaps(from, to time.Time) bool {
 // FindKeptPeriod returns the period of which gateways keep request records, by the longest gateway.record.keep. The
 // caller holds no lock.
 func (c *Service) FindKeptPeriod() Period {
+	return core.Read(c.Core, func(*state.State) Period { return c.findKeptPeriodLocked() })
+}
+
+// findKeptPeriodLocked is FindKeptPeriod for a caller that holds the state's lock.
+func (c *Service) findKeptPeriodLocked() Period {
 	var longest time.Duration
-	c.View(func(*state.State) {
-		for _, p := range c.Points {
-			keep := defaultRecordKeep
-			if p.Knows != nil && p.Knows.RecordKeepSeconds > 0 {
-				keep = time.Duration(p.Knows.RecordKeepSeconds) * time.Second
-			}
-			longest = max(longest, keep)
+	for _, p := range c.Points {
+		keep := defaultRecordKeep
+		if p.Knows != nil && p.Knows.RecordKeepSeconds > 0 {
+			keep = time.Duration(p.Knows.RecordKeepSeconds) * time.Second
 		}
-	})
+		longest = max(longest, keep)
+	}
 	return Period{Since: c.Cfg.Now().Add(-cmp.Or(longest, defaultRecordKeep))}
 }
 

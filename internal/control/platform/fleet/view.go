@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/domain/recovery"
 )
 
@@ -31,7 +32,7 @@ func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Recor
 	v.Exercise = s.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	v.Ratification = RatificationOf(s, r, c.EarliestNow())
+	v.Ratification = c.RatificationOf(s, r, c.EarliestNow())
 	v.DecideBy, v.DecideIn = decideBy(s, r)
 	if with := Leads(s, r); with != r {
 		v.With = with.ID
@@ -185,7 +186,7 @@ func (c *Service) ShowChanged(op *state.Operator, id string, warnings ...api.War
 // has not by then, the ratification stays as it is.
 const measuring = 15 * time.Second
 
-func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Ratification {
+func (c *Service) viewRatification(s *state.State, of *state.Record, now time.Time) *api.Ratification {
 	r := of.Ratification
 	if r == nil {
 		return nil
@@ -201,7 +202,10 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 		v.State = "overdue"
 	case r.Share == nil && !of.EndRecorded() && now.Sub(of.Since()) < measuring:
 		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
-		v.Provisional = least.Approvals < r.Approvals
+		if least.Approvals < r.Approvals {
+			v.ShareGap = recordgap.Summarize(c.ListLosses(s, RequestRecords, c.findKeptPeriodLocked()))
+			v.Provisional = v.ShareGap == ""
+		}
 	}
 	return v
 }
@@ -281,9 +285,9 @@ func Leads(s *state.State, r *state.Record) *state.Record {
 }
 
 // RatificationOf returns the ratification that a correction needs or has got; nil if there is none.
-func RatificationOf(s *state.State, r *state.Record, now time.Time) *api.Ratification {
+func (c *Service) RatificationOf(s *state.State, r *state.Record, now time.Time) *api.Ratification {
 	if s.InCustody(r.ID, "ratified") != nil { // the custody case has approvals of its own
 		return nil
 	}
-	return viewRatification(s, Leads(s, r), now)
+	return c.viewRatification(s, Leads(s, r), now)
 }
