@@ -317,11 +317,15 @@ func TestAFirstStartThatFailsIsAnError(t *testing.T) {
 	})
 }
 
-// Gateways count hits from their start, and nobody should report that as a correction's total.
-func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
+// Without the saved hits, as after an upgrade from 0.5, counting starts again. Nobody should report that as a total.
+func TestHits_ArePartialIfTheSavedOnesAreMissing(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		s := newStopped(t)
+		if err := os.Remove(filepath.Join(s.cfg.Data, "correction-hits.json")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
 		a, err := newApp(t, s.cfg, Control|Gateway|Sim, nil)
 		if err != nil {
 			t.Fatal(err)

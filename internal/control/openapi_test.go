@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/notices"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/testx/bubble"
@@ -22,7 +23,9 @@ import (
 )
 
 // declared returns the modules of a control plane that does not run.
-func declared() []core.Module { return (&Control{notices: new(notices.Service)}).allModules() }
+func declared() []core.Module {
+	return (&Control{notices: new(notices.Service), callers: new(callers.Service)}).allModules()
+}
 
 func document(t *testing.T) map[string]any {
 	t.Helper()

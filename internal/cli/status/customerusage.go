@@ -2,9 +2,10 @@ package status
 
 import (
 	"cmp"
-	"github.com/spf13/cobra"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"

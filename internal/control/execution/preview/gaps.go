@@ -2,9 +2,8 @@ package preview
 
 import (
 	"andon/api"
-	"andon/internal/lib/words"
-
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // noteGaps makes the counts of a preview lower bounds if records are missing, because the affected callers may have

@@ -1,14 +1,15 @@
 package preview
 
 import (
-	"andon/api"
-	"andon/correction"
-	"andon/internal/control/platform/fleet"
-	"andon/order"
 	"context"
 	"maps"
 	"slices"
 	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+	"andon/order"
 )
 
 // Orgs are the organizations that a correction affects. They come from the table of who used what, and from the

@@ -1,19 +1,19 @@
 package preview
 
 import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/records/usage"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
-	"andon/order"
-	"cmp"
-	"context"
-	"slices"
-	"time"
-
 	"andon/internal/lib/slicesx"
+	"andon/order"
 )
 
 // audiencePeriod is how long before a correction a customer must have used a model to be affected. It covers weekends

@@ -12,7 +12,7 @@ import (
 	"andon/internal/ops"
 )
 
-// recordConformanceCheck sends a check's request to the gateway, and reports that all tests passed or failed.
+// recordConformanceCheck sends a check's request to the gateway, and reports whether it passed the further tests.
 func (p *pods) recordConformanceCheck(passed bool) {
 	p.t.Helper()
 	ctx := p.t.Context()
@@ -27,7 +27,7 @@ func (p *pods) recordConformanceCheck(passed bool) {
 	}
 	outcome := api.ConformanceOutcome{Tests: conformance.Tests()}
 	for i := range outcome.Tests {
-		outcome.Tests[i].Passed = passed
+		outcome.Tests[i].Passed = passed || outcome.Tests[i].Name == conformance.ReachesProvider
 	}
 	if _, err := ops.Do(ctx, p.Operator, ops.Send(ops.RecordConformanceCheck, outcome, run.Drill)); err != nil {
 		p.t.Fatal(err)

@@ -1,11 +1,12 @@
 package fleet_test
 
 import (
-	"github.com/go-json-experiment/json"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/domain/recovery/appeal"

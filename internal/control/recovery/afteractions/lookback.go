@@ -1,19 +1,19 @@
 package afteractions
 
 import (
-	"andon/api"
-	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
-	"andon/internal/control/records/usage"
-	"andon/order"
 	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/usage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // getCustomerUsage lists everyone who used a model.

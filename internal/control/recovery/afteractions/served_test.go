@@ -1,12 +1,13 @@
 package afteractions
 
 import (
+	"testing"
+	"time"
+
 	"andon/api"
 	"andon/internal/control/records/usage"
 	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/recovery/afteraction/draft"
-	"testing"
-	"time"
 )
 
 func TestCompleteExposure_SaysHowExactItIs(t *testing.T) {
