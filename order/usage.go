@@ -17,7 +17,7 @@ const (
 // Usage is what a gateway has counted under rate corrections, for the other gateways. It is not
 // signed: a gateway only adds it to its own counts, so a forged message can tighten a limit or
 // undo what another gateway's message had tightened, but nothing more. Buckets are identified
-// by hash. Package gateway/limit describes the fields.
+// by hash. Package domain/limit describes the fields.
 type Usage struct {
 	Gateway string
 	Boot    string

@@ -20,7 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/timex"
 	"andon/internal/ops"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/budget"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
@@ -18,7 +19,6 @@ import (
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/intake"
 	"andon/internal/gateway/observe"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"

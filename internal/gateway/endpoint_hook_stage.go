@@ -9,11 +9,11 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/budget"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/observe"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/calledtools"
 	"andon/internal/gateway/budget"
-	"andon/internal/gateway/calledtools"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/ruleset"

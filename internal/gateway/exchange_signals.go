@@ -8,11 +8,11 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/probing"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/trait"
 	"andon/internal/wire"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/conduct"
+	"andon/internal/domain/conduct"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/observe"
-	"andon/internal/gateway/record"
 	"andon/order"
 )
 

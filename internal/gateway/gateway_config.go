@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"log/slog"
 
+	"andon/internal/domain/record"
 	"andon/internal/gateway/budget"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/pricetable"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/gateway/upstream"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"

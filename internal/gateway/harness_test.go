@@ -19,7 +19,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/bus/embedded"

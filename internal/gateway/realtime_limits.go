@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/estimate"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"

@@ -13,9 +13,9 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/observe"
-	"andon/internal/gateway/record"
 	"andon/internal/wire"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strings"
 
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"

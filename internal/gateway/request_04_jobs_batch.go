@@ -11,14 +11,14 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/limit"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/job"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
-	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/gemini"
 )

@@ -10,11 +10,11 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/lineage"
-	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 	"andon/order"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/autonomy"
-	"andon/internal/gateway/limit"
 	"andon/internal/lib/timex"
 )
 

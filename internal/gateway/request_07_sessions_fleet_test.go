@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/autonomy"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx/bubble"
 )

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/autonomy"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
-	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 )
 
 // bucket is one of the counters in which a request counts under a rate correction.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/lib/testx/bubble"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/wire"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/pricetable"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
-	"andon/internal/gateway/spend"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/wire"

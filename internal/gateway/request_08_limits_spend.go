@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
-	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/wire"
 	"andon/order"
 )

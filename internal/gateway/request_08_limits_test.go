@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/monitor"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/stage"
 	"andon/internal/wire"

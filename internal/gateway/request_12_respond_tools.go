@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/calledtools"
 	"andon/internal/domain/execution/ready"
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/filter"
-	"andon/internal/gateway/record"
 	"andon/internal/wire"
 	"andon/order"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"andon/internal/domain/record"
 	"andon/internal/gateway/filter"
-	"andon/internal/gateway/record"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/wire/hook"
 	"andon/internal/wire/toolcall"

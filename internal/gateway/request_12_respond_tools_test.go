@@ -17,7 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	envoy "andon/internal/gateway/extproc/extproctest"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/publicdata"

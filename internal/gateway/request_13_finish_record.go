@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/wire"
 )
 

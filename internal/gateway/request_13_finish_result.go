@@ -7,9 +7,9 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/observe"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/lib/words"
 	"andon/internal/wire"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/domain/record"
 	"andon/internal/gateway/genai"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/gateway/upstream"

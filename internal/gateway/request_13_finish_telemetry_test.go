@@ -13,8 +13,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/lib/testx"

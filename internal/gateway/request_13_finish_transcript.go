@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/transcript"
 	"andon/internal/wire/hook"
 	"andon/internal/wire/step"

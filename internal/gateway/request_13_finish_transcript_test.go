@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/domain/record"
 	envoy "andon/internal/gateway/extproc/extproctest"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/transcript"
 	"andon/internal/lib/testx/bubble"

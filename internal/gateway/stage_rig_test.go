@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/limit"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"

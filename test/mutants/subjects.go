@@ -60,7 +60,7 @@ var subjects = []subject{
 	}, []string{control, "internal/control/records/export"}},
 	{"limits", []string{
 		"internal/domain/counts/*.go",
-		"internal/gateway/limit/*.go",
+		"internal/domain/limit/*.go",
 		"internal/gateway/request_08_limits_buckets.go",
 		"internal/gateway/request_08_limits.go",
 		"internal/gateway/request_08_limits_output.go",

@@ -51,7 +51,7 @@ var allowedSearches = map[string][]string{
 		"internal/domain/execution/statuspage/handler.go reveal",
 		"internal/domain/recovery/afteraction/book.go Reminded",
 		"internal/gateway/head/request.go Request",
-		"internal/gateway/record/activity.go readTool",
+		"internal/domain/record/activity.go readTool",
 		"internal/gateway/review/review.go extendHistory",
 		"internal/gateway/sieve/run.go findData",
 		"internal/gateway/snapshot/policy.go maskBucket",

@@ -3,8 +3,8 @@ package catalog
 import (
 	"cmp"
 
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/pricetable"
-	"andon/internal/gateway/spend"
 	"andon/order"
 )
 

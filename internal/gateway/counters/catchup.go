@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/internal/domain/counts"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/lib/durable"
 )
 

@@ -23,10 +23,10 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/limit"
 	"andon/internal/lib/guard"
 )
 

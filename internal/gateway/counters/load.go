@@ -11,7 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/counts"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/counts"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/limit"
 	"andon/internal/lib/timex"
 )
 

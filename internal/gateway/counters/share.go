@@ -8,7 +8,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/lib/bus"
 	"andon/order"
 )

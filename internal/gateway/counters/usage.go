@@ -3,7 +3,7 @@ package counters
 import (
 	"time"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/order"
 )
 

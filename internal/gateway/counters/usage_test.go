@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/order"
 )
 

@@ -3,7 +3,7 @@ package explain
 import (
 	"net/http"
 
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/order"
 )
 

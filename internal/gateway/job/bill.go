@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/limit"
+	"andon/internal/domain/spend"
 	"andon/internal/gateway/estimate"
-	"andon/internal/gateway/limit"
-	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 	"andon/order"

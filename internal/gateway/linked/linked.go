@@ -15,9 +15,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/identity"
-	"andon/internal/gateway/record"
 	"andon/order"
 )
 

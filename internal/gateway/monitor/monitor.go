@@ -19,9 +19,9 @@ import (
 
 	"andon/internal/gateway/clean"
 	"andon/internal/gateway/filter"
-	lockfree "andon/internal/gateway/queue"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/guard"
+	lockfree "andon/internal/lib/queue"
 	"andon/order"
 	"andon/signaltype"
 )

@@ -29,7 +29,7 @@ import (
 	"github.com/puzpuzpuz/xsync/v4"
 
 	"andon/internal/domain/monitoring/outcomes"
-	"andon/internal/gateway/queue"
+	"andon/internal/lib/queue"
 	"andon/order"
 	"andon/signaltype"
 )

@@ -11,11 +11,11 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/jobwatch"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/instruct"

@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/domain/record"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
@@ -21,7 +22,6 @@ import (
 	"andon/internal/gateway/lineage"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/preview"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/snapshot"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"

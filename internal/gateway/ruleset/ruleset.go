@@ -22,11 +22,11 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/identity"
-	"andon/internal/gateway/record"
 	"andon/order"
 )
 

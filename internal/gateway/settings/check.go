@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/detect"
 	"andon/internal/lib/slicesx"

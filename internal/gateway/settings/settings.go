@@ -5,7 +5,7 @@ package settings
 import (
 	"time"
 
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/lib/memlimit"
 	"andon/internal/lib/slicesx"
 )

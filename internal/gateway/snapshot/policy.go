@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/limit"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/limit"
 	"andon/order"
 )
 

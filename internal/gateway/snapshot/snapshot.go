@@ -15,11 +15,11 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/limit"
+	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
-	"andon/internal/gateway/limit"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/lib/bus"

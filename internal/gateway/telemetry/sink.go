@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"andon/internal/gateway/queue"
+	"andon/internal/lib/queue"
 )
 
 const (

@@ -27,9 +27,9 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/queue"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/lib/mark"
+	"andon/internal/lib/queue"
 	"andon/internal/wire/turns"
 	"andon/order"
 )

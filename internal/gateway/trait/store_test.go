@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/lib/testx"
 	"andon/order"
 )

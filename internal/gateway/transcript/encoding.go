@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/wire/step"
 	"andon/order"
 )

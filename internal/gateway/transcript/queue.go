@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/wire/step"
 	"andon/order"
 )

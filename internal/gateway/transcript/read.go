@@ -11,7 +11,7 @@ import (
 	"slices"
 	"sync"
 
-	"andon/internal/gateway/record"
+	"andon/internal/domain/record"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/step"
 )

@@ -159,7 +159,7 @@ func partOf(name string) string {
 }
 
 // What a gateway keeps about each end user, until its tables are full: the baseline of
-// gateway/observe, and the pseudonym of gateway/record.
+// gateway/observe, and the pseudonym of domain/record.
 const (
 	mostUsers     = 1 << 17
 	heapOfUser    = 350

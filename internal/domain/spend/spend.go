@@ -5,7 +5,7 @@ package spend
 import (
 	"math"
 
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/wire"
 	"andon/order"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

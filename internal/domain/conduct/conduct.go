@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/domain/calledtools"
 	"andon/internal/domain/execution/ready"
-	"andon/internal/gateway/calledtools"
 	"andon/internal/lib/loops"
 	"andon/order"
 	"andon/signaltype"

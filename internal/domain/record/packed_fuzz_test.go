@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"testing"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/internal/wire"
 	"andon/order"
 )

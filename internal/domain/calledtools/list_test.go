@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )

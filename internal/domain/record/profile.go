@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/spend"
 )
 
 // profile is what many calls have in common. It is immutable, except for refs.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/spend"
 	"andon/internal/wire"
 	"andon/order"
 )

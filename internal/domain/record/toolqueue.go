@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"andon/internal/gateway/calledtools"
-	"andon/internal/gateway/conduct"
+	"andon/internal/domain/calledtools"
+	"andon/internal/domain/conduct"
 )
 
 // maxUnchecked is how many calls can wait for their tool calls to be checked.

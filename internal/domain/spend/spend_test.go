@@ -3,7 +3,7 @@ package spend_test
 import (
 	"testing"
 
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/spend"
 	"andon/internal/wire"
 	"andon/order"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/limit"
+	"andon/internal/domain/limit"
 	"andon/internal/lib/guard"
 	"andon/order"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

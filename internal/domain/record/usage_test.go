@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"andon/correction"
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/spend"
 	"andon/order"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/spend"
 	"andon/internal/lib/field"
 )
 

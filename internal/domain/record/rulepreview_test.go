@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/calledtools"
 	"andon/internal/domain/execution/ready"
-	"andon/internal/gateway/calledtools"
 	"andon/order"
 )
 

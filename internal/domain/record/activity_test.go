@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"andon/correction"
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

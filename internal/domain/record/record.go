@@ -15,7 +15,7 @@
 //     goroutine does the slow work (pseudonyms, interning, writing to disk).
 //   - A restart loses at most the last second. Of a damaged file, only what follows the damage
 //     is lost.
-//   - Preview uses the same code as enforcement (correction.Policy.Decide, gateway/limit), once
+//   - Preview uses the same code as enforcement (correction.Policy.Decide, domain/limit), once
 //     for each record.
 //
 // All methods may be called on a nil *Recorder: it records nothing.
@@ -29,10 +29,10 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/calledtools"
-	"andon/internal/gateway/conduct"
-	"andon/internal/gateway/queue"
-	"andon/internal/gateway/spend"
+	"andon/internal/domain/calledtools"
+	"andon/internal/domain/conduct"
+	"andon/internal/domain/spend"
+	"andon/internal/lib/queue"
 	"andon/internal/lib/timex"
 	"andon/order"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

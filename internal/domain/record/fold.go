@@ -3,7 +3,7 @@ package record
 import (
 	"slices"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/order"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/gateway/calledtools"
+	"andon/internal/domain/calledtools"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
