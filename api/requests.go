@@ -38,12 +38,17 @@ type ExportProgress struct {
 // HeaderMissing is a response header of an export. Each value is a MissingRecord as JSON.
 const HeaderMissing = "Andon-Missing"
 
-// MissingRecord says which of a gateway's requests an answer lacks.
+// StoreName is the Gateway of a MissingRecord that is about the records in ClickHouse.
+const StoreName = "(ClickHouse)"
+
+// MissingRecord says which of a gateway's requests an answer lacks. Its gateway is "(ClickHouse)" if the gap is there.
 type MissingRecord struct {
 	Gateway string    `json:"gateway"`
 	Why     string    `json:"why"`
 	Until   time.Time `json:"until,omitzero"` // those that ended before this time; missing: all
-	Kind    GapKind   `json:"kind,omitempty"` // silent, disconnected, too_old, departed, lost_disk, not_kept or other; missing: other
+	Kind    GapKind   `json:"kind,omitempty"` // silent, disconnected, too_old, departed, lost_disk, not_kept, store_down or other; missing: other
+
+	Since time.Time `json:"since,omitzero"` // only those that ended then or later, because ClickHouse has the earlier ones
 }
 
 // Traffic counts the requests that have ended on all gateways, by model, outcome and time. A

@@ -131,6 +131,11 @@ type RequestsAsk struct {
 	BudgetMS   int64     `json:"budget_ms,omitzero"`
 	FilesSince time.Time `json:"files_since,omitzero"` // no earlier request can match, so earlier files need not be read
 
+	// Cutoffs leaves out the requests that ClickHouse has answered for. It needs FeatureCutoffs.
+	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
+	// Cutoff is the answering gateway's own entry of Cutoffs. Unlike Since, it does not move the slots of Usage.
+	Cutoff time.Time `json:"-"`
+
 	// Export asks the gateways that it names for a page of all their records, including those on
 	// disk, in the order in which they were recorded. Older gateways ignore it.
 	Export map[string]ExportPlace `json:"export,omitempty"`

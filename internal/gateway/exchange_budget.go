@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/budget"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/identity"
 	"andon/internal/wire"
 )

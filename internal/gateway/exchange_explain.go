@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/wire"
 	"andon/order"
 )

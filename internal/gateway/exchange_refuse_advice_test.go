@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/testx/bubble"
 )

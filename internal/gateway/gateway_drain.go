@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 )
 
 // shuttingDown ends the requests that still run when the drain is over.

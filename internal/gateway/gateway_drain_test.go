@@ -12,7 +12,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/lib/testx/bubble"
 	wiresample "andon/internal/wire/sample"
 	"andon/order"

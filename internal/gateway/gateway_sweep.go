@@ -8,8 +8,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/settings"

@@ -6,7 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 )

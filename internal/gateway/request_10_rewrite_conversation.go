@@ -8,7 +8,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/head"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/upstream"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/identity"
 	"andon/internal/wire"

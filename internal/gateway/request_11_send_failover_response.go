@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"

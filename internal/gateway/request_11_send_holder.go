@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/jobwatch"
 	"andon/internal/wire/conversation"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"andon/internal/gateway/explain"
+	"andon/internal/domain/explain"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/job"
 )

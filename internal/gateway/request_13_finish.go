@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/domain/explain"
 	"andon/internal/domain/record"
-	"andon/internal/gateway/explain"
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
 	"andon/order"

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/explain"
 	"andon/internal/domain/limit"
 	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/ruleset"

@@ -80,6 +80,8 @@ type search struct {
 	by    map[caller]*order.RequestCaller
 	total int64
 
+	slotStart int64 // Unix ns of q.Since, which a cutoff does not move
+
 	isListing bool // It lists single calls, so it includes those without a model, such as uploads.
 
 	allCallers order.Sketch // Until the search ends, it has only those that do not fit into by.
@@ -154,6 +156,10 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	w.tariffs = map[*profile]*spend.Tariff{}
 	if !q.Since.IsZero() {
 		w.since = int64(q.Since.Sub(time.Unix(0, 0)))
+	}
+	w.slotStart = w.since
+	if !q.Cutoff.IsZero() {
+		w.since = max(w.since, q.Cutoff.UnixNano())
 	}
 	if !q.After.At.IsZero() {
 		w.after = q.After.At.UnixNano()

@@ -106,7 +106,7 @@ func (r *Recorder) sumUsage(w *search) *order.RecordedUsage {
 		case bySlot == nil:
 			r.addUsage(&usage.Total, p, f)
 		case ask.Slot > 0:
-			slot := int((f.end-w.since)/int64(time.Second)) / ask.Slot
+			slot := int((f.end-w.slotStart)/int64(time.Second)) / ask.Slot
 			r.addUsage(&bySlot[min(max(slot, 0), slots-1)], p, f)
 		default:
 			r.addUsage(&bySlot[0], p, f)

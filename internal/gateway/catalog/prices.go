@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"cmp"
+	"reflect"
 
 	"andon/internal/domain/spend"
 	"andon/internal/gateway/pricetable"
@@ -83,4 +84,20 @@ func (m *Model) findVersion(version string) *Model {
 		return named
 	}
 	return nil
+}
+
+// listVersionPrices returns the prices of the listed versions that differ from the model's own, or nil.
+func (m *Model) listVersionPrices() map[string]*order.Price {
+	var prices map[string]*order.Price
+	for _, listed := range m.Versions {
+		price := m.Catalog.FindTariff(m.Name, "", listed.Version).Price
+		if reflect.DeepEqual(price, m.EffectivePrice) {
+			continue
+		}
+		if prices == nil {
+			prices = map[string]*order.Price{}
+		}
+		prices[listed.Version] = price
+	}
+	return prices
 }

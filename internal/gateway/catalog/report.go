@@ -20,6 +20,9 @@ const maxNamesInNotice = 5
 // Describe adds the models, the detectors and the digests of the settings to a heartbeat. b.Knows must be set.
 func (k *Catalog) Describe(b *order.Beat) {
 	b.Names = k.ListNames()
+	for i, m := range k.Models {
+		b.Names[i].VersionPrices = m.listVersionPrices()
+	}
 	b.Settings = k.digests
 	b.Detectors = slices.Sorted(maps.Keys(k.Classifiers))
 	b.Reviewers = slicesx.Filter(b.Detectors, func(name string) bool { return filter.CanReview(k.Classifiers[name]) })

@@ -14,9 +14,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/domain/explain"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/blocked"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/lineage"
@@ -105,15 +105,9 @@ func (r *Responder) explainRequest(q *order.ExplainRequest) *order.Decision {
 	d := r.Decisions.Find(q.RequestID)
 	if d == nil {
 		d = explain.FromRecord(r.Name, q.RequestID, recorded)
-	}
-	if recorded != nil {
+	} else if recorded != nil {
 		d = new(*d) // The log shares its decisions.
-		d.Hook = recorded.Hook
-		d.ServedVersion = recorded.ServedVersion
-		d.SystemPrompt = recorded.SystemPrompt
-		d.Session = recorded.Session
-		d.Tools = recorded.Tools
-		d.ToolsIncomplete = recorded.ToolsIncomplete
+		explain.AddDetails(d, recorded)
 	}
 	if d == nil && q.All {
 		d = &order.Decision{Gateway: r.Name}
@@ -161,6 +155,7 @@ func (r *Responder) newRequestsHandler() func(bus.Msg) {
 
 // ListRequests answers a question about recorded requests: a search, a page of an export, or a report.
 func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
+	q.Cutoff = q.Cutoffs[r.Name]
 	a := r.findRequests(q)
 	a.Gateway = r.Name
 	for i := range a.Requests {

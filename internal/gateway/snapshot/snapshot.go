@@ -15,10 +15,10 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/explain"
 	"andon/internal/domain/limit"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/explain"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/ruleset"

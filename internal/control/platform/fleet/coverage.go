@@ -77,7 +77,7 @@ func (c *Service) findKeptPeriodLocked() Period {
 func (c *Service) ListAskable(q Question) (names []string, gaps []api.MissingRecord) {
 	c.View(func(s *state.State) {
 		names, gaps = c.chooseGateways(s, &q)
-		gaps = append(gaps, c.ListLosses(s, q.About, q.Period)...)
+		gaps = append(q.Split.narrowGaps(gaps), c.listLosses(s, &q, nil)...)
 	})
 	return names, MergeGaps(gaps)
 }
@@ -91,9 +91,12 @@ func (c *Service) chooseGateways(s *state.State, q *Question) (names []string, g
 	if q.Only == nil {
 		concerned = slices.Collect(maps.Keys(c.Points))
 	}
+	if q.Only == nil && q.Split != nil { // One that has left since the split has not answered for its last records.
+		concerned = slices.Collect(maps.Keys(q.Split.Cutoffs))
+	}
 	now := c.Cfg.Now()
 	for _, name := range slicesx.SortUnique(concerned) {
-		if slices.Contains(q.Skip, name) {
+		if slices.Contains(q.Skip, name) || q.Split.covers(name, q.Period) {
 			continue
 		}
 		kind, why := explainUnaskable(s, c.Points[name], q, now)
@@ -132,21 +135,25 @@ func explainUnaskable(s *state.State, p *Point, q *Question, now time.Time) (kin
 // ListLosses returns a gap for each gateway that served during a period, and has since left or lost its disk. The
 // ledger has these facts, so they outlast the control plane's process. The caller holds the state's lock.
 func (c *Service) ListLosses(s *state.State, about Store, p Period) []api.MissingRecord {
-	return MergeGaps(c.listLosses(s, about, p, nil))
+	return MergeGaps(c.listLosses(s, &Question{About: about, Period: p}, nil))
 }
 
 // listLosses does the work of ListLosses. recordsSince says when the records start of the gateways that have answered.
-func (c *Service) listLosses(s *state.State, about Store, p Period, recordsSince map[string]time.Time) []api.MissingRecord {
-	if p.Since.IsZero() {
+func (c *Service) listLosses(s *state.State, q *Question, recordsSince map[string]time.Time) []api.MissingRecord {
+	if q.Period.Since.IsZero() {
 		return nil
 	}
-	gaps := c.listDeparted(s, about, p, recordsSince)
-	why := "its earlier " + about.String() + " are lost, because it was started with an empty or different disk"
+	gaps := c.listDeparted(s, q, recordsSince)
+	why := "its earlier " + q.About.String() + " are lost, because it was started with an empty or different disk"
 	for name, point := range c.Points {
-		lost := point.findLostDisk(s, about, c.Cfg.Now())
-		if p.overlaps(lost.Since, lost.Until) {
-			gaps = append(gaps, api.MissingRecord{Gateway: name, Kind: api.GapLostDisk, Why: why, Until: lost.Until})
+		lost := point.findLostDisk(s, q.About, c.Cfg.Now())
+		since, isLost := c.findLoss(q, name, Period(lost))
+		if isLost {
+			gaps = append(gaps, api.MissingRecord{Gateway: name, Kind: api.GapLostDisk, Why: why, Since: since, Until: lost.Until})
 		}
+	}
+	if q.Split != nil {
+		gaps = append(gaps, c.Deliveries.ListLosses(q.Period)...)
 	}
 	return gaps
 }
@@ -172,14 +179,22 @@ func (p *Point) findLostDisk(s *state.State, about Store, now time.Time) state.L
 func isOtherStore(a, b string) bool { return a != "" && b != "" && a != b }
 
 // listDeparted returns a gap for each gateway that has left with records of a period.
-func (c *Service) listDeparted(s *state.State, about Store, p Period, recordsSince map[string]time.Time) (gaps []api.MissingRecord) {
-	why := "the gateway left at that time, and took its " + about.String() + " with it"
+func (c *Service) listDeparted(s *state.State, q *Question, recordsSince map[string]time.Time) (gaps []api.MissingRecord) {
+	p := q.Period
+	why := "the gateway left at that time, and took its " + q.About.String() + " with it"
+	if q.Split != nil {
+		why = "the gateway left before it had delivered all its request records to ClickHouse"
+	}
 	named := map[string]bool{}
 	for i, d := range paged.Backward(&s.Fleet.Departures) {
 		if d.Left.Before(p.Since) {
 			break
 		}
-		if named[d.Gateway] || !p.overlaps(d.Joined, d.Left) || !c.hasTakenRecords(s, about, d, recordsSince[d.Gateway]) {
+		if named[d.Gateway] || !c.hasTakenRecords(s, q.About, d, recordsSince[d.Gateway]) {
+			continue
+		}
+		since, isLost := c.findLoss(q, d.Gateway, Period{Since: d.Joined, Until: d.Left})
+		if !isLost {
 			continue
 		}
 		if len(gaps) == maxDeparted {
@@ -188,7 +203,7 @@ func (c *Service) listDeparted(s *state.State, about Store, p Period, recordsSin
 			return append(gaps, api.MissingRecord{Gateway: "(others)", Kind: api.GapDeparted, Why: why, Until: d.Left})
 		}
 		named[d.Gateway] = true
-		gaps = append(gaps, api.MissingRecord{Gateway: d.Gateway, Kind: api.GapDeparted, Why: why, Until: d.Left})
+		gaps = append(gaps, api.MissingRecord{Gateway: d.Gateway, Kind: api.GapDeparted, Why: why, Since: since, Until: d.Left})
 	}
 	return gaps
 }
@@ -214,13 +229,18 @@ func MergeGaps(gaps []api.MissingRecord) []api.MissingRecord {
 	indexes := map[string]int{}
 	for _, gap := range gaps {
 		i, found := indexes[gap.Gateway]
-		switch {
-		case !found:
+		if !found {
 			indexes[gap.Gateway] = len(merged)
 			merged = append(merged, gap)
-		case merged[i].Until.IsZero():
-		case gap.Until.IsZero() || gap.Until.After(merged[i].Until):
-			merged[i] = gap
+			continue
+		}
+		widest := &merged[i]
+		if gap.Since.Before(widest.Since) {
+			widest.Since = gap.Since
+		}
+		if !widest.Until.IsZero() && (gap.Until.IsZero() || gap.Until.After(widest.Until)) {
+			gap.Since = widest.Since
+			*widest = gap
 		}
 	}
 	slices.SortFunc(merged, func(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) })

@@ -28,6 +28,9 @@ type Question struct {
 	About  Store  // the records that answer the question
 	Period Period // zero for a question about the present, to which lost records do not matter
 
+	// Split is set if ClickHouse has answered for its part of the request records. Body must then have its Cutoffs.
+	Split *Split
+
 	Only []string // If it is not nil, other listed gateways are neither waited for nor reported.
 	Skip []string // These gateways are neither waited for nor reported, for example after their silence in an earlier round.
 
@@ -120,7 +123,8 @@ func Ask[T any](ctx context.Context, c *Service, q Question, read func(gateway s
 			gaps = append(gaps, gap)
 		}
 	}
-	c.View(func(s *state.State) { gaps = append(gaps, c.listLosses(s, q.About, q.Period, recordsSince)...) })
+	gaps = q.Split.narrowGaps(gaps)
+	c.View(func(s *state.State) { gaps = append(gaps, c.listLosses(s, &q, recordsSince)...) })
 	result.Gaps = MergeGaps(gaps)
 	return result, nil
 }

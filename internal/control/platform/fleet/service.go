@@ -69,6 +69,9 @@ type Service struct {
 	// UsageSources compares the counts of model servers and providers with those of the gateways. Package sources sets it.
 	UsageSources UsageSources
 
+	// Deliveries says which request records ClickHouse has. Package requeststore sets it, if ClickHouse is configured.
+	Deliveries Deliveries
+
 	announcements announcements
 	noLeaseSince  time.Time // see watchForNoneLeft; zero while a gateway has a lease
 }

@@ -56,7 +56,7 @@ func DescribeCode(code string) string {
 	return "The request failed with error " + code + "."
 }
 
-// FromRecord returns the decision on a request that only a gateway's record still has. It returns nil if r is nil.
+// FromRecord returns the decision on a request of which only the record is left. It returns nil if r is nil.
 func FromRecord(gateway, requestID string, r *order.RecordedRequest) *order.Decision {
 	if r == nil {
 		return nil
@@ -73,8 +73,8 @@ func FromRecord(gateway, requestID string, r *order.RecordedRequest) *order.Deci
 		Status:      r.Status,
 		Corrections: r.Corrections,
 		ServedBy:    r.ServedBy,
-		Hook:        r.Hook,
 	}
+	AddDetails(d, r)
 	if r.Code == CodeShuttingDown || r.Code == CodeOverloaded { // The record has the status with which a stream began, not that of its error.
 		d.Status = http.StatusServiceUnavailable
 	}
@@ -90,4 +90,14 @@ func FromRecord(gateway, requestID string, r *order.RecordedRequest) *order.Deci
 		d.Detail = order.DescribeProviderStatus(r.Status) + "."
 	}
 	return d
+}
+
+// AddDetails adds to a decision what only the request's record has.
+func AddDetails(d *order.Decision, r *order.RecordedRequest) {
+	d.Hook = r.Hook
+	d.ServedVersion = r.ServedVersion
+	d.SystemPrompt = r.SystemPrompt
+	d.Session = r.Session
+	d.Tools = r.Tools
+	d.ToolsIncomplete = r.ToolsIncomplete
 }

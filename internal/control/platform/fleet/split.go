@@ -1,0 +1,116 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// Deliveries says which request records have reached ClickHouse. Its methods are called under the state's lock, so
+// they must not wait.
+type Deliveries interface {
+	// FindDeliveredUntil returns a time before which every request that ended at a gateway is in ClickHouse or in
+	// ListLosses. It returns the zero time if the gateway has delivered nothing.
+	FindDeliveredUntil(gateway string) time.Time
+
+	// HasDeliveredAll reports whether a gateway made its last delivery before it left, or before its disk was replaced.
+	HasDeliveredAll(gateway string, joined, left time.Time) bool
+
+	// ListLosses returns the records of a period that gateways could not deliver.
+	ListLosses(p Period) []api.MissingRecord
+}
+
+// Split says which request records ClickHouse answers for in one question, and which the gateways do. Deliveries go on
+// meanwhile, so both must get the same Split. Then no record counts twice, and the last seconds are not missing.
+type Split struct {
+	// Cutoffs has every listed gateway. ClickHouse answers for all records of the others.
+	Cutoffs order.Cutoffs
+}
+
+// SplitRecords returns the Split for a question, or nil if ClickHouse is not configured. The caller holds no lock.
+func (c *Service) SplitRecords() *Split {
+	if c.Deliveries == nil {
+		return nil
+	}
+	split := &Split{Cutoffs: order.Cutoffs{}}
+	c.View(func(*state.State) {
+		now := c.Cfg.Now()
+		for name, p := range c.Points {
+			isOlderRelease := now.Before(p.Lease) && !slices.Contains(p.Features, order.FeatureCutoffs)
+			if isOlderRelease { // It answers for all its records, also if it delivered some before a downgrade.
+				split.Cutoffs[name] = time.Time{}
+			} else {
+				split.Cutoffs[name] = c.Deliveries.FindDeliveredUntil(name)
+			}
+		}
+	})
+	return split
+}
+
+// covers reports whether ClickHouse has answered for all of a gateway's records in a period. s may be nil.
+func (s *Split) covers(gateway string, p Period) bool {
+	if s == nil {
+		return false
+	}
+	cutoff, wasListed := s.Cutoffs[gateway]
+	return !wasListed || !p.Until.IsZero() && !cutoff.Before(p.Until)
+}
+
+// narrowGaps starts each gateway's gap at its cutoff, and drops the gaps that end before it. s may be nil.
+func (s *Split) narrowGaps(gaps []api.MissingRecord) []api.MissingRecord {
+	if s == nil {
+		return gaps
+	}
+	for i := range gaps {
+		gaps[i].Since = s.Cutoffs[gaps[i].Gateway].UTC()
+	}
+	return slices.DeleteFunc(gaps, func(gap api.MissingRecord) bool { return !gap.Until.IsZero() && !gap.Until.After(gap.Since) })
+}
+
+// ListStoredLosses is ListLosses for an answer that includes the records in ClickHouse. The caller holds the state's lock.
+func (c *Service) ListStoredLosses(s *state.State, p Period) []api.MissingRecord {
+	q := &Question{Period: p}
+	if c.Deliveries != nil {
+		q.Split = &Split{}
+	}
+	return MergeGaps(c.listLosses(s, q, nil))
+}
+
+// findLoss reports whether an answer lacks records that a gateway made in a period, and that have gone with its disk.
+// since is when the loss starts, if ClickHouse has the earlier records.
+func (c *Service) findLoss(q *Question, gateway string, gone Period) (since time.Time, isLost bool) {
+	if !q.Period.overlaps(gone.Since, gone.Until) {
+		return time.Time{}, false
+	}
+	if q.Split == nil {
+		return time.Time{}, true
+	}
+	cutoff, wasListed := q.Split.Cutoffs[gateway]
+	if wasListed && cutoff.IsZero() {
+		return time.Time{}, true // ClickHouse has not answered for this name.
+	}
+	if c.Deliveries.HasDeliveredAll(gateway, gone.Since, gone.Until) {
+		return time.Time{}, false
+	}
+	delivered := c.Deliveries.FindDeliveredUntil(gateway)
+	if !delivered.Before(gone.Until) { // That is the progress of a later disk.
+		return time.Time{}, true
+	}
+	return delivered.UTC(), q.Period.overlaps(timex.Later(gone.Since, delivered), gone.Until)
+}
+
+// NewStoreGap returns the gap of an answer that only gateways have given, because ClickHouse has failed.
+func NewStoreGap(err error) api.MissingRecord {
+	why := strings.TrimSuffix(err.Error(), ".")
+	if errors.Is(err, context.DeadlineExceeded) {
+		why = "ClickHouse did not answer in time"
+	}
+	return api.MissingRecord{Gateway: api.StoreName, Kind: api.GapStoreDown, Why: why}
+}
