@@ -21,6 +21,7 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/people"
 	"andon/internal/domain/people/passkey"
 	"andon/internal/gateway"
@@ -130,6 +131,7 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
+		Requests:       controlconfig.Requests(a.cfg.Control.Requests),
 		NoDefaultCases: !a.cfg.Control.DefaultCases,
 		TriggerMemory:  int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
 	}

@@ -118,6 +118,7 @@ func (k *checker) common() {
 	k.address("gateway.ext_proc.listen", c.Gateway.ExtProc.Listen, false)
 	k.address("sim.listen", c.Sim.Listen, false)
 	k.checkStore()
+	k.checkRequests()
 	if c.Control.Origin == "" || strings.ContainsAny(c.Control.Origin, "+ \t\r\n") {
 		k.fail("control.origin", "the audit log needs a name without spaces or plus signs, such as example.com/andon")
 	}

@@ -16,6 +16,7 @@ func (c *Config) CheckKeysAndFiles(control, gateway bool) error {
 	k.checkPublicKeys("gateway.emergency_trust", c.Gateway.EmergencyTrust)
 	if control {
 		k.checkCertificates("control.tls", "control.bus_tls", "control.reports.tls")
+		k.checkReadable("control.requests.password_file", c.Control.Requests.PasswordFile)
 	}
 	if gateway {
 		k.checkPublicKeys("gateway.trust", c.Gateway.Trust)

@@ -163,6 +163,9 @@ type Control struct {
 	Probes Probes `yaml:"probes"`
 	// Your targets for incident response. `andon incidents metrics` flags values that exceed them.
 	Thresholds Thresholds `yaml:"thresholds"`
+	// A ClickHouse database that keeps the request records of all gateways for months. By default, each gateway keeps
+	// only its own recent records.
+	Requests Requests `yaml:"requests"`
 }
 
 // Probes says how the control plane reaches the gateways' listeners with probes. A gateway that it cannot
@@ -245,7 +248,7 @@ func Default() *Config {
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
-			HistoryMemory: controlconfig.DefaultCacheMemory, Probes: Probes{Every: time.Minute}},
+			HistoryMemory: controlconfig.DefaultCacheMemory, Probes: Probes{Every: time.Minute}, Requests: Requests{Keep: controlconfig.DefaultRequestsKeep}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

@@ -51,6 +51,9 @@ func Redact(path, value string) string {
 	if isUsageSourceSetting(path) {
 		return redactUsageSource(path, value)
 	}
+	if path == "control.requests.store" {
+		return redactRequestStore(value)
+	}
 	if path == "control.store" {
 		return redactStore(value)
 	}

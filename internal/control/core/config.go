@@ -62,6 +62,8 @@ type Config struct {
 
 	NoDefaultCases bool // the signals of the built-in checks open no cases
 
+	Requests controlconfig.Requests // ClickHouse, which keeps the request records if it is set
+
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 
 	// Signer signs orders, states and leases until it is replaced by another key. If nil,
