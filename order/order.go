@@ -157,6 +157,10 @@ type Lease struct {
 	// Only gateways with FeatureSharedJobs get it.
 	SharesJobs bool `json:"shares_jobs,omitzero"`
 
+	// StoresRequests says that the control plane fetches request records for ClickHouse. Only gateways with
+	// FeatureRecordDelivery get it.
+	StoresRequests bool `json:"stores_requests,omitzero"`
+
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

@@ -19,7 +19,7 @@ var (
 
 // private lists the subjects below which the control plane asks one gateway, by its name. No gateway may publish on
 // them, and only the control plane can read the answers.
-var private = []string{SubjectSnapshot, SubjectProbe, SubjectTranscript, SubjectTranscriptSearch}
+var private = []string{SubjectSnapshot, SubjectProbe, SubjectTranscript, SubjectTranscriptSearch, SubjectRecords}
 
 func listPrivate(gateway string) []string {
 	return slicesx.Map(private, func(subject string) string { return Named(subject, gateway) })

@@ -46,6 +46,7 @@ import (
 	"andon/internal/gateway/served"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/snapshot"
+	"andon/internal/gateway/spool"
 	"andon/internal/gateway/stage"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
@@ -130,6 +131,7 @@ type Gateway struct {
 	decisions         *explain.Log
 	hits              hits.Counts
 	recorder          *record.Recorder      // nil: nothing is recorded
+	spool             *spool.Server         // delivers its records; nil without a recorder
 	transcripts       *transcript.Store     // nil: no text is recorded
 	recordWhen        *correction.Condition // selects the requests for transcripts; nil: all
 	conduct           *conduct.Watcher

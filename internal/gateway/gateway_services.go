@@ -32,6 +32,7 @@ import (
 	"andon/internal/gateway/reviewcount"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/gateway/snapshot"
+	"andon/internal/gateway/spool"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/trait"
 	"andon/internal/gateway/transcript/search"
@@ -70,6 +71,7 @@ func (g *Gateway) openServices() error {
 	if err := g.openGeo(); err != nil {
 		return err
 	}
+	g.spool = spool.Open(spool.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Recorder: g.recorder, IsWanted: &g.agent.StoresRequests, Log: g.log})
 	g.openCounters()
 	g.openPauses()
 	g.hits.Reviews = reviewcount.Load(cfg.Data, g.log)
@@ -92,6 +94,9 @@ func (g *Gateway) openAgent() error {
 		order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
 		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs)
+	if g.recorder != nil {
+		abilities = append(abilities, order.FeatureRecordDelivery)
+	}
 	agent, err := follow.Open(follow.Config{
 		Name:     g.cfg.Name,
 		Boot:     g.boot,

@@ -82,6 +82,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "shared limits", func() { g.counters.Share(ctx) })
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
+		g.keep(ctx, "delivery of request records", func() { g.spool.Run(ctx) })
 		g.startSignals(ctx)
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
@@ -141,6 +142,9 @@ func (g *Gateway) subscribe(b Bus) error {
 		return err
 	}
 	if err := g.counters.Listen(); err != nil {
+		return err
+	}
+	if err := g.spool.Listen(b); err != nil {
 		return err
 	}
 	return g.probes.listen(b)
@@ -221,10 +225,12 @@ func (g *Gateway) Stop(ctx context.Context) error {
 	g.monitors.Close()
 	g.probes.close()
 	g.jobSharer.Leave()
+	g.spool.Leave()
 	if g.stop != nil {
 		g.stop()
 	}
 	g.running.Wait()
+	g.spool.Close()
 	g.finish.Do(g.agent.Finish)
 	for _, e := range g.catalog().Endpoints {
 		e.Host.CloseIdle()

@@ -132,6 +132,7 @@ func (r *Recorder) Erase(users map[uint64]bool) {
 			r.mu.Lock()
 			if slices.Contains(r.archive, a) {
 				r.rewriteFile(r.pathOf(a), s)
+				r.erasures++
 			}
 			r.mu.Unlock()
 		}

@@ -143,6 +143,7 @@ func (r *Recorder) load(n uint64) error {
 		return err
 	}
 	s.written, s.known = len(s.rows), len(s.profiles)
+	s.isDamaged = err != nil
 	if len(s.rows) == 0 {
 		r.table.release(s)
 		os.Remove(name)

@@ -149,6 +149,7 @@ type Recorder struct {
 	segments []*segment // oldest first; the last one is being filled
 	archive  []archived // oldest first
 	numbered uint64     // the highest number of a segment so far
+	erasures int        // how often an erasure has rewritten an archived file
 	total    int
 	table    table
 	activity []byte           // memory for packing the activity of a call

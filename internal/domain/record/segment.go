@@ -90,7 +90,8 @@ type segment struct {
 	written  int    // number of rows on disk
 	known    int    // number of profiles on disk
 
-	largeActivity int // bytes of the activities that exceed usualActivity
+	isDamaged     bool // Its file had more rows, which cannot be read.
+	largeActivity int  // bytes of the activities that exceed usualActivity
 }
 
 func newSegment(rows int) *segment {

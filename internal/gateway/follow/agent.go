@@ -37,6 +37,9 @@ type Agent struct {
 	// LacksJobSharing is set if the last lease came from a control plane that shares no background jobs.
 	LacksJobSharing atomic.Bool
 
+	// StoresRequests is set if the last lease came from a control plane that keeps request records in ClickHouse.
+	StoresRequests atomic.Bool
+
 	Stages *stage.Set // of restorations; requests may use its counters
 
 	cfg      Config

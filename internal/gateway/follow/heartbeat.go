@@ -145,6 +145,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	a.witness.shown(&l)
 	a.gateway.Retry(l.Retries)
 	a.LacksJobSharing.Store(!l.SharesJobs)
+	a.StoresRequests.Store(l.StoresRequests)
 	a.failedOver.Store(len(beat.Failovers) > 0)
 	switch {
 	case l.Revision > beat.Revision && a.hasEnforced(ctx, &l):
