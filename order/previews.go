@@ -23,6 +23,9 @@ type PreviewsAsk struct {
 	// AllOrgs asks for up to MaxNamedOrgs organizations in Preview.ByOrg, and for those of running requests, which may
 	// repeat a name. Gateways of 0.5 and earlier ignore it.
 	AllOrgs bool `json:"all_orgs,omitzero"`
+
+	// Cutoffs leaves out the recorded requests that ClickHouse has answered for. It needs FeatureCutoffs.
+	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
 }
 
 // MaxNamedOrgs limits the organizations of recorded requests in an answer to PreviewsAsk.AllOrgs.

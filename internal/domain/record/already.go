@@ -1,6 +1,8 @@
 package record
 
 import (
+	"slices"
+
 	"andon/correction"
 )
 
@@ -51,12 +53,15 @@ func (r *Recorder) inForce(b Beside, lists correction.Lists, but string) *correc
 	return p
 }
 
+// RestrictedOutcomes are the outcomes of calls that were restricted when they were recorded.
+var RestrictedOutcomes = []Outcome{Refused, Limited, Cut}
+
 // already reports whether the corrections in force refuse a call that was refused, limited or
 // ended when it was recorded. If a filter or a limit applies to it, it counts as refused,
 // since it is unknown which of them acted then. If the previewed correction is itself in
 // force, already reports for every call whether other corrections refuse it now, or else may.
 func (w *worker) already(p *profile, x *row) (refused, may bool) {
-	if !w.p.itself && x.outcome != Refused && x.outcome != Limited && x.outcome != Cut {
+	if !w.p.itself && !slices.Contains(RestrictedOutcomes, x.outcome) {
 		return false, false
 	}
 	inForce := w.p.inForce()

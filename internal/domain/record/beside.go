@@ -2,6 +2,7 @@ package record
 
 import (
 	"slices"
+	"time"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -18,6 +19,9 @@ type Beside struct {
 
 	HooksPrecheck bool // whether the gateway's agent hooks are a precheck
 	AllOrgs       bool // See order.PreviewsAsk.
+
+	// Cutoff leaves the calls that ended before it uncounted, because ClickHouse has answered for them.
+	Cutoff time.Time
 
 	// Unpriced reports whether a model has no price: then a clamp on what sessions spend
 	// refuses it.

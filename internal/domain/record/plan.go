@@ -51,6 +51,9 @@ type plan struct {
 
 	rules *rulePlan // nil unless the rows can show what a filter matches
 
+	cutoff     int64  // Beside.Cutoff in Unix ns; 0: there is none
+	replayNote string // says whose calls a rate limit is replayed with; may be empty
+
 	allOrgs      bool // See order.PreviewsAsk.
 	passesUnseen bool // requests that cannot carry the instruction are served
 }

@@ -2,15 +2,12 @@ package record
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"math"
 	"runtime"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -39,12 +36,25 @@ func (r *Recorder) Preview(c correction.Correction, lists correction.Lists, now 
 
 // PreviewBeside is Preview with other corrections in force.
 func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists correction.Lists, now correction.Span) (*order.Preview, error) {
-	out := &order.Preview{}
 	if r == nil {
-		out.Unknown = []string{"past traffic, because this gateway does not record requests (gateway.record.requests is 0)"}
-		out.Incomplete = true
-		return out, nil
+		unknown := "past traffic, because this gateway does not record requests (gateway.record.requests is 0)"
+		return &order.Preview{Unknown: []string{unknown}, Incomplete: true}, nil
 	}
+	p, err := r.planPreview(c, beside, lists, now)
+	if err != nil {
+		return nil, err
+	}
+	if beside.Cutoff.IsZero() {
+		p.replayNote = "each gateway replays its own request history against the rate limit, starting from zero usage"
+	}
+	out := p.judgeSegments(r.view()).report()
+	out.Lost = r.lost.Load()
+	out.Pseudonyms = r.names.ID()
+	return out, nil
+}
+
+// planPreview prepares a correction and what else is in force for a preview.
+func (r *Recorder) planPreview(c correction.Correction, beside Beside, lists correction.Lists, now correction.Span) (*plan, error) {
 	in := c.Params.Instruct
 	if in != nil { // Requests that cannot carry it are found as refused, even if they would pass.
 		c.Params.Instruct = &correction.Instruction{Add: in.Add, Replace: in.Replace}
@@ -60,7 +70,6 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	p.passesUnseen = in != nil && in.PassesUnseen()
 	p.inForce = sync.OnceValue(func() *correction.Policy { return r.inForce(beside, lists, id) })
 	p.itself = beside.Policy != nil && beside.has(id) && p.inForce() != nil
-	out.Others = p.itself
 	if _, spend := c.Params.Clamp["session_spend"]; spend {
 		p.unpriced = beside.Unpriced
 	}
@@ -68,10 +77,15 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	p.tariff = r.tariffOf
 	if c.Params.Ready != nil && c.Params.Filter != nil {
 		p.rules = planRules(&c.Params)
-		r.awaitChecks()
 	}
-	out.Lost, out.Pseudonyms = r.lost.Load(), r.names.ID()
-	segments := r.view()
+	if !beside.Cutoff.IsZero() {
+		p.cutoff = beside.Cutoff.UnixNano()
+	}
+	return p, nil
+}
+
+// judgeSegments decides all rows on all processors, and returns a worker that has the sums.
+func (p *plan) judgeSegments(segments []segment) *worker {
 	workers := make([]*worker, max(1, min(runtime.GOMAXPROCS(0), len(segments))))
 	var next atomic.Int64
 	var wait guard.Group
@@ -96,8 +110,7 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	if p.c.Kind == correction.Rate {
 		sum.replay(segments, len(workers))
 	}
-	sum.report(out)
-	return out, nil
+	return sum
 }
 
 // tally counts the calls of one profile.
@@ -124,6 +137,7 @@ type worker struct {
 	guessedShare          bool  // the draw of a share needed a user's name or an address, and had a pseudonym
 	unknown               []int64
 	byProfile             map[*profile]*tally
+	folded                *breakdown   // the tallies that have left byProfile
 	distinct              order.Sketch // users
 	arrivals              []arrival
 	linked                [][2]uint64     // buckets in which the same call counts
@@ -139,7 +153,8 @@ type worker struct {
 }
 
 func newWorker(p *plan) *worker {
-	return &worker{p: p, unknown: make([]int64, len(p.dims)), byProfile: map[*profile]*tally{}, noPrice: map[string]bool{}, oldest: math.MaxInt64, latest: math.MinInt64}
+	return &worker{p: p, unknown: make([]int64, len(p.dims)), byProfile: map[*profile]*tally{}, folded: newBreakdown(&p.c),
+		noPrice: map[string]bool{}, oldest: math.MaxInt64, latest: math.MinInt64}
 }
 
 // yield is the number of rows after which a worker lets other goroutines run.
@@ -155,36 +170,18 @@ func (w *worker) segment(at int, s *segment) {
 		}
 		x := &s.rows[i]
 		p := s.profiles[x.profile]
-		if p.req.Org == order.EvalOrg {
-			continue // Andon's own calls would lower the share of traffic, which rules for approvals depend on
-		}
-		if p.replacesEarlier() {
+		isCounted := w.p.counts(x)
+		if !p.isPreviewed() || !isCounted && w.p.c.Kind != correction.Rate {
 			continue
 		}
-		w.total++
-		w.oldest, w.latest = min(w.oldest, x.at), max(w.latest, x.at)
-		w.counts[x.profile].total++
-		for j, k := range w.p.dims {
-			if k.missing(p, x) {
-				w.unknown[j]++
-			}
+		if w.cached[x.profile] == 0 || !w.p.byProfile {
+			w.cached[x.profile] = w.judge(p, x) + 1
 		}
-		var e impact
-		if w.p.byProfile {
-			if w.cached[x.profile] == 0 {
-				w.cached[x.profile] = w.judge(p, x) + 1
-			}
-			e = w.cached[x.profile] - 1
-		} else {
-			e = w.judge(p, x)
-		}
-		if e == refused && w.p.c.Params.Instruct != nil && p.req.Prompt == correction.PromptUnseen {
-			if w.unseen++; w.p.passesUnseen {
-				e = reached
-			}
-		}
-		if e == reached && x.calls > 0 && p.hook == "" && w.p.c.Params.Disables() {
-			e = undecided // the answer called tools, and their names were not recorded
+		e := w.cached[x.profile] - 1
+		t := &w.counts[x.profile]
+		if isCounted {
+			w.countRecorded(t, p, x, 1)
+			e = w.adjustImpact(e, p, x, 1)
 		}
 		if e == undecided && w.p.rules != nil {
 			e = w.judgeTools(s, x, p)
@@ -192,17 +189,19 @@ func (w *worker) segment(at int, s *segment) {
 		if e == limited && w.lacksOptionPrice(s, x, p) {
 			e = refused
 		}
-		if e == limited {
-			if !w.getsToLimit(p, x) {
-				e = reached
-			} else {
-				w.arrive(at, i, p, x)
-				continue
-			}
+		if e == limited && !w.getsToLimit(p, x) {
+			e = reached
 		}
-		w.count(e, &w.counts[x.profile], p, x)
+		if e == limited {
+			w.arrive(at, i, p, x) // Calls before the cutoff use up the limit, too.
+		} else if isCounted {
+			w.count(e, t, p, x)
+		}
 	}
 	for i, n := range w.counts {
+		if n.total == 0 {
+			continue
+		}
 		t := w.byProfile[s.profiles[i]]
 		if t == nil {
 			t = &tally{}
@@ -211,6 +210,41 @@ func (w *worker) segment(at int, s *segment) {
 		t.total += n.total
 		t.touched += n.touched
 	}
+}
+
+// isPreviewed reports whether previews count the calls of a profile. Andon's own calls would lower the share of traffic,
+// which rules for approvals depend on.
+func (p *profile) isPreviewed() bool { return p.req.Org != order.EvalOrg && !p.replacesEarlier() }
+
+// counts reports whether a call is this preview's to count; see Beside.Cutoff.
+func (p *plan) counts(x *row) bool { return p.cutoff == 0 || x.end() >= p.cutoff }
+
+// countRecorded counts n calls like x, whatever the correction does to them.
+func (w *worker) countRecorded(t *tally, p *profile, x *row, n int64) {
+	w.total += n
+	t.total += n
+	w.oldest = min(w.oldest, x.at)
+	w.latest = max(w.latest, x.at)
+	for i, k := range w.p.dims {
+		if k.missing(p, x) {
+			w.unknown[i] += n
+		}
+	}
+}
+
+// adjustImpact returns the effect on n calls like x where the verdict does not tell it, and counts the calls that cannot
+// carry an instruction.
+func (w *worker) adjustImpact(e impact, p *profile, x *row, n int64) impact {
+	if e == refused && w.p.c.Params.Instruct != nil && p.req.Prompt == correction.PromptUnseen {
+		w.unseen += n
+		if w.p.passesUnseen {
+			e = reached
+		}
+	}
+	if e == reached && x.calls > 0 && p.hook == "" && w.p.c.Params.Disables() {
+		return undecided // The response called tools, and their names were not recorded.
+	}
+	return e
 }
 
 // getsToLimit reports whether a call counts under the limit that applies to it.
@@ -231,22 +265,34 @@ func resize[T any](s []T, n int) []T {
 
 // count counts the effect on one call.
 func (w *worker) count(e impact, t *tally, p *profile, x *row) {
-	w.effects[e]++
-	if e < changed {
-		return
-	}
-	t.touched++
-	if refused, may := w.already(p, x); refused {
-		w.stopped++
-	} else if may {
-		w.maybe++
-	}
-	for i := range x.written() {
-		if t.org == 0 {
-			t.org = order.HashName(p.req.Org)
+	if w.countImpact(e, t, p, x, 1) {
+		for i := range x.written() {
+			w.countUser(x.user(i), t, p)
 		}
-		w.distinct.Add(x.user(i) ^ t.org) // the same name in another org is another user
 	}
+}
+
+// countImpact counts the effect on n calls like x, and reports whether they are affected.
+func (w *worker) countImpact(e impact, t *tally, p *profile, x *row, n int64) bool {
+	w.effects[e] += n
+	if e < changed {
+		return false
+	}
+	t.touched += n
+	if refused, may := w.already(p, x); refused {
+		w.stopped += n
+	} else if may {
+		w.maybe += n
+	}
+	return true
+}
+
+// countUser counts an affected user. The same name in another organization is another user.
+func (w *worker) countUser(user uint64, t *tally, p *profile) {
+	if t.org == 0 {
+		t.org = order.HashName(p.req.Org)
+	}
+	w.distinct.Add(user ^ t.org)
 }
 
 // judgeRequest returns the effect on a call. As in the gateway, the decision covers the model that
@@ -388,106 +434,4 @@ func (w *worker) merge(o *worker) {
 	maps.Copy(w.noPrice, o.noPrice)
 	w.distinct.Merge(&o.distinct)
 	w.arrivals = append(w.arrivals, o.arrivals...)
-}
-
-// report writes the counts to out.
-func (w *worker) report(out *order.Preview) {
-	out.Recorded, out.Unseen = w.total, w.unseen
-	out.ByEndpoint = true
-	if w.total > 0 {
-		out.Since, out.Until = time.Unix(0, w.oldest).UTC(), time.Unix(0, w.latest).UTC()
-	}
-	e := &w.effects
-	out.Refused, out.Limited, out.Changed, out.Undecided = e[refused], e[limited], e[changed], e[undecided]
-	out.Requests = out.Refused + out.Limited + out.Changed
-	out.Reached = out.Requests + out.Undecided + e[reached]
-	out.Already, out.Maybe = w.stopped, w.maybe
-	out.Users, out.Peaks = w.distinct, w.peaks
-	models, orgs, keys := map[string]*order.Reach{}, map[string]*order.Reach{}, map[string]*order.Reach{}
-	for p, t := range w.byProfile {
-		model := reach(models, p.req.Model, t)
-		channel := w.p.channelOf(p)
-		if p.req.Features&correction.Embeddings != 0 && !w.p.movesEmbeddings(&p.req) {
-			channel.NoReroute = true
-		}
-		countFallbackNeeds(model, channel, p.form, t.touched)
-		reach(orgs, p.req.Org, t)
-		k := reach(keys, p.req.Key, t)
-		k.Org = smaller(k.Org, p.req.Org)
-		for _, a := range p.req.Attributes {
-			if v, ok := strings.CutPrefix(a, "criticality="); ok {
-				k.Criticality = smaller(k.Criticality, v)
-			}
-		}
-	}
-	maxOrgs := order.MaxReach
-	if w.p.allOrgs {
-		maxOrgs = order.MaxNamedOrgs
-	}
-	out.Models = touched(models, nil, order.MaxReach)
-	out.ByOrg = touched(orgs, &out.Orgs, maxOrgs)
-	out.ByKey = touched(keys, &out.Keys, order.MaxReach)
-	for i, k := range w.p.dims {
-		out.Known = append(out.Known, order.Known{Dimension: k.String(), Unknown: w.unknown[i]})
-	}
-	slices.SortFunc(out.Known, func(a, b order.Known) int { return cmp.Compare(a.Dimension, b.Dimension) })
-	w.tools(out)
-	if w.p.rules != nil {
-		out.Rules = &w.rules
-	}
-	if len(w.noPrice) > 0 {
-		w.p.notes = append(w.p.notes, cmp.Or(w.p.c.Params.Metric, "session_spend")+" refuses every request to a model without a price, and these models have no price in gateway.models: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
-	}
-	if w.guessedShare {
-		w.p.notes = append(w.p.notes, noteShareEstimated)
-	}
-	if w.refusedFirst {
-		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)
-		out.RefusedFirst = true
-	}
-	if w.earlier {
-		w.p.unknown = append(w.p.unknown, unknownEarlier)
-	}
-	out.Unknown, out.Notes, out.Incomplete = w.p.unknown, w.p.notes, w.p.incomplete
-	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {
-		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests), because %s", whatFor(w.p), n, "a preview cannot see texts, tool calls or sessions"))
-	}
-}
-
-func reach(m map[string]*order.Reach, name string, t *tally) *order.Reach {
-	r := m[name]
-	if r == nil {
-		r = &order.Reach{Name: name}
-		m[name] = r
-	}
-	r.Requests += t.touched
-	r.Of += t.total
-	return r
-}
-
-// touched returns the entries with affected calls: those with a stated criticality first, then
-// by the number of affected calls. It adds all names to count.
-func touched(m map[string]*order.Reach, count *order.Sketch, limit int) (list []order.Reach) {
-	for name, r := range m {
-		if r.Requests == 0 {
-			continue
-		}
-		list = append(list, *r)
-		if count != nil && name != "" {
-			count.Add(order.HashName(name))
-		}
-	}
-	slices.SortFunc(list, func(a, b order.Reach) int {
-		return cmp.Or(cmp.Compare(flag(a.Criticality == ""), flag(b.Criticality == "")), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Name, b.Name))
-	})
-	return list[:min(len(list), limit)]
-}
-
-// smaller returns the smaller of two texts; "" counts as missing. So if a key has several
-// values, every preview shows the same one.
-func smaller(a, b string) string {
-	if a == "" || b != "" && b < a {
-		return b
-	}
-	return a
 }

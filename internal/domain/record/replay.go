@@ -45,13 +45,16 @@ func (w *worker) arrive(seg, i int, p *profile, x *row) {
 	for _, b := range all[1:] {
 		w.linked = append(w.linked, [2]uint64{all[0], b})
 	}
+	w.arrivals = append(w.arrivals, arrival{at: x.at, bucket: all[0], seg: uint32(seg), row: uint32(i)})
+	if !w.p.counts(x) {
+		return
+	}
 	if params := &w.p.c.Params; x.flags&flagCut != 0 && (params.Per == "user" || params.Metric == "distinct_users") {
 		w.unnamed++
 	}
 	if x.usedIn > 0 || x.usedOut > 0 {
 		w.measured++
 	}
-	w.arrivals = append(w.arrivals, arrival{at: x.at, bucket: all[0], seg: uint32(seg), row: uint32(i)})
 }
 
 // buckets appends the values that the limit counts a call by: one, or one for each user whom the
@@ -136,9 +139,8 @@ func (w *worker) group() {
 // grouped: so each worker processes some of them.
 func (w *worker) replay(segments []segment, workers int) {
 	w.group()
-	all := w.arrivals
 	parts := make([][]arrival, workers)
-	for _, a := range all {
+	for _, a := range w.arrivals {
 		i := a.bucket % uint64(workers)
 		parts[i] = append(parts[i], a)
 	}
@@ -147,6 +149,7 @@ func (w *worker) replay(segments []segment, workers int) {
 		wait.Go(func() { w.pass(segments, part) })
 	}
 	wait.Wait()
+	var counted int64
 	for _, part := range parts {
 		if w.p.c.Params.Metric == "requests" && w.p.c.Params.Per == "model" {
 			w.findPeaks(segments, part)
@@ -154,6 +157,10 @@ func (w *worker) replay(segments []segment, workers int) {
 		for _, a := range part {
 			s := &segments[a.seg]
 			x := &s.rows[a.row]
+			if !w.p.counts(x) {
+				continue
+			}
+			counted++
 			e := reached
 			if a.refused {
 				e = limited
@@ -161,15 +168,17 @@ func (w *worker) replay(segments []segment, workers int) {
 			w.count(e, w.byProfile[s.profiles[x.profile]], s.profiles[x.profile], x)
 		}
 	}
-	w.p.notes = append(w.p.notes, "each gateway replays its own request history against the rate limit, starting from zero usage")
+	if w.p.replayNote != "" {
+		w.p.notes = append(w.p.notes, w.p.replayNote)
+	}
 	switch metric := w.p.c.Params.Metric; metric {
 	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls", correction.MetricSpend:
-		if n := int64(len(all)); n > w.measured {
-			w.p.notes = append(w.p.notes, fmt.Sprintf("the token usage of %d of %d requests is unknown, so the preview uses an estimate", n-w.measured, n))
+		if counted > w.measured {
+			w.p.notes = append(w.p.notes, fmt.Sprintf("the token usage of %d of %d requests is unknown, so the preview uses an estimate", counted-w.measured, counted))
 		}
 	}
 	if w.unnamed > 0 {
-		w.p.notes = append(w.p.notes, fmt.Sprintf("%d of %d requests name more users than the gateway could record, so they count only for the recorded users", w.unnamed, len(all)))
+		w.p.notes = append(w.p.notes, fmt.Sprintf("%d of %d requests name more users than the gateway could record, so they count only for the recorded users", w.unnamed, counted))
 	}
 	if w.p.c.Params.OnExceed == "queue" {
 		w.p.notes = append(w.p.notes, "requests over the rate limit would wait for up to 30 seconds before they are refused")

@@ -1,68 +1,97 @@
 package record
 
 import (
-	"slices"
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
 // mostAsked is for how many tools in a correction a preview looks.
 const mostAsked = 64
 
-// tools counts for each tool and prefix that the correction names how many recorded calls have offered
-// it. If there are none, it lists tools with similar names. If some profiles lack tools, it
-// reports nothing about a tool that was not found.
-func (w *worker) tools(out *order.Preview) {
-	asked := w.p.c.ToolPatterns()
-	if len(asked) == 0 || w.total == 0 {
-		return
-	}
-	names := len(w.p.c.Tools()) // The patterns after them are prefixes.
-	for i, pattern := range asked[:min(len(asked), mostAsked)] {
+// maxTestedTools bounds the names that toolOffers remembers in order to test each only once.
+const maxTestedTools = 1 << 14
+
+// toolOffers counts, for each tool and prefix that a correction names, the recorded calls that have offered it.
+type toolOffers struct {
+	asked  []askedTool
+	tested map[string]bool // names that were compared with all of asked
+	isCut  bool            // Some profiles lack tools.
+}
+
+// askedTool is a tool or prefix that a correction names.
+type askedTool struct {
+	order.ToolOffered
+	matcher   correction.ToolMatcher
+	isSimilar func(tool string) bool
+}
+
+// newToolOffers prepares the search for a correction's tools.
+func newToolOffers(c *correction.Correction) toolOffers {
+	offers := toolOffers{tested: map[string]bool{}}
+	patterns := c.ToolPatterns()
+	names := len(c.Tools()) // The patterns after them are prefixes.
+	for i, pattern := range patterns[:min(len(patterns), mostAsked)] {
 		matcher := correction.NewToolMatcher(correction.ListOfferedAs(pattern), nil)
 		isSimilar := func(tool string) bool {
 			mayBeInScript := tool == correction.ScriptTool && strings.Contains(pattern, "__")
 			return !mayBeInScript && correction.SimilarTools(pattern, tool)
 		}
 		if i >= names {
-			prefix := w.p.c.Params.DisablePrefixes[i-names]
+			prefix := c.Params.DisablePrefixes[i-names]
 			matcher = correction.NewToolMatcher(nil, []string{prefix})
 			isSimilar = func(tool string) bool { return correction.SimilarToolPrefix(prefix, tool) }
 		}
-		requests, isCut := w.countOffers(&matcher)
-		switch {
-		case requests > 0:
-			out.Tools = append(out.Tools, order.ToolOffered{Name: pattern, Requests: requests})
-		case !isCut:
-			out.Tools = append(out.Tools, order.ToolOffered{Name: pattern, Similar: w.listOffered(isSimilar)})
+		offers.asked = append(offers.asked, askedTool{order.ToolOffered{Name: pattern}, matcher, isSimilar})
+	}
+	return offers
+}
+
+// add counts the calls of a profile.
+func (o *toolOffers) add(p *profile, calls int64) {
+	o.isCut = o.isCut || p.cut
+	isAnyUnoffered := false
+	for i := range o.asked {
+		asked := &o.asked[i]
+		if asked.matcher.IsOffered(p.req.Tools) {
+			asked.Requests += calls
+			asked.Similar = nil
+		}
+		isAnyUnoffered = isAnyUnoffered || asked.Requests == 0
+	}
+	if !isAnyUnoffered || o.isCut {
+		return
+	}
+	for _, tool := range p.req.Tools {
+		if !o.tested[tool] && !strings.HasPrefix(tool, "tool:") {
+			o.noteSimilar(strings.Clone(tool))
 		}
 	}
 }
 
-// countOffers returns how many recorded calls have offered a matching tool, and whether some profiles lack tools.
-func (w *worker) countOffers(matcher *correction.ToolMatcher) (requests int64, isCut bool) {
-	for p, t := range w.byProfile {
-		isCut = isCut || p.cut
-		if matcher.IsOffered(p.req.Tools) {
-			requests += t.total
+// noteSimilar lists an offered tool with the unoffered ones that it resembles.
+func (o *toolOffers) noteSimilar(tool string) {
+	if len(o.tested) == maxTestedTools {
+		clear(o.tested)
+	}
+	o.tested[tool] = true
+	for i := range o.asked {
+		asked := &o.asked[i]
+		if asked.Requests == 0 && asked.isSimilar(tool) {
+			similar := slicesx.SortUnique(append(asked.Similar, tool))
+			asked.Similar = similar[:min(len(similar), order.MaxSimilar)]
 		}
 	}
-	return requests, isCut
 }
 
-// listOffered returns the first few recorded tools that pass a test, in order.
-func (w *worker) listOffered(passes func(tool string) bool) (tools []string) {
-	tested := map[string]bool{}
-	for p := range w.byProfile {
-		for _, tool := range p.req.Tools {
-			if !tested[tool] && !strings.HasPrefix(tool, "tool:") && passes(tool) {
-				tools = append(tools, tool)
-			}
-			tested[tool] = true
+// list returns the counts. If some profiles lack tools, it says nothing about a tool that was not found.
+func (o *toolOffers) list() (tools []order.ToolOffered) {
+	for _, asked := range o.asked {
+		if asked.Requests > 0 || !o.isCut {
+			tools = append(tools, asked.ToolOffered)
 		}
 	}
-	slices.Sort(tools)
-	return tools[:min(len(tools), order.MaxSimilar)]
+	return tools
 }

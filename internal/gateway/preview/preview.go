@@ -46,23 +46,26 @@ type Previewer struct {
 // Preview returns what a correction, which is given as JSON, would have done to the recorded requests, and how many
 // running requests and background jobs it would end now.
 func (p *Previewer) Preview(data []byte) (*order.Preview, error) {
-	out, err := p.compute(data, false)
+	out, err := p.compute(data, &order.PreviewsAsk{})
 	if err != nil {
 		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	return out, nil
 }
 
-// PreviewAllOrgs is Preview with the names of all affected organizations.
-func (p *Previewer) PreviewAllOrgs(data []byte) (*order.Preview, error) { return p.compute(data, true) }
+// Answer previews each correction of a question.
+func (p *Previewer) Answer(q *order.PreviewsAsk) *order.Previews {
+	return q.Answer(p.Name, func(data []byte) (*order.Preview, error) { return p.compute(data, q) })
+}
 
-func (p *Previewer) compute(data []byte, allOrgs bool) (*order.Preview, error) {
+// compute previews one correction with the options of a question.
+func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview, error) {
 	c, err := correction.Parse(data)
 	if err != nil {
 		return nil, err
 	}
 	k := p.Gateway.Catalog()
-	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice, AllOrgs: allOrgs}
+	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice, AllOrgs: ask.AllOrgs, Cutoff: ask.Cutoffs[p.Name]}
 	_, endpoints := p.Gateway.Endpoints()
 	beside.HooksPrecheck = slices.ContainsFunc(endpoints, func(e order.Endpoint) bool { return e.IsHook() && e.Precheck })
 	var lists correction.Lists
@@ -76,7 +79,7 @@ func (p *Previewer) compute(data []byte, allOrgs bool) (*order.Preview, error) {
 		return nil, err
 	}
 	out.Gateway = p.Name
-	out.Pseudonyms = p.Pseudonyms.ID() + "+org" // Earlier gateways count users without their organizations.
+	out.Pseudonyms = p.Pseudonyms.SketchID()
 	if c.Params.Instruct != nil {
 		searchSystemPrompts(k, &c, out)
 	}
@@ -93,7 +96,7 @@ func (p *Previewer) compute(data []byte, allOrgs bool) (*order.Preview, error) {
 	out.CanceledJobs, out.UncanceledJobs = jobwatch.CountForbidden(p.Jobs, previewed, now)
 	p.Gateway.VisitForbidden(previewed, now, func(q *correction.Request) {
 		p.countRunning(q, out)
-		if allOrgs {
+		if ask.AllOrgs {
 			out.ByOrg = append(out.ByOrg, order.Reach{Name: strings.Clone(q.Org)})
 		}
 	})

@@ -58,7 +58,7 @@ func (r *Responder) Listen(b follow.Bus) error {
 	for subject, respond := range map[string]func(bus.Msg){
 		order.SubjectExplain:  respondWith(r.explainRequest),
 		order.SubjectLive:     r.respondWithPreview,
-		order.SubjectPreviews: respondWith(r.previewAll),
+		order.SubjectPreviews: respondWith(r.Previews.Answer),
 		order.SubjectRequests: r.newRequestsHandler(),
 		order.SubjectTraffic:  r.respondWithTraffic,
 		order.SubjectWorks:    respondWith(r.listJobs),
@@ -119,13 +119,6 @@ func (r *Responder) respondWithPreview(m bus.Msg) {
 	if answer, err := r.Previews.Preview(m.Data); err == nil {
 		send(m, answer)
 	}
-}
-
-func (r *Responder) previewAll(q *order.PreviewsAsk) *order.Previews {
-	if q.AllOrgs {
-		return q.Answer(r.Name, r.Previews.PreviewAllOrgs)
-	}
-	return q.Answer(r.Name, r.Previews.Preview)
 }
 
 // maxFileSearches limits the searches that read files at the same time. A further one reads only the memory, and says so.
