@@ -63,10 +63,17 @@ const (
 )
 
 // Add counts a request that took ms milliseconds.
-func (l *Latencies) Add(ms int64) {
-	i := min(int(math.Round(bucketsPerDoubling*math.Log2(float64(max(ms, 1))))), latencyBuckets-1)
-	*l = append(*l, make([]int64, max(0, i+1-len(*l)))...)
-	(*l)[i]++
+func (l *Latencies) Add(ms int64) { l.AddToBucket(FindLatencyBucket(ms), 1) }
+
+// FindLatencyBucket returns the bucket of a request that took ms milliseconds.
+func FindLatencyBucket(ms int64) int {
+	return min(int(math.Round(bucketsPerDoubling*math.Log2(float64(max(ms, 1))))), latencyBuckets-1)
+}
+
+// AddToBucket counts requests in a bucket that FindLatencyBucket has returned.
+func (l *Latencies) AddToBucket(bucket int, requests int64) {
+	*l = append(*l, make([]int64, max(0, bucket+1-len(*l)))...)
+	(*l)[bucket] += requests
 }
 
 // Percentile returns the milliseconds within which that percentage of the requests ended: at

@@ -136,14 +136,20 @@ func (r *billingReader) readSteps() *[]wire.Step {
 func (s *segment) readUsage(x *row) (u wire.Usage, asked *order.Breakdown) {
 	u.Input, u.Output, u.Cached = x.used()
 	u.CacheWrite = int64(x.cacheWrite)
-	if x.billingLen == 0 {
-		return u, nil
-	}
 	r := billingReader{s.billing(x)}
+	asked = r.readBilling(&u)
+	return u, asked
+}
+
+// readBilling adds the breakdown and the steps to u, and returns the options that the call asked for or nil.
+func (r *billingReader) readBilling(u *wire.Usage) (asked *order.Breakdown) {
+	if len(r.rest) == 0 {
+		return nil
+	}
 	u.Breakdown = r.readBreakdown()
 	if options := r.readBreakdown(); options != (order.Breakdown{}) {
 		asked = new(options)
 	}
 	u.Steps = r.readSteps()
-	return u, asked
+	return asked
 }

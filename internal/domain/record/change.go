@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
@@ -50,11 +49,7 @@ func (w *search) matchesChange(p *profile, f found) bool {
 
 // hasVersion reports whether a request is listed with this version or served version.
 func (p *profile) hasVersion(f found, version string) bool {
-	listed := p.req.Version
-	if f.x.outcome != Fallback {
-		listed = cmp.Or(p.servedVersion, listed)
-	}
-	return listed == version || string(f.s.namedVersion(f.x)) == version
+	return p.findListedVersion(f.x) == version || string(f.s.namedVersion(f.x)) == version
 }
 
 func (p *profile) findAnsweringModel(x *row) string {
@@ -80,7 +75,7 @@ func (c *changeSearch) match(p *profile, f found) (matches, isCertain bool) {
 		return c.matchVersion(p, f, !ended.Before(c.At))
 	}
 	since, hasChanged := c.keys[p.req.Key]
-	if !hasChanged || !p.req.Generates || p.req.Prompt == correction.PromptNone || slicesx.Overlap(p.corrections, c.Rollbacks) {
+	if !hasChanged || !p.takesPrompt() || slicesx.Overlap(p.corrections, c.Rollbacks) {
 		return false, true
 	}
 	if hasEdit, isKnown := c.hasEdit[f.x.prompt]; isKnown {
@@ -96,43 +91,63 @@ func (c *changeSearch) matchVersion(p *profile, f found, isAfter bool) (matches,
 		return isOfModel || isAfter, true
 	}
 	if isOfModel && isAfter && c.IsConfigured {
-		return cmp.Or(p.servedVersion, p.req.Version) == c.Version, true
+		return p.findSentVersion() == c.Version, true
 	}
 	return isOfModel && isAfter && len(named) == 0 && !slicesx.Overlap(p.corrections, c.Rollbacks), false
 }
 
 // countChange counts the matching requests and their users, by organization and model.
 func (w *search) countChange() {
-	type member struct {
-		group int
-		user  uint64
-	}
-	counts := w.changeCounts
-	positions := map[[2]string]int{}
-	members := map[member]bool{}
+	counter := w.newChangeCounter()
 	w.scan(func(p *profile, f found) {
-		w.total++
-		name := [2]string{valid(p.req.Org), valid(p.findAnsweringModel(f.x))}
-		position, isKnown := positions[name]
-		if !isKnown && len(positions) == maxChangeGroups {
-			counts.Truncated = true
-			return
-		}
-		if !isKnown {
-			position = len(positions)
-			positions[name] = position
-			counts.Groups = append(counts.Groups, order.ChangeGroup{Org: name[0], Model: name[1]})
-		}
-		group := &counts.Groups[position]
-		group.Requests++
-		group.Seen.Include(order.SeenPeriod{First: time.Unix(0, f.x.at).UTC(), Last: time.Unix(0, f.end).UTC()})
-		switch m := (member{position, f.x.first()}); {
-		case m.user == 0 || members[m]:
-		case len(members) == maxChangeUsers:
-			counts.Truncated = true
-		default:
-			members[m] = true
-			group.Users = append(group.Users, text(m.user))
-		}
+		seen := order.SeenPeriod{First: time.Unix(0, f.x.at).UTC(), Last: time.Unix(0, f.end).UTC()}
+		counter.add(p.req.Org, p.findAnsweringModel(f.x), f.x.first(), 1, seen)
 	})
+}
+
+// changeCounter fills the groups of a search's changeCounts.
+type changeCounter struct {
+	w         *search
+	positions map[[2]string]int // of the groups, by organization and model
+	members   map[changeMember]bool
+}
+
+// changeMember is a user in the group at a position.
+type changeMember struct {
+	group int
+	user  uint64
+}
+
+// newChangeCounter returns a counter without groups.
+func (w *search) newChangeCounter() *changeCounter {
+	return &changeCounter{w: w, positions: map[[2]string]int{}, members: map[changeMember]bool{}}
+}
+
+// add counts requests of one user, who is 0 if they have none.
+func (c *changeCounter) add(org, model string, user uint64, requests int64, seen order.SeenPeriod) {
+	c.w.total += requests
+	counts := c.w.changeCounts
+	name := [2]string{valid(org), valid(model)}
+	position, isKnown := c.positions[name]
+	if !isKnown && len(c.positions) == maxChangeGroups {
+		counts.Truncated = true
+		return
+	}
+	if !isKnown {
+		position = len(c.positions)
+		c.positions[name] = position
+		counts.Groups = append(counts.Groups, order.ChangeGroup{Org: name[0], Model: name[1]})
+	}
+	group := &counts.Groups[position]
+	group.Requests += requests
+	group.Seen.Include(seen)
+	member := changeMember{position, user}
+	switch {
+	case user == 0 || c.members[member]:
+	case len(c.members) == maxChangeUsers:
+		counts.Truncated = true
+	default:
+		c.members[member] = true
+		group.Users = append(group.Users, text(user))
+	}
 }

@@ -8,8 +8,8 @@ import (
 	"andon/order"
 )
 
-// maxExportPage limits the calls on one page of an export.
-const maxExportPage = 8192
+// MaxExportPage limits the calls on one page of an export.
+const MaxExportPage = 8192
 
 // Export returns the page at a place, from the archive or from memory. A page may be empty without
 // being the last. Its Since is later than q.Since if calls are missing.
@@ -62,7 +62,7 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	if len(s.rows) > 0 && len(segments) > 0 && s.file == segments[len(segments)-1].file && s.rows[0].end()-lag > w.until {
 		out.Next = nil // Otherwise the export could follow new traffic forever.
 	}
-	limit := min(max(q.Limit, 1), maxExportPage)
+	limit := min(max(q.Limit, 1), MaxExportPage)
 	var left *row // the first match that does not fit
 	w.segment(s, func(_ *profile, f found) {
 		if len(out.Requests) < limit {

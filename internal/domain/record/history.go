@@ -144,7 +144,7 @@ func (w *search) scanFile(a archived, visit func(*profile, found)) {
 
 // detach returns a copy of the call in a segment of its own.
 func (f found) detach() found {
-	s := &segment{rows: []row{*f.x}, profiles: []*profile{f.s.profiles[f.x.profile]}, boot: f.s.boot}
+	s := &segment{rows: []row{*f.x}, profiles: []*profile{f.s.profiles[f.x.profile]}, boot: f.s.boot, gateway: f.s.gateway}
 	x := &s.rows[0]
 	x.profile = 0
 	s.setTexts(x, f.s.providerID(f.x), f.s.activity(f.x), f.s.billing(f.x))

@@ -82,7 +82,8 @@ type search struct {
 
 	slotStart int64 // Unix ns of q.Since, which a cutoff does not move
 
-	isListing bool // It lists single calls, so it includes those without a model, such as uploads.
+	isListing  bool // It lists single calls, so it includes those without a model, such as uploads.
+	isStreamed bool // The next call overwrites the memory of the one before.
 
 	allCallers order.Sketch // Until the search ends, it has only those that do not fit into by.
 
@@ -104,13 +105,12 @@ type search struct {
 
 // Requests returns recorded calls that have ended, and who made them.
 func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
-	out := &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID, Until: q.Until}
+	out := newAnswer(q)
 	if r == nil {
 		out.Why = unrecorded
 		return out
 	}
 	w := r.startSearch(q)
-	out.Change = w.changeCounts
 	switch {
 	case q.Change != nil && q.Change.Count:
 		w.countChange()
@@ -123,9 +123,21 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 		w.scan(w.keep)
 	}
 	w.reportExtent(out)
+	w.report(out)
+	return out
+}
+
+// newAnswer returns an answer without requests.
+func newAnswer(q *order.RequestsAsk) *order.Requests {
+	return &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID, Until: q.Until}
+}
+
+// report adds the page, the callers and the totals to an answer.
+func (w *search) report(out *order.Requests) {
+	out.Change = w.changeCounts
 	w.sort()
 	for _, f := range w.found {
-		request := r.describePriced(f)
+		request := w.recorder.describePriced(f)
 		request.Folded = w.folded[f.identify()]
 		out.Requests = append(out.Requests, request)
 	}
@@ -141,7 +153,6 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	}
 	slices.SortFunc(out.Callers, order.RequestCaller.Compare)
 	out.Callers = out.Callers[:min(len(out.Callers), order.MaxRequestCallers)]
-	return out
 }
 
 func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
@@ -155,17 +166,18 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	}
 	w.tariffs = map[*profile]*spend.Tariff{}
 	if !q.Since.IsZero() {
-		w.since = int64(q.Since.Sub(time.Unix(0, 0)))
+		w.since = ConvertTime(q.Since)
 	}
 	w.slotStart = w.since
 	if !q.Cutoff.IsZero() {
 		w.since = max(w.since, q.Cutoff.UnixNano())
 	}
 	if !q.After.At.IsZero() {
-		w.after = q.After.At.UnixNano()
+		w.after = ConvertTime(q.After.At)
 	}
 	if who := strings.TrimPrefix(q.Who, "~"); who != "" {
-		if w.user = parse(who); w.user == 0 {
+		w.user = parse(who)
+		if w.user == 0 && r.names != nil {
 			w.user = r.names.number(correction.FoldUser(who))
 		}
 	}
@@ -175,7 +187,7 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 		w.ends[i] = len(q.Outcomes) == 0 || slices.Contains(q.Outcomes, order.Outcomes[i])
 	}
 	if w.until = math.MaxInt64; !q.Until.IsZero() {
-		w.until = int64(q.Until.Sub(time.Unix(0, 0))) // Unlike UnixNano, this does not overflow.
+		w.until = ConvertTime(q.Until)
 	}
 	return w
 }
@@ -215,7 +227,7 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 // segment looks for calls in one segment.
 func (w *search) segment(s *segment, visit func(*profile, found)) {
 	q, itself := w.q, number(w.q.Who, s.boot)
-	org := valid(q.Org[:min(len(q.Org), maxName)]) // as it is recorded
+	org := w.findOrg()
 	wanted := make([]bool, len(s.profiles))
 	for i, p := range s.profiles {
 		wanted[i] = w.matchesModel(p) && (q.Org == "" || valid(p.req.Org) == org) &&
@@ -243,6 +255,9 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 	}
 }
 
+// findOrg returns the organization of the question as it is recorded.
+func (w *search) findOrg() string { return valid(w.q.Org[:min(len(w.q.Org), maxName)]) }
+
 // keep counts a call, and remembers it if it may be on the page.
 func (w *search) keep(p *profile, f found) {
 	w.total++
@@ -254,6 +269,9 @@ func (w *search) keep(p *profile, f found) {
 func (w *search) remember(f found) {
 	if w.after != 0 && w.order(f.end, w.after, func() int { return strings.Compare(f.s.id(f.x), w.q.After.ID) }) <= 0 || w.last != nil && w.compare(&f, w.last) >= 0 {
 		return
+	}
+	if w.isStreamed {
+		f = f.detach()
 	}
 	if w.found = append(w.found, f); len(w.found) >= 2*w.limit {
 		w.sort()
@@ -274,10 +292,11 @@ func (p *profile) ofModel(q *order.RequestsAsk) bool {
 	switch {
 	case q.Model == "":
 		return true
-	case q.Answered && p.served != "":
-		return p.served == q.Model || p.derivative == q.Model
+	case q.Answered:
+		var room [3]string
+		return slices.Contains(p.appendAnsweringNames(room[:0]), q.Model)
 	}
-	return p.name == q.Model || p.req.Derivative == q.Model || q.Answered && p.req.Model == q.Model
+	return p.name == q.Model || p.req.Derivative == q.Model
 }
 
 // order compares two calls in the order of the answer: by when they ended, then by their ids.
@@ -312,7 +331,6 @@ func (w *search) count(p *profile, f found) {
 			return
 		}
 		c = new(k.describe())
-		c.App = FindApplication(p.req.Attributes)
 		w.by[k] = c
 	}
 	c.Requests++
@@ -322,8 +340,10 @@ func (w *search) count(p *profile, f found) {
 	case Refused, Limited, Cut, Failed:
 		c.NotServed++
 	}
-	if at := time.Unix(0, f.end).UTC(); at.After(c.Last) {
+	at := time.Unix(0, f.end).UTC()
+	if at.After(c.Last) {
 		c.Last = at
+		c.App = FindApplication(p.req.Attributes)
 	}
 }
 
@@ -337,7 +357,7 @@ func (w *search) sort() {
 	}
 }
 
-// describe returns what is recorded about a call. The gateway's name is missing.
+// describe returns what is recorded about a call. A Recorder does not know its gateway's name.
 func (s *segment) describe(x *row) order.RecordedRequest {
 	p := s.profiles[x.profile]
 	in, out, _ := x.used()
@@ -346,6 +366,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
 		Input: in, Output: out, Hook: p.hook, ProviderID: NewProviderID(s.providerID(x))}
 	d := c.Describe()
+	d.Gateway = s.gateway
 	d.Org = valid(d.Org)
 	if x.prompt > order.NoPrompt {
 		d.SystemPrompt = x.prompt.String()

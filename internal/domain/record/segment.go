@@ -86,6 +86,7 @@ type segment struct {
 	ids      []byte              // the providers' response IDs, each with the row's activity and Billing
 	sealed   bool
 	boot     string // beginning of the calls' ids
+	gateway  string // that recorded the calls, if they come from a Row
 	file     uint64 // number of the segment and of its file
 	written  int    // number of rows on disk
 	known    int    // number of profiles on disk

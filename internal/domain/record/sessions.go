@@ -38,9 +38,16 @@ type sessionSums struct {
 
 // sumSessions returns the totals of sessions, and keeps their calls with tools for the answer's list.
 func (w *search) sumSessions() *order.SessionTotals {
+	sums := w.newSessionSums()
+	w.scan(sums.addCall)
+	return sums.finish()
+}
+
+// newSessionSums returns empty sums for the sessions that the search asks for.
+func (w *search) newSessionSums() *sessionSums {
 	ids := w.q.Sessions.IDs
 	ids = ids[:min(len(ids), order.MaxAskedSessions)]
-	sums := sessionSums{w: w, byID: make(map[string][]*order.SessionTotal, len(ids))}
+	sums := &sessionSums{w: w, byID: make(map[string][]*order.SessionTotal, len(ids))}
 	sums.checked = map[*order.SessionTotal]*order.SessionTotal{}
 	for _, id := range ids {
 		sums.byID[id] = nil
@@ -49,12 +56,16 @@ func (w *search) sumSessions() *order.SessionTotals {
 		sums.folder = newFolder()
 		w.folded = sums.folder.sizes
 	}
-	w.scan(sums.addCall)
-	for total, checked := range sums.checked {
+	return sums
+}
+
+// finish returns the totals, once all calls have been added.
+func (s *sessionSums) finish() *order.SessionTotals {
+	for total, checked := range s.checked {
 		addCheckedTools(total, checked)
 	}
 	totals := &order.SessionTotals{}
-	for _, ofID := range sums.byID {
+	for _, ofID := range s.byID {
 		for _, total := range ofID {
 			totals.Sessions = append(totals.Sessions, *total)
 		}

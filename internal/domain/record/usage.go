@@ -35,7 +35,7 @@ func (r *Recorder) costOf(p *profile, f found) (cost float64, known bool) {
 	if !f.x.billable(p) {
 		return 0, false
 	}
-	return f.price(p, r.tariffOf(p))
+	return f.price(r.tariffOf(p))
 }
 
 // costOf is Recorder.costOf for a search, which looks up the prices of each profile once.
@@ -48,13 +48,18 @@ func (w *search) costOf(p *profile, f found) (cost float64, known bool) {
 		tariff = new(w.recorder.tariffOf(p))
 		w.tariffs[p] = tariff
 	}
-	return f.price(p, *tariff)
+	return f.price(*tariff)
 }
 
 // price returns the cost of a billable call.
-func (f found) price(p *profile, tariff spend.Tariff) (cost float64, known bool) {
+func (f found) price(tariff spend.Tariff) (cost float64, known bool) {
 	used := f.s.applyOptions(&tariff, f.x)
-	if f.x.usedIn > 0 || p.basis == spend.Requests && tariff.IsKnown() {
+	return priceUsage(tariff, used)
+}
+
+// priceUsage returns the cost of what one call has used.
+func priceUsage(tariff spend.Tariff, used wire.Usage) (cost float64, known bool) {
+	if used.Input > 0 || tariff.Basis == spend.Requests && tariff.IsKnown() {
 		return tariff.Cost(used, 0)
 	}
 	return 0, false
@@ -65,18 +70,31 @@ var oneImage = order.Breakdown{Images: 1}
 
 // tariffOf returns the current prices of the model that served a profile's calls.
 func (r *Recorder) tariffOf(p *profile) (tariff spend.Tariff) {
-	switch {
-	case r.cfg.Tariff == nil:
-	case p.served != "":
-		tariff = r.cfg.Tariff(p.served, p.derivative, p.servedVersion)
-	default:
-		tariff = r.cfg.Tariff(p.name, p.req.Derivative, p.req.Version)
+	if r.cfg.Tariff != nil {
+		tariff = r.cfg.Tariff(p.findPricedModel())
 	}
 	tariff.Basis = p.basis
 	if p.basis == spend.Requests && p.req.Features&correction.ImageOutput != 0 {
 		tariff.Asked = &oneImage
 	}
 	return tariff
+}
+
+// findPricedModel returns the model that served a profile's calls.
+func (p *profile) findPricedModel() (model, derivative, version string) {
+	if p.served != "" {
+		return p.served, p.derivative, p.servedVersion
+	}
+	return p.name, p.req.Derivative, p.req.Version
+}
+
+// findLatencyBucket returns a call's bucket in order.Latencies. Only served calls count, because quick refusals would
+// hide a slow model.
+func (x *row) findLatencyBucket(p *profile) (bucket int, counts bool) {
+	if x.outcome != Served && x.outcome != Fallback || !x.billable(p) {
+		return 0, false
+	}
+	return order.FindLatencyBucket(time.Duration(x.end() - x.at).Milliseconds()), true
 }
 
 // applyOptions gives the tariff the options that a call asked for, and returns the call's usage.
@@ -158,8 +176,8 @@ func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, f found) {
 	if !x.billable(p) {
 		return
 	}
-	if x.outcome == Served || x.outcome == Fallback { // Quick refusals would hide a slow model.
-		sum.Latency.Add(time.Duration(x.end() - x.at).Milliseconds())
+	if bucket, counts := x.findLatencyBucket(p); counts {
+		sum.Latency.AddToBucket(bucket, 1)
 	}
 	in, out, _ := x.used()
 	sum.Input += in

@@ -1,0 +1,89 @@
+package record
+
+import (
+	"cmp"
+	"hash/crc32"
+
+	"andon/correction"
+)
+
+// Facts is what a database needs to select and add up a Row without unpacking it. The code of the embedded store
+// computes them, so that a query only compares values. An erasure changes none of them.
+type Facts struct {
+	Variant       uint32 // tells apart the rows with the same end, Boot and Number
+	IsReplacement bool   // See ResponseBlocked.
+
+	Org, Key, App string
+	Kind          uint8 // index in order.Outcomes
+
+	Model, Derivative string   // that the caller asked for
+	AnsweredAs        []string // the names that RequestsAsk.Answered finds it by
+	AnsweringModel    string
+	ListedVersion     string
+	SentVersion       string // the configured version of the answering model
+
+	Corrections, Shadows []string
+
+	WasAnswered bool   // A caller got at least a part of a model's response.
+	TakesPrompt bool   // The request can have a system prompt.
+	Latency     uint16 // its bucket in order.Latencies plus 1; 0: it does not count
+
+	Pricing
+}
+
+// FindFacts returns the facts of a row.
+func (r *RowReader) FindFacts(from *Row) (Facts, error) {
+	p, f, err := r.unpack(from)
+	if err != nil {
+		return Facts{}, err
+	}
+	facts := Facts{
+		IsReplacement:  p.replacesEarlier(),
+		Org:            valid(p.req.Org),
+		Key:            p.req.Key,
+		App:            FindApplication(p.req.Attributes),
+		Kind:           uint8(kindOf(f.x.outcome, len(p.corrections) > 0)),
+		Model:          p.name,
+		Derivative:     p.req.Derivative,
+		AnsweredAs:     p.appendAnsweringNames(nil),
+		AnsweringModel: p.findAnsweringModel(f.x),
+		ListedVersion:  p.findListedVersion(f.x),
+		SentVersion:    p.findSentVersion(),
+		Corrections:    p.corrections,
+		Shadows:        p.shadows,
+		WasAnswered:    p.wasAnswered(f.x),
+		TakesPrompt:    p.takesPrompt(),
+		Pricing:        f.findPricing(p),
+	}
+	if bucket, counts := f.x.findLatencyBucket(p); counts {
+		facts.Latency = uint16(bucket + 1)
+	}
+	if facts.IsReplacement || from.Number == 0 {
+		facts.Variant = crc32.Checksum([]byte(p.key), castagnoli) | 1
+	}
+	return facts, nil
+}
+
+// appendAnsweringNames appends the names of the model that answered a profile's calls, and of its base model.
+func (p *profile) appendAnsweringNames(names []string) []string {
+	if p.served != "" {
+		return append(names, p.served, p.derivative)
+	}
+	return append(names, p.name, p.req.Derivative, p.req.Model)
+}
+
+// findSentVersion returns the configured version to which a profile's calls were sent.
+func (p *profile) findSentVersion() string { return cmp.Or(p.servedVersion, p.req.Version) }
+
+// findListedVersion returns the version with which a call is listed.
+func (p *profile) findListedVersion(x *row) string {
+	if x.outcome == Fallback {
+		return p.req.Version
+	}
+	return p.findSentVersion()
+}
+
+// takesPrompt reports whether a profile's calls can have a system prompt.
+func (p *profile) takesPrompt() bool {
+	return p.req.Generates && p.req.Prompt != correction.PromptNone
+}
