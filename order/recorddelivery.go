@@ -17,7 +17,7 @@ type RecordsAsk struct {
 	// Places says where to continue, by RecordBatch.Store. A gateway whose store is missing starts with its oldest record.
 	Places map[string]RecordPlace `json:"places"`
 
-	MaxBytes int    `json:"max_bytes"`          // The batch ends with the record that reaches this size.
+	MaxBytes int    `json:"max_bytes"`          // The batch ends with the record that reaches this size, once unpacked.
 	Finished string `json:"finished,omitempty"` // the boot ID of a process whose last batch has been stored
 }
 
@@ -35,9 +35,8 @@ type RecordBatch struct {
 	Boot    string `json:"boot"`  // of the process that answers
 	Store   string `json:"store"` // Knows.RecordStore, or Boot if the gateway has no disk
 
-	File     []byte      `json:"file,omitempty"` // the records, in the format of the gateway's files
-	FirstRow int         `json:"first_row"`      // the index of the first one in the segment Next.Segment
-	Next     RecordPlace `json:"next"`
+	File []byte      `json:"file,omitempty"` // the records, in the format of the gateway's files
+	Next RecordPlace `json:"next"`
 
 	Through time.Time    `json:"through"`          // The records after Next ended at about this time or later.
 	Waiting int64        `json:"waiting"`          // how many records come after Next

@@ -42,6 +42,7 @@ import (
 	"andon/internal/control/preparation/readiness"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/records/reconcile"
+	"andon/internal/control/records/requeststore"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/records/usage"
@@ -66,6 +67,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.audit = audit.New(k)
 	c.fleet = fleet.New(k, c.audit)
 	c.fleet.LoadHits()
+	c.requestStore = requeststore.New(k, c.fleet)
 	c.signals = signallog.New(k, c.fleet)
 	c.usage = usage.New(k, c.fleet, c.signals)
 	c.traffic = traffic.New(k, c.fleet)

@@ -36,7 +36,8 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.LoadState(context.Background()); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
+	collectors := append(c.requestStore.ListCollectors(), c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector())
+	if c.Metrics, err = core.NewMetrics(cfg.Registerer, collectors...); err != nil { // first, since the following calls may raise alarms
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.trust.OpenSigner(); err != nil {
@@ -236,6 +237,7 @@ func (c *Control) Stop(ctx context.Context) error {
 	c.BetweenCommands(func(*state.State) {
 		c.closeLogins()
 		err = errors.Join(err, c.signals.Close(), c.usage.Close())
+		c.requestStore.Close()
 	})
 	return err
 }

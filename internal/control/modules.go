@@ -24,6 +24,7 @@ func (c *Control) allModules() []core.Module {
 		c.fleet.Module(),
 		c.signals.Module(),
 		c.usage.Module(),
+		c.requestStore.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),

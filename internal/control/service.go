@@ -59,6 +59,7 @@ import (
 	"andon/internal/control/preparation/readiness"
 	"andon/internal/control/records/evidence"
 	"andon/internal/control/records/reconcile"
+	"andon/internal/control/records/requeststore"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/records/usage"
@@ -119,6 +120,7 @@ type Control struct {
 	sealing      *sealing.Service
 	signals      *signallog.Service
 	usage        *usage.Service
+	requestStore *requeststore.Service
 	trust        *trust.Service
 	handler      http.Handler
 	pages        http.Handler // of every path that is not the API's; nil: none

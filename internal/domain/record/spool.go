@@ -1,6 +1,8 @@
 package record
 
 import (
+	"bytes"
+	"errors"
 	"slices"
 	"time"
 	"weak"
@@ -48,10 +50,14 @@ func (p *Spool) FindLastEnd() time.Time {
 func (p *Spool) Read(from order.RecordPlace, maxBytes int) *order.RecordBatch {
 	batch := &order.RecordBatch{Next: from, Through: p.recorder.cfg.Now()}
 	all := p.listSegments()
-	if !p.recognizePlace(all, from) {
-		batch.Next = order.RecordPlace{} // What is delivered again counts once.
-	}
 	var skipped order.LossCause
+	switch {
+	case len(all) > 0 && !p.recognizePlace(all, from):
+		batch.Next = order.RecordPlace{} // What is delivered again counts once.
+	case len(all) == 0 && from.Segment > 0 && !from.IsEnd:
+		skipped = order.LossDeleted
+		batch.Next.IsEnd = true
+	}
 	noteLoss := func(until time.Time) {
 		if skipped != "" {
 			batch.Losses = append(batch.Losses, order.RecordLoss{Cause: skipped, Until: until})
@@ -133,7 +139,7 @@ func (p *Spool) recognizePlace(all []spooled, at order.RecordPlace) bool {
 	if at.Row < 0 {
 		return false
 	}
-	if at.Boot == p.recorder.cfg.Boot || len(all) > 0 && at.Segment < all[0].number {
+	if at.Boot == p.recorder.cfg.Boot || at.Segment < all[0].number {
 		return true
 	}
 	i := slices.IndexFunc(all, func(entry spooled) bool { return entry.number == at.Segment })
@@ -167,8 +173,8 @@ func (p *Spool) fillBatch(batch *order.RecordBatch, s *segment, at order.RecordP
 		if numbers[x.profile] == 0 {
 			profiles = append(profiles, s.profiles[x.profile])
 			numbers[x.profile] = uint32(len(profiles))
-			size += len(s.profiles[x.profile].key)
 		}
+		size += len(s.profiles[x.profile].key) // An insert repeats the profile in each row.
 		x.profile = numbers[x.profile] - 1
 		rows = append(rows, x)
 		size += rowBytes + varintBytes + int(x.idLen) + int(x.activityLen) + int(x.billingLen)
@@ -178,7 +184,6 @@ func (p *Spool) fillBatch(batch *order.RecordBatch, s *segment, at order.RecordP
 	}
 	frame := s.encodeFrame(make([]byte, 0, size), profiles, rows)
 	batch.File = append([]byte(head(p.recorder.names.ID(), s.boot)), frame...)
-	batch.FirstRow = at.Row
 	batch.Waiting = int64(len(rest) - len(rows))
 	at.Row += len(rows)
 	at.IsEnd = batch.Waiting == 0 && s.sealed && !s.isDamaged // The next batch reports the damage.
@@ -186,4 +191,29 @@ func (p *Spool) fillBatch(batch *order.RecordBatch, s *segment, at order.RecordP
 	if batch.Waiting > 0 || s.sealed {
 		batch.Through = time.Unix(0, rows[len(rows)-1].end())
 	}
+}
+
+// DecodeBatch returns the records of a batch. It accepts any pseudonym key, because a gateway may have its own.
+func DecodeBatch(batch *order.RecordBatch) ([]Row, error) {
+	const keyIDBytes = 16 // see Pseudonyms.ID
+	if len(batch.File) == 0 {
+		return nil, nil
+	}
+	if len(batch.File) < len(magic)+keyIDBytes || !bytes.HasPrefix(batch.File, []byte(magic)) {
+		return nil, errors.New("the request records have an unknown format; upgrade the control plane if the gateway is newer")
+	}
+	frames, boot, err := readHead(batch.File[len(magic)+keyIDBytes:], "")
+	s := &segment{boot: boot, rows: make([]row, 0, len(frames)/rowBytes)}
+	decoder := &Recorder{table: newTable()}
+	for err == nil && len(frames) > 0 {
+		frames, err = decoder.frame(s, frames, rowBytes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]Row, len(s.rows))
+	for i := range rows {
+		rows[i] = s.exportRow(&s.rows[i], batch.Gateway)
+	}
+	return rows, nil
 }

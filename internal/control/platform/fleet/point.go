@@ -244,6 +244,7 @@ func (c *Service) recordHeartbeat(s *state.State, b order.Beat) order.Lease {
 	p.noteStages(&b)
 	lease.ModeRecorded = p.noteModeChanges(s, &b)
 	lease.SharesJobs = slices.Contains(b.Features, order.FeatureSharedJobs)
+	lease.StoresRequests = c.Deliveries != nil && slices.Contains(b.Features, order.FeatureRecordDelivery)
 	p.noteWaiting(&b)
 	p.noteFailovers(&b)
 	if b.Knows != nil && b.Knows.Failover {

@@ -36,6 +36,16 @@ var tables = []table{{
 	partitionKey: "toYYYYMMDD(toDateTime(intDiv(ended, 1000000000), 'UTC'))",
 	sortingKey:   "ended, boot, number, variant",
 	settings:     "index_granularity = 2048",
+}, {
+	name: "deliveries", // see Progress
+	columns: []column{
+		{name: "gateway", dataType: "String"},
+		{name: "store", dataType: "String"},
+		{name: "version", dataType: "UInt64"},
+		{name: "progress", dataType: "String"},
+	},
+	engine:     "ReplacingMergeTree",
+	sortingKey: "gateway, store",
 }}
 
 // Definition returns the statements that create Andon's tables.

@@ -1,0 +1,147 @@
+package requeststore
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
+)
+
+const (
+	faultAfter   = 3           // failed rounds in a row; a lost response causes fewer
+	backlogAfter = time.Minute // how long a gateway may be behind before the status says so
+	lossShownFor = time.Hour   // in the status; answers name a loss for as long as it concerns them
+)
+
+// lag says how far behind a connected gateway is.
+type lag struct {
+	caughtUp time.Time // when ClickHouse last had all its records, or else when it connected
+	err      error     // of the latest fetch
+}
+
+// health is what the metrics say about the latest round.
+type health struct {
+	isUp    bool
+	waiting int64         // records at connected gateways
+	lag     time.Duration // of the gateway that is furthest behind
+	losses  int           // disks with a loss within lossShownFor
+}
+
+// reportHealth updates the status and the metrics after a round.
+func (d *delivery) reportHealth(err error) {
+	d.failures++
+	if err == nil {
+		d.failures = 0
+	}
+	h := health{isUp: err == nil}
+	backlog := d.describeBacklog(&h)
+	outage := ""
+	if d.failures >= faultAfter {
+		outage = "request records cannot be stored in ClickHouse, so they wait on the gateways' disks: " + err.Error()
+		backlog = ""
+	}
+	if d.SetFault("ClickHouse", outage) {
+		d.Alarm("request records cannot be stored in ClickHouse", "error", err)
+	}
+	d.SetFault("ClickHouse backlog", backlog)
+	d.SetFault("ClickHouse losses", d.describeLosses(&h))
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.health = h
+}
+
+// describeBacklog adds the backlog to h, and returns its text for the status if it has lasted.
+func (d *delivery) describeBacklog(h *health) string {
+	var behind []string
+	advice := "If that number does not fall, check the load on ClickHouse and on the control plane"
+	for _, gateway := range slices.Sorted(maps.Keys(d.lags)) {
+		lag := d.lags[gateway]
+		latest := d.disks.findLatest(gateway)
+		if latest.Waiting == 0 {
+			lag.caughtUp = timex.Later(lag.caughtUp, latest.LastSeen)
+		}
+		age := d.Cfg.Now().Sub(lag.caughtUp)
+		h.waiting += latest.Waiting
+		h.lag = max(h.lag, age)
+		if age < backlogAfter {
+			continue
+		}
+		behind = append(behind, gateway)
+		if lag.err != nil {
+			advice = fmt.Sprintf("The latest delivery from %s failed: %v", gateway, lag.err)
+		}
+	}
+	if len(behind) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("ClickHouse has been behind the request records of %s for %s. Gateways last reported a backlog of %s. %s",
+		words.AndFew(behind, 3), words.Span(h.lag.Truncate(time.Minute)), words.Plural(h.waiting, "record"), advice)
+}
+
+// describeLosses adds the recent losses to h, and returns their text for the status.
+func (d *delivery) describeLosses(h *health) string {
+	var recent []api.MissingRecord
+	since := d.Cfg.Now().Add(-lossShownFor)
+	d.View(func(*state.State) {
+		for _, disks := range d.disks {
+			for i := range disks {
+				if timex.Later(disks[i].LastLoss, disks[i].Abandoned).After(since) {
+					gaps := d.listGapsOfDisk(&disks[i])
+					recent = append(recent, gaps[max(len(gaps)-1, 0):]...)
+				}
+			}
+		}
+	})
+	h.losses = len(recent)
+	if len(recent) == 0 {
+		return ""
+	}
+	gap := slices.MaxFunc(recent, func(a, b api.MissingRecord) int {
+		return cmp.Or(a.Until.Compare(b.Until), cmp.Compare(a.Gateway, b.Gateway))
+	})
+	text := fmt.Sprintf("ClickHouse may lack request records of %s from before %s, because %s", gap.Gateway, gap.Until.Format(time.RFC3339), gap.Why)
+	if len(recent) > 1 {
+		text += ". The last hour had " + words.Plural(int64(len(recent)-1), "more such gap")
+	}
+	return text
+}
+
+// ListCollectors returns the package's metrics. There are none without ClickHouse.
+func (c *Service) ListCollectors() []prometheus.Collector {
+	if !c.IsOn() {
+		return nil
+	}
+	newGauge := func(name, help string, read func(health) float64) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return read(c.health)
+		})
+	}
+	return []prometheus.Collector{
+		newGauge("andon_control_request_store_up", "1 if the latest delivery of request records to ClickHouse succeeded, otherwise 0.",
+			func(h health) float64 {
+				if h.isUp {
+					return 1
+				}
+				return 0
+			}),
+		newGauge("andon_control_request_store_backlog_records", "Number of request records that connected gateways had left after their latest delivery.",
+			func(h health) float64 { return float64(h.waiting) }),
+		newGauge("andon_control_request_store_lag_seconds", "Time since ClickHouse had all request records of the connected gateway that is furthest behind.",
+			func(h health) float64 { return h.lag.Seconds() }),
+		newGauge("andon_control_request_store_recent_losses", "Number of gateways' disks that were found in the last hour to have lost undelivered request records.",
+			func(h health) float64 { return float64(h.losses) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "andon_control_request_store_records_total", Help: "Number of request records delivered to ClickHouse.",
+		}, func() float64 { return float64(c.inserted.Load()) }),
+	}
+}

@@ -1,0 +1,151 @@
+// Package requeststore keeps the gateways' request records in ClickHouse, if control.requests.store is set.
+//
+// About once a second, it asks each gateway for the records after its saved position, stores them all with one insert,
+// and then saves the new positions. After any failure, the next round starts from the saved positions.
+//
+// Guarantees:
+//   - Each record that reaches a surviving disk is stored, and counts once. ListLosses names every other loss.
+//   - No command, order or heartbeat waits for ClickHouse. A wrong setting is a problem in the status, and prevents no start.
+//   - A round holds about roundBytes of records, however many are waiting. A silent gateway delays no other for long.
+package requeststore
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/record/warehouse"
+	"andon/internal/lib/clickhouse"
+)
+
+var (
+	errOff        = errors.New("control.requests.store is not set")
+	errConnecting = errors.New("the control plane has not connected to ClickHouse yet")
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet  *fleet.Service
+	client *clickhouse.Client   // nil if the URL is missing or invalid
+	store  *warehouse.Warehouse // likewise
+
+	inserted atomic.Int64 // records, including repeated ones
+
+	mu         sync.Mutex // It guards the fields below, and is taken after the state's lock.
+	unreadable error      // why ClickHouse cannot answer questions; nil: it can
+	disks      diskTable  // Only the job of delivery changes it, so that job reads it without the lock.
+	health     health
+}
+
+// New returns the service. It does not connect yet.
+func New(c *core.Core, gateways *fleet.Service) *Service {
+	s := &Service{Core: c, fleet: gateways, unreadable: errOff, disks: diskTable{}}
+	if !s.IsOn() {
+		return s
+	}
+	gateways.Deliveries = s
+	settings := clickhouse.Config{URL: c.Cfg.Requests.Store, PasswordFile: c.Cfg.Requests.PasswordFile}
+	client, err := clickhouse.New(settings, c.Cfg.Network)
+	if err != nil {
+		s.unreadable = err
+		return s
+	}
+	s.client = client
+	s.store = warehouse.New(client)
+	s.unreadable = errConnecting
+	return s
+}
+
+// IsOn reports whether control.requests.store is set. c may be nil.
+func (c *Service) IsOn() bool { return c != nil && c.Cfg.Requests.Store != "" }
+
+// Warehouse returns the tables in ClickHouse. It does not wait, and fails while they are known to be unreadable.
+func (c *Service) Warehouse() (*warehouse.Warehouse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.unreadable != nil {
+		return nil, c.unreadable
+	}
+	return c.store, nil
+}
+
+// Module returns the package's jobs.
+func (c *Service) Module() core.Module {
+	if !c.IsOn() {
+		return core.Module{}
+	}
+	return core.Module{Jobs: []core.Job{
+		{Name: "delivery of request records", Run: c.runDelivery},
+	}}
+}
+
+// Close closes the connections to ClickHouse, after the control plane has stopped.
+func (c *Service) Close() {
+	if c.client != nil {
+		c.client.Close()
+	}
+}
+
+const (
+	checkTimeout   = 5 * time.Second  // of the query that starts each round
+	connectTimeout = 30 * time.Second // of creating the tables and reading the positions
+)
+
+// refreshProgress makes sure that the tables exist and that c.disks matches them. They differ after a lost response, a
+// change of the leader or a restored backup of ClickHouse.
+func (c *Service) refreshProgress(ctx context.Context) error {
+	_, err := c.Warehouse()
+	if c.store == nil {
+		return err
+	}
+	if err == nil {
+		err = c.checkProgress(ctx)
+	} else {
+		err = c.connect(ctx)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.unreadable = err
+	return err
+}
+
+// connect creates or migrates the tables, and reads the positions.
+func (c *Service) connect(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	err := c.store.Migrate(ctx)
+	if err != nil {
+		return err
+	}
+	return c.loadProgress(ctx)
+}
+
+// checkProgress reads the positions again if they have changed.
+func (c *Service) checkProgress(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	sum, err := c.store.SumProgressVersions(ctx)
+	if err != nil || sum == c.disks.sumVersions() {
+		return err
+	}
+	return c.loadProgress(ctx)
+}
+
+// loadProgress replaces c.disks by what ClickHouse has.
+func (c *Service) loadProgress(ctx context.Context) error {
+	all, err := c.store.ListProgress(ctx)
+	if err != nil {
+		return err
+	}
+	disks := diskTable{}
+	disks.putAll(all)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.disks = disks
+	return nil
+}
