@@ -42,7 +42,7 @@ func (r *RowReader) FindFacts(from *Row) (Facts, error) {
 		Org:            valid(p.req.Org),
 		Key:            p.req.Key,
 		App:            FindApplication(p.req.Attributes),
-		Kind:           uint8(kindOf(f.x.outcome, len(p.corrections) > 0)),
+		Kind:           f.x.findKind(p),
 		Model:          p.name,
 		Derivative:     p.req.Derivative,
 		AnsweredAs:     p.appendAnsweringNames(nil),
@@ -53,16 +53,20 @@ func (r *RowReader) FindFacts(from *Row) (Facts, error) {
 		Shadows:        p.shadows,
 		WasAnswered:    p.wasAnswered(f.x),
 		TakesPrompt:    p.takesPrompt(),
+		Latency:        f.x.findLatency(p),
 		Pricing:        f.findPricing(p),
-	}
-	if bucket, counts := f.x.findLatencyBucket(p); counts {
-		facts.Latency = uint16(bucket + 1)
 	}
 	if facts.IsReplacement || from.Number == 0 {
 		facts.Variant = crc32.Checksum([]byte(p.key), castagnoli) | 1
 	}
 	return facts, nil
 }
+
+// findKind returns the index of a call's outcome in order.Outcomes.
+func (x *row) findKind(p *profile) uint8 { return uint8(kindOf(x.outcome, len(p.corrections) > 0)) }
+
+// ListUnservedKinds returns the values of Facts.Kind that order.RequestCaller.NotServed counts.
+func ListUnservedKinds() []int { return []int{kindRefused, kindCut, kindFailed} }
 
 // appendAnsweringNames appends the names of the model that answered a profile's calls, and of its base model.
 func (p *profile) appendAnsweringNames(names []string) []string {

@@ -115,7 +115,7 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	case q.Change != nil && q.Change.Count:
 		w.countChange()
 	case q.Usage != nil:
-		out.Usage = r.sumUsage(w)
+		out.Usage = w.sumUsage()
 	case q.Sessions != nil:
 		out.Sessions = w.sumSessions()
 	default:
@@ -246,7 +246,7 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 			continue
 		}
 		p, end := s.profiles[x.profile], x.end()
-		if end < w.since || end >= w.until || !w.ends[kindOf(x.outcome, len(p.corrections) > 0)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
+		if end < w.since || end >= w.until || !w.ends[x.findKind(p)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
 			continue
 		}
 		if f := (found{end, s, x}); w.matchesChange(p, f) {
@@ -336,8 +336,7 @@ func (w *search) count(p *profile, f found) {
 	c.Requests++
 	cost, _ := w.costOf(p, f)
 	c.Spend += cost
-	switch x.outcome {
-	case Refused, Limited, Cut, Failed:
+	if slices.Contains(ListUnservedKinds(), int(x.findKind(p))) {
 		c.NotServed++
 	}
 	at := time.Unix(0, f.end).UTC()

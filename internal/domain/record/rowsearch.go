@@ -41,7 +41,7 @@ type Filter struct {
 	Org          string
 	User         uint64 // the pseudonym that Who stands for
 	Trace        string
-	Kinds        []uint8
+	Kinds        []int
 	WithoutModel bool // Requests without a model match too.
 	Limit        int  // of the page
 }
@@ -56,7 +56,7 @@ func (s *RowSearch) Filter() Filter {
 	}
 	for kind, isWanted := range w.ends {
 		if isWanted {
-			f.Kinds = append(f.Kinds, uint8(kind))
+			f.Kinds = append(f.Kinds, kind)
 		}
 	}
 	return f

@@ -88,13 +88,12 @@ func (p *profile) findPricedModel() (model, derivative, version string) {
 	return p.name, p.req.Derivative, p.req.Version
 }
 
-// findLatencyBucket returns a call's bucket in order.Latencies. Only served calls count, because quick refusals would
-// hide a slow model.
-func (x *row) findLatencyBucket(p *profile) (bucket int, counts bool) {
+// findLatency returns a call's Facts.Latency. Only served calls count, because quick refusals would hide a slow model.
+func (x *row) findLatency(p *profile) uint16 {
 	if x.outcome != Served && x.outcome != Fallback || !x.billable(p) {
-		return 0, false
+		return 0
 	}
-	return order.FindLatencyBucket(time.Duration(x.end() - x.at).Milliseconds()), true
+	return uint16(order.FindLatencyBucket(time.Duration(x.end()-x.at).Milliseconds()) + 1)
 }
 
 // applyOptions gives the tariff the options that a call asked for, and returns the call's usage.
@@ -105,41 +104,23 @@ func (s *segment) applyOptions(tariff *spend.Tariff, x *row) wire.Usage {
 }
 
 // sumUsage adds up the calls that match a search.
-func (r *Recorder) sumUsage(w *search) *order.RecordedUsage {
-	ask, usage := w.q.Usage, &order.RecordedUsage{}
-	slots := min(max(ask.Slots, 1), order.MaxTrafficSlots)
-	names := w.busiestNames()
-	if limit := order.MaxUsageRows / slots; len(names) > limit {
-		names, usage.Truncated = names[:limit], true
-	}
-	sums := make(map[string][]order.UsageSum, len(names))
-	for _, name := range names {
-		sums[name] = make([]order.UsageSum, slots)
-	}
+func (w *search) sumUsage() *order.RecordedUsage {
+	ask := w.q.Usage
+	sums := NewUsageSums(ask, w.busiestNames())
 	w.scan(func(p *profile, f found) {
-		if w.total++; w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
+		w.total++
+		if w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
 			w.count(p, f)
 		}
-		switch bySlot := sums[p.usageName(ask.By)]; {
-		case bySlot == nil:
-			r.addUsage(&usage.Total, p, f)
-		case ask.Slot > 0:
-			slot := int((f.end-w.slotStart)/int64(time.Second)) / ask.Slot
-			r.addUsage(&bySlot[min(max(slot, 0), slots-1)], p, f)
-		default:
-			r.addUsage(&bySlot[0], p, f)
+		call := UsageGroup{Name: p.usageName(ask.By), Kind: f.x.findKind(p), Latency: f.x.findLatency(p), Requests: 1, IsBillable: f.x.billable(p)}
+		if ask.Slot > 0 {
+			call.Slot = int((f.end-w.slotStart)/int64(time.Second)) / ask.Slot
 		}
+		call.Input, call.Output, _ = f.x.used()
+		call.Cost, call.IsPriced = w.costOf(p, f)
+		sums.Add(&call)
 	})
-	for _, name := range names {
-		for slot, sum := range sums[name] {
-			if sum.Outcomes != nil {
-				sum.Name, sum.Slot = valid(name), slot
-				usage.Rows = append(usage.Rows, sum)
-				usage.Total.Merge(&sum)
-			}
-		}
-	}
-	return usage
+	return sums.Finish()
 }
 
 // busiestNames returns the names by which usage is grouped, the one with the most calls first.
@@ -152,40 +133,20 @@ func (w *search) busiestNames() []string {
 	w.deadline = deadline.Add(-w.budget * 3 / 5) // The sums need a second, slower scan.
 	w.scan(func(p *profile, _ found) { calls[p.usageName(w.q.Usage.By)]++ })
 	w.deadline = deadline
+	if w.change != nil {
+		w.changeCounts.Uncertain = 0 // The second scan counts them again.
+	}
 	return slices.SortedFunc(maps.Keys(calls), func(a, b string) int { return cmp.Or(calls[b]-calls[a], cmp.Compare(a, b)) })
 }
 
 func (p *profile) usageName(by string) string {
 	switch by {
 	case "org":
-		return p.req.Org
+		return valid(p.req.Org)
 	case "key":
 		return p.req.Key
 	case "model":
 		return p.name
 	}
 	return ""
-}
-
-func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, f found) {
-	x := f.x
-	if sum.Outcomes == nil {
-		sum.Outcomes = make([]int64, kinds)
-	}
-	sum.Outcomes[kindOf(x.outcome, len(p.corrections) > 0)]++
-	if !x.billable(p) {
-		return
-	}
-	if bucket, counts := x.findLatencyBucket(p); counts {
-		sum.Latency.AddToBucket(bucket, 1)
-	}
-	in, out, _ := x.used()
-	sum.Input += in
-	sum.Output += out
-	if cost, known := r.costOf(p, f); known {
-		sum.Cost += cost
-		sum.Priced++
-	} else {
-		sum.Unpriced++
-	}
 }

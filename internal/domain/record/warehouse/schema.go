@@ -20,6 +20,9 @@ type table struct {
 	settings     string // "": none
 }
 
+// daySQL is the day in UTC on which a request ended.
+const daySQL = "toYYYYMMDD(toDateTime(intDiv(ended, 1000000000), 'UTC'))"
+
 // tables lists Andon's tables.
 var tables = []table{{
 	name:    "requests",
@@ -33,7 +36,7 @@ var tables = []table{{
 		"by_replacement is_replacement TYPE minmax",
 	},
 	engine:       "ReplacingMergeTree",
-	partitionKey: "toYYYYMMDD(toDateTime(intDiv(ended, 1000000000), 'UTC'))",
+	partitionKey: daySQL,
 	sortingKey:   "ended, boot, number, variant",
 	settings:     "index_granularity = 2048",
 }, {

@@ -1,0 +1,129 @@
+package warehouse
+
+import (
+	"math"
+	"time"
+
+	"andon/internal/domain/record"
+	"andon/order"
+)
+
+// search is one attempt to answer a question.
+type search struct {
+	*Reader
+	q      *order.RequestsAsk
+	rows   *record.RowSearch
+	filter record.Filter
+
+	since, until int64 // the period that it reads, in Unix ns
+
+	matches   *selection // set by selectMatches
+	uncertain string     // the condition for matches that may not have got the change
+}
+
+// clockSlack allows for gateways whose clocks are behind that of the control plane.
+const clockSlack = time.Hour
+
+// newSearch returns a search of the whole period in which requests can match.
+func (r *Reader) newSearch(q *order.RequestsAsk) *search {
+	s := &search{Reader: r, q: q, rows: record.NewRowSearch(q, r.view.Pseudonyms, r.view.Tariff)}
+	s.filter = s.rows.Filter()
+	s.since = max(s.filter.Since, 0)
+	s.until = max(s.filter.Until, 0)
+	if q.Change == nil {
+		s.since = max(s.since, record.ConvertTime(q.FilesSince.Add(-clockSlack)))
+		return s
+	}
+	s.since = max(s.since, record.ConvertTime(q.Change.Since))
+	if !q.Change.Until.IsZero() {
+		s.until = min(s.until, record.ConvertTime(q.Change.Until))
+	}
+	return s
+}
+
+// selectMatches sets matches to the records of the period that pass the question's filters.
+func (s *search) selectMatches() {
+	q := s.q
+	sel := newSelection(s.view.Cutoffs)
+	s.matches = sel
+	sel.require(sel.matchPeriod(s.since, s.until))
+	sel.require("number != 0")
+	sel.hideReplaced(s.since, s.until)
+	sel.require(s.matchModel())
+	if q.Org != "" {
+		sel.require("org = " + sel.bindText(s.filter.Org))
+	}
+	if q.Answered {
+		sel.require("org != " + sel.bindText(order.EvalOrg))
+	}
+	if q.Who != "" {
+		sel.require(s.matchWho())
+	}
+	if len(q.Outcomes) > 0 {
+		sel.require("has(" + sel.bind("Array(UInt8)", s.filter.Kinds) + ", kind)")
+	}
+	if q.Correction != "" {
+		id := sel.bindText(q.Correction)
+		sel.require("has(corrections, " + id + ") OR has(shadows, " + id + ")")
+	}
+	if q.TraceID != "" {
+		sel.require("trace = " + sel.bindText(s.filter.Trace))
+	}
+	if q.Version != "" {
+		version := sel.bindText(q.Version)
+		sel.require("listed_version = " + version + " OR named_version = " + version)
+	}
+	if q.Change != nil {
+		s.requireChange()
+	}
+}
+
+// matchModel returns the condition for the question's model.
+func (s *search) matchModel() string {
+	condition := "1"
+	if s.q.Model != "" {
+		name := s.matches.bindText(s.q.Model)
+		condition = "(model = " + name + " OR derivative = " + name + ")"
+		if s.q.Answered {
+			condition = "has(answered_as, " + name + ")"
+		}
+	}
+	if s.filter.WithoutModel {
+		return "model = '' OR " + condition
+	}
+	return "model != '' AND " + condition
+}
+
+// matchWho returns the condition for an API key, a user or a request's ID.
+func (s *search) matchWho() string {
+	sel := s.matches
+	condition := "api_key = " + sel.bindText(s.q.Who) + " OR has(users, " + sel.bind("UInt64", s.filter.User) + ")"
+	if boot, number := record.SplitID(s.q.Who); number != 0 {
+		condition += " OR " + sel.matchID(boot, number)
+	}
+	return condition
+}
+
+// matchID returns the condition for the records of one request.
+func (s *selection) matchID(boot string, number uint64) string {
+	return "(boot = " + s.bindText(boot) + " AND number = " + s.bind("UInt64", number) + ")"
+}
+
+// matchPeriod returns the condition for a period in Unix ns.
+func (s *selection) matchPeriod(since, until int64) string {
+	condition := "ended >= " + s.bind("Int64", since)
+	if until < math.MaxInt64 {
+		condition += " AND ended < " + s.bind("Int64", until)
+	}
+	return condition
+}
+
+// maxReplacementDelay is longer than a gateway remembers a request whose response it may still block.
+const maxReplacementDelay = int64(24 * time.Hour)
+
+// hideReplaced leaves out the records of a period that a later one replaces; see record.ResponseBlocked.
+func (s *selection) hideReplaced(since, until int64) {
+	until = min(until, math.MaxInt64-maxReplacementDelay) + maxReplacementDelay
+	replaced := "SELECT boot, number FROM requests WHERE is_replacement AND " + s.matchPeriod(since, until)
+	s.require("is_replacement OR (boot, number) NOT IN (" + replaced + ")")
+}

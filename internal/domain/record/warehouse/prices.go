@@ -1,0 +1,33 @@
+package warehouse
+
+import (
+	"context"
+
+	"andon/internal/domain/record"
+	"andon/internal/lib/clickhouse"
+	"andon/internal/lib/slicesx"
+)
+
+// priceGroupSQL has the expressions that readPriceGroup reads.
+const priceGroupSQL = "tariff, terms, count(), toInt64(max(input)), " +
+	"sum(input), sum(output), sum(cached), sum(cache_write), sum(reasoning_output), sum(cache_write_1h)"
+
+// readPriceGroup reads the columns of priceGroupSQL.
+func readPriceGroup(row *clickhouse.Row) record.PriceGroup {
+	return record.PriceGroup{
+		Tariff: row.Text(), Terms: row.Text(), Requests: row.Int64(), LongestInput: row.Int64(),
+		Input: row.Int64(), Output: row.Int64(), Cached: row.Int64(), CacheWrite: row.Int64(),
+		ReasoningOutput: row.Int64(), CacheWrite1h: row.Int64(),
+	}
+}
+
+// findPriceKeys returns the expressions by which a query of sel must group, so that each group is a record.PriceGroup.
+// They depend on the current prices, because long prompts can have rates of their own.
+func (s *search) findPriceKeys(ctx context.Context, sel *selection) (string, error) {
+	steps := []int64{0}
+	query := s.matches.buildStatement("SELECT tariff FROM requests WHERE " + s.matches.joinConditions() + " AND tariff != '' GROUP BY tariff")
+	err := s.readResult(ctx, query, func(row *clickhouse.Row) {
+		steps = slicesx.SortUnique(append(steps, s.rows.ListPriceSteps(row.Text())...))
+	})
+	return "tariff, terms, roundDown(toInt64(input), " + sel.bind("Array(Int64)", steps) + ")", err
+}
