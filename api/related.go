@@ -141,7 +141,7 @@ type UserErasure struct {
 
 // RemainingCopy is a place that may still have text of an erased end user.
 type RemainingCopy struct {
-	Kind   string        `json:"kind" enum:"gateway,system_prompts,eval,pause,outside"`
+	Kind   string        `json:"kind" enum:"gateway,system_prompts,eval,pause,outside,request_store"`
 	IDs    []string      `json:"ids,omitempty"` // of the gateways, snapshots, eval or holds, as far as they are known
 	Detail string        `json:"detail"`
 	Action *words.Action `json:"action,omitempty"` // deletes the copy
@@ -154,6 +154,7 @@ const (
 	RemainsInEval    = "eval"
 	RemainsInPause   = "pause"
 	RemainsOutside   = "outside"
+	RemainsInStore   = "request_store" // ClickHouse has not finished the erasure
 )
 
 // Words describes a trait for people.

@@ -38,6 +38,8 @@ type Retention struct {
 	Holds       []RecordHold       `json:"holds"`  // the newest first
 	Erased      []RetentionErasure `json:"erased"` // the newest first, of the last 500 erasures
 	Bounds      RetentionBounds    `json:"bounds"`
+
+	Store *StoreRetention `json:"request_store,omitempty"` // missing without ClickHouse
 }
 
 // RetentionBounds holds the limits that cannot be configured.

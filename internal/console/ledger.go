@@ -26,6 +26,7 @@ type ledgerData struct {
 	Unsigned   string // why there is no checkpoint
 	PublicKey  string
 	Verified   api.LedgerVerification
+	Store      *api.StoreRetention // nil without ClickHouse
 }
 
 // checkpoint returns the text of the ledger's checkpoint, without the signatures.
@@ -67,6 +68,9 @@ func (v *visit) ledger() error {
 	}
 	if l, err := fetch(v, ops.Call(ops.GetLedger)); err == nil { // or without the key
 		d.PublicKey = l.Key
+	}
+	if retention, err := fetch(v, ops.Call(ops.GetRetention).With("class", "requests")); err == nil {
+		d.Store = retention.Store
 	}
 	return v.show("ledger", "ledger", "Audit log", d)
 }

@@ -89,6 +89,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.correct.WarnOfEarlierSpend = c.traffic.WarnOfEarlierSpend
 	c.changes = changes.New(k, c.fleet, c.signals, c.traffic)
 	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
+	c.related.RequestStore = c.requestStore
 	c.correct.FindPrompt = c.related.FindPrompt
 	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
@@ -116,7 +117,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust, c.transcripts)
 	c.transcripts.OpenSnapshot = c.evidence.OpenTranscripts
-	c.retention = retention.New(k, c.casework, c.evidence)
+	c.retention = retention.New(k, c.casework, c.evidence, c.requestStore)
 	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework, c.fleet, c.traffic, c.usage)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)

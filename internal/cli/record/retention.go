@@ -57,7 +57,7 @@ erasures. Andon erases at most 100 records at a time, ten minutes apart. Records
 
 func (c *command) printRetention(v *api.Retention) error {
 	now := v.Clock.Now
-	if v.PlanVersion == 0 {
+	if v.PlanVersion == 0 && v.Store == nil {
 		c.Printf("No plan is active, so there are no retention rules to erase records automatically.\n")
 	}
 	if v.Clock.State != "sound" {
@@ -78,6 +78,9 @@ func (c *command) printRetention(v *api.Retention) error {
 		rows = append(rows, []string{k.Class, keep, strconv.Itoa(k.Due), strconv.Itoa(k.Notice), strconv.Itoa(k.Held), strconv.Itoa(k.Kept), strconv.Itoa(k.Erased), words.Until(k.Next, now), basis})
 	}
 	term.Table(c.Stdout, rows)
+	if v.Store != nil {
+		c.Printf("\n%s\n", strings.Join(v.Store.Describe(), "\n"))
+	}
 	if len(v.Items) > 0 {
 		rows = [][]string{{"RECORD", "CONTENT", "STATE", "SINCE", "ERASURE", "HOLD REASON"}}
 		for _, x := range v.Items {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -60,10 +61,10 @@ func (c *command) retentionEraseCmd() *cobra.Command {
 request traits and prompt fingerprints. The transcripts of the user's sessions are erased too, also in
 evidence snapshots. USER is a pseudonym or a name. The plan's approval rules for "unmask" apply.
 
-The user's pseudonym is also removed from the signal log. It stays in the audit log, and in recorded
-requests until they expire. Corrections that affect the user stay active. The command names the copies
-that may remain, such as system prompts in snapshots, and evals that still gate a restoration. Other
-evals that replay the user's requests lose their files, and can no longer run.
+The user's pseudonym is also removed from the signal log and from recorded requests, including those in
+ClickHouse. It stays in the audit log. Corrections that affect the user stay active. The command names
+the copies that may remain, such as system prompts in snapshots, and evals that still gate a restoration.
+Other evals that replay the user's requests lose their files, and can no longer run.
 Andon repeats the erasure if you restore an older backup.`,
 		Example: `  andon ledger retention erase-user u-17 --reason "asked for erasure"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -82,7 +83,12 @@ Andon repeats the erasure if you restore an older backup.`,
 }
 
 func (c *command) printUserErasure(v *api.UserErasure) {
-	c.Printf("Erased any name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
+	isInStore := func(remaining api.RemainingCopy) bool { return remaining.Kind == api.RemainsInStore }
+	if v.Remains != nil && slices.ContainsFunc(*v.Remains, isInStore) {
+		c.Printf("The erasure of user %s has started, but is not complete. To see whether it has finished, run: %s\n", v.User, showRetention.With())
+	} else {
+		c.Printf("Erased any name, prompt fingerprints and transcripts of user %s. Connected gateways delete their copies within seconds.\n", v.User)
+	}
 	c.Printf("Andon has not checked that this user had any data, so make sure that you spelled the ID correctly.\n")
 	if v.Remains == nil {
 		c.PrintWarning("The control plane is too old to name the copies that remain. Check your evals and the system prompts in snapshots, and repeat the erasure if you restore a backup.")

@@ -15,7 +15,13 @@ const (
 	TypeRetentionConfirmed = "retention.clock_confirmed"
 	TypeRetentionHeld      = "retention.held"
 	TypeRetentionReleased  = "retention.released"
+	TypeStoreRetention     = "retention.store_set"
 )
+
+// StoreRetentionBody records the setting control.requests.keep.
+type StoreRetentionBody struct {
+	Keep correction.Duration `json:"keep,omitzero"` // 0: ClickHouse is no longer configured
+}
 
 // ErasureBody lists what is erased and why, without content.
 type ErasureBody struct {

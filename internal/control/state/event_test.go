@@ -79,7 +79,7 @@ usage_source.failing usage_source.recovered usage_source.coverage usage_source.b
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked
 ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_ending signer.chosen signer.rotated signer.revoked ledger.rekeyed
-retention.without_prompts retention.noticed retention.observed retention.clock_confirmed personal.erased user.looked_up user.erased
+retention.without_prompts retention.noticed retention.observed retention.store_set retention.clock_confirmed personal.erased user.looked_up user.erased
 witness.known witness.alarmed witness.forked concern.raised concern.status concern.message appeal.received legal_order.recorded legal_order.closed
 custody.leak_recorded custody.leak_withdrawn
 gateway.alarmed gateway.settled alarm.raised roster.gap roster.taken alert.disabled alert.enabled backup.reserved backup.warning_dismissed

@@ -83,7 +83,7 @@ func (s *State) FindLegalHoldOnUser(isUser func(name string) bool) *api.RecordHo
 		if !h.ReleasedAt.IsZero() {
 			continue
 		}
-		if h.Of == HoldOfEverything || h.Of == "incidents" || h.Of == "evidence" { // Any user may appear in these.
+		if h.Of == HoldOfEverything || h.Of == "incidents" || h.Of == "evidence" || h.Of == "requests" { // Any user may appear in these.
 			return h
 		}
 		var users, corrections []string

@@ -31,6 +31,7 @@ type retentionState struct {
 	Numbers         incident.Numbering       // of Holds
 	Notes           map[string][]keptValue   // personal notes, by incident
 	Offered         []keptValue              // addresses of contacts, in the order of arrival
+	StoreKeep       time.Duration            // control.requests.keep; 0 without ClickHouse
 	Doubt           clockDoubt
 	Under           map[string]*api.RetentionErasure // erasure of a commitment
 	Erased          map[string]*api.RetentionErasure // erasure of an evidence
@@ -52,6 +53,7 @@ type keptValue struct {
 type clockDoubt struct{ From, To time.Time }
 
 var retentionEvents = []declared{
+	storeRetentionSet,
 	&Event[entry.ErasureBody]{Type: entry.TypeRetentionErased, Fold: foldErasure, About: func(b entry.ErasureBody) Subject { return Subject{Incidents: []string{b.Incident}} },
 		Tell: func(_ *State, b entry.ErasureBody) incident.Told {
 			t := incident.Told{Text: fmt.Sprintf("the retention rule for %s erased %s after %s (plan version %d): %s", b.Class, words.Plural(int64(len(b.Items)), "record"), b.Keep, b.Version, b.Basis)}
@@ -89,7 +91,7 @@ type Nothing struct{}
 // new plan, and new personal values. It runs after the entry is folded and before
 // State.Last changes.
 func (r *retentionState) see(s *State, e ledger.Entry, about Subject) {
-	if len(r.Rules) > 0 && !s.Last.IsZero() && e.At.Sub(s.Last) > MaxClockGap && e.Type != entry.TypeRetentionConfirmed {
+	if r.WatchesClock() && !s.Last.IsZero() && e.At.Sub(s.Last) > MaxClockGap && e.Type != entry.TypeRetentionConfirmed {
 		if r.Doubt.From.IsZero() {
 			r.Doubt.From = s.Last.UTC()
 		}

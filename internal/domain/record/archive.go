@@ -162,7 +162,7 @@ func (s *segment) erase(users map[uint64]bool) bool {
 			x.names = 0
 			x.ip = [16]byte{}
 			x.trace = [16]byte{}
-			x.flags &= flagContinues | flagUnused
+			x.flags &= FlagsKeptByErasure
 		}
 		s.setTexts(&x, id, activity, billing)
 		s.rows = append(s.rows, x)

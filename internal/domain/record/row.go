@@ -47,6 +47,24 @@ type Row struct {
 	Session    string
 }
 
+// FlagsKeptByErasure are the bits of Row.Flags that say nothing about users or their addresses.
+const FlagsKeptByErasure uint8 = flagContinues | flagUnused
+
+// Began returns when the request began, in Unix ns.
+func (r *Row) Began() int64 { return r.Ended - int64(r.Took)*int64(tick) }
+
+// EraseUsers removes what Recorder.Erase removes.
+func (r *Row) EraseUsers() {
+	r.Users = nil
+	r.Names = 0
+	r.Flags &= FlagsKeptByErasure
+	r.Address = ""
+	r.Trace = ""
+	r.Prompt = 0
+	r.ResponseID = ""
+	r.Session = ""
+}
+
 // exportRow returns a copy of one of the segment's rows.
 func (s *segment) exportRow(x *row, gateway string) Row {
 	input, output, cached := x.used()
@@ -120,7 +138,7 @@ func (r *RowReader) appendRow(s *segment, from *Row) error {
 		return err
 	}
 	x := row{
-		at: from.Ended - int64(from.Took)*int64(tick), took: from.Took, added: from.Added,
+		at: from.Began(), took: from.Took, added: from.Added,
 		call: from.Number<<16 | uint64(from.Status), outcome: from.Outcome,
 		in: from.EstimatedInput, asked: from.MaxOutput, reasoning: from.Reasoning,
 		messages: from.Messages, temperature: from.Temperature, choices: from.Choices,

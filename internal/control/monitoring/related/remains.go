@@ -18,12 +18,22 @@ const maxNamedCopies = 5
 func (c *Service) listRemainingCopies(s *state.State, op *state.Operator, user string) []api.RemainingCopy {
 	outside := api.RemainingCopy{Kind: api.RemainsOutside, Detail: "Earlier backups, downloads and exports keep what they have. Andon repeats the erasure if you restore a backup."}
 	return slices.Concat(
+		c.findStoredRequests(s, user),
 		c.findAbsentGateways(),
 		findSystemPrompts(s, op, user),
 		findReplays(s, op, user),
 		c.findPausedSessions(s),
 		[]api.RemainingCopy{outside},
 	)
+}
+
+// findStoredRequests reports that ClickHouse has not finished a user's erasure.
+func (c *Service) findStoredRequests(s *state.State, user string) []api.RemainingCopy {
+	if !slices.Contains(c.RequestStore.ListPendingErasures(s), user) {
+		return nil
+	}
+	detail := "ClickHouse has not finished removing the user from its request records. Andon keeps trying, also after a restart."
+	return []api.RemainingCopy{{Kind: api.RemainsInStore, Detail: detail}}
 }
 
 // findAbsentGateways names the gateways that cannot learn of an erasure now. The caller holds mu.

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
+	"andon/internal/control/records/requeststore"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -34,6 +35,8 @@ type Service struct {
 	traffic *traffic.Service
 	lists   *namedlist.Service
 	signals *signallog.Service
+
+	RequestStore *requeststore.Service // erases users from ClickHouse
 
 	turns     chan struct{} // bounds the searches that run at once
 	searches  searches

@@ -159,6 +159,9 @@ func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasur
 	if err != nil && !isPending {
 		return api.UserErasure{}, err
 	}
+	if !isPending {
+		c.RequestStore.AwaitErasure(cl.R.Context(), user)
+	}
 	remains := core.Read(c.Core, func(s *state.State) []api.RemainingCopy { return c.listRemainingCopies(s, cl.Op, user) })
 	if !isPending {
 		return api.UserErasure{User: user, Remains: &remains}, nil

@@ -94,11 +94,6 @@ func (d *delivery) runRound(ctx context.Context) (isUrgent bool, err error) {
 	return isUrgent, d.saveProgress(ctx, d.listInterrupted())
 }
 
-// insertRows is the only place where records enter ClickHouse.
-func (c *Service) insertRows(ctx context.Context, rows []record.Row) error {
-	return c.store.Insert(ctx, rows)
-}
-
 // noteGateways updates which gateways deliver, and which have restarted since their last delivery.
 func (d *delivery) noteGateways(s *state.State) {
 	lags := map[string]*lag{}

@@ -7,6 +7,7 @@
 //   - Each record that reaches a surviving disk is stored, and counts once. ListLosses names every other loss.
 //   - No command, order or heartbeat waits for ClickHouse. A wrong setting is a problem in the status, and prevents no start.
 //   - A round holds about roundBytes of records, however many are waiting. A silent gateway delays no other for long.
+//   - An erasure is pending until ClickHouse has finished it. It also applies to late records and restored backups.
 package requeststore
 
 import (
@@ -34,17 +35,22 @@ type Service struct {
 	client *clickhouse.Client   // nil if the URL is missing or invalid
 	store  *warehouse.Warehouse // likewise
 
-	inserted atomic.Int64 // records, including repeated ones
+	inserted  atomic.Int64  // records, including repeated ones
+	reloads   atomic.Int64  // how often the positions were read anew, as after an outage or a restored backup
+	inserting chan struct{} // has an element during an insert
 
 	mu         sync.Mutex // It guards the fields below, and is taken after the state's lock.
 	unreadable error      // why ClickHouse cannot answer questions; nil: it can
 	disks      diskTable  // Only the job of delivery changes it, so that job reads it without the lock.
 	health     health
+
+	erased        warehouse.Erasures // those that ClickHouse has finished
+	deletedBefore time.Time          // see DeletedBefore
 }
 
 // New returns the service. It does not connect yet.
 func New(c *core.Core, gateways *fleet.Service) *Service {
-	s := &Service{Core: c, fleet: gateways, unreadable: errOff, disks: diskTable{}}
+	s := &Service{Core: c, fleet: gateways, unreadable: errOff, disks: diskTable{}, inserting: make(chan struct{}, 1)}
 	if !s.IsOn() {
 		return s
 	}
@@ -81,6 +87,7 @@ func (c *Service) Module() core.Module {
 	}
 	return core.Module{Jobs: []core.Job{
 		{Name: "delivery of request records", Run: c.runDelivery},
+		{Name: "erasure in ClickHouse", Run: c.runErasure},
 	}}
 }
 
@@ -136,9 +143,13 @@ func (c *Service) checkProgress(ctx context.Context) error {
 	return c.loadProgress(ctx)
 }
 
-// loadProgress replaces c.disks by what ClickHouse has.
+// loadProgress replaces c.disks and c.deletedBefore by what ClickHouse has.
 func (c *Service) loadProgress(ctx context.Context) error {
 	all, err := c.store.ListProgress(ctx)
+	if err != nil {
+		return err
+	}
+	deletedBefore, err := c.store.FindDeletedBefore(ctx)
 	if err != nil {
 		return err
 	}
@@ -147,5 +158,7 @@ func (c *Service) loadProgress(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.disks = disks
+	c.deletedBefore = deletedBefore
+	c.reloads.Add(1)
 	return nil
 }

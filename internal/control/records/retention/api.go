@@ -72,7 +72,7 @@ func seesErasure(s *state.State, op *state.Operator, x *api.RetentionErasure) bo
 
 // retentionSays describes what belongs to each class.
 var retentionSays = map[string]string{
-	"requests":  "Gateways keep pseudonymized request records for the time set in gateway.record.keep. The control plane keeps its log of signals and its usage table for this rule's period, or for 30 and 90 days without a rule. Only a legal hold on everything keeps these two for longer.",
+	"requests":  "Gateways keep pseudonymized request records for the time set in gateway.record.keep. The control plane keeps its log of signals and its usage table for this rule's period, or for 30 and 90 days without a rule. ClickHouse, if you use it, keeps request records for control.requests.keep, unless this rule is shorter. A legal hold on everything keeps these three for longer.",
 	"incidents": "This class covers files, personal notes, public reports and appeals. The retention period starts when the incident or case is closed, or the appeal is decided. Audit log entries are not erased.",
 	"evidence":  "This class covers evidence snapshots. The retention period starts once a snapshot is recorded and its incident is closed.",
 	"prompts":   "This class covers system prompts and transcripts in evidence snapshots. Without a retention rule, they are kept as long as the snapshot.",
@@ -107,6 +107,7 @@ func (c *Service) retentionView(op *state.Operator, class, st string, limit int)
 	return core.Read(c.Core, func(s *state.State) *api.Retention {
 		now := c.EarliestNow()
 		v.Clock, v.PlanVersion = retentionClock(s, now), s.Plan.Version()
+		v.Store = c.describeStore(s, op, now)
 		at := map[string]int{}
 		for _, name := range plan.RetentionClasses {
 			at[name] = len(v.Classes)

@@ -37,14 +37,14 @@ const (
 // holdable returns the incident of what a legal hold should cover, if any. For something
 // that the operator may not see, the error is the same as if it did not exist.
 func (c *Service) holdable(s *state.State, op *state.Operator, of string) (in string, err error) {
-	kinds := slices.DeleteFunc(append([]string{everything}, plan.RetentionClasses...), func(class string) bool { return class == "requests" })
+	kinds := slices.DeleteFunc(append([]string{everything}, plan.RetentionClasses...), func(class string) bool { return class == "requests" && !c.requests.IsOn() })
 	none := func() error {
 		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot be placed under a legal hold. Use a class of records, the word everything, or the ID of an incident (i-7), an evidence snapshot (e-3) or a concern (k-2).", kinds...).WithNear(of)
 	}
 	kind, _, _ := strings.Cut(of, "-")
 	switch {
-	case of == "requests":
-		return "", api.BadField("of", "Legal holds cannot cover requests, because gateways store them. To keep requests longer, increase gateway.record.keep on the gateways, or take an evidence snapshot.", kinds...)
+	case of == "requests" && !c.requests.IsOn():
+		return "", api.BadField("of", "Legal holds cannot cover requests, because gateways store them. To keep requests longer, increase gateway.record.keep on the gateways, store them in ClickHouse with control.requests.store, or take an evidence snapshot.", kinds...)
 	case slices.Contains(kinds, of):
 		return "", nil
 	case kind == "i":
@@ -102,14 +102,9 @@ func (c *Service) placeLegalHold(cl *core.Call, b api.NewRecordHold) (api.Record
 		return api.RecordHold{}, err
 	}
 	placed := c.showHold(id)
-	placed.NotKept = notKeptByHolds
+	placed.NotKept = core.Read(c.Core, func(s *state.State) string { return c.describeNotKept(s, placed.Of) })
 	return placed, nil
 }
-
-// notKeptByHolds names the records that no legal hold protects.
-const notKeptByHolds = "A legal hold does not keep what only gateways have: request records, transcripts and callers' traits. " +
-	"These still expire, and are lost when a gateway is replaced without its disk. " +
-	"Export the requests that you need, and save transcripts in an evidence snapshot."
 
 func (c *Service) showHold(id string) api.RecordHold {
 	return core.Read(c.Core, func(s *state.State) api.RecordHold {

@@ -55,11 +55,11 @@ func (c *Service) keepRetention(ctx context.Context) {
 
 // Retain makes one pass: it writes the necessary notices, then erases what is due.
 func (c *Service) Retain(ctx context.Context, k *Keeper) error {
-	var rules int
+	var hasRules bool
 	var trouble string
 	c.View(func(s *state.State) {
 		early := c.EarliestNow()
-		rules = len(s.Retention.Rules)
+		hasRules = s.Retention.WatchesClock()
 		trouble = clockTrouble(s, early)
 	})
 	if trouble != k.said && trouble != "" {
@@ -67,11 +67,11 @@ func (c *Service) Retain(ctx context.Context, k *Keeper) error {
 	}
 	k.said = trouble
 	pause := trouble
-	if rules == 0 { // Nothing would be erased anyway.
+	if !hasRules { // Nothing would be erased anyway.
 		pause = ""
 	}
 	c.SetFault(clockFault, pause)
-	if rules == 0 || trouble != "" {
+	if !hasRules || trouble != "" {
 		return nil
 	}
 	if _, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return c.retentionNotes(s), nil }); err != nil {
@@ -116,7 +116,7 @@ func (c *Service) retentionNotes(s *state.State) []core.Draft {
 			return []core.Draft{{Kind: entry.TypeRetentionNoticed, Body: state.Nothing{}}}
 		}
 	}
-	if gap := c.EarliestNow().Sub(s.Last); gap >= observeEvery && gap <= state.MaxClockGap && len(s.Retention.Rules) > 0 {
+	if gap := c.EarliestNow().Sub(s.Last); gap >= observeEvery && gap <= state.MaxClockGap && s.Retention.WatchesClock() {
 		return []core.Draft{{Kind: entry.TypeRetentionSeen, Body: state.Nothing{}}}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/records/evidence"
+	"andon/internal/control/records/requeststore"
 	"andon/order"
 )
 
@@ -16,12 +17,13 @@ type Service struct {
 	*core.Core
 	casework *casework.Service
 	evidence *evidence.Service
+	requests *requeststore.Service
 	Erasures *order.Erasures // copies of erasures outside of the data folder
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, evidence *evidence.Service) *Service {
-	return &Service{Core: c, casework: casework, evidence: evidence}
+func New(c *core.Core, casework *casework.Service, evidence *evidence.Service, requests *requeststore.Service) *Service {
+	return &Service{Core: c, casework: casework, evidence: evidence, requests: requests}
 }
 
 // Module returns the package's routes, actions and jobs.
@@ -29,6 +31,10 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes:  slices.Concat(c.scheduleRoutes(), c.holdRoutes(), c.erasureRoutes()),
 		Actions: map[string]core.Action{"erase": core.TypedAction(c.doErase), "release": core.TypedAction(c.doRelease)},
-		Jobs:    []core.Job{{Name: "retention", Run: c.keepRetention}, {Name: "erasures", Run: c.finishInterrupted}},
+		Jobs: []core.Job{
+			{Name: "retention", Run: c.keepRetention},
+			{Name: "erasures", Run: c.finishInterrupted},
+			{Name: "retention in ClickHouse", Run: c.keepStoreRetention},
+		},
 	}
 }

@@ -14,6 +14,7 @@ import (
 type entry struct {
 	record.Row
 	record.Facts
+	received int64 // when it was inserted, in Unix ns by the control plane's clock
 }
 
 // column is a column of a table. Migrate adds a new one to existing tables, whose rows then have its zero value.
@@ -93,7 +94,9 @@ var factColumns = []column{
 }
 
 // requestColumns are all columns of the table requests.
-var requestColumns = slices.Concat(rowColumns, factColumns)
+var requestColumns = slices.Concat(rowColumns, factColumns, []column{
+	{"received", "Int64", packedTime, func(e *entry) any { return &e.received }},
+})
 
 // Expressions for values that have no column.
 const (

@@ -49,7 +49,7 @@ var tables = []table{{
 	},
 	engine:     "ReplacingMergeTree",
 	sortingKey: "gateway, store",
-}}
+}, deletionsTable}
 
 // Definition returns the statements that create Andon's tables.
 func Definition() string {

@@ -13,6 +13,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"andon/internal/domain/record"
 	"andon/internal/lib/clickhouse"
@@ -39,6 +40,7 @@ func (w *Warehouse) Insert(ctx context.Context, rows []record.Row) error {
 		reader  record.RowReader
 		next    entry
 	)
+	next.received = time.Now().UnixNano()
 	for i := range rows {
 		facts, err := reader.FindFacts(&rows[i])
 		if err != nil {

@@ -1,0 +1,106 @@
+package requeststore
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/record"
+	"andon/internal/domain/record/warehouse"
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// Nothing stores which erasures are done. Each pass compares the audit log's erasures with the table itself, so no
+// restart, lost response or restored backup can leave one out.
+
+// erasureWait is how long a command waits for ClickHouse to erase a user.
+const erasureWait = 5 * time.Second
+
+// listErasures returns the audit log's erasures of end users.
+func (c *Service) listErasures() []order.ErasedUser {
+	return core.Read(c.Core, func(s *state.State) []order.ErasedUser { return s.Disclosures.Erasures() })
+}
+
+// insertRows is the only place where records enter ClickHouse. It first erases users from those that arrive late.
+func (c *Service) insertRows(ctx context.Context, rows []record.Row) error {
+	c.inserting <- struct{}{}
+	defer func() { <-c.inserting }()
+	warehouse.NewErasures(c.listErasures()).EraseRows(rows)
+	return c.store.Insert(ctx, rows)
+}
+
+// awaitInsert waits until the current insert, if any, has ended.
+func (c *Service) awaitInsert() {
+	c.inserting <- struct{}{}
+	<-c.inserting
+}
+
+// runErasure erases end users from ClickHouse until ctx ends.
+func (c *Service) runErasure(ctx context.Context) {
+	c.runUpkeep(ctx, upkeep{
+		failure:      "erased end users cannot be removed from ClickHouse",
+		countReasons: func() int64 { return c.reloads.Load() + int64(len(c.listErasures())) },
+		runPass:      c.eraseUsers,
+	})
+}
+
+// eraseUsers makes one pass of runErasure.
+func (c *Service) eraseUsers(ctx context.Context) error {
+	all := warehouse.NewErasures(c.listErasures())
+	if len(all) == 0 {
+		return nil
+	}
+	c.awaitInsert() // It may have begun before the latest erasure.
+	unfinished, err := c.store.FindUnfinished(ctx, all)
+	if err != nil {
+		return err
+	}
+	finished := maps.Clone(all)
+	for user := range unfinished {
+		delete(finished, user)
+	}
+	c.confirmErasures(finished)
+	err = c.store.Erase(ctx, unfinished)
+	if err == nil {
+		c.confirmErasures(all)
+	}
+	return err
+}
+
+// confirmErasures replaces the erasures that ClickHouse is known to have finished.
+func (c *Service) confirmErasures(finished warehouse.Erasures) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.erased = finished
+}
+
+// ListPendingErasures returns the pseudonyms of the users whose erasure ClickHouse has not confirmed to this process.
+func (c *Service) ListPendingErasures(s *state.State) (users []string) {
+	if !c.IsOn() {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range s.Disclosures.Erasures() {
+		if !c.erased.Includes(e) {
+			users = append(users, e.User)
+		}
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
+}
+
+// AwaitErasure waits until ClickHouse has erased a user, but at most erasureWait. The caller must not hold a lock.
+func (c *Service) AwaitErasure(ctx context.Context, user string) {
+	ctx, cancel := context.WithTimeout(ctx, erasureWait)
+	defer cancel()
+	for c.IsOn() && slices.Contains(core.Read(c.Core, c.ListPendingErasures), user) {
+		if timex.Sleep(ctx, upkeepPoll) != nil {
+			return
+		}
+	}
+}
