@@ -10,7 +10,7 @@ import (
 type RequestList struct {
 	Requests    []order.RecordedRequest `json:"requests"`
 	Next        string                  `json:"next,omitempty"` // there are more: send this value as after
-	Since       time.Time               `json:"since,omitzero"` // from this time on, the gateways that answered have all their requests; missing: none answered
+	Since       time.Time               `json:"since,omitzero"` // from this time on, the gateways that answered, together with ClickHouse, have all their requests; missing: none answered
 	Total       int64                   `json:"total"`          // number of requests that match, on all pages
 	Callers     []order.RequestCaller   `json:"callers"`        // who made them, the most requests first; at most 100
 	CallerCount int64                   `json:"caller_count"`   // number of different callers on all pages
@@ -23,7 +23,9 @@ type RequestList struct {
 
 	CallerCountEstimated bool      `json:"caller_count_estimated,omitzero"` // caller_count is not exact: there are more than 4,096 callers, or an older gateway has more than 1,000
 	UnreadBefore         time.Time `json:"unread_before,omitzero"`          // the search used up its budget; to go on, raise budget or send this value as until
-	OlderDeleted         bool      `json:"older_deleted,omitzero"`          // a gateway has deleted records from before since
+	OlderDeleted         bool      `json:"older_deleted,omitzero"`          // records from before since have been deleted
+
+	FromClickHouse bool `json:"from_clickhouse,omitzero"` // the answer includes the records in ClickHouse
 }
 
 // HeaderProgress is a request header of an export. If it is "true", the export has a line {"progress": ExportProgress}

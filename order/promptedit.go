@@ -158,6 +158,24 @@ type ChangeFilter struct {
 	Count     bool      `json:"count,omitzero"`      // asks for ChangeCounts.Groups instead of requests
 }
 
+// ClassifyPrompts says for each prompt that the filter knows whether it has the edit.
+func (f *ChangeFilter) ClassifyPrompts() map[PromptHash]bool {
+	hasEdit := map[PromptHash]bool{}
+	if f.Edit.IsEmpty() {
+		return hasEdit
+	}
+	hasEdit[NoPrompt] = f.Edit.IsIn(nil)
+	for _, key := range f.Keys {
+		for _, hash := range key.Hashes.Earlier {
+			hasEdit[hash] = false
+		}
+		for _, hash := range key.Hashes.Changed {
+			hasEdit[hash] = true
+		}
+	}
+	return hasEdit
+}
+
 // ChangedKey is an API key whose system prompt has changed.
 type ChangedKey struct {
 	Key    string       `json:"key"`

@@ -133,7 +133,8 @@ type RequestsAsk struct {
 
 	// Cutoffs leaves out the requests that ClickHouse has answered for. It needs FeatureCutoffs.
 	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
-	// Cutoff is the answering gateway's own entry of Cutoffs. Unlike Since, it does not move the slots of Usage.
+	// Cutoff leaves out earlier requests, as Since does, but does not move the slots of Usage. A gateway sets it to
+	// its own entry of Cutoffs.
 	Cutoff time.Time `json:"-"`
 
 	// Export asks the gateways that it names for a page of all their records, including those on

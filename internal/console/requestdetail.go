@@ -101,6 +101,12 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 		if hold := findOpenHold(v, id); hold != "" {
 			return &stillHeldError{hold}
 		}
+		if list.FromClickHouse {
+			return problem("not_found", "Neither ClickHouse nor a gateway that responded has a record of request "+api.Short(id)+".")
+		}
+		if slices.ContainsFunc(list.Missing, func(gap api.MissingRecord) bool { return gap.Kind == api.GapStoreDown }) {
+			return problem("not_answered", "No gateway remembers request "+api.Short(id)+", and ClickHouse could not be searched. Try again later.")
+		}
 		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests.")
 	}
 	r := list.Requests[at]

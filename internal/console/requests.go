@@ -115,6 +115,13 @@ type requestsData struct {
 	Open    *requestDetail
 	Callers requestCallers
 	APIKey  *api.Key // the key that the filter names, if Andon has issued it
+
+	isLongPeriod bool // ClickHouse has searched several days.
+}
+
+// OfferedMonths reports whether the period is one of those that the page offers with ClickHouse.
+func (d *requestsData) OfferedMonths() bool {
+	return d.List.FromClickHouse && slices.Contains(d.Card.Ranges(), d.Since)
 }
 
 // Application returns the application that APIKey belongs to, or "".
@@ -214,6 +221,11 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 	if err != nil {
 		return err
 	}
+	d.Card.hasMonths = d.List.FromClickHouse
+	d.isLongPeriod = d.List.FromClickHouse && until.Sub(since) > 48*time.Hour
+	if d.List.FromClickHouse && d.Budget != "" { // Otherwise the chart of a long period could never be complete.
+		query.Set("budget", d.Budget)
+	}
 	query.Del("after")
 	query.Set("slot", strconv.Itoa(int(slot.Seconds())))
 	if err := d.readTotals(v, query); err != nil {
@@ -307,8 +319,10 @@ func requestLink(id, list string) string {
 // With returns the address of the first page with one parameter changed.
 func (d *requestsData) With(name, value string) string { return d.link("after", "", name, value) }
 
-// IsLongSearch reports whether the page costs the gateways too much to be read again every few seconds.
-func (d *requestsData) IsLongSearch() bool { return d.Budget != "" || !d.List.UnreadBefore.IsZero() }
+// IsLongSearch reports whether the page costs too much to be read again every few seconds.
+func (d *requestsData) IsLongSearch() bool {
+	return d.Budget != "" || d.isLongPeriod || !d.List.UnreadBefore.IsZero()
+}
 
 // MaxBudget returns the seconds of the longest search.
 func (d *requestsData) MaxBudget() string { return strconv.Itoa(int(order.MaxSearchBudget.Seconds())) }

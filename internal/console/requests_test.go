@@ -58,13 +58,13 @@ func TestWhatIsMissingIsSaidShortly(t *testing.T) {
 	for i := range 100 {
 		all = append(all, api.MissingRecord{Gateway: fmt.Sprint("gw-", i), Why: "it runs an earlier release"})
 	}
-	if got := lacks(all); len(got) != 1 || got[0].Gateways != "all requests of gw-0, gw-1, gw-2, 97 other gateways" {
+	if got := lacks(all, all[0].Until); len(got) != 1 || got[0].Gateways != "all requests of gw-0, gw-1, gw-2, 97 other gateways" {
 		t.Errorf("%+v", got)
 	}
 	for i := range all {
 		all[i].Why = fmt.Sprint("reason ", i)
 	}
-	if got := lacks(all); len(got) != 4 || got[3].Gateways != "requests of 97 other gateways" {
+	if got := lacks(all, all[0].Until); len(got) != 4 || got[3].Gateways != "requests of 97 other gateways" {
 		t.Errorf("%+v", got)
 	}
 	for i := range all {
@@ -72,7 +72,7 @@ func TestWhatIsMissingIsSaidShortly(t *testing.T) {
 		all[i].Until = time.Date(2026, 11, 20, 11, 0, i, 0, time.UTC)
 	}
 	const want = "the requests before 11:01:39 of gw-99 (and earlier ones of gw-0, gw-1, gw-2 and 96 more)"
-	if got := lacks(all); len(got) != 1 || got[0].Gateways != want {
+	if got := lacks(all, all[0].Until); len(got) != 1 || got[0].Gateways != want {
 		t.Errorf("after a rolling update: %+v", got)
 	}
 }
@@ -92,4 +92,20 @@ func TestCustomerUsage_ShowsItsGapsAndItsCommand(t *testing.T) {
 	a["/usage/customers"] = api.CustomerUsage{Missing: []api.MissingRecord{{Gateway: "gw-3", Why: "the gateway did not respond"}}}
 	says(t, a.page(t, "/customers?model=sim-large&since=7d"),
 		"may omit some requests from gateway gw-3, because the gateway did not respond.", "andon callers usage --model sim-large --since 7d")
+}
+
+func TestRequests_OffersMonthsAndDatesGapsWithClickHouse(t *testing.T) {
+	a := traffic()
+	if page := a.page(t, "/requests"); strings.Contains(page, "90d") {
+		t.Errorf("without ClickHouse, the page offers 90 days:\n%s", page)
+	}
+	yesterday := night.Add(-24 * time.Hour)
+	a["/requests"] = api.RequestList{FromClickHouse: true, Missing: []api.MissingRecord{
+		{Gateway: "gw-1", Why: "it was killed", Since: yesterday, Until: yesterday.Add(2 * time.Second)},
+		{Gateway: "gw-2", Why: "it is silent", Since: night},
+	}}
+	says(t, a.page(t, "/requests?since=30d"), "90d", "Show the last 90 days",
+		"between 20 Dec 03:14:07 and 20 Dec 03:14:09 of gw-1", "the latest requests of gw-2")
+	a["/requests"] = api.RequestList{Missing: []api.MissingRecord{{Gateway: api.StoreName, Kind: api.GapStoreDown, Why: "it is down"}}}
+	says(t, a.page(t, "/requests"), "Missing the requests that only ClickHouse has: it is down")
 }

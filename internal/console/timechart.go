@@ -209,6 +209,9 @@ func (c *timeChart) Times() (ticks []chartTick) {
 func (c *timeChart) Incomplete() float64 {
 	until := c.start()
 	for _, m := range c.Missing {
+		if m.Since.After(c.start()) { // A few lost seconds must not shade the months before them.
+			continue
+		}
 		if m.Until.IsZero() {
 			return 100
 		}

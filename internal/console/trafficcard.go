@@ -84,6 +84,9 @@ type trafficCard struct {
 	Breakdowns []choice          // those that the page offers
 	Breakdown  *trafficBreakdown // nil for the total
 
+	hasMonths bool // ClickHouse has answered.
+
+	now     time.Time
 	start   time.Time
 	traffic *api.Traffic
 	filters map[string]string // other parameters of the page, which links keep
@@ -96,7 +99,21 @@ type trafficFigure struct {
 }
 
 // Ranges returns the values of since that the page offers.
-func (*trafficCard) Ranges() []string { return []string{"15m", "1h", "6h", "24h", "7d"} }
+func (card *trafficCard) Ranges() []string {
+	ranges := []string{"15m", "1h", "6h", "24h", "7d"}
+	if card.hasMonths {
+		ranges = append(ranges, "30d", "90d")
+	}
+	return ranges
+}
+
+// MaxDays returns the length of the longest of Ranges.
+func (card *trafficCard) MaxDays() int {
+	if card.hasMonths {
+		return 90
+	}
+	return 7
+}
 
 // Link returns the page's address with another time range or chart.
 func (card *trafficCard) Link(since, chart string) string {
@@ -134,6 +151,7 @@ func (v *visit) newTrafficCard(corrections []api.Correction) (*trafficCard, erro
 	if !slices.ContainsFunc(card.Figures, func(f trafficFigure) bool { return f.Name == card.Selected }) {
 		return nil, problem("invalid_query", "The chart must be requests, errors, latency, tokens or spend.")
 	}
+	card.now = v.Now()
 	card.By = given.Get("by")
 	if !slices.ContainsFunc(breakdownChoices, func(c choice) bool { return c.Value == card.By }) {
 		return nil, problem("invalid_query", "Traffic can be broken down only by model or by org.")
@@ -314,7 +332,7 @@ func (card *trafficCard) addUsage(u *api.Usage) {
 	case total.Unpriced > 0:
 		card.setFigure("spend", "", "Price unknown")
 	}
-	for _, gap := range lacks(subtractMissing(u.Missing, card.Missing)) {
+	for _, gap := range lacks(subtractMissing(u.Missing, card.Missing), card.now) {
 		card.Warnings = append(card.Warnings, "Latency, tokens and spend are missing "+gap.Gateways+": "+sentence(gap.Why))
 	}
 	card.drawUsage(u)

@@ -3,6 +3,7 @@ package console
 import (
 	"html/template"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ func (s *site) trafficFunctions() template.FuncMap {
 	return template.FuncMap{
 		"segment":        url.PathEscape, // of an address
 		"price":          pricetext.Describe,
-		"lacks":          lacks,
+		"lacks":          func(missing []api.MissingRecord) []lack { return lacks(missing, s.Now()) },
 		"isUnknownModel": func(name string) bool { return name == order.UnknownModel },
 		"rateErrors":     rateErrors,
 		"took":           func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
@@ -63,7 +64,7 @@ type lack struct {
 const mostLacks = 3
 
 // lacks says in a few lines whose requests an answer lacks, however many gateways there are.
-func lacks(missing []api.MissingRecord) (out []lack) {
+func lacks(missing []api.MissingRecord, now time.Time) (out []lack) {
 	byReason := map[gapReason][]recordgap.Group{}
 	var reasons []gapReason
 	for _, gap := range recordgap.Merge(missing) {
@@ -81,7 +82,7 @@ func lacks(missing []api.MissingRecord) (out []lack) {
 		gaps := byReason[reason]
 		unnamed -= len(gaps) + len(gaps[0].Others)
 		if reason.hasEnd {
-			out = append(out, describeEndedGap(gaps[0]))
+			out = append(out, describeEndedGap(gaps[0], now))
 		} else {
 			out = append(out, describeOpenGaps(gaps))
 		}
@@ -96,19 +97,29 @@ type gapReason struct {
 }
 
 // describeEndedGap describes the gateways whose requests are missing until a time.
-func describeEndedGap(gap recordgap.Group) lack {
-	what := "the requests before " + gap.Until.UTC().Format("15:04:05") + " of " + gap.Gateway
+func describeEndedGap(gap recordgap.Group, now time.Time) lack {
+	what := "the requests " + recordgap.DescribePeriod(gap.MissingRecord, func(t time.Time) string { return second(t, now) })
+	if gap.Gateway != api.StoreName {
+		what += " of " + gap.Gateway
+	}
 	if len(gap.Others) > 0 {
 		what += " (and earlier ones of " + gap.NameOthers() + ")"
 	}
 	return lack{what, gap.Why}
 }
 
-// describeOpenGaps describes the gateways whose requests are all missing for one reason.
+// describeOpenGaps describes the gateways whose requests are missing until now for one reason.
 func describeOpenGaps(gaps []recordgap.Group) lack {
+	if gaps[0].Gateway == api.StoreName {
+		return lack{"the requests that only ClickHouse has", gaps[0].Why}
+	}
+	what := "the latest requests of "
+	if slices.ContainsFunc(gaps, func(gap recordgap.Group) bool { return gap.Since.IsZero() }) {
+		what = "all requests of "
+	}
 	names := slicesx.Map(gaps, func(gap recordgap.Group) string { return gap.Gateway })
 	if more := len(names) - mostLacks; more > 1 {
 		names = append(names[:mostLacks], words.Plural(int64(more), "other gateway"))
 	}
-	return lack{"all requests of " + strings.Join(names, ", "), gaps[0].Why}
+	return lack{what + strings.Join(names, ", "), gaps[0].Why}
 }

@@ -70,7 +70,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.requestStore = requeststore.New(k, c.fleet)
 	c.signals = signallog.New(k, c.fleet)
 	c.usage = usage.New(k, c.fleet, c.signals)
-	c.traffic = traffic.New(k, c.fleet)
+	c.traffic = traffic.New(k, c.fleet, c.requestStore)
+	c.fleet.FindStored = c.traffic.FindStored
 	c.namedlist = namedlist.New(k, c.fleet, c.traffic)
 	c.trust = trust.New(k, c.fleet, c.operators)
 	c.fleet.OrderKey = c.trust.OrderKey

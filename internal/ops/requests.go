@@ -80,7 +80,7 @@ var GetPointReport = declare[None, api.GatewayReport](Spec{
 	},
 })
 
-var requestBudget = number("budget", "seconds for which each gateway may search its records, newest first; 0 reads only those in memory; default: 1", 0, int(order.MaxSearchBudget/time.Second))
+var requestBudget = number("budget", "seconds for which ClickHouse and each gateway may search their records, newest first; with 0, gateways read only their memory; default: 1, or 5 for ClickHouse if since is set", 0, int(order.MaxSearchBudget/time.Second))
 
 var requestUntil = query("until", "only requests that ended before this time")
 
@@ -89,7 +89,8 @@ var ListRequests = declare[None, api.RequestList](Spec{
 	ID:      "listRequests",
 	Summary: "List completed requests and their callers",
 	Details: "Gateways keep metadata about recent requests, with pseudonyms for users and without prompts or " +
-		"responses. A search goes back as far as `budget` allows. In the response, `since` and `missing` say what it covers.",
+		"responses. ClickHouse keeps it for longer, if it is configured. " +
+		"A search goes back as far as `budget` allows. In the response, `since` and `missing` say what it covers.",
 	Permission: mayExplainRequests,
 	Params: []Param{
 		requestModelFilter,

@@ -44,7 +44,7 @@ func (c *command) showSearchProgress(budget time.Duration) (stop func()) {
 			case <-done:
 				return
 			case <-time.After(time.Second):
-				progress.Show("Searching the gateways' records: %s of at most %s", used, budget)
+				progress.Show("Searching the request records: %s of at most %s", used, budget)
 			}
 		}
 	})

@@ -183,7 +183,7 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 	f.BoolVar(&o.callers, "callers", false, "list the callers instead of their requests")
 	f.IntVar(&o.limit, "limit", 50, "maximum number of results, up to 500")
 	f.StringVar(&o.export, "export", "", "write every matching request to this new `FILE`")
-	f.DurationVar(&o.budget, "budget", time.Second, "how long gateways may search their records, up to 30s")
+	f.DurationVar(&o.budget, "budget", time.Second, "how long the search may take, up to 30s")
 	o.like.add(cmd)
 	addSearchFlags(cmd, &o.search)
 	names := strings.Fields(shown)

@@ -56,11 +56,9 @@ func (c *command) exportRequests(ctx context.Context, request ops.Request[api.Re
 	} else {
 		c.Printf("Exported %s to %s.\n", words.Plural(result.Requests, "request"), name)
 		for _, m := range recordgap.Merge(result.Missing) {
-			when := ""
-			if !m.Until.IsZero() {
-				when = " before " + m.Until.Format(time.RFC3339)
-			}
-			c.PrintWarning("The export may lack requests from gateway %s%s, because %s.%s", m.Gateway, when, term.Prose(m.Why), describeOtherGateways(m))
+			period := recordgap.DescribePeriod(m.MissingRecord, func(t time.Time) string { return t.Format(time.RFC3339) })
+			source := words.Join(" ", recordgap.NameSource(m.MissingRecord), period)
+			c.PrintWarning("The export may lack requests from %s, because %s.%s", source, term.Prose(m.Why), describeOtherGateways(m))
 		}
 	}
 	if len(result.Missing) > 0 {

@@ -137,7 +137,7 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 		c.suggestInvestigation(l)
 	}
 	if (isEmpty || l.OlderDeleted && o.since == "") && !l.Since.IsZero() && l.UnreadBefore.IsZero() {
-		c.Printf("The gateways' records cover the time since %s.\n", c.Clock(l.Since))
+		c.Printf("The records cover the time since %s.\n", c.Clock(l.Since))
 	}
 	if isEmpty && o.model != "" && !o.answered {
 		c.PrintHint("--model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.")
@@ -348,11 +348,16 @@ func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 			break
 		}
 		unnamed -= 1 + len(gap.Others)
-		what := "all requests"
-		if !gap.Until.IsZero() {
-			what = "requests before " + gap.Until.Local().Format("2006-01-02 15:04:05")
+		if gap.Kind == api.GapStoreDown {
+			c.PrintWarning("The results have only what the gateways still keep, because ClickHouse could not be searched (%s).", term.Prose(gap.Why))
+			continue
 		}
-		c.PrintWarning("The results omit %s from gateway %s (%s).%s", what, gap.Gateway, term.Prose(gap.Why), describeOtherGateways(gap))
+		what := "all requests"
+		period := recordgap.DescribePeriod(gap.MissingRecord, func(t time.Time) string { return t.Local().Format(time.DateTime) })
+		if period != "" {
+			what = "requests " + period
+		}
+		c.PrintWarning("The results omit %s from %s (%s).%s", what, recordgap.NameSource(gap.MissingRecord), term.Prose(gap.Why), describeOtherGateways(gap))
 	}
 	if lost > 0 {
 		c.PrintWarning("The results may be incomplete, because gateways could not record %s.", words.Plural(lost, "request"))

@@ -18,7 +18,7 @@
   const showSearch = (budget) => {
     const { show } = openProgress("Search requests", () => location.reload());
     let used = 0;
-    const count = () => show(used > budget ? "Loading the results." : `Searching the gateways' records: ${used++} of at most ${budget} seconds.`);
+    const count = () => show(used > budget ? "Loading the results." : `Searching the request records: ${used++} of at most ${budget} seconds.`);
     count();
     setInterval(count, 1000);
   };

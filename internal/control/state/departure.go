@@ -44,6 +44,9 @@ func (h *fleetHistory) FindJoining(gateway string) (at time.Time, isLater bool) 
 	return at, at.After(h.firstJoined)
 }
 
+// FindFirstJoining returns when the installation got its first gateway.
+func (h *fleetHistory) FindFirstJoining() time.Time { return h.firstJoined }
+
 // describeGateway lists a gateway, or replaces its description.
 func (s *State) describeGateway(b *entry.PointBody, at time.Time) {
 	h := &s.Fleet

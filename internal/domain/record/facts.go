@@ -12,6 +12,7 @@ import (
 type Facts struct {
 	Variant       uint32 // tells apart the rows with the same end, Boot and Number
 	IsReplacement bool   // See ResponseBlocked.
+	IsTraffic     bool   // Charts count it.
 
 	Org, Key, App string
 	Kind          uint8 // index in order.Outcomes
@@ -39,6 +40,7 @@ func (r *RowReader) FindFacts(from *Row) (Facts, error) {
 	}
 	facts := Facts{
 		IsReplacement:  p.replacesEarlier(),
+		IsTraffic:      isTraffic(p.req.Org, p.hook),
 		Org:            valid(p.req.Org),
 		Key:            p.req.Key,
 		App:            FindApplication(p.req.Attributes),

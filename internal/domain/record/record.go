@@ -266,8 +266,7 @@ func (r *Recorder) drainLocked() {
 
 // takeLocked adds a call as a row.
 func (r *Recorder) takeLocked(c *Call) {
-	// With evaluations, a stopped model would seem to serve callers. A hook's check calls no model.
-	if c.Request.Org != order.EvalOrg && c.Hook == "" {
+	if isTraffic(c.Request.Org, c.Hook) {
 		r.traffic.add(c.Name, kindOf(c.Outcome, len(c.Corrections) > 0), c.At.Add(c.Took))
 		if c.Code == ResponseBlocked {
 			r.traffic.fine.uncountServed(c.Name, c.At.UnixNano())

@@ -39,6 +39,10 @@ func kindOf(o Outcome, corrected bool) int {
 	return kindServed
 }
 
+// isTraffic reports whether charts count a call. With evaluations, a stopped model would seem to serve callers, and a
+// hook's check calls no model.
+func isTraffic(org, hook string) bool { return org != order.EvalOrg && hook == "" }
+
 // ended counts the calls that have ended, by model, kind and time: in slots of 10 seconds for
 // the last hour, and of a minute for as long as calls are stored.
 type ended struct {

@@ -42,6 +42,10 @@ func TestPricesFile_PricesEachVersionByItsOwnName(t *testing.T) {
 			t.Errorf("%s costs %v, want %v", name, got, want)
 		}
 	}
+	reported := k.ByName["m"].listVersionPrices()
+	if len(reported) != 3 || reported["m-old"].InputPerM != 3 || reported["m-oldest"] != nil {
+		t.Errorf("the control plane is told the prices %v", reported)
+	}
 	if k.Resolve("m-old").EffectivePrice.PerFileSearch == nil {
 		t.Error("a version lacks the model's own fee")
 	}

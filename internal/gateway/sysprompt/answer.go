@@ -122,23 +122,13 @@ func withholdUnedited(lines []order.PromptLine, edited []order.PromptHash) []ord
 
 // Classify says for each remembered prompt of a change's API keys whether it has the edit.
 func (d *Detector) Classify(f *order.ChangeFilter) map[order.PromptHash]bool {
-	hasEdit := map[order.PromptHash]bool{}
-	if f.Edit.IsEmpty() {
+	hasEdit := f.ClassifyPrompts()
+	if d == nil || f.Edit.IsEmpty() {
 		return hasEdit
 	}
-	hasEdit[order.NoPrompt] = f.Edit.IsIn(nil)
 	keys := map[string]bool{}
 	for _, key := range f.Keys {
 		keys[key.Key] = true
-		for _, hash := range key.Hashes.Earlier {
-			hasEdit[hash] = false
-		}
-		for _, hash := range key.Hashes.Changed {
-			hasEdit[hash] = true
-		}
-	}
-	if d == nil {
-		return hasEdit
 	}
 	d.comparing.Lock()
 	defer d.comparing.Unlock()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"andon/api"
@@ -135,17 +136,24 @@ func setTotal(v *api.Agent, total *order.SessionTotal) {
 }
 
 // findRecorded adds a session to the graph that only request records know. Gateways report a derived session with its
-// second request, but the record of its first one names it already.
+// second request, but the record of its first one names it already. ClickHouse also keeps sessions longer than the graph.
 func (c *Service) findRecorded(ctx context.Context, id, org string) error {
-	records, err := c.Traffic.SumSessions(ctx, order.SessionsAsk{IDs: []string{id}}, org, time.Time{}, 1)
+	const shortestTimeline = 2 // A timeline is searched for longer than totals.
+	records, err := c.Traffic.SumSessions(ctx, order.SessionsAsk{IDs: []string{id}}, org, time.Time{}, shortestTimeline)
 	if err != nil {
 		return err
+	}
+	isStoreDown := slices.ContainsFunc(records.Missing, func(gap api.MissingRecord) bool { return gap.Kind == api.GapStoreDown })
+	if isStoreDown && len(records.Totals) == 0 {
+		return api.NewProblem("not_answered", "No gateway knows the agent session "+strconv.Quote(api.Short(id))+
+			", and ClickHouse could not be searched. Check the complete ID, or try again later.")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, total := range records.Totals {
 		link := order.SessionLink{Org: total.Org, ID: total.ID, Key: total.Key, Model: total.Model}
 		if total.ID == id && valid(&link) {
+			c.graph.add(&link, total.First)
 			c.graph.add(&link, total.Last)
 		}
 	}

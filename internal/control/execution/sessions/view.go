@@ -173,7 +173,7 @@ func (c *Service) getAgentSession(cl *core.Call) (api.AgentTree, error) {
 	id := cl.R.PathValue("id")
 	org := q.Get("org")
 	v, counted := c.findTree(id, org)
-	if len(v.Sessions) == 0 && correction.IsDerivedSession(id) {
+	if len(v.Sessions) == 0 && (correction.IsDerivedSession(id) || c.Traffic.UsesClickHouse()) {
 		if err := c.findRecorded(ctx, id, org); err != nil {
 			return api.AgentTree{}, err
 		}

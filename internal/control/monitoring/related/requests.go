@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/lib/words"
@@ -102,7 +103,7 @@ func (c *Service) getUsage(cl *core.Call) (api.Usage, error) {
 // all: from the 20th name in an hour on, it returns an error unless that user was unmasked.
 func (c *Service) recordLookUp(cl *core.Call, who string, v *api.RequestList) error {
 	byKey := len(v.Callers) > 0 && !slices.ContainsFunc(v.Callers, func(k order.RequestCaller) bool { return k.Key != who })
-	if who == "" || byKey || requestID.MatchString(who) && v.Total <= 1 {
+	if who == "" || byKey || traffic.RequestID.MatchString(who) && v.Total <= 1 {
 		return nil
 	}
 	user, byName, _ := c.pseudonymOf(who) // without a key for pseudonyms, each look-up counts

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -171,5 +170,3 @@ func (c *Service) eraseUser(cl *core.Call, x api.NewUserErasure) (api.UserErasur
 	}
 	return api.UserErasure{}, err
 }
-
-var requestID = regexp.MustCompile(`^r-[0-9a-f]{8}-[0-9a-z]+$`)

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -59,7 +61,7 @@ const explainTime = 2 * time.Second
 // decisions. A request id begins with the boot id of its gateway. All live gateways are
 // asked, and each answers whether it remembers the request. So "not found" is never
 // answered while the gateway that knows the request is silent or disconnected. Without an error there is at
-// least one decision.
+// least one decision. If no gateway remembers the request, ClickHouse may have its record.
 func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err error) {
 	if err := api.CheckLine("id", id, 200); err != nil {
 		return v, err
@@ -81,14 +83,37 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 			v.Silent = append(v.Silent, name)
 		}
 	}
-	if len(v.Decisions) == 0 {
-		return v, explainNoDecision(api.Short(id), owner, v.Silent, answers)
+	if len(v.Decisions) > 0 {
+		return v, nil
 	}
+	unanswered := explainUnanswered(api.Short(id), owner, v.Silent, answers)
+	if c.Deliveries == nil {
+		return v, cmp.Or(unanswered, explainNotRemembered(api.Short(id), owner, answers))
+	}
+	stored, err := c.FindStored(ctx, id)
+	if err != nil {
+		return v, api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because no gateway remembers it and ClickHouse could not be searched (%s). Try again later.",
+			api.Short(id), NewStoreGap(err).Why))
+	}
+	if stored == nil || owner != "" && stored.Gateway != owner {
+		return v, cmp.Or(unanswered, c.explainNotStored(api.Short(id)))
+	}
+	v.Decisions = append(v.Decisions, *explain.FromRecord(stored.Gateway, id, stored))
 	return v, nil
 }
 
-// explainNoDecision returns the error for a request that no answer knows. Its code is not_answered if asking again may help.
-func explainNoDecision(id, owner string, silent []string, answers Answers[order.Decision]) error {
+// explainNotStored returns the error for a request that neither a gateway nor ClickHouse knows.
+func (c *Service) explainNotStored(id string) error {
+	advice := "It may be older than control.requests.keep. Check the ID against the andon-request-id response header."
+	losses := core.Read(c.Core, func(s *state.State) []api.MissingRecord { return c.ListStoredLosses(s, c.FindStoredPeriod()) })
+	if len(losses) > 0 {
+		advice += " The record may also be lost, because " + recordgap.Summarize(losses) + "."
+	}
+	return api.NewProblem("not_found", fmt.Sprintf("Neither ClickHouse nor a gateway has a record of request %s. %s", id, advice))
+}
+
+// explainUnanswered returns an error if a gateway that may know a request has not answered.
+func explainUnanswered(id, owner string, silent []string, answers Answers[order.Decision]) error {
 	unreachable := slicesx.Filter(answers.Gaps, func(gap api.MissingRecord) bool {
 		return gap.Kind.IsTemporary() && (owner == "" || gap.Gateway == owner)
 	})
@@ -100,7 +125,13 @@ func explainNoDecision(id, owner string, silent []string, answers Answers[order.
 			len(silent), len(answers.Asked), explainTime, strings.Join(words.FewItems(silent, 10), ", "), id))
 	case len(unreachable) > 0:
 		return api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because %s. Try again when all gateways are connected.", id, recordgap.Summarize(unreachable)))
-	case owner != "":
+	}
+	return nil
+}
+
+// explainNotRemembered returns the error for a request that no gateway knows.
+func explainNotRemembered(id, owner string, answers Answers[order.Decision]) error {
+	if owner != "" {
 		return api.NewProblem("not_found", fmt.Sprintf("Request %s was handled by gateway %s, which no longer has a record of it. Gateways keep only their most recent requests.", id, api.Short(owner)))
 	}
 	advice := "Gateways keep only their most recent requests. Check the ID against the andon-request-id response header."

@@ -5,6 +5,7 @@
 package fleet
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -71,6 +72,8 @@ type Service struct {
 
 	// Deliveries says which request records ClickHouse has. Package requeststore sets it, if ClickHouse is configured.
 	Deliveries Deliveries
+	// FindStored returns the record that ClickHouse has of a request, or nil. It comes from package traffic.
+	FindStored func(ctx context.Context, id string) (*order.RecordedRequest, error)
 
 	announcements announcements
 	noLeaseSince  time.Time // see watchForNoneLeft; zero while a gateway has a lease

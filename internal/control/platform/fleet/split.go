@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/controlconfig"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -54,6 +56,22 @@ func (c *Service) SplitRecords() *Split {
 	return split
 }
 
+// ExcludeOtherKeys leaves all their records to the gateways whose pseudonyms the control plane cannot make, and
+// reports whether there are any. A search by a user's name needs that. The caller holds no lock.
+func (c *Service) ExcludeOtherKeys(split *Split) (hasOthers bool) {
+	own := c.Cfg.Pseudonyms
+	c.View(func(*state.State) {
+		for name, p := range c.Points {
+			key := p.pseudonymKey()
+			if key != "" && (own == nil || key != own.ID()) {
+				split.Cutoffs[name] = time.Time{}
+				hasOthers = true
+			}
+		}
+	})
+	return hasOthers || own == nil
+}
+
 // covers reports whether ClickHouse has answered for all of a gateway's records in a period. s may be nil.
 func (s *Split) covers(gateway string, p Period) bool {
 	if s == nil {
@@ -72,6 +90,11 @@ func (s *Split) narrowGaps(gaps []api.MissingRecord) []api.MissingRecord {
 		gaps[i].Since = s.Cutoffs[gaps[i].Gateway].UTC()
 	}
 	return slices.DeleteFunc(gaps, func(gap api.MissingRecord) bool { return !gap.Until.IsZero() && !gap.Until.After(gap.Since) })
+}
+
+// FindStoredPeriod returns the period of which ClickHouse keeps request records, by control.requests.keep.
+func (c *Service) FindStoredPeriod() Period {
+	return Period{Since: c.Cfg.Now().Add(-cmp.Or(c.Cfg.Requests.Keep, controlconfig.DefaultRequestsKeep))}
 }
 
 // ListStoredLosses is ListLosses for an answer that includes the records in ClickHouse. The caller holds the state's lock.

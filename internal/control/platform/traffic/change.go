@@ -87,7 +87,10 @@ func (c *Service) ServesEarlierVersion(ctx context.Context, t change.Trace) bool
 		ask.Model = t.Model
 		ask.Answered = true
 		ask.Limit = 2
-		page, err := c.list(ctx, ask, true)
+		if c.UsesClickHouse() { // Earlier months would cost time, and their gaps do not matter.
+			ask.Since = t.At.Add(-comparedSpan)
+		}
+		page, err := c.list(ctx, recordQuery{ask: &ask, isBrief: true})
 		if err != nil || len(page.Missing) > 0 || len(page.Requests) == 0 {
 			return nil
 		}

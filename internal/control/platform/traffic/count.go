@@ -10,7 +10,7 @@ import (
 // Counted is what the gateways' records have of the requests that match a question.
 type Counted struct {
 	Total    int64
-	Answered int  // gateways that have a record and answered
+	Answered int  // gateways that have a record and answered, and ClickHouse
 	Lost     bool // one of them could not record all requests
 	Missing  []api.MissingRecord
 }
@@ -20,15 +20,14 @@ type Counted struct {
 func (c *Service) Callers(ctx context.Context, ask order.RequestsAsk) (callers []order.RequestCaller, more bool, err error) {
 	ask.Limit = 2 // the smallest page
 	ask.BudgetMS = defaultBudgetMS
-	v, err := c.list(ctx, ask, false)
+	v, err := c.list(ctx, recordQuery{ask: &ask})
 	if err != nil {
 		return nil, false, err
 	}
 	return v.Callers, v.CallerCount > int64(len(v.Callers)) || !v.UnreadBefore.IsZero(), nil
 }
 
-// Count asks the gateways how many recorded requests match. It waits at most two seconds. The caller
-// must not hold mu.
+// Count returns how many recorded requests match. The caller must not hold mu.
 func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, err error) {
 	ask.Oldest, ask.Limit = true, 1
 	ask.BudgetMS = defaultBudgetMS

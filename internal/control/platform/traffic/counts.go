@@ -11,6 +11,8 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -91,34 +93,29 @@ func slotFor(since, now time.Time) (time.Time, int) {
 	return since, longest
 }
 
-// count asks the gateways for their counts and adds them up.
+// count asks the gateways for their counts and adds them up. These counts are ready, so ClickHouse is asked only
+// for what the gateways no longer have.
 func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffic, error) {
 	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
 	by := map[string]*order.ModelTraffic{}
+	countedSince := order.Cutoffs{}
 	question := fleet.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Needs: fleet.KnowsRequests, Period: fleet.Period{Since: ask.Since}}
-	answers, err := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Traffic) fleet.Extent {
+	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *order.Traffic) fleet.Extent {
 		v.Lost += a.Lost
-		for i := range a.Models {
-			m := &a.Models[i]
-			if by[m.Model] == nil {
-				by[m.Model] = &order.ModelTraffic{Model: m.Model}
-			}
-			for _, o := range order.Outcomes {
-				switch list, sum := *m.Of(o), by[m.Model].Of(o); {
-				case len(list) != ask.Slots:
-				case *sum == nil:
-					*sum = list
-				default:
-					for slot, n := range list {
-						(*sum)[slot] += n
-					}
-				}
-			}
+		addCounts(by, a.Models, ask.Slots)
+		if a.Why == "" {
+			countedSince[gateway] = a.Since
 		}
 		return fleet.Extent{Why: a.Why, Since: a.Since, IsDeleted: a.Deleted}
 	})
 	if err != nil {
 		return nil, err
+	}
+	v.Missing = answers.Gaps
+	if c.UsesClickHouse() && slices.ContainsFunc(v.Missing, func(gap api.MissingRecord) bool { return !gap.Until.IsZero() }) {
+		var stored []order.ModelTraffic
+		stored, v.Missing = c.fillCounts(ctx, ask, countedSince, v.Missing)
+		addCounts(by, stored, ask.Slots)
 	}
 	for _, m := range by {
 		v.Models = append(v.Models, *m)
@@ -126,6 +123,53 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 	slices.SortFunc(v.Models, func(a, b order.ModelTraffic) int {
 		return cmp.Or(cmp.Compare(b.Sum(), a.Sum()), strings.Compare(a.Model, b.Model))
 	})
-	v.Missing = answers.Gaps
 	return v, nil
+}
+
+// addCounts adds the counts of one answer to the sums by model.
+func addCounts(by map[string]*order.ModelTraffic, models []order.ModelTraffic, slots int) {
+	for i := range models {
+		m := &models[i]
+		if by[m.Model] == nil {
+			by[m.Model] = &order.ModelTraffic{Model: m.Model}
+		}
+		for _, o := range order.Outcomes {
+			switch list, sum := *m.Of(o), by[m.Model].Of(o); {
+			case len(list) != slots:
+			case *sum == nil:
+				*sum = list
+			default:
+				for slot, n := range list {
+					(*sum)[slot] += n
+				}
+			}
+		}
+	}
+}
+
+// fillCounts returns ClickHouse's counts of the requests that no gateway has counted, and the gaps that remain.
+// countedSince has the start of each answering gateway's own counts.
+func (c *Service) fillCounts(ctx context.Context, ask *order.TrafficAsk, countedSince order.Cutoffs, gaps []api.MissingRecord) ([]order.ModelTraffic, []api.MissingRecord) {
+	delivered := c.fleet.SplitRecords().Cutoffs
+	stored, err := c.countInStore(ctx, ask, countedSince)
+	if err != nil {
+		gap := fleet.NewStoreGap(err)
+		for _, unfilled := range gaps {
+			gap.Until = timex.Later(gap.Until, unfilled.Until)
+		}
+		return nil, fleet.MergeGaps(append(gaps, gap))
+	}
+	var extent order.Requests
+	c.setStoreExtent(&extent)
+	remaining := listStoreGaps(&extent, ask.Since)
+	for _, gap := range gaps {
+		gap.Since = delivered[gap.Gateway].UTC()
+		if gap.Until.IsZero() || !gap.Kind.IsLoss() && gap.Until.After(gap.Since) {
+			remaining = append(remaining, gap)
+		}
+	}
+	c.View(func(s *state.State) {
+		remaining = append(remaining, c.fleet.ListStoredLosses(s, fleet.Period{Since: ask.Since})...)
+	})
+	return stored, fleet.MergeGaps(remaining)
 }

@@ -54,7 +54,7 @@ func (c *Service) Export(cl *core.Call) error {
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error {
 		for ; err == nil; page, err = x.readRound(ctx) {
 			err = x.writeRound(cl, w, page)
-			if err != nil || len(x.ask.Export) == 0 {
+			if err != nil || x.stored == nil && len(x.ask.Export) == 0 {
 				break
 			}
 		}
@@ -117,33 +117,90 @@ type export struct {
 	ask  order.RequestsAsk // Export has the gateways that have more.
 	gaps []api.MissingRecord
 
+	split  *fleet.Split       // nil: only gateways answer
+	stored *order.ExportPlace // where ClickHouse's part continues; nil after its last page
+
 	progress   api.ExportProgress
 	reportedAt time.Time // when the client last got the progress
 	hasBegun   bool
 }
 
-// newExport returns an export that starts with the oldest record of each gateway.
+// newExport returns an export that starts with the oldest record of ClickHouse, or else of each gateway.
 func (c *Service) newExport(ask order.RequestsAsk) *export {
-	sources, gaps := c.listSources(time.Time{})
 	ask.Oldest = true
 	ask.BudgetMS = 0 // A page reads at most one file.
-	ask.Export = map[string]order.ExportPlace{}
-	for _, name := range sources {
-		ask.Export[name] = order.ExportPlace{}
+	x := &export{Service: c, ask: ask}
+	if c.UsesClickHouse() {
+		x.split, x.gaps = c.splitRecords(&ask)
+		x.stored = &order.ExportPlace{}
 	}
-	return &export{Service: c, ask: ask, gaps: gaps}
+	return x
 }
 
-// readRound returns the next page of every gateway. It gives way to commands first.
+// readRound returns the next page of ClickHouse, and after its last one those of the gateways. It gives way to
+// commands first.
 func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, err error) {
 	x.Priority.Yield(ctx)
+	if x.stored != nil {
+		page = x.readStoredPage(ctx)
+	}
+	if x.ask.Export == nil {
+		x.chooseGateways()
+	}
+	if x.stored != nil {
+		return page, nil
+	}
+	rest, err := x.readGatewayPages(ctx)
+	return append(page, rest...), err
+}
+
+// chooseGateways decides which gateways the export asks, and notes the gaps that are known without asking.
+func (x *export) chooseGateways() {
+	question := fleet.Question{Needs: fleet.KnowsRequests, Split: x.split}
+	if x.split != nil {
+		question.Period = x.findPeriod(recordQuery{ask: &x.ask, split: x.split})
+	}
+	sources, gaps := x.fleet.ListAskable(question)
+	x.gaps = fleet.MergeGaps(slices.Concat(x.gaps, gaps))
+	x.ask.Export = map[string]order.ExportPlace{}
+	for _, name := range sources {
+		x.ask.Export[name] = order.ExportPlace{}
+	}
+}
+
+// readStoredPage returns the next page of ClickHouse. If the first page fails, the gateways export all that they have.
+func (x *export) readStoredPage(ctx context.Context) []order.RecordedRequest {
+	isFirst := x.ask.Export == nil
+	a, err := x.exportFromStore(ctx, x.ask, x.split, *x.stored)
+	if err != nil {
+		x.stored = nil
+		gap := fleet.NewStoreGap(err)
+		gap.Since = x.progress.Reached
+		x.gaps = fleet.MergeGaps(slices.Concat([]api.MissingRecord{gap}, x.gaps))
+		if isFirst {
+			x.split = nil
+		}
+		return nil
+	}
+	if isFirst {
+		x.gaps = append(x.gaps, listStoreGaps(a, x.ask.Start())...)
+	}
+	for i := range a.Requests {
+		a.Requests[i].User = order.Pseudonym(a.Requests[i].User)
+	}
+	x.stored = a.Next
+	x.progress.Reached = a.Reached
+	return a.Requests
+}
+
+// readGatewayPages returns the next page of every gateway.
+func (x *export) readGatewayPages(ctx context.Context) (page []order.RecordedRequest, err error) {
 	waiting := slices.AppendSeq([]string{}, maps.Keys(x.ask.Export))
 	x.ask.Limit = max(256, exportRound/max(1, len(waiting)))
 	next := map[string]order.ExportPlace{}
 	var reached []time.Time
-	gaps, err := x.readRecords(ctx, recordQuery{ask: &x.ask, only: waiting, within: exportTime}, func(a *order.Requests) {
+	gaps, err := x.askGateways(ctx, recordQuery{ask: &x.ask, only: waiting, within: exportTime, split: x.split}, func(a *order.Requests) {
 		for _, r := range a.Requests {
-			r.Gateway = a.Gateway
 			r.User = order.Pseudonym(r.User)
 			page = append(page, r)
 		}
@@ -203,10 +260,19 @@ func (c *Service) concealRequests(op *state.Operator, page []order.RecordedReque
 		for i := range page {
 			r := &page[i]
 			r.Corrections, r.Shadows = slices.DeleteFunc(r.Corrections, isHidden), slices.DeleteFunc(r.Shadows, isHidden)
-			if r.At.Before(erased[r.User]) {
-				r.User, r.TraceID, r.ProviderID = "", "", ""
-				r.SystemPrompt = "" // A personal prompt would link the requests.
-			}
+			concealErased(r, erased)
 		}
 	})
+}
+
+// concealErased removes what identifies the user of a request, if that user has since been erased.
+func concealErased(r *order.RecordedRequest, erased map[string]time.Time) {
+	if !r.At.Before(erased[order.Pseudonym(r.User)]) {
+		return
+	}
+	r.User = ""
+	r.TraceID = ""
+	r.ProviderID = ""
+	r.Session = ""
+	r.SystemPrompt = "" // A personal prompt would link the requests.
 }

@@ -72,7 +72,7 @@ func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []
 			ask.Oldest = true
 			ask.Limit = 2
 			ask.BudgetMS = evidenceBudgetMS
-			page, err := c.list(ctx, ask, true)
+			page, err := c.list(ctx, recordQuery{ask: &ask, isBrief: true})
 			if err == nil && len(page.Requests) > 0 {
 				arrivals[i] = page.Requests[0].At
 			}
@@ -238,7 +238,7 @@ func (c *Service) sumEach(ctx context.Context, asks []order.RequestsAsk) ([]api.
 		workers.Go(func() {
 			for i := first; i < len(asks); i += sumsAtOnce {
 				asks[i].BudgetMS = evidenceBudgetMS
-				usage, err := c.sumUsage(ctx, &asks[i], c.Cfg.Now())
+				usage, err := c.sumUsage(ctx, recordQuery{ask: &asks[i]}, c.Cfg.Now())
 				if err != nil {
 					failures[i] = err
 					return

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -35,29 +36,88 @@ type recordQuery struct {
 	only    []string      // the gateways to ask; nil: all
 	within  time.Duration // replaces requestsTime
 	isBrief bool          // The answers' callers are not needed.
+
+	// isUrgent leaves out ClickHouse, because a command that restricts traffic waits for the answer.
+	isUrgent bool
+
+	// hasOwnBudget is set if the operator has chosen the budget, so that ClickHouse gets no more.
+	hasOwnBudget bool
+
+	split *fleet.Split // It is set when ClickHouse has answered for its part.
 }
 
-// readRecords is the only place where this package reads request records. It passes each part of the answer to add,
-// and returns what the parts lack. add never gets a part that has ignored some of the question.
+// readRecords answers a question from ClickHouse, if it is configured, and from the gateways. It passes each part of
+// the answer to add, and returns what the parts lack. No record is in two parts.
 func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*order.Requests)) ([]api.MissingRecord, error) {
+	if q.isUrgent || !c.UsesClickHouse() {
+		return c.askGateways(ctx, q, add)
+	}
+	split, storeGaps := c.splitRecords(q.ask)
+	stored, err := c.searchStore(ctx, q, split)
+	if err != nil {
+		storeGaps = []api.MissingRecord{fleet.NewStoreGap(err)}
+	} else {
+		add(stored)
+		storeGaps = append(storeGaps, listStoreGaps(stored, c.findStart(q))...)
+		q.split = split
+	}
+	gaps, err := c.askGateways(ctx, q, add)
+	if q.split == nil && isSummary(q.ask) && len(gaps) == 0 && !c.findStart(q).IsZero() {
+		return gaps, err // The gateways had the whole period.
+	}
+	return fleet.MergeGaps(append(gaps, storeGaps...)), err
+}
+
+// findStart returns the earliest time at which a request can match, or the zero time if there is no such limit.
+func (c *Service) findStart(q recordQuery) time.Time {
+	return cmp.Or(q.ask.Start(), q.since, c.findCreation(q.ask.Correction))
+}
+
+// findPeriod returns the period whose gaps matter to a question.
+func (c *Service) findPeriod(q recordQuery) fleet.Period {
+	period := fleet.Period{Since: c.findStart(q), Until: q.ask.Until}
+	switch {
+	case !period.Since.IsZero():
+	case q.split != nil:
+		period.Since = timex.Later(c.fleet.FindStoredPeriod().Since, c.store.DeletedBefore())
+	case q.ask.Export != nil:
+		period.Since = fleet.AllTime
+	default:
+		period.Since = c.fleet.FindKeptPeriod().Since
+	}
+	return period
+}
+
+// askGateways is readRecords for the gateways' part. add never gets an answer that has ignored some of the question.
+func (c *Service) askGateways(ctx context.Context, q recordQuery, add func(*order.Requests)) ([]api.MissingRecord, error) {
 	ask := *q.ask
-	ask.FilesSince = cmp.Or(ask.Start(), q.since, c.findCreation(ask.Correction))
+	ask.FilesSince = c.findStart(q)
+	if q.split != nil {
+		ask.Cutoffs = q.split.Cutoffs
+	}
 	question := fleet.Question{
 		Subject: order.SubjectRequests,
 		Body:    &ask,
 		Within:  max(cmp.Or(q.within, requestsTime), time.Duration(ask.BudgetMS)*time.Millisecond+answerTime),
 		Needs:   fleet.KnowsRequests,
 		Only:    q.only,
-		Period:  fleet.Period{Since: cmp.Or(ask.FilesSince, c.fleet.FindKeptPeriod().Since), Until: ask.Until},
-	}
-	if ask.Export != nil && ask.FilesSince.IsZero() {
-		question.Period.Since = fleet.AllTime
+		Period:  c.findPeriod(q),
+		Split:   q.split,
 	}
 	read := func(gateway string, a *order.Requests) fleet.Extent {
-		if ask.Export != nil && c.mayLackEarlierRequests(gateway, a.Since) {
+		cutoff := ask.Cutoffs[gateway]
+		if ask.Export != nil && cutoff.IsZero() && c.mayLackEarlierRequests(gateway, a.Since) {
 			a.Deleted = true // A gateway knows only what it has deleted, and an older one does not report even that.
 		}
-		return acceptAnswer(&ask, a, add)
+		recordsSince := a.Since
+		if q.split != nil && (!a.Deleted || !a.Since.After(cutoff)) {
+			clearExtent(a)
+		}
+		extent := acceptAnswer(&ask, a, add)
+		if a.Why == "" {
+			extent.Since = recordsSince
+		}
+		return extent
 	}
 	if !q.isBrief {
 		answers, err := fleet.Ask(ctx, c.fleet, question, read)
@@ -68,6 +128,14 @@ func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*orde
 		return read(gateway, &a.Requests)
 	})
 	return answers.Gaps, err
+}
+
+// clearExtent removes from a gateway's answer how far back it reaches, because ClickHouse has the earlier records.
+func clearExtent(a *order.Requests) {
+	a.Since = time.Time{}
+	a.Deleted = false
+	a.Unread = false
+	a.Unlisted = false
 }
 
 // listSources returns the gateways whose records can be read now, and why the others' cannot. Unless since is zero,
@@ -96,6 +164,9 @@ func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Req
 		extent.Kind = api.GapTooOld
 		extent.Why = "the gateway runs an older version of Andon that " + lack
 		return extent
+	}
+	for i := range a.Requests {
+		a.Requests[i].Gateway = a.Gateway
 	}
 	add(a)
 	hasStart := !ask.FilesSince.IsZero()

@@ -47,7 +47,7 @@ func (c *Service) getPointReport(cl *core.Call) (api.GatewayReport, error) {
 		// Older gateways ignore Report and list requests instead. With Since, they have almost none to search.
 		ask := &order.RequestsAsk{Since: now, Limit: 1, BudgetMS: reportBudgetMS, Report: &order.ReportAsk{Gateway: name, Since: since.UTC()}}
 		query := recordQuery{ask: ask, only: []string{name}, within: reportTimeout}
-		gaps, err = c.readRecords(cl.R.Context(), query, func(a *order.Requests) { report = a.Report })
+		gaps, err = c.askGateways(cl.R.Context(), query, func(a *order.Requests) { report = a.Report })
 		if err != nil {
 			return api.GatewayReport{}, err
 		}

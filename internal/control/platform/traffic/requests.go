@@ -75,17 +75,18 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 		}
 	}
 	brief := q.Get("brief") == "true" && ask.Who == "" // whether a look-up is recorded depends on the callers
+	query := recordQuery{ask: &ask, isBrief: brief, hasOwnBudget: q.Get("budget") != ""}
 	var shared *api.RequestList
 	if age := time.Duration(q.Number("max_age", 0)) * time.Second; age > 0 && ask.Who == "" { // names are not kept
 		shared, err = c.listed.get(q.Encode(), c.Cfg.Now(), age, func() (*api.RequestList, []api.MissingRecord, error) {
-			v, err := c.list(context.WithoutCancel(cl.R.Context()), ask, brief)
+			v, err := c.list(context.WithoutCancel(cl.R.Context()), query)
 			if err != nil {
 				return nil, nil, err
 			}
 			return v, v.Missing, nil
 		})
 	} else {
-		shared, err = c.list(cl.R.Context(), ask, brief)
+		shared, err = c.list(cl.R.Context(), query)
 	}
 	if err != nil {
 		return nil, err
@@ -95,11 +96,16 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	return &v, nil
 }
 
-// list asks the gateways for a page, which has one request fewer than ask.Limit. brief leaves out the callers.
-func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (*api.RequestList, error) {
-	sources, _ := c.listSources(time.Time{})
+// list returns a page, which has one request fewer than the question's limit.
+func (c *Service) list(ctx context.Context, q recordQuery) (*api.RequestList, error) {
+	ask := *q.ask
+	sources := []string{api.StoreName} // It has most of the page, so it must not be asked for only a share.
+	if !c.UsesClickHouse() {
+		sources, _ = c.listSources(time.Time{})
+	}
 	m, err := gatherPage(ask, len(sources), func(ask *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
-		return c.readRecords(ctx, recordQuery{ask: ask, isBrief: brief}, add)
+		q.ask = ask
+		return c.readRecords(ctx, q, add)
 	})
 	if err != nil {
 		return nil, err
@@ -169,11 +175,12 @@ func (m *merged) add(a *order.Requests) {
 		m.UnreadBefore = timex.Later(m.UnreadBefore, a.Since)
 	}
 	m.OlderDeleted = m.OlderDeleted || a.Deleted && !a.Unread
+	m.FromClickHouse = m.FromClickHouse || a.Gateway == api.StoreName
 	m.Total += a.Total
 	m.Lost += a.Lost
 	m.UpperBound = m.UpperBound || a.Change != nil && a.Change.Uncertain > 0
 	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
-		r.Gateway, r.User = a.Gateway, order.Pseudonym(r.User)
+		r.User = order.Pseudonym(r.User)
 		m.Requests = append(m.Requests, r)
 	}
 	for _, r := range a.Callers[:min(len(a.Callers), order.MaxRequestCallers)] {

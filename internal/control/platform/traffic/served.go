@@ -18,11 +18,11 @@ type Served struct {
 // answeredOutcomes are the outcomes with which a caller may have received output.
 var answeredOutcomes = []string{order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback, order.OutcomeCut, order.OutcomeClientGone}
 
-// CountServed asks the gateways whose requests some models have answered, also as a fallback. Without models, it
+// CountServed finds out whose requests some models have answered, also as a fallback. Without models, it
 // counts all of them. The caller holds no lock.
 func (c *Service) CountServed(ctx context.Context, models []string, since, until time.Time) (Served, error) {
 	var v Served
-	if live, _ := c.listSources(time.Time{}); len(live) == 0 {
+	if live, _ := c.listSources(time.Time{}); len(live) == 0 && !c.UsesClickHouse() {
 		return v, nil
 	}
 	if len(models) == 0 {
@@ -31,7 +31,7 @@ func (c *Service) CountServed(ctx context.Context, models []string, since, until
 	for _, model := range models {
 		ask := order.RequestsAsk{Model: model, Answered: model != "", Since: since, Until: until, Usage: &order.UsageAsk{By: "org", Slots: 1}}
 		ask.BudgetMS = defaultBudgetMS
-		usage, err := c.sumUsage(ctx, &ask, c.Cfg.Now())
+		usage, err := c.sumUsage(ctx, recordQuery{ask: &ask}, c.Cfg.Now())
 		if err != nil {
 			return v, err
 		}

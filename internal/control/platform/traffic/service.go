@@ -1,6 +1,7 @@
 // Package traffic tells operators what became of requests: it lists them, with who made them, and
-// counts them over time. Gateways record both. The package asks them when an operator wants to
-// know, merges their answers, and says which gateways are missing. It stores nothing, except the
+// counts them over time. Gateways record both. When an operator wants to know, the package asks
+// ClickHouse for what gateways have delivered, if it is configured, and the gateways for the rest. It
+// merges the answers, and says what they lack. It stores nothing, except the
 // latest counts for two seconds, and counts and lists for as long as max_age allows.
 package traffic
 
@@ -10,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/requeststore"
 	"andon/order"
 )
 
@@ -17,13 +19,16 @@ import (
 type Service struct {
 	*core.Core
 	fleet  *fleet.Service
+	store  *requeststore.Service
 	recent cache[order.TrafficAsk, api.Traffic]
 	listed cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
 	summed cache[string, Usage]           // by the question to the gateways
 }
 
-// New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c, fleet: fleet} }
+// New returns the service. store may be nil.
+func New(c *core.Core, fleet *fleet.Service, store *requeststore.Service) *Service {
+	return &Service{Core: c, fleet: fleet, store: store}
+}
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {

@@ -17,11 +17,11 @@ type SessionRecords struct {
 	Missing  []api.MissingRecord
 }
 
-// SumSessions asks the gateways for the totals of sessions, and for at most limit of their requests. org may be empty.
+// SumSessions returns the totals of sessions, and at most limit of their requests. org may be empty.
 // since is when the first of the sessions began, so that earlier gaps in the records are not reported.
 func (c *Service) SumSessions(ctx context.Context, sessions order.SessionsAsk, org string, since time.Time, limit int) (*SessionRecords, error) {
 	ask := &order.RequestsAsk{Sessions: &sessions, Org: org, Limit: limit}
-	if limit > 1 { // Only a timeline reads files, because the status and corrections wait for totals.
+	if limit > 1 { // Only a timeline reads files, because operators wait for the list before they stop an agent.
 		ask.BudgetMS = defaultBudgetMS
 	}
 	records := &SessionRecords{}

@@ -33,7 +33,7 @@ func (c *Service) WarnOfEarlierSpend(ctx context.Context, cor *correction.Correc
 	if len(scope.Orgs) == 1 {
 		ask.Org = scope.Orgs[0]
 	}
-	usage, err := c.sumUsage(ctx, ask, now)
+	usage, err := c.sumUsage(ctx, recordQuery{ask: ask, isUrgent: true}, now)
 	if err != nil {
 		c.Log.Warn("cannot find out what the callers of a spend limit have already spent", "error", err)
 		return nil

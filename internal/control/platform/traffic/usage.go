@@ -42,12 +42,13 @@ func (c *Service) Usage(cl *core.Call) (*Usage, error) {
 			return nil, err
 		}
 	}
+	query := recordQuery{ask: &ask, hasOwnBudget: q.Get("budget") != ""}
 	age := time.Duration(q.Number("max_age", 0)) * time.Second
 	if age == 0 || ask.Who != "" { // names are not kept
-		return c.sumUsage(cl.R.Context(), &ask, now)
+		return c.sumUsage(cl.R.Context(), query, now)
 	}
 	return c.summed.get(string(core.Body(ask)), now, age, func() (*Usage, []api.MissingRecord, error) {
-		v, err := c.sumUsage(context.WithoutCancel(cl.R.Context()), &ask, now)
+		v, err := c.sumUsage(context.WithoutCancel(cl.R.Context()), query, now)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -64,12 +65,13 @@ func countSlots(since, now time.Time, width time.Duration) (int, error) {
 	return slots, nil
 }
 
-// sumUsage asks the gateways for their sums and merges them. The question is a variant of the one for
+// sumUsage merges the sums of ClickHouse and the gateways. The question is a variant of the one for
 // requests, because the bus of an older control plane would not let gateways subscribe to a new subject.
-func (c *Service) sumUsage(ctx context.Context, ask *order.RequestsAsk, now time.Time) (*Usage, error) {
+func (c *Service) sumUsage(ctx context.Context, q recordQuery, now time.Time) (*Usage, error) {
+	ask := q.ask
 	matched := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 	v, sums, total := api.Usage{Until: now, Slot: ask.Usage.Slot}, usageSums{}, &order.UsageSum{}
-	gaps, err := c.readRecords(ctx, recordQuery{ask: ask}, func(a *order.Requests) {
+	gaps, err := c.readRecords(ctx, q, func(a *order.Requests) {
 		total.Merge(&a.Usage.Total)
 		sums.add(a.Usage.Rows, ask.Usage.Slots)
 		v.Truncated = v.Truncated || a.Usage.Truncated

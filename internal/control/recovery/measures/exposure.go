@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/domain/recovery/measure"
 	"andon/order"
 )
@@ -151,7 +152,7 @@ func (c *Service) record(ctx context.Context, d *due) error {
 			err = errNoRecord
 		}
 		for _, m := range v.Missing {
-			d.note("the count excludes gateway " + m.Gateway + ": " + m.Why)
+			d.note("the count excludes " + recordgap.NameSource(m) + ": " + m.Why)
 		}
 		if v.Lost {
 			d.note("a gateway could not record all requests")

@@ -111,7 +111,7 @@ func newFixture(t *testing.T) *fixture {
 func assembleService(k *core.Core) *Service {
 	gateways := fleet.New(k, audit.New(k))
 	gateways.TakeSnapshot = preview.Snapshot
-	lists := namedlist.New(k, gateways, traffic.New(k, gateways))
+	lists := namedlist.New(k, gateways, traffic.New(k, gateways, nil))
 	previews := preview.New(k, gateways, lists, sessions.New(k), nil)
 	corrections := correct.New(k, callers.New(k, gateways, previews), gateways, holds.New(k, gateways), lists, previews)
 	requests := approvals.New(k, corrections, gateways, lists, previews, nil)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/internal/lib/words"
@@ -50,6 +51,27 @@ func Merge(gaps []api.MissingRecord) []Group {
 	return groups
 }
 
+// NameSource returns whose records a gap is about, such as "gateway gw-1" or "ClickHouse".
+func NameSource(gap api.MissingRecord) string {
+	if gap.Gateway == api.StoreName {
+		return "ClickHouse"
+	}
+	return "gateway " + gap.Gateway
+}
+
+// DescribePeriod returns a phrase such as "before 12:00", or "" if the gap has neither a start nor an end.
+func DescribePeriod(gap api.MissingRecord, format func(time.Time) string) string {
+	switch {
+	case gap.Since.IsZero() && gap.Until.IsZero():
+		return ""
+	case gap.Since.IsZero():
+		return "before " + format(gap.Until)
+	case gap.Until.IsZero():
+		return "after " + format(gap.Since)
+	}
+	return "between " + format(gap.Since) + " and " + format(gap.Until)
+}
+
 // predicates has what Summarize says about one gateway and about several, by the kind of their gap.
 var predicates = map[api.GapKind]struct{ one, several string }{
 	api.GapSilent:       {"did not respond", "did not respond"},
@@ -65,13 +87,17 @@ var predicates = map[api.GapKind]struct{ one, several string }{
 // gateways pod-a and pod-b have left with their records". It returns "" if there are no gaps.
 func Summarize(gaps []api.MissingRecord) string {
 	namesByKind := map[api.GapKind][]string{}
+	var clauses []string
 	for _, gap := range gaps {
+		if gap.Gateway == api.StoreName {
+			clauses = append(clauses, "ClickHouse gave no complete answer")
+			continue
+		}
 		if _, isKnown := predicates[gap.Kind]; !isKnown {
 			gap.Kind = api.GapOther
 		}
 		namesByKind[gap.Kind] = append(namesByKind[gap.Kind], gap.Gateway)
 	}
-	var clauses []string
 	for _, kind := range slices.Sorted(maps.Keys(namesByKind)) {
 		names := namesByKind[kind]
 		if len(names) == 1 {

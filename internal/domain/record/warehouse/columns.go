@@ -72,6 +72,7 @@ var rowColumns = []column{
 var factColumns = []column{
 	{"variant", "UInt32", packedNumber, func(e *entry) any { return &e.Variant }},
 	{"is_replacement", "Bool", "", func(e *entry) any { return &e.IsReplacement }},
+	{"is_traffic", "Bool", "", func(e *entry) any { return &e.IsTraffic }},
 	{"org", "String", packedText, func(e *entry) any { return &e.Org }},
 	{"api_key", "String", packedText, func(e *entry) any { return &e.Key }},
 	{"app", "LowCardinality(String)", "", func(e *entry) any { return &e.App }},
