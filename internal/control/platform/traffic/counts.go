@@ -12,7 +12,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/lib/timex"
 	"andon/internal/ops"
 	"andon/order"
 )
@@ -112,7 +111,7 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 		return nil, err
 	}
 	v.Missing = answers.Gaps
-	if c.UsesClickHouse() && slices.ContainsFunc(v.Missing, func(gap api.MissingRecord) bool { return !gap.Until.IsZero() }) {
+	if c.UsesClickHouse() && !findLatestEnd(v.Missing).IsZero() {
 		var stored []order.ModelTraffic
 		stored, v.Missing = c.fillCounts(ctx, ask, countedSince, v.Missing)
 		addCounts(by, stored, ask.Slots)
@@ -153,11 +152,7 @@ func (c *Service) fillCounts(ctx context.Context, ask *order.TrafficAsk, counted
 	delivered := c.fleet.SplitRecords().Cutoffs
 	stored, err := c.countInStore(ctx, ask, countedSince)
 	if err != nil {
-		gap := fleet.NewStoreGap(err)
-		for _, unfilled := range gaps {
-			gap.Until = timex.Later(gap.Until, unfilled.Until)
-		}
-		return nil, fleet.MergeGaps(append(gaps, gap))
+		return nil, addStoreGap(gaps, fleet.NewStoreGap(err))
 	}
 	var extent order.Requests
 	c.setStoreExtent(&extent)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -40,8 +41,8 @@ type recordQuery struct {
 	// isUrgent leaves out ClickHouse, because a command that restricts traffic waits for the answer.
 	isUrgent bool
 
-	// hasOwnBudget is set if the operator has chosen the budget, so that ClickHouse gets no more.
-	hasOwnBudget bool
+	// isPatient gives ClickHouse periodBudget, because an operator has named a period and no budget.
+	isPatient bool
 
 	split *fleet.Split // It is set when ClickHouse has answered for its part.
 }
@@ -52,20 +53,75 @@ func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*orde
 	if q.isUrgent || !c.UsesClickHouse() {
 		return c.askGateways(ctx, q, add)
 	}
-	split, storeGaps := c.splitRecords(q.ask)
-	stored, err := c.searchStore(ctx, q, split)
+	if isSummary(q.ask) && !c.findStart(q).IsZero() {
+		return c.readSummary(ctx, q, add)
+	}
+	return c.completeAnswer(ctx, q, c.askStore(ctx, q), add)
+}
+
+// storedPart is what ClickHouse has answered. If it has failed, only gaps is set.
+type storedPart struct {
+	answer *order.Requests
+	split  *fleet.Split
+	gaps   []api.MissingRecord
+}
+
+// askStore returns ClickHouse's part of an answer.
+func (c *Service) askStore(ctx context.Context, q recordQuery) storedPart {
+	split, gaps := c.splitRecords(q.ask)
+	answer, err := c.searchStore(ctx, q, split)
 	if err != nil {
-		storeGaps = []api.MissingRecord{fleet.NewStoreGap(err)}
-	} else {
-		add(stored)
-		storeGaps = append(storeGaps, listStoreGaps(stored, c.findStart(q))...)
-		q.split = split
+		return storedPart{gaps: []api.MissingRecord{fleet.NewStoreGap(err)}}
 	}
+	return storedPart{answer: answer, split: split, gaps: append(gaps, listStoreGaps(answer, c.findStart(q))...)}
+}
+
+// completeAnswer passes ClickHouse's part to add, and asks the gateways for the rest.
+func (c *Service) completeAnswer(ctx context.Context, q recordQuery, stored storedPart, add func(*order.Requests)) ([]api.MissingRecord, error) {
+	if stored.answer != nil {
+		add(stored.answer)
+	}
+	q.split = stored.split
 	gaps, err := c.askGateways(ctx, q, add)
-	if q.split == nil && isSummary(q.ask) && len(gaps) == 0 && !c.findStart(q).IsZero() {
-		return gaps, err // The gateways had the whole period.
+	return fleet.MergeGaps(append(gaps, stored.gaps...)), err
+}
+
+// readSummary is readRecords for a question with little time. In that time, many gateways can read more from their
+// memory than one ClickHouse, so their answers stand unless ClickHouse gets further back.
+func (c *Service) readSummary(ctx context.Context, q recordQuery, add func(*order.Requests)) ([]api.MissingRecord, error) {
+	var parts []*order.Requests
+	gaps, err := c.askGateways(ctx, q, func(a *order.Requests) { parts = append(parts, a) })
+	if err != nil {
+		return nil, err
 	}
-	return fleet.MergeGaps(append(gaps, storeGaps...)), err
+	hasWaited := slices.ContainsFunc(gaps, func(gap api.MissingRecord) bool { return gap.Kind == api.GapSilent })
+	if len(gaps) > 0 && !hasWaited {
+		stored := c.askStore(ctx, q)
+		switch {
+		case stored.answer == nil:
+			gaps = addStoreGap(gaps, stored.gaps[0])
+		case !stored.answer.Unread || stored.answer.Since.Before(findLatestEnd(gaps)):
+			return c.completeAnswer(ctx, q, stored, add)
+		}
+	}
+	for _, a := range parts {
+		add(a)
+	}
+	return gaps, nil
+}
+
+// addStoreGap adds the reason why ClickHouse has not filled the gateways' gaps. It matters only until they end.
+func addStoreGap(gaps []api.MissingRecord, failure api.MissingRecord) []api.MissingRecord {
+	failure.Until = findLatestEnd(gaps)
+	return fleet.MergeGaps(append(gaps, failure))
+}
+
+// findLatestEnd returns the latest end of those gaps that have one, or the zero time.
+func findLatestEnd(gaps []api.MissingRecord) (end time.Time) {
+	for _, gap := range gaps {
+		end = timex.Later(end, gap.Until)
+	}
+	return end
 }
 
 // findStart returns the earliest time at which a request can match, or the zero time if there is no such limit.

@@ -75,7 +75,7 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 		}
 	}
 	brief := q.Get("brief") == "true" && ask.Who == "" // whether a look-up is recorded depends on the callers
-	query := recordQuery{ask: &ask, isBrief: brief, hasOwnBudget: q.Get("budget") != ""}
+	query := recordQuery{ask: &ask, isBrief: brief, isPatient: q.Get("budget") == "" && !ask.Since.IsZero()}
 	var shared *api.RequestList
 	if age := time.Duration(q.Number("max_age", 0)) * time.Second; age > 0 && ask.Who == "" { // names are not kept
 		shared, err = c.listed.get(q.Encode(), c.Cfg.Now(), age, func() (*api.RequestList, []api.MissingRecord, error) {

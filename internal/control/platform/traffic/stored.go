@@ -80,16 +80,20 @@ func (c *Service) openStore(cutoffs order.Cutoffs, change *order.ChangeFilter) (
 	return store.NewReader(view), nil
 }
 
-// searchStore returns ClickHouse's part of an answer.
+// searchStore searches ClickHouse within the time that a question allows.
 func (c *Service) searchStore(ctx context.Context, q recordQuery, split *fleet.Split) (*order.Requests, error) {
 	ask := *q.ask
-	if !q.hasOwnBudget && !isSummary(&ask) && !c.findStart(q).IsZero() {
+	if q.isPatient {
 		ask.BudgetMS = periodBudget.Milliseconds()
 	}
 	within := time.Duration(ask.BudgetMS)*time.Millisecond + storeGraceTime
 	if isSummary(&ask) {
 		within = summaryTime
 		ask.BudgetMS = evidenceBudgetMS
+	}
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline { // The gateways need their turn, too.
+		within = min(within, time.Until(deadline)/2)
+		ask.BudgetMS = min(ask.BudgetMS, within.Milliseconds()*3/4)
 	}
 	if !q.since.IsZero() {
 		ask.Since = q.since.Add(-sessionLead)

@@ -127,6 +127,10 @@ func (in *storedInstallation) expectTotals(want int64) {
 	if usage.Total.Requests != want || len(usage.Missing) > 0 {
 		t.Errorf("the usage has %d requests, want %d; gaps: %+v", usage.Total.Requests, want, usage.Missing)
 	}
+	summary := fetch(in, ops.Call(ops.GetUsage).With("slot", "10").With("budget", "0"))
+	if summary.Total.Requests != want || len(summary.Missing) > 0 {
+		t.Errorf("the summary has %d requests, want %d; gaps: %+v", summary.Total.Requests, want, summary.Missing)
+	}
 	bySlot := map[int64]int64{}
 	for _, r := range list.Requests {
 		bySlot[r.At.Unix()/10]++

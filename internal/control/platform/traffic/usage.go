@@ -42,7 +42,7 @@ func (c *Service) Usage(cl *core.Call) (*Usage, error) {
 			return nil, err
 		}
 	}
-	query := recordQuery{ask: &ask, hasOwnBudget: q.Get("budget") != ""}
+	query := recordQuery{ask: &ask, isPatient: q.Get("budget") == "" && !ask.Since.IsZero()}
 	age := time.Duration(q.Number("max_age", 0)) * time.Second
 	if age == 0 || ask.Who != "" { // names are not kept
 		return c.sumUsage(cl.R.Context(), query, now)
