@@ -32,30 +32,34 @@ install: ## the programs, manual pages and shell completion into PREFIX, by defa
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64
 	@GO="$(GO)" $(GO) run ./packaging $(if $(KEY),-key "$(KEY)") $(if $(ONLY),-only "$(ONLY)")
 
-# Programs that tests need: a PKCS#11 token in software, Node.js for the providers' SDKs, a browser, and a database with its pooler.
+# Programs that tests need: a PKCS#11 token in software, Node.js for the providers' SDKs, a browser, a database with its pooler,
+# and pip, with which slow tests install ClickHouse's engine.
 TOKEN   := softhsm2-util=softhsm2
 NODE    := node=nodejs npm=npm
 BROWSER := chromium=chromium
 DB      := initdb=postgresql
 POOLER  := pgbouncer=pgbouncer
+PIP     := pip3=python3-pip
 
 # make test leaves out the files with the build tag slow. make test-slow runs their tests, except for these long random
 # runs, measurements and tools, which only make test-long runs.
 LONG_FILES := test/outside/% test/bench/% packaging/% internal/domain/% internal/gateway/% internal/lib/sensitive/% \
 	cmd/andon/soak_% cmd/andon/crash_% cmd/andon/notices_% cmd/andon/related_% cmd/andon/replacement%
 TAGGED_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
-SLOW_FILES = $(filter-out $(LONG_FILES),$(TAGGED_FILES))
+WAREHOUSE := internal/domain/record/warehouse
+CLICKHOUSE_FILES = $(filter-out $(WAREHOUSE)/bench%,$(filter $(WAREHOUSE)/%,$(TAGGED_FILES)))
+SLOW_FILES = $(filter-out $(LONG_FILES),$(TAGGED_FILES)) $(CLICKHOUSE_FILES)
 list_tests = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(1))
 SLOW_TESTS = $(call list_tests,$(SLOW_FILES))
-LONG_TESTS = $(call list_tests,$(filter $(LONG_FILES),$(TAGGED_FILES)))
+LONG_TESTS = $(call list_tests,$(filter-out $(SLOW_FILES),$(TAGGED_FILES)))
 
 test: ## all but the slow tests, the long ones with fewer rounds; may install the Debian packages postgresql and softhsm2
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 20m
 	@echo "not run  $(words $(SLOW_TESTS)) (in make test-slow), $(words $(LONG_TESTS)) (in make test-long), the providers' Go and Python SDKs (in make test-sdks)"
 
 # Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
-test-slow: ## a browser, the npm SDKs, real processes and clusters, earlier releases, and the manual's commands
-	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
+test-slow: ## a browser, the npm SDKs, real processes and clusters, ClickHouse, earlier releases, and the manual's commands
+	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
 		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
@@ -83,7 +87,7 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 		sh .ci/test.sh -count=1 -timeout 150m $(if $(REAL_TESTS),-run "$(REAL_TESTS)")
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
-	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m
+	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m
 
 # Without a package argument, go test prints each scenario's result at once.
 test-scenarios: ## plays random provider outages, follows Andon's advice, and judges what callers get; options: FOR=20m SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row)

@@ -1,4 +1,5 @@
 # Two control planes, a gateway and PostgreSQL on one machine. See docs/operations/kubernetes.md.
+# The profile clickhouse keeps request records for 90 days. See docs/operations/clickhouse.md.
 name: andon
 
 x-andon: &andon
@@ -23,6 +24,8 @@ x-control-environment: &control-environment
   ANDON_CONTROL_STORE_KEY: ${STORE_KEY:?set it in .env}
   ANDON_CONTROL_JOIN_SECRET: ${JOIN_SECRET:?set it in .env}
   ANDON_CONTROL_INITIAL_TOKEN: op_${OPERATOR_TOKEN:?set it in .env}
+  # Control planes must start without ClickHouse, so they do not depend on its service.
+  ANDON_CONTROL_REQUESTS_STORE: ${REQUESTS_PASSWORD:+http://andon:${REQUESTS_PASSWORD}@clickhouse:8123/andon}
   # These are for commands that you run with docker compose exec.
   ANDON_SERVER: https://localhost:7070
   ANDON_CA: /var/lib/andon/data/ca.crt
@@ -35,6 +38,19 @@ services:
     environment: {POSTGRES_USER: andon, POSTGRES_PASSWORD: "${DATABASE_PASSWORD}"}
     healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, andon], interval: 2s, retries: 30}
     volumes: ["database:/var/lib/postgresql/data"]
+    networks: [database]
+
+  clickhouse:
+    profiles: [clickhouse]
+    image: ${CLICKHOUSE_IMAGE:-clickhouse/clickhouse-server:26.12}
+    restart: unless-stopped
+    environment:
+      CLICKHOUSE_DB: andon
+      CLICKHOUSE_USER: andon
+      # Compose cannot require a variable for one profile only, and the password must never be empty.
+      CLICKHOUSE_PASSWORD: ${REQUESTS_PASSWORD:-${DATABASE_PASSWORD}}
+    ulimits: {nofile: 262144}
+    volumes: ["requests:/var/lib/clickhouse"]
     networks: [database]
 
   control-1:
@@ -66,3 +82,4 @@ networks:
 
 volumes:
   database:
+  requests:

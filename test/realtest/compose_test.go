@@ -23,19 +23,43 @@ type composeProject struct {
 	Configs map[string]struct{ File string }
 }
 
-func TestCompose(t *testing.T) {
-	program, home := condaProgram(t, "docker-compose", "docker-compose=5.5.1"), t.TempDir()
-	render := func(env ...string) (string, error) {
-		cmd := exec.Command(program, "-f", filepath.Join(root, "packaging/compose/compose.yaml"), "--env-file", os.DevNull, "config", "--format", "json")
-		cmd.Env = append(env, "HOME="+home, "DOCKER_HOST=unix://"+home+"/none") // so that it cannot find a container engine
-		out, err := cmd.CombinedOutput()
-		return string(out), err
+// renderCompose returns the Compose file as JSON, with these variables.
+func renderCompose(t *testing.T, env ...string) (string, error) {
+	program := condaProgram(t, "docker-compose", "docker-compose=5.5.1")
+	home := t.TempDir()
+	cmd := exec.Command(program, "-f", filepath.Join(root, "packaging/compose/compose.yaml"), "--env-file", os.DevNull, "config", "--format", "json")
+	cmd.Env = append(env, "HOME="+home, "DOCKER_HOST=unix://"+home+"/none") // so that it cannot find a container engine
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func TestCompose_ClickHouseProfile(t *testing.T) {
+	for _, c := range []struct{ profile, password, store string }{
+		{"", "", ""},
+		{"clickhouse", "s3cret", "http://andon:s3cret@clickhouse:8123/andon"},
+	} {
+		out, err := renderCompose(t, "DATABASE_PASSWORD=a", "STORE_KEY=b", "JOIN_SECRET=c", "OPERATOR_TOKEN=d", "COMPOSE_PROFILES="+c.profile, "REQUESTS_PASSWORD="+c.password)
+		if err != nil {
+			t.Fatal(err, out)
+		}
+		services := decode[composeProject](t, out).Services
+		if got := services["clickhouse"].Environment["CLICKHOUSE_PASSWORD"]; got != c.password {
+			t.Errorf("With the profile %q, ClickHouse has the password %q.", c.profile, got)
+		}
+		for name, want := range map[string]string{"control-1": c.store, "control-2": c.store, "gateway": ""} {
+			if got := services[name].Environment["ANDON_CONTROL_REQUESTS_STORE"]; got != want {
+				t.Errorf("With the profile %q, %s has the store %q.", c.profile, name, got)
+			}
+		}
 	}
-	if out, err := render(); err == nil || !strings.Contains(out, "set it in .env") {
+}
+
+func TestCompose(t *testing.T) {
+	if out, err := renderCompose(t); err == nil || !strings.Contains(out, "set it in .env") {
 		t.Errorf("Without secrets, Compose says: %v\n%s", err, out)
 	}
 	secret := func() string { return rand.Text() + rand.Text() }
-	out, err := render("DATABASE_PASSWORD=password", "STORE_KEY="+secret(), "JOIN_SECRET="+secret(), "OPERATOR_TOKEN="+secret(), "OPENAI_API_KEY=test")
+	out, err := renderCompose(t, "DATABASE_PASSWORD=password", "STORE_KEY="+secret(), "JOIN_SECRET="+secret(), "OPERATOR_TOKEN="+secret(), "OPENAI_API_KEY=test")
 	if err != nil {
 		t.Fatal(err, out)
 	}

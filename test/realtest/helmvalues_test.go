@@ -48,7 +48,7 @@ func TestHelmChart_Values(t *testing.T) {
 				controls:                       {`serviceAccountName: "andon-control"`, "automountServiceAccountToken: false"},
 				"ServiceAccount/andon-gateway": {"component: gateway"}, "ServiceAccount/andon-control": {"component: control"},
 			},
-			absent: texts{"output": {"ext-proc", "kind: Role", "router", "proxy_protocol", "volumeClaimTemplates"}},
+			absent: texts{"output": {"ext-proc", "kind: Role", "router", "proxy_protocol", "volumeClaimTemplates", "clickhouse"}},
 		},
 		"the manual's cloud identity": {
 			values: pageBlock(t, "../operations/kubernetes.md", "identity"),
@@ -111,6 +111,19 @@ func TestHelmChart_Values(t *testing.T) {
 			values: "gateway: {persistence: {enabled: true, size: 40Gi, storageClass: fast}}",
 			want:   texts{"StatefulSet/andon-gateway": {`storage: "40Gi"`, `storageClassName: "fast"`}, controls: {"{name: data, emptyDir"}},
 			absent: texts{"StatefulSet/andon-gateway": {"{name: data, emptyDir"}, gateways: {"kind"}},
+		},
+		"the manual's ClickHouse": {
+			values: pageBlock(t, "../operations/clickhouse.md", "values"),
+			want: texts{
+				"ConfigMap/andon-control": {"store: https://andon@clickhouse:8443/andon", "password_file: /etc/andon-clickhouse/password", "keep: 90d"},
+				controls:                  {`secretName: "andon-clickhouse", defaultMode: 288, optional: true`, "mountPath: /etc/andon-clickhouse"},
+			},
+			absent: texts{"ConfigMap/andon-gateway": {"clickhouse"}, gateways: {"clickhouse"}},
+		},
+		"a password in ClickHouse's URL": {
+			values: `clickhouse: {url: "https://andon:s3cret@clickhouse:8443/andon"}`,
+			want:   texts{"output": {"contains a password"}}, fails: true,
+			absent: texts{"output": {"s3cret"}},
 		},
 		"routers": {
 			values: `{router: {enabled: true}, gateway: {config: {ext_proc: {listen: "0.0.0.0:8083"}}}}`,

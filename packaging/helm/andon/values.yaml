@@ -7,6 +7,16 @@ database:
   secret: andon-database
   key: uri
 
+# Your ClickHouse database, which keeps request records when pods are replaced. See docs/operations/clickhouse.md.
+clickhouse:
+  # A URL without the password, such as https://andon@clickhouse:8443/andon. By default, records stay on the gateways.
+  url: ""
+  # The Secret, and the key in it, with the password. Only control planes get it, and they also start without it.
+  secret: andon-clickhouse
+  key: password
+  # How long ClickHouse keeps records. The default is 90d.
+  keep: ""
+
 # A Secret with the keys store-key, join-secret and operator-token, each with at least 32 random letters and digits.
 # operator-token starts with op_. By default, the chart generates the Secret. Provide your own if you use
 # "helm template" or Argo CD, which would generate different keys every time.

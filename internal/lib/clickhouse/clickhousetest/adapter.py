@@ -126,6 +126,10 @@ class Handler(BaseHTTPRequestHandler):
         options = dict(parse_qsl(urlsplit(self.path).query, keep_blank_values=True, errors="surrogateescape"))
         if self.headers.get_content_type() == "multipart/form-data":
             self.load_tables(session, options, body)
+            # A server takes every such name for a table's description, even that of a parameter or a setting.
+            for name in list(options):
+                if name.endswith(("_format", "_types", "_structure")) and name != "default_format":
+                    del options[name]
         statement = options.pop("query", None) or body.decode()
         result_format = options.pop("default_format", "TabSeparated")
         buffered = options.pop("wait_end_of_query", "0") == "1"

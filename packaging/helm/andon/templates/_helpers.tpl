@@ -37,6 +37,17 @@ tls: {mode: auto, hosts: [{{ include "andon.controlHost" . }}]}
 bus_listen: 0.0.0.0:4222
 bus_tls: {mode: auto}
 {{- end }}
+{{- with (.Values.clickhouse).url }}
+{{- if regexMatch "://[^/]*:.*@|password=" . }}
+{{- fail "clickhouse.url contains a password, which would be readable in a ConfigMap. Move it to the Secret that clickhouse.secret names." }}
+{{- end }}
+requests:
+  store: {{ quote . }}
+  password_file: /etc/andon-clickhouse/{{ $.Values.clickhouse.key | default "password" }}
+  {{- with $.Values.clickhouse.keep }}
+  keep: {{ quote . }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "andon.gateway.defaults" -}}
@@ -139,6 +150,7 @@ securityContext:
 {{- define "andon.pod" -}}
 {{- $root := first . }}{{ $component := last . }}{{ $values := get $root.Values $component }}
 {{- $secrets := append $values.secretMounts $values.tlsSecret | compact | uniq }}
+{{- $usesClickHouse := and (eq $component "control") ($root.Values.clickhouse).url }}
 {{- $account := include "andon.account" . | fromYaml }}
 {{- $labels := include "andon.selector" . | fromYaml }}
 {{- if and (eq $component "gateway") ($root.Values.router).enabled }}
@@ -162,6 +174,9 @@ spec:
     - {name: data, emptyDir: {}}
     {{- end }}
     - {name: tmp, emptyDir: {}}
+    {{- if $usesClickHouse }}
+    - {name: clickhouse, secret: {secretName: {{ $root.Values.clickhouse.secret | default "andon-clickhouse" | quote }}, defaultMode: 288, optional: true}}
+    {{- end }}
     {{- range $i, $name := $secrets }}
     - {name: secret-{{ $i }}, secret: {secretName: {{ quote $name }}, defaultMode: 288}} # 0440
     {{- end }}
@@ -174,6 +189,9 @@ spec:
         - {name: config, mountPath: /etc/andon, readOnly: true}
         - {name: data, mountPath: /var/lib/andon}
         - {name: tmp, mountPath: /tmp}
+        {{- if $usesClickHouse }}
+        - {name: clickhouse, mountPath: /etc/andon-clickhouse, readOnly: true}
+        {{- end }}
         {{- range $i, $name := $secrets }}
         - {name: secret-{{ $i }}, mountPath: /etc/andon-secrets/{{ $name }}, readOnly: true}
         {{- end }}
