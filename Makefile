@@ -115,7 +115,7 @@ golden: ## rewrite the golden files, which hold the wording that tests expect; r
 	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(GOLDEN_PACKAGES)" sh .ci/test.sh -short -timeout 20m -update
 
 docs: ## rewrite the generated pages in docs/reference
-	@$(GO) test -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./internal/domain/execution/ready ./internal/ops ./plan -update
+	@$(GO) test -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./internal/domain/execution/ready ./$(WAREHOUSE) ./internal/ops ./plan -update
 
 screenshots: ## follow the tutorial and the guides, and update their output and the pictures in docs/images; PAGES=1 instead saves every page of the console in shots/
 	@sh .ci/want.sh $(BROWSER)

@@ -15,6 +15,7 @@ var usesRealSockets = []string{
 
 	// These talk to other processes.
 	"internal/app/running",
+	"internal/lib/clickhouse/clickhousetest",
 	"internal/lib/keyring",
 	"internal/lib/postgres",
 
