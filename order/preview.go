@@ -23,6 +23,8 @@ type Preview struct {
 	Until    time.Time `json:"until,omitzero"`
 	Lost     int64     `json:"lost,omitzero"` // requests that are missing because the record was full
 
+	KeptSince time.Time `json:"kept_since,omitzero"` // with a cutoff: when the gateway's records start, including those that it has left out
+
 	Requests  int64 `json:"requests"`         // number of requests that it would have refused, limited or changed
 	Reached   int64 `json:"reached"`          // requests in its scope, whether or not it changes anything for them
 	Refused   int64 `json:"refused"`          // always refused

@@ -81,7 +81,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.sessions.ListRecording = c.fleet.ListRecording
 	c.transcripts = transcripts.New(k, c.fleet, c.sessions)
 	c.monitors = monitors.New(k, c.fleet)
-	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions, c.usage)
+	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions, c.usage, c.requestStore)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.holds = holds.New(k, c.fleet)
 	c.holds.Reach = c.sessions.Reach

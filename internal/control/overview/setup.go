@@ -67,7 +67,7 @@ func (c *Service) addTrafficFacts(ctx context.Context, m *maker, facts *checklis
 		return nil
 	}
 	stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "count requests"}
-	reach, err := c.preview.Preview(ctx, &stop)
+	reach, err := c.preview.PreviewAtGateways(ctx, &stop)
 	facts.HasRequest = reach.Coverage.Recorded+reach.Coverage.Lost > 0
 	if err != nil || facts.HasRequest {
 		return err

@@ -53,6 +53,9 @@ func parse(pseudonym string) uint64 {
 
 // known returns the users whose names are in memory, by pseudonym.
 func (r *Recorder) known() map[uint64]string {
+	if r.queue == nil { // It only judges the rows of a database.
+		return map[uint64]string{}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.drainLocked()

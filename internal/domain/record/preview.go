@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -47,7 +48,11 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	if beside.Cutoff.IsZero() {
 		p.replayNote = "each gateway replays its own request history against the rate limit, starting from zero usage"
 	}
-	out := p.judgeSegments(r.view()).report()
+	segments := r.view()
+	out := p.judgeSegments(segments).report()
+	if p.cutoff != 0 && len(segments) > 0 && len(segments[0].rows) > 0 {
+		out.KeptSince = time.Unix(0, segments[0].rows[0].at).UTC()
+	}
 	out.Lost = r.lost.Load()
 	out.Pseudonyms = r.names.ID()
 	return out, nil

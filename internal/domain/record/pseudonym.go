@@ -93,10 +93,6 @@ func (p *Pseudonyms) OfUsers(names []string) []string {
 // ID identifies the key: pseudonyms with equal IDs can be compared.
 func (p *Pseudonyms) ID() string { return p.id }
 
-// SketchID identifies how a preview counts users. It differs from ID, because earlier gateways count users without their
-// organizations.
-func (p *Pseudonyms) SketchID() string { return p.id + "+org" }
-
 // User returns the pseudonym of an end user; "" stays "".
 func (p *Pseudonyms) User(name string) string {
 	if name == "" {

@@ -79,7 +79,7 @@ func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview
 		return nil, err
 	}
 	out.Gateway = p.Name
-	out.Pseudonyms = p.Pseudonyms.SketchID()
+	out.Pseudonyms = p.Pseudonyms.ID() + "+org" // Earlier gateways count users without their organizations.
 	if c.Params.Instruct != nil {
 		searchSystemPrompts(k, &c, out)
 	}

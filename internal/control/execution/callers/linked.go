@@ -109,7 +109,7 @@ func (c *Service) sharing(ctx context.Context, value string) int {
 		probe.Scope.Attributes = []string{value}
 	}
 	n := preview.CountSharing(c.KeyIndex(), value)
-	v, err := c.preview.Preview(ctx, &probe)
+	v, err := c.preview.PreviewAtGateways(ctx, &probe)
 	if err != nil {
 		return n
 	}

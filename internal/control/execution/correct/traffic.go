@@ -76,7 +76,7 @@ func (c *Service) CountRecorded(ctx context.Context, all []correction.Correction
 
 // LacksRecords reports whether requests may be missing from the counts of a preview.
 func LacksRecords(p *api.Preview) bool {
-	return p.Reached == nil || p.Incomplete || p.Unrecorded || len(p.Coverage.Missing) > 0
+	return p.Reached == nil || p.Incomplete || p.Unrecorded || preview.LacksGateways(p)
 }
 
 func describeTraffic(id string, p *api.Preview) api.AffectedTraffic {

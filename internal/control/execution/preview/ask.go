@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/go-json-experiment/json"
@@ -36,22 +37,40 @@ type question struct {
 	lacksPreviews bool                      // One of them does not know order.SubjectPreviews.
 }
 
-// count asks every live gateway what a correction would do, and adds up the counts.
+// count asks ClickHouse and every live gateway what a correction would do, and adds up the counts.
 func (c *Service) count(ctx context.Context, cor *correction.Correction) (Merged, error) {
-	return c.countWith(ctx, cor, c.askAlone)
+	ctx, cancel := context.WithTimeout(ctx, Time) // for both together
+	defer cancel()
+	return c.countWith(ctx, cor, c.askAlone, c.readStored(ctx, *cor))
 }
 
-// asker puts a question to all gateways but those in skip.
-type asker func(ctx context.Context, q question, skip []string) (fleet.Answers[order.Preview], error)
+// countPart counts a variant of the correction that whole is about, in the same stores. scale converts its counts to
+// the period of whole, which differs if ClickHouse could not read as many records for both.
+func (c *Service) countPart(ctx context.Context, whole *Merged, cor *correction.Correction) (m Merged, scale func(int64) int64, err error) {
+	var stored storedPart
+	if whole.stored.split != nil {
+		stored = c.readStored(ctx, *cor)
+	}
+	m, err = c.countWith(ctx, cor, c.askAlone, stored)
+	factor := 1.0
+	if whole.stored.isShortened || stored.isShortened || stored.gap != nil {
+		factor = Part(whole.Recorded, m.Recorded)
+	}
+	return m, func(n int64) int64 { return int64(math.Round(float64(n) * factor)) }, err
+}
 
-// countWith is count with a choice of how the gateways are asked.
-func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask asker) (m Merged, err error) {
+// asker puts a question to all gateways but those in skip. split is nil unless ClickHouse has answered.
+type asker func(ctx context.Context, q question, skip []string, split *fleet.Split) (fleet.Answers[order.Preview], error)
+
+// countWith asks the gateways about the records that ClickHouse has not answered for, and adds up both.
+func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask asker, stored storedPart) (m Merged, err error) {
+	m.stored = stored
 	questions, err := c.listQuestions(cor)
 	if err != nil {
 		return m, err
 	}
 	if len(questions) == 0 {
-		_, m.gaps = c.fleet.ListAskable(fleet.Question{Period: c.fleet.FindKeptPeriod()})
+		_, m.gaps = c.fleet.ListAskable(fleet.Question{Period: c.fleet.FindKeptPeriod(), Split: stored.split})
 	}
 	answers := make([]fleet.Answers[order.Preview], len(questions))
 	failures := make([]error, len(questions))
@@ -62,7 +81,7 @@ func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask
 			skip = slices.AppendSeq(skip, maps.Keys(other.gateways))
 		}
 		asking.Go(func() {
-			answers[i], failures[i] = ask(ctx, q, skip)
+			answers[i], failures[i] = ask(ctx, q, skip, stored.split)
 			// Only a gateway's own answer shows whether it has come back with its records.
 			answers[i].Gaps = slices.DeleteFunc(answers[i].Gaps, func(gap api.MissingRecord) bool { return slices.Contains(skip, gap.Gateway) })
 		})
@@ -71,12 +90,17 @@ func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask
 	for i := range questions {
 		m.addAnswers(&questions[i], cor, answers[i])
 	}
+	m.addStored()
 	return m, cmp.Or(failures...)
 }
 
 // askAlone is the asker that every release understands.
-func (c *Service) askAlone(ctx context.Context, q question, skip []string) (fleet.Answers[order.Preview], error) {
-	ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip}
+func (c *Service) askAlone(ctx context.Context, q question, skip []string, split *fleet.Split) (fleet.Answers[order.Preview], error) {
+	if split != nil && !q.lacksPreviews { // Only that question can carry cutoffs.
+		together, err := c.askTogether(ctx, []question{q}, order.PreviewsAsk{}, skip, split)
+		return pickPreviews(together, 0), err
+	}
+	ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip, Split: split}
 	return fleet.Ask(ctx, c.fleet, ask, func(_ string, p *order.Preview) fleet.Extent { return fleet.Extent{Since: p.Since} })
 }
 
@@ -115,7 +139,10 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 		if err != nil {
 			return nil, err
 		}
-		at := slices.IndexFunc(questions, func(q question) bool { return bytes.Equal(q.data, data) })
+		at := slices.IndexFunc(questions, func(q question) bool {
+			losesCutoffs := c.store.IsOn() && q.lacksPreviews == a.knowsPreviews // See askAlone.
+			return bytes.Equal(q.data, data) && !losesCutoffs
+		})
 		if at < 0 {
 			at = len(questions)
 			questions = append(questions, question{data: data, isSubstitute: a.form != &plain, gateways: map[string]effect.Gateway{}})

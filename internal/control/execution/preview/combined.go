@@ -60,7 +60,7 @@ func (c *Service) RecordedWarnings(ctx context.Context, cor correction.Correctio
 		return strange
 	}
 	cor.ID, cor.AppliedAt = "", time.Time{}
-	v, err := c.Preview(ctx, &cor)
+	v, err := c.PreviewAtGateways(ctx, &cor)
 	if err != nil {
 		return strange // no gateway could be asked
 	}

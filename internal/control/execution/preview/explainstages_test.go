@@ -70,7 +70,7 @@ func newStagedService(t *testing.T) (*Service, *state.State) {
 		t.Fatal(err)
 	}
 	s.Correction("c-1").Returned = []correction.Clause{{Stage: "1", Scope: correction.Scope{Orgs: []string{"acme"}}}}
-	return New(k, gateways, namedlist.New(k, gateways, traffic.New(k, gateways, nil)), sessions.New(k), nil), s
+	return New(k, gateways, namedlist.New(k, gateways, traffic.New(k, gateways, nil)), sessions.New(k), nil, nil), s
 }
 
 // In each row, the stage is open on gw-1, and the row changes the heartbeat of gw-2.

@@ -1,6 +1,8 @@
 package preview
 
 import (
+	"slices"
+
 	"andon/api"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -10,11 +12,15 @@ import (
 // used exactly those gateways. Merged.View describes the gateways that are connected but have not answered.
 func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 	v.Coverage.Missing = gaps
-	var disconnected, lost []string
+	var disconnected, deleted, lost []string
 	for _, gap := range gaps {
 		switch {
 		case gap.Kind == api.GapDisconnected:
 			disconnected = append(disconnected, gap.Gateway)
+		case gap.Kind == api.GapStoreDown:
+			v.Unknown = append(v.Unknown, "requests that only ClickHouse has ("+gap.Why+")")
+		case gap.Kind == api.GapNotKept:
+			deleted = append(deleted, gap.Gateway)
 		case gap.Kind.IsLoss():
 			lost = append(lost, gap.Gateway)
 		}
@@ -23,6 +29,9 @@ func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 		v.Incomplete = true
 		v.Unknown = append(v.Unknown, "past traffic of disconnected gateways ("+words.Few(disconnected, 3)+")")
 	}
+	if deleted != nil {
+		v.Unknown = append(v.Unknown, "requests that gateways deleted before they reached ClickHouse ("+words.Few(deleted, 3)+")")
+	}
 	if lost == nil {
 		return
 	}
@@ -30,4 +39,15 @@ func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 	v.ShareOfTraffic = nil
 	v.Unknown = slicesx.AppendUnique(v.Unknown, "share_of_traffic")
 	v.Unknown = append(v.Unknown, "past traffic of gateways that have left or lost their disk ("+words.Few(lost, 3)+")")
+}
+
+// isOnlyInStore reports whether a gap concerns records that a preview would not have without ClickHouse either.
+func isOnlyInStore(gap api.MissingRecord) bool {
+	return gap.Kind == api.GapStoreDown || gap.Kind == api.GapNotKept
+}
+
+// LacksGateways reports whether a preview lacks the recent requests of some gateway. An outage of ClickHouse alone does
+// not count, because it must not change who may apply a correction.
+func LacksGateways(v *api.Preview) bool {
+	return slices.ContainsFunc(v.Coverage.Missing, func(gap api.MissingRecord) bool { return !isOnlyInStore(gap) })
 }

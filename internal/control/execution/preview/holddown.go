@@ -76,7 +76,7 @@ func listUsedModels(p *plan.Plan, system string, models []string) []string {
 
 // substitutedHeld corrects the number of substituted requests for dependent systems on the hold-down
 // list, which get their own fallback instead of that of the stop. refused includes the substituted.
-func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, refused int64) {
+func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, whole *Merged) {
 	var held []api.HeldDependant
 	var unsplit bool
 	c.View(func(s *state.State) {
@@ -84,7 +84,7 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 		made := s.Correction(cor.ID)
 		unsplit = made != nil && len(made.Held) == 0
 	})
-	if unsplit || refused == 0 {
+	if unsplit || whole.Refused == 0 {
 		return
 	}
 	var total int64
@@ -103,15 +103,15 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 		if reflect.DeepEqual(with.Instead, without.Instead) {
 			continue
 		}
-		m, err := c.count(ctx, &own)
+		m, scale, err := c.countPart(ctx, whole, &own)
 		if err != nil {
 			return
 		}
 		m.substitute(&with, &own, c.fleet.Catalog())
 		m.substitute(&without, &own, c.fleet.Catalog())
-		total += *cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64))
+		total += scale(*cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64)))
 	}
-	if total = min(total, refused); total > 0 {
+	if total = min(total, whole.Refused); total > 0 {
 		v.Substituted = &total
 	} else if len(counted) > 0 {
 		v.Substituted = nil

@@ -225,7 +225,7 @@ func (c *Service) refusedAtFallback(instead []api.Instead) (out []api.Warning) {
 
 // substituted subtracts the callers who are refused at the fallback from the number of substituted requests,
 // if gateways can count them.
-func (c *Service) substituted(ctx context.Context, v *api.Preview, cor *correction.Correction) {
+func (c *Service) substituted(ctx context.Context, v *api.Preview, cor *correction.Correction, whole *Merged) {
 	if v.Substituted == nil || !cor.Scope.HasOnly(correction.DimModels) || cor.Except != nil {
 		return
 	}
@@ -236,11 +236,11 @@ func (c *Service) substituted(ctx context.Context, v *api.Preview, cor *correcti
 		probe := r.Correction
 		probe.Scope.All, probe.Scope.Models, probe.Scope.Versions = false, []string{r.instead.Model}, cor.Scope.Versions
 		probe.StartsAt, probe.AppliedAt = time.Time{}, time.Time{}
-		m, err := c.count(ctx, &probe)
+		m, scale, err := c.countPart(ctx, whole, &probe)
 		if err != nil {
 			return
 		}
-		*v.Substituted = max(0, *v.Substituted-m.Refused)
+		*v.Substituted = max(0, *v.Substituted-scale(m.Refused))
 	}
 }
 

@@ -25,7 +25,7 @@ func (c *Service) CompareToolNames(ctx context.Context, cor *correction.Correcti
 	names := slicesx.SortUnique(slices.Concat(cor.Tools(), cor.Params.Filter.HeldTools(), cor.Scope.Tools))
 	question := newToolQuestion(names)
 	question.Params.DisablePrefixes = cor.Params.DisablePrefixes
-	v, err := c.Preview(ctx, question)
+	v, err := c.PreviewAtGateways(ctx, question)
 	if err != nil {
 		return nil, nil
 	}

@@ -1,6 +1,7 @@
 package preview
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -9,11 +10,13 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/record/warehouse"
 	"andon/order"
 )
 
 // Orgs are the organizations that a correction affects. They come from the table of who used what, and from the
-// gateways, which alone know the details of requests.
+// records of gateways and ClickHouse, which alone have the details of requests.
 type Orgs struct {
 	Shares map[string]float64  // of every affected one: its affected requests as a part of all requests, or 0 if unknown
 	Hit    map[string]bool     // those with a recorded request that the correction has refused, ended or changed
@@ -59,22 +62,37 @@ func (o *Orgs) Keep(earlier *Orgs, isSameScope bool) {
 
 // AffectedOrgs finds the organizations that a correction affects. The caller must not hold mu.
 func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) (*Orgs, error) {
-	m, err := c.countWith(ctx, cor, c.askForAllOrgs)
+	since := cmp.Or(cor.AppliedAt, c.Cfg.Now()).Add(-audiencePeriod)
+	stored := c.readStoredRange(ctx, []correction.Correction{*cor}, warehouse.PreviewRange{Since: since}, true)
+	m, err := c.countWith(ctx, cor, c.askForAllOrgs, stored)
 	if err != nil {
 		return nil, err
 	}
-	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, Gaps: m.gaps, scopeModels: cor.Scope.Models}
-	for name, r := range m.orgs {
-		o.Shares[name] = Part(r.Requests, m.Recorded)
+	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, scopeModels: cor.Scope.Models}
+	o.addCounts(&m)
+	if stored.isShortened { // The gateways' own records may reach further back.
+		recent, err := c.countWith(ctx, cor, c.askForAllOrgs, storedPart{})
+		if err != nil {
+			return nil, err
+		}
+		o.addCounts(&recent)
 	}
-	if err := c.addHit(ctx, o, cor.ID, &m); err != nil {
+	if err := c.addHit(ctx, o, cor, &m); err != nil {
 		return nil, err
 	}
 	o.Complete = m.live > 0 && !m.unrecorded && !slices.ContainsFunc(o.Gaps, isUnanswered)
-	c.addUsers(ctx, o, cor)
+	c.addUsers(ctx, o, cor, since)
 	delete(o.Shares, "")
 	o.Gaps = fleet.MergeGaps(o.Gaps)
 	return o, nil
+}
+
+// addCounts adds the organizations of a preview, and its gaps. An outage of ClickHouse widens no audience.
+func (o *Orgs) addCounts(m *Merged) {
+	for name, r := range m.orgs {
+		o.Shares[name] = cmp.Or(o.Shares[name], Part(r.Requests, m.Recorded))
+	}
+	o.Gaps = slices.DeleteFunc(append(o.Gaps, m.gaps...), isOnlyInStore)
 }
 
 // isUnanswered reports whether a gap is that of a connected gateway.
@@ -83,12 +101,12 @@ func isUnanswered(gap api.MissingRecord) bool {
 }
 
 // askForAllOrgs is the asker that gets the names of all affected organizations, or a gap.
-func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string) (answers fleet.Answers[order.Preview], err error) {
+func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string, split *fleet.Split) (answers fleet.Answers[order.Preview], err error) {
 	if q.lacksPreviews {
-		answers, err = c.askAlone(ctx, q, skip)
+		answers, err = c.askAlone(ctx, q, skip, split)
 	} else {
 		var together fleet.Answers[order.Previews]
-		together, err = c.askTogether(ctx, []question{q}, order.PreviewsAsk{Brief: true, AllOrgs: true}, skip)
+		together, err = c.askTogether(ctx, []question{q}, order.PreviewsAsk{Brief: true, AllOrgs: true}, skip, split)
 		answers = pickPreviews(together, 0)
 	}
 	for i, p := range answers.All {
@@ -105,11 +123,40 @@ const hitTime = 2 * time.Second
 
 // addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
 // depends on what is not recorded, such as texts and sessions.
-func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged) error {
-	ask := fleet.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: id, Limit: 1}, Within: hitTime, Needs: fleet.KnowsRequests}
+func (c *Service) addHit(ctx context.Context, o *Orgs, cor *correction.Correction, m *Merged) error {
+	ask := fleet.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: cor.ID, Limit: 1}, Within: hitTime, Needs: fleet.KnowsRequests}
 	answers, err := fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Requests) fleet.Extent { return fleet.Extent{Why: a.Why} })
+	o.addCallers(m, answers.All...)
+	if m.Undecided > 0 {
+		o.Gaps = append(o.Gaps, answers.Gaps...)
+	}
+	if m.stored.split != nil {
+		c.addStoredHit(ctx, o, cor, m)
+	}
+	return err
+}
+
+// addStoredHit is addHit for the records in ClickHouse.
+func (c *Service) addStoredHit(ctx context.Context, o *Orgs, cor *correction.Correction, m *Merged) {
+	const clockSkew = time.Minute
+	question := &order.RequestsAsk{Correction: cor.ID, Limit: 1, Since: cmp.Or(cor.AppliedAt, c.Cfg.Now()).Add(-clockSkew)}
+	answer, err := askStore(ctx, c, func(ctx context.Context, w *warehouse.Warehouse) (*order.Requests, error) {
+		return w.NewReader(warehouse.View{}).Search(ctx, question)
+	})
+	if err == nil {
+		o.addCallers(m, answer)
+	}
+	if m.Undecided > 0 && (err != nil || answer.Unread) { // Then the records of departed gateways are missing after all.
+		period := c.fleet.FindKeptPeriod()
+		c.View(func(s *state.State) { o.Gaps = append(o.Gaps, c.fleet.ListLosses(s, fleet.RequestRecords, period)...) })
+	}
+}
+
+// addCallers adds the organizations in answers about the requests that a correction has affected. A later call may
+// repeat the same requests.
+func (o *Orgs) addCallers(m *Merged, answers ...*order.Requests) {
 	calls := map[string]int64{}
-	for _, a := range answers.All {
+	for _, a := range answers {
 		o.Unsure = o.Unsure || m.Undecided > 0 && a.Distinct > int64(len(a.Callers))
 		for _, caller := range a.Callers {
 			calls[caller.Org] += caller.Requests
@@ -120,8 +167,4 @@ func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged) err
 		o.Hit[org] = true
 		o.Shares[org] = max(o.Shares[org], min(1, Part(n, m.Recorded)))
 	}
-	if m.Undecided > 0 {
-		o.Gaps = append(o.Gaps, answers.Gaps...)
-	}
-	return err
 }

@@ -1,7 +1,6 @@
 package preview
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -28,12 +27,11 @@ const (
 
 // addUsers completes the gateways' answers from the table of who used what. If the table decides the correction, the
 // records that gateways have lost no longer matter.
-func (c *Service) addUsers(ctx context.Context, o *Orgs, cor *correction.Correction) {
+func (c *Service) addUsers(ctx context.Context, o *Orgs, cor *correction.Correction, since time.Time) {
 	judge := c.newRowJudge(cor)
 	if judge == nil && o.Complete && !o.Unsure && len(o.Gaps) == 0 && len(cor.Scope.Models) <= 1 {
 		return
 	}
-	since := cmp.Or(cor.AppliedAt, c.Cfg.Now()).Add(-audiencePeriod)
 	named := effect.OuterScope(cor).Orgs
 	table, err := c.usage.Sum(ctx, usage.Query{Since: since, Orgs: named})
 	if err != nil { // The customers whom gateways know must not wait for the table.

@@ -18,7 +18,7 @@ import (
 	"andon/plan"
 )
 
-// Time bounds how long gateways may take for one preview.
+// Time bounds how long ClickHouse and the gateways may take for one preview.
 const Time = 5 * time.Second
 
 // How many dependent systems and orgs a preview lists.
@@ -27,9 +27,19 @@ const (
 	shownOrgs       = 20
 )
 
-// Preview asks every live gateway what a correction would do, and combines the answers.
+// Preview asks ClickHouse and every live gateway what a correction would do, and combines the answers.
 func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.Preview, error) {
 	m, err := c.count(ctx, cor)
+	if err != nil {
+		return api.Preview{}, err
+	}
+	return c.describe(ctx, cor, &m), nil
+}
+
+// PreviewAtGateways is Preview without ClickHouse. It is for the checks that accompany a correction, which must not
+// wait for a database.
+func (c *Service) PreviewAtGateways(ctx context.Context, cor *correction.Correction) (api.Preview, error) {
+	m, err := c.countWith(ctx, cor, c.askAlone, storedPart{})
 	if err != nil {
 		return api.Preview{}, err
 	}
@@ -48,8 +58,8 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		v.OtherTraffic = c.fleet.DescribeOtherTraffic(s, cor)
 	})
 	m.substitute(&v, cor, c.fleet.Catalog())
-	c.substituted(ctx, &v, cor)
-	c.substitutedHeld(ctx, &v, cor, m.Refused)
+	c.substituted(ctx, &v, cor, m)
+	c.substitutedHeld(ctx, &v, cor, m)
 	if v.Substituted != nil { // gateways count them among the refused
 		m.Refused -= *v.Substituted
 	}
@@ -111,6 +121,8 @@ type Merged struct {
 
 	live int                 // gateways that were asked
 	gaps []api.MissingRecord // within the period of which gateways keep records
+
+	stored storedPart
 }
 
 func (m *Merged) Add(p *order.Preview) {
@@ -121,7 +133,8 @@ func (m *Merged) Add(p *order.Preview) {
 	m.records = append(m.records, api.RecordView{Name: p.Gateway, Requests: p.Recorded, Since: p.Since})
 	m.Others = p.Others && (m.Others || len(m.records) == 1)
 	m.Incomplete, m.RefusedFirst = m.Incomplete || p.Incomplete, m.RefusedFirst || p.RefusedFirst
-	m.unrecorded = m.unrecorded || p.Recorded == 0 && len(p.Unknown) > 0
+	hasRecorder := m.stored.split != nil && p.ByEndpoint // It counts nothing if it has delivered everything.
+	m.unrecorded = m.unrecorded || p.Recorded == 0 && len(p.Unknown) > 0 && !hasRecorder
 	if p.Recorded > 0 && (m.Since.IsZero() || p.Since.Before(m.Since)) {
 		m.Since = p.Since
 	}
@@ -181,6 +194,9 @@ func join(m map[string]*order.Reach, list []order.Reach) {
 func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 	cov := &v.Coverage
 	cov.Answered, cov.Recorded, cov.Since, cov.Until, cov.Lost = len(m.records), m.Recorded, m.Since, m.Until, m.Lost
+	if slices.ContainsFunc(m.records, func(r api.RecordView) bool { return r.Name == api.StoreName }) {
+		cov.Answered--
+	}
 	cov.Records, cov.Dimensions, cov.Notes = []api.RecordView{}, []api.DimensionView{}, []string{}
 	slices.SortFunc(m.records, func(a, b api.RecordView) int { return cmp.Compare(a.Name, b.Name) })
 	cov.Records = append(cov.Records, m.records...)
@@ -196,7 +212,7 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 	v.Others = m.Others
 	past := []string{"requests", "share_of_traffic", "dependants"}
 	switch {
-	case cov.Answered == 0:
+	case len(m.records) == 0:
 		cov.Basis = "no data, because no gateway responded"
 		v.Unknown = append(v.Unknown, append(past, "live_streams", "users", "orgs", "keys")...)
 		return
@@ -214,7 +230,12 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		v.ShareOfTraffic = &share
 		m.dependants(v)
 	}
-	v.LiveStreams = &m.LiveStreams
+	if cov.Answered > 0 {
+		v.LiveStreams = &m.LiveStreams
+	} else {
+		cov.Basis = "recorded traffic"
+		v.Unknown = append(v.Unknown, "live_streams")
+	}
 	v.CanceledJobs = m.CanceledJobs
 	v.UncanceledJobs = m.UncanceledJobs
 	var users int64
@@ -384,7 +405,7 @@ func shares(m map[string]*order.Reach, most int) []api.Reach {
 // affected. It returns nil, which rules treat as everything, if a gateway's records are
 // missing, or if nothing was recorded.
 func PreviewShareAtMost(v *api.Preview) *float64 {
-	if v.ShareOfTraffic == nil || v.Unrecorded || len(v.Coverage.Missing) > 0 {
+	if v.ShareOfTraffic == nil || v.Unrecorded || LacksGateways(v) {
 		return nil
 	}
 	share := min(1, Part(*v.Requests+*v.Undecided, v.Coverage.Recorded))

@@ -1,5 +1,5 @@
 // Package preview predicts the effect of a correction before it is applied: whom it would
-// affect, by what gateways have recorded, and what is probably a mistake. It changes
+// affect, by the records of gateways and ClickHouse, and what is probably a mistake. It changes
 // nothing.
 package preview
 
@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/records/requeststore"
 	"andon/internal/control/records/usage"
 )
 
@@ -18,13 +19,16 @@ type Service struct {
 	lists    *namedlist.Service
 	sessions *sessions.Service
 	usage    *usage.Service
+	store    *requeststore.Service
+	pace     storePace
 	bypasses bypassCache
 	scripts  scriptFindings
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service, usage *usage.Service) *Service {
-	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions, usage: usage}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service, usage *usage.Service, store *requeststore.Service) *Service {
+	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions, usage: usage, store: store,
+		pace: storePace{running: make(chan struct{}, maxStoreQueries)}}
 }
 
 // Module returns the package's routes and its job.

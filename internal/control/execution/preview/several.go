@@ -30,18 +30,23 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 		}
 		questions[i] = forms[0]
 	}
+	asking, cancelAsking := context.WithTimeout(ctx, Time) // for ClickHouse and the gateways together
+	defer cancelAsking()
+	stored := c.readStored(asking, all...)
 	counts := make([]Merged, len(all))
 	count := func(i int) (err error) {
-		counts[i], err = c.count(ctx, &all[i])
+		counts[i], err = c.countWith(asking, &all[i], c.askAlone, stored.pick(i))
 		return err
 	}
 	if together {
-		answers, err := c.askTogether(ctx, questions, order.PreviewsAsk{Brief: brief}, nil)
+		answers, err := c.askTogether(asking, questions, order.PreviewsAsk{Brief: brief}, nil, stored.split)
 		if err != nil {
 			return nil, err
 		}
 		count = func(i int) error {
+			counts[i].stored = stored.pick(i)
 			counts[i].addAnswers(&questions[i], &all[i], pickPreviews(answers, i))
+			counts[i].addStored()
 			return nil
 		}
 	}
@@ -65,14 +70,17 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 }
 
 // askTogether asks the gateways about all corrections in one question.
-func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string) (fleet.Answers[order.Previews], error) {
+func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string, split *fleet.Split) (fleet.Answers[order.Previews], error) {
+	if split != nil {
+		body.Cutoffs = split.Cutoffs
+	}
 	for _, one := range all {
 		body.Corrections = append(body.Corrections, one.data)
 	}
-	ask := fleet.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip}
+	ask := fleet.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip, Split: split}
 	return fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Previews) fleet.Extent {
 		if p := cmp.Or(a.Previews...); p != nil {
-			return fleet.Extent{Since: p.Since}
+			return fleet.Extent{Since: cmp.Or(p.KeptSince, p.Since)}
 		}
 		return fleet.Extent{}
 	})

@@ -78,7 +78,7 @@ func (c *Service) FindOtherSpellings(ctx context.Context, cor *correction.Correc
 	}
 	names = core.Read(c.Core, func(s *state.State) []string { return c.listAllowedTools(s, cor, names) })
 	for some := range slices.Chunk(names, spellingsAtOnce) {
-		v, err := c.Preview(ctx, newToolQuestion(some))
+		v, err := c.PreviewAtGateways(ctx, newToolQuestion(some))
 		if err != nil {
 			break // The next round of probes asks again.
 		}

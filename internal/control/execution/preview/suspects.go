@@ -159,7 +159,7 @@ func (c *Service) listSuspectModels(models []string) (suspects []Suspect) {
 // the result, because a gateway has not answered. The caller must not hold the core's lock.
 func (c *Service) HasRequests(ctx context.Context, scope correction.Scope) (hasRequests, isFinal bool) {
 	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Reason: "look for requests"}
-	v, err := c.Preview(ctx, &block)
+	v, err := c.PreviewAtGateways(ctx, &block)
 	if err != nil {
 		return false, false
 	}

@@ -116,7 +116,7 @@ func (c *Service) warnOfUnoffered(ctx context.Context, field string, tools []str
 	if len(tools) == 0 {
 		return nil, true
 	}
-	v, err := c.Preview(ctx, newToolQuestion(tools))
+	v, err := c.PreviewAtGateways(ctx, newToolQuestion(tools))
 	if err != nil {
 		return nil, false
 	}

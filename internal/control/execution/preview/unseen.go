@@ -105,7 +105,10 @@ func (c *Service) findUnseenCallers(ctx context.Context, cor *correction.Correct
 		return "No gateway has reported the agent session that this correction names." + advice, true
 	}
 	block := correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: *listCallers(cor), Reason: cor.Reason}
-	v, err := c.Preview(ctx, &block)
+	v, err := c.PreviewAtGateways(ctx, &block)
+	if err == nil && !hasCallers(&v) && c.store.IsOn() {
+		v, err = c.Preview(ctx, &block)
+	}
 	if err == nil && hasCallers(&v) {
 		return "", true
 	}
@@ -177,7 +180,7 @@ func (c *Service) findUnseenContent(ctx context.Context, cor *correction.Correct
 	asked := *cor
 	asked.ID = ""
 	asked.AppliedAt = time.Time{}
-	v, err := c.Preview(ctx, &asked)
+	v, err := c.PreviewAtGateways(ctx, &asked)
 	if err != nil {
 		return "", false
 	}
@@ -204,7 +207,7 @@ func (c *Service) findMistypedTools(ctx context.Context, disable *correction.Cor
 	if !disable.Params.Disables() {
 		return "", true
 	}
-	v, err := c.Preview(ctx, disable)
+	v, err := c.PreviewAtGateways(ctx, disable)
 	if err != nil {
 		return "", false
 	}

@@ -72,6 +72,18 @@ func (c *Service) ExcludeOtherKeys(split *Split) (hasOthers bool) {
 	return hasOthers || own == nil
 }
 
+// MoveCutoffsToStarts lets each connected gateway answer for all requests that its process has served, because only
+// that process knows the names of their users. The caller holds no lock.
+func (c *Service) MoveCutoffsToStarts(split *Split) {
+	c.View(func(*state.State) {
+		for _, p := range c.Live() {
+			if !p.started.IsZero() && p.started.Before(split.Cutoffs[p.Gateway]) {
+				split.Cutoffs[p.Gateway] = p.started
+			}
+		}
+	})
+}
+
 // covers reports whether ClickHouse has answered for all of a gateway's records in a period. s may be nil.
 func (s *Split) covers(gateway string, p Period) bool {
 	if s == nil {

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 )
 
 // view returns a correction as the API shows it. The caller holds mu for writing, since
@@ -203,7 +204,8 @@ func (c *Service) viewRatification(s *state.State, of *state.Record, now time.Ti
 	case r.Share == nil && !of.EndRecorded() && now.Sub(of.Since()) < measuring:
 		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
 		if least.Approvals < r.Approvals {
-			v.ShareGap = recordgap.Summarize(c.ListLosses(s, RequestRecords, c.findKeptPeriodLocked()))
+			gaps := c.ListStoredLosses(s, c.findKeptPeriodLocked())
+			v.ShareGap = recordgap.Summarize(slicesx.Filter(gaps, func(gap api.MissingRecord) bool { return gap.Kind.IsLoss() }))
 			v.Provisional = v.ShareGap == ""
 		}
 	}

@@ -80,7 +80,7 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 	}
 	block := drill.Correction(drill.Block, "", c.Cfg.Now())
 	block.Scope = correction.Scope{Orgs: []string{order.DrillOrg}}
-	v, err := c.preview.Preview(ctx, &block)
+	v, err := c.preview.PreviewAtGateways(ctx, &block)
 	if err == nil && v.Requests != nil && *v.Requests > 0 {
 		return refused("The drill cannot start, because real requests have come from "+order.DrillOrg+", the organization that drills restrict.",
 			"Move that caller to another organization. To find the caller, run: andon requests list --org "+order.DrillOrg)

@@ -112,7 +112,7 @@ func assembleService(k *core.Core) *Service {
 	gateways := fleet.New(k, audit.New(k))
 	gateways.TakeSnapshot = preview.Snapshot
 	lists := namedlist.New(k, gateways, traffic.New(k, gateways, nil))
-	previews := preview.New(k, gateways, lists, sessions.New(k), nil)
+	previews := preview.New(k, gateways, lists, sessions.New(k), nil, nil)
 	corrections := correct.New(k, callers.New(k, gateways, previews), gateways, holds.New(k, gateways), lists, previews)
 	requests := approvals.New(k, corrections, gateways, lists, previews, nil)
 	c := New(k, gateways, corrections, signallog.New(k, gateways), requests)
