@@ -25,7 +25,7 @@ import (
 
 // podFleet is a control plane and gateways that join with its secret. Each gateway has a new name and an empty disk.
 type podFleet struct {
-	*testing.T
+	testing.TB
 	dir     string
 	api     string // the control plane's URL
 	env     []string
@@ -66,8 +66,8 @@ gateway:
 `
 
 // startPodFleet starts three gateways. store has the variables that make control planes use a database.
-func startPodFleet(t *testing.T, older string, store ...string) *podFleet {
-	f := &podFleet{T: t, dir: t.TempDir(), older: older, store: store}
+func startPodFleet(t testing.TB, older string, store ...string) *podFleet {
+	f := &podFleet{TB: t, dir: t.TempDir(), older: older, store: store}
 	provider := httptest.NewServer(http.HandlerFunc(f.serveCompletion))
 	t.Cleanup(provider.Close)
 	api := f.findFreeAddress()

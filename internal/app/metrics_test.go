@@ -213,6 +213,7 @@ func TestReference_Metrics(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		cfg := local(t)
 		cfg.Gateway.AccessLog = filepath.Join(t.TempDir(), "access.log") // registers the telemetry metrics
+		cfg.Control.Requests.Store = "http://127.0.0.1:8123/andon"       // registers those of ClickHouse, although the bubble has none
 		a, err := newApp(t, cfg, Control|Gateway|Sim, nil)
 		if err == nil {
 			err = a.Start(bounded(t))

@@ -76,6 +76,7 @@ var unreported = map[string]string{
 	"preview.findOlderWithScripts": "A gateway that does not answer keeps its earlier result.",
 	"fleet.ListLosses":             "It asks nobody, and only returns gaps.",
 	"fleet.ListStoredLosses":       "It asks nobody, and only returns gaps.",
+	"requeststore.askForBatch":     "A gateway that does not answer keeps its position, and is asked again.",
 	"fleet.Ping":                   "It only asks who responds.",
 	"appeals.mayGatewayReturn":     "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
 	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",

@@ -33,12 +33,14 @@ type delivery struct {
 	isFetching map[string]bool   // by gateway
 	lags       map[string]*lag   // by connected gateway that delivers
 	restarted  map[string]string // by gateway: a Progress.Finished that is outdated, because another process has begun
-	failures   int               // rounds in a row
+	succeeded  time.Time         // the end of the latest successful round, or else the job's start
+	hasAlarmed bool              // since then
 }
 
 // runDelivery runs rounds until ctx ends.
 func (c *Service) runDelivery(ctx context.Context) {
 	d := &delivery{Service: c, results: make(chan *fetched), isFetching: map[string]bool{}, restarted: map[string]string{}}
+	d.succeeded = time.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	defer d.fetches.Wait()
 	defer cancel()
@@ -120,10 +122,10 @@ func (d *delivery) noteGateways(s *state.State) {
 // gatherFetches asks each gateway that is not being asked, and returns the results that come within gatherTime.
 func (d *delivery) gatherFetches(ctx context.Context) (all []*fetched) {
 	awaited := map[string]bool{}
-	for gateway := range d.lags {
+	for gateway, share := range d.divideRound() {
 		if !d.isFetching[gateway] {
 			awaited[gateway] = true
-			d.startFetch(ctx, gateway)
+			d.startFetch(ctx, gateway, share)
 		}
 	}
 	waiting, stopWaiting := context.WithTimeout(ctx, gatherTime)
@@ -145,6 +147,23 @@ func (d *delivery) gatherFetches(ctx context.Context) (all []*fetched) {
 	}
 }
 
+// divideRound returns each gateway's share of roundBytes. Half goes to those with a backlog, so that one busy gateway
+// among many does not cause a stream of small inserts.
+func (d *delivery) divideRound() map[string]int {
+	shares := map[string]int{}
+	var behind []string
+	for gateway := range d.lags {
+		shares[gateway] = max(roundBytes/2/len(d.lags), minFetchBytes)
+		if d.disks.findLatest(gateway).Waiting > 0 {
+			behind = append(behind, gateway)
+		}
+	}
+	for _, gateway := range behind {
+		shares[gateway] += roundBytes / 2 / len(behind)
+	}
+	return shares
+}
+
 // receiveFetch returns the next result, or nil if ctx has ended and none is ready.
 func (d *delivery) receiveFetch(ctx context.Context) *fetched {
 	select {
@@ -161,10 +180,9 @@ func (d *delivery) receiveFetch(ctx context.Context) *fetched {
 }
 
 // startFetch asks a gateway for its share of a round, in the background.
-func (d *delivery) startFetch(ctx context.Context, gateway string) {
+func (d *delivery) startFetch(ctx context.Context, gateway string, share int) {
 	d.isFetching[gateway] = true
 	known := d.disks[gateway]
-	share := max(roundBytes/len(d.lags), minFetchBytes)
 	d.fetches.Go(func() {
 		f := &fetched{gateway: gateway}
 		d.Guard.Do("fetching of request records", func() { d.fetchRecords(ctx, f, known, share) })

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	faultAfter   = 3           // failed rounds in a row; a lost response causes fewer
-	backlogAfter = time.Minute // how long a gateway may be behind before the status says so
-	lossShownFor = time.Hour   // in the status; answers name a loss for as long as it concerns them
+	faultAfter   = 3 * time.Second // how long rounds may fail before the status says so; a lost response takes less
+	alarmAfter   = time.Minute     // A restart of ClickHouse takes less, and loses nothing.
+	backlogAfter = time.Minute     // how long a gateway may be behind before the status says so
+	lossShownFor = time.Hour       // in the status; answers name a loss for as long as it concerns them
 )
 
 // lag says how far behind a connected gateway is.
@@ -37,18 +38,22 @@ type health struct {
 
 // reportHealth updates the status and the metrics after a round.
 func (d *delivery) reportHealth(err error) {
-	d.failures++
 	if err == nil {
-		d.failures = 0
+		d.succeeded = time.Now()
+		d.hasAlarmed = false
 	}
 	h := health{isUp: err == nil}
 	backlog := d.describeBacklog(&h)
 	outage := ""
-	if d.failures >= faultAfter {
+	if err != nil && time.Since(d.succeeded) >= faultAfter {
 		outage = "request records cannot be stored in ClickHouse, so they wait on the gateways' disks: " + err.Error()
 		backlog = ""
 	}
 	if d.SetFault("ClickHouse", outage) {
+		d.Log.Warn("cannot store request records in ClickHouse; retrying", "error", err)
+	}
+	if outage != "" && !d.hasAlarmed && time.Since(d.succeeded) >= alarmAfter {
+		d.hasAlarmed = true
 		d.Alarm("request records cannot be stored in ClickHouse", "error", err)
 	}
 	d.SetFault("ClickHouse backlog", backlog)

@@ -73,6 +73,10 @@ func (p *Progress) addLoss(loss order.RecordLoss, now time.Time) {
 	if loss.Cause != order.LossEarlier {
 		p.LastLoss = now
 	}
+	if n := len(p.Losses); n > 0 && p.Losses[n-1].Cause == loss.Cause && p.Losses[n-1].Until.Equal(loss.Since) {
+		loss.Since = p.Losses[n-1].Since // The same loss goes on.
+		p.Losses = p.Losses[:n-1]
+	}
 	p.Losses = append(slices.Clip(p.Losses), loss)
 	if len(p.Losses) > maxLosses {
 		p.Losses[1].Since = timex.Earlier(p.Losses[0].Since, p.Losses[1].Since)
