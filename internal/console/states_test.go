@@ -229,3 +229,10 @@ func TestACaseIsShownBeforeTheFirstRequest(t *testing.T) {
 	a := answers{"/overview": o, "/traffic": api.Traffic{}, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
 	says(t, a.page(t, "/"), "t-1 has to be assessed")
 }
+
+func TestAuditLog_ShowsPendingErasuresInClickHouse(t *testing.T) {
+	t.Parallel()
+	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{}}
+	a["/retention"] = api.Retention{Store: &api.StoreRetention{Keep: correction.Duration(90 * 24 * time.Hour), Holds: []string{"lh-1"}, PendingErasures: 2}}
+	says(t, a.page(t, "/ledger"), "Erasure pending", "for 90d", "longer: lh-1", "the erasure of 2 end users")
+}

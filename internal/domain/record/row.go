@@ -71,6 +71,9 @@ func (s *segment) exportRow(x *row, gateway string) Row {
 	responseID, version := wire.SplitResponseID(s.providerID(x))
 	activity := billingReader{s.activity(x)}
 	session := activity.readText()
+	if string(activity.rest) == "\x00" { // Empty flags would show that an erased row once had a session.
+		activity.rest = nil
+	}
 	out := Row{
 		Gateway: gateway, Boot: s.boot, Number: x.call >> 16, Ended: x.end(), Took: x.took, Added: x.added,
 		Status: uint16(x.call), Outcome: x.outcome, Profile: s.profiles[x.profile].key,
