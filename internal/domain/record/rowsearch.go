@@ -38,6 +38,7 @@ func NewRowSearch(q *order.RequestsAsk, names *Pseudonyms, tariff func(model, de
 // Filter has the values of a question in the form of Row and Facts.
 type Filter struct {
 	Since, Until int64 // Unix ns
+	SlotStart    int64 // Unix ns, from which the slots of usage count
 	Org          string
 	User         uint64 // the pseudonym that Who stands for
 	Trace        string
@@ -49,7 +50,7 @@ type Filter struct {
 // Filter returns what the database has to select.
 func (s *RowSearch) Filter() Filter {
 	w := s.w
-	f := Filter{Since: w.since, Until: w.until, Org: w.findOrg(), User: w.user, Limit: w.limit}
+	f := Filter{Since: w.since, Until: w.until, SlotStart: w.slotStart, Org: w.findOrg(), User: w.user, Limit: w.limit}
 	f.WithoutModel = w.matchesModel(&profile{})
 	if w.trace != [16]byte{} {
 		f.Trace = string(w.trace[:])

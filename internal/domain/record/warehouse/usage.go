@@ -31,7 +31,7 @@ func (s *search) sumUsage(ctx context.Context) (*order.Requests, error) {
 	}
 	slot := "0"
 	if ask.Slot > 0 {
-		seconds := "intDiv(ended - " + sel.bind("Int64", s.filter.Since) + ", 1000000000)"
+		seconds := "intDiv(ended - " + sel.bind("Int64", s.filter.SlotStart) + ", 1000000000)"
 		slot = "least(intDiv(" + seconds + ", " + sel.bind("Int64", ask.Slot) + "), " + sel.bind("Int64", ask.Slots) + ")"
 	}
 	query := sel.build("toNullable("+name+") AS usage_name, toInt64("+slot+") AS usage_slot, kind, latency, "+priceGroupSQL,
