@@ -94,6 +94,9 @@ func (c *Service) previewStored(ctx context.Context, w *warehouse.Warehouse, que
 		return part, errNoPseudonyms
 	}
 	part.split = c.fleet.SplitRecords()
+	if preview.NeedsPseudonyms() {
+		c.fleet.ExcludeOtherKeys(part.split)
+	}
 	if preview.NeedsUserNames() {
 		c.fleet.MoveCutoffsToStarts(part.split)
 	}
