@@ -9,115 +9,83 @@ import (
 	"andon/order"
 )
 
-// callerID is who made a request. user is a pseudonym, or 0.
-type callerID struct {
-	org, key string
-	user     uint64
-}
-
-// callerSQL has the expressions that readCallerID reads.
-const callerSQL = "org, api_key, " + firstUserSQL
-
-// readCallerID reads the columns of callerSQL.
-func readCallerID(row *clickhouse.Row) callerID {
-	return callerID{org: row.Text(), key: row.Text(), user: row.Uint64()}
-}
-
-// rankedCaller is a caller with totals.
-type rankedCaller struct {
-	order.RequestCaller
-	id callerID
-}
-
 // callerRanking keeps the order.MaxRequestCallers busiest of any number of callers.
 type callerRanking struct {
-	callers []*rankedCaller
-	last    *rankedCaller // No caller who ranks behind this one fits.
+	busiest []order.RequestCaller
+	last    order.RequestCaller // No caller who ranks behind this one fits.
+
+	all      order.Sketch
+	distinct int64
+	requests int64
 }
 
-// add offers a caller.
-func (r *callerRanking) add(id callerID, caller order.RequestCaller) {
-	if r.last != nil && (caller.Requests < r.last.Requests || caller.Compare(r.last.RequestCaller) > 0) {
+// add counts a caller, unless that caller has no requests.
+func (r *callerRanking) add(caller order.RequestCaller) {
+	if caller.Requests == 0 {
 		return
 	}
-	r.callers = append(r.callers, &rankedCaller{caller, id})
-	if len(r.callers) == 2*order.MaxRequestCallers {
+	r.all.Add(caller.Hash())
+	r.distinct++
+	r.requests += caller.Requests
+	if caller.Compare(r.last) > 0 {
+		return
+	}
+	r.busiest = append(r.busiest, caller)
+	if len(r.busiest) == 2*order.MaxRequestCallers {
 		r.trimCallers()
 	}
 }
 
 // trimCallers sorts the callers, and forgets those that do not fit.
 func (r *callerRanking) trimCallers() {
-	slices.SortFunc(r.callers, func(a, b *rankedCaller) int { return a.Compare(b.RequestCaller) })
-	if len(r.callers) > order.MaxRequestCallers {
-		r.callers = r.callers[:order.MaxRequestCallers]
-		r.last = r.callers[len(r.callers)-1]
+	slices.SortFunc(r.busiest, order.RequestCaller.Compare)
+	if len(r.busiest) > order.MaxRequestCallers {
+		r.busiest = r.busiest[:order.MaxRequestCallers]
+		r.last = r.busiest[len(r.busiest)-1]
 	}
 }
 
-// addCallers adds the number of matches and their callers to an answer.
-func (s *search) addCallers(ctx context.Context, out *order.Requests) error {
-	var (
-		ranking callerRanking
-		all     order.Sketch
-	)
-	sel := s.matches.clone()
-	isUnserved := "has(" + sel.bind("Array(UInt8)", record.ListUnservedKinds()) + ", kind)"
-	query := sel.build(callerSQL+", count(), countIf("+isUnserved+"), max(ended)", "GROUP BY "+callerSQL)
-	err := s.readResult(ctx, query, func(row *clickhouse.Row) {
-		id := readCallerID(row)
-		caller := record.DescribeCaller(id.org, id.key, id.user)
-		caller.Requests = row.Int64()
-		caller.NotServed = row.Int64()
-		caller.Last = readTime(row)
-		out.Total += caller.Requests
-		out.Distinct++
-		all.Add(caller.Hash())
-		ranking.add(id, caller)
-	})
-	if err != nil || out.Total == 0 {
-		return err
+// report adds the callers and the number of their requests to an answer.
+func (r *callerRanking) report(out *order.Requests) {
+	r.trimCallers()
+	out.Callers = append(out.Callers, r.busiest...)
+	out.Total = r.requests
+	out.Distinct = r.distinct
+	if r.distinct > order.MaxRequestCallers {
+		out.AllCallers = &r.all
 	}
-	if out.Distinct > order.MaxRequestCallers {
-		out.AllCallers = &all
-	}
-	ranking.trimCallers()
-	err = s.addSpend(ctx, ranking.callers)
-	for _, caller := range ranking.callers {
-		out.Callers = append(out.Callers, caller.RequestCaller)
-	}
-	return err
 }
 
-// addSpend sets the spend of some callers, and the application of their last request.
-func (s *search) addSpend(ctx context.Context, callers []*rankedCaller) error {
-	byID := make(map[callerID]*rankedCaller, len(callers))
-	var ids clickhouse.Encoder
-	for _, caller := range callers {
-		byID[caller.id] = caller
-		ids.AddText(caller.id.org)
-		ids.AddText(caller.id.key)
-		ids.AddUint64(caller.id.user)
-	}
+// rankCallers adds up the matches by caller. The groups of a caller arrive together, so only one sum is open at a time.
+func (s *search) rankCallers(ctx context.Context) (*callerRanking, error) {
 	sel := s.matches.clone()
-	sel.require("(" + callerSQL + ") IN " + sel.bindTable("caller_org String, caller_key String, caller_user UInt64", &ids))
 	priceKeys, err := s.findPriceKeys(ctx, sel)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	query := sel.build(callerSQL+", app, max(ended), "+priceGroupSQL, "GROUP BY "+callerSQL+", app, "+priceKeys)
-	return s.readResult(ctx, query, func(row *clickhouse.Row) {
-		caller := byID[readCallerID(row)]
+	isUnserved := "has(" + sel.bind("Array(UInt8)", record.ListUnservedKinds()) + ", kind)"
+	query := sel.build("org, api_key, "+firstUserSQL+" AS first_user, app, max(ended), countIf("+isUnserved+"), "+priceGroupSQL,
+		"GROUP BY org, api_key, first_user, app, "+priceKeys+" ORDER BY first_user, api_key, org")
+	ranking := &callerRanking{}
+	var caller order.RequestCaller
+	err = s.readResult(ctx, query, func(row *clickhouse.Row) {
+		next := record.DescribeCaller(row.Text(), row.Text(), row.Uint64())
+		if next.User != caller.User || next.Key != caller.Key || next.Org != caller.Org {
+			ranking.add(caller)
+			caller = next
+		}
 		app := row.Text()
 		last := readTime(row)
-		group := readPriceGroup(row)
-		if caller == nil { // The result is damaged, and the query fails.
-			return
-		}
-		if !last.Before(caller.Last) {
+		if last.After(caller.Last) {
+			caller.Last = last
 			caller.App = app
 		}
+		caller.NotServed += row.Int64()
+		group := readPriceGroup(row)
 		cost, _ := s.rows.Price(&group)
+		caller.Requests += group.Requests
 		caller.Spend += cost
 	})
+	ranking.add(caller)
+	return ranking, err
 }

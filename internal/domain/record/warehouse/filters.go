@@ -47,8 +47,6 @@ func (s *search) selectMatches() {
 	sel := newSelection(s.view.Cutoffs)
 	s.matches = sel
 	sel.require(sel.matchPeriod(s.since, s.until))
-	sel.require("number != 0")
-	sel.hideReplaced(s.since, s.until)
 	sel.require(s.matchModel())
 	if q.Org != "" {
 		sel.require("org = " + sel.bindText(s.filter.Org))
@@ -76,6 +74,8 @@ func (s *search) selectMatches() {
 	if q.Change != nil {
 		s.requireChange()
 	}
+	sel.require("number != 0") // ClickHouse tests the conditions in order, and the last two exclude little.
+	sel.hideReplaced(s.since, s.until)
 }
 
 // matchModel returns the condition for the question's model.

@@ -25,7 +25,12 @@ func readPriceGroup(row *clickhouse.Row) record.PriceGroup {
 // They depend on the current prices, because long prompts can have rates of their own.
 func (s *search) findPriceKeys(ctx context.Context, sel *selection) (string, error) {
 	steps := []int64{0}
-	query := s.matches.buildStatement("SELECT tariff FROM requests WHERE " + s.matches.joinConditions() + " AND tariff != '' GROUP BY tariff")
+	source := s.matches
+	if s.q.TraceID == "" { // Other filters would cost more than they save.
+		source = newSelection(nil)
+		source.require(source.matchPeriod(s.since, s.until))
+	}
+	query := source.buildStatement("SELECT tariff FROM requests WHERE " + source.joinConditions() + " GROUP BY tariff")
 	err := s.readResult(ctx, query, func(row *clickhouse.Row) {
 		steps = slicesx.SortUnique(append(steps, s.rows.ListPriceSteps(row.Text())...))
 	})

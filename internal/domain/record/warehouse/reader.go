@@ -1,12 +1,14 @@
 package warehouse
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"andon/internal/domain/record"
 	"andon/internal/domain/spend"
 	"andon/internal/lib/clickhouse"
+	"andon/internal/lib/guard"
 	"andon/order"
 )
 
@@ -62,6 +64,22 @@ func (r *Reader) searchFrom(ctx context.Context, q *order.RequestsAsk, start int
 
 // listRequests returns a page of the matching requests, and the callers of all of them.
 func (s *search) listRequests(ctx context.Context) (*order.Requests, error) {
+	page := record.NewRowSearch(s.q, s.view.Pseudonyms, s.view.Tariff)
+	var pageErr error
+	var reading guard.Group
+	reading.Go(func() { pageErr = s.warehouse.readRows(ctx, s.selectPage(), "", page.AddRow) })
+	callers, err := s.rankCallers(ctx)
+	reading.Wait()
+	if err != nil || pageErr != nil {
+		return nil, cmp.Or(err, pageErr)
+	}
+	out := page.Finish()
+	callers.report(out)
+	return out, nil
+}
+
+// selectPage selects the matches that may be on the question's page.
+func (s *search) selectPage() *selection {
 	sel := s.matches.clone()
 	direction := "DESC"
 	comparison := "<="
@@ -73,12 +91,7 @@ func (s *search) listRequests(ctx context.Context) (*order.Requests, error) {
 		sel.require("ended " + comparison + " " + sel.bindTime(s.q.After.At))
 	}
 	sel.keepFirstEnds(direction, s.filter.Limit+1) // One of the times may have only requests of the previous page.
-	err := s.warehouse.readRows(ctx, sel, "", s.rows.AddRow)
-	if err != nil {
-		return nil, err
-	}
-	out := s.rows.Finish()
-	return out, s.addCallers(ctx, out)
+	return sel
 }
 
 // keepFirstEnds narrows a selection to the records with the first distinct ends. ClickHouse finds these in the order of

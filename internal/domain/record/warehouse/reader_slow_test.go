@@ -95,7 +95,7 @@ func TestReader_PassesTheStoreSuite(t *testing.T) {
 
 func TestReader_AgreesWithTheEmbeddedStore(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(8)
+	seeds := uint64(10)
 	if testing.Short() {
 		seeds = 1
 	}
@@ -106,7 +106,7 @@ func TestReader_AgreesWithTheEmbeddedStore(t *testing.T) {
 
 // compareRandomAnswers gives both stores the same random records and questions. ClickHouse gets a third of them twice.
 func compareRandomAnswers(t *testing.T, seed uint64) {
-	const questions = 60
+	const questions = 40
 	embedded, g := recordSample(seed, 7500)
 	w, _ := openUnmerged(t)
 	rows := embedded.ListRows("")

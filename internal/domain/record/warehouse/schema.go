@@ -17,7 +17,6 @@ type table struct {
 	engine       string // An operator may use its replicated or shared form instead.
 	partitionKey string // "": none
 	sortingKey   string
-	settings     string // "": none
 }
 
 // daySQL is the day in UTC on which a request ended.
@@ -38,7 +37,6 @@ var tables = []table{{
 	engine:       "ReplacingMergeTree",
 	partitionKey: daySQL,
 	sortingKey:   "ended, boot, number, variant",
-	settings:     "index_granularity = 2048",
 }, {
 	name: "deliveries", // see Progress
 	columns: []column{
@@ -66,11 +64,7 @@ func (t table) define() string {
 	if t.partitionKey != "" {
 		statement += "\nPARTITION BY " + t.partitionKey
 	}
-	statement += "\nORDER BY (" + t.sortingKey + ")"
-	if t.settings != "" {
-		statement += "\nSETTINGS " + t.settings
-	}
-	return statement
+	return statement + "\nORDER BY (" + t.sortingKey + ")"
 }
 
 // define returns the column as CREATE TABLE and ADD COLUMN declare it.

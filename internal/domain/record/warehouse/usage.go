@@ -54,13 +54,20 @@ func (s *search) sumUsage(ctx context.Context) (*order.Requests, error) {
 		sums.Add(&group)
 		total += group.Requests
 	})
+	if err != nil {
+		return nil, err
+	}
 	out := s.rows.Finish()
-	if err == nil && s.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
-		err = s.addCallers(ctx, out)
+	if s.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
+		callers, err := s.rankCallers(ctx)
+		if err != nil {
+			return nil, err
+		}
+		callers.report(out)
 	}
 	out.Total = total
 	out.Usage = sums.Finish()
-	return out, err
+	return out, nil
 }
 
 // listBusiestNames returns the names with the most matches, and one more than can have rows if there are so many.
