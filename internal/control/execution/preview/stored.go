@@ -24,8 +24,8 @@ const (
 	storedPeriod = 24 * time.Hour // unless gateways keep their records for longer
 	minStored    = 1 << 13        // as many records as a quiet gateway keeps beyond that period
 
-	maxGrouped  = 1 << 21 // records that ClickHouse groups for one preview
-	maxReplayed = 1 << 17 // records that are read one by one
+	maxGrouped  = 1 << 20 // records that ClickHouse groups for one preview
+	maxReplayed = 1 << 16 // records that are read one by one
 )
 
 // storedPart is ClickHouse's part of some previews. With the zero value, gateways answer for all their records.
@@ -102,9 +102,7 @@ func (c *Service) previewStored(ctx context.Context, w *warehouse.Warehouse, que
 	}
 	within.Cutoffs = part.split.Cutoffs
 	within.MaxRecords = c.pace.limitRecords(maxGrouped)
-	if preview.NeedsRows() {
-		within.MaxRecords = c.pace.limitRecords(maxReplayed)
-	}
+	within.MaxRows = c.pace.limitRecords(maxReplayed)
 	part.isShortened, err = w.FillPreview(ctx, preview, within)
 	if err == nil {
 		part.previews = preview.Finish()

@@ -181,7 +181,7 @@ func (b *storeBench) measureClickHouse() {
 		return preview.Finish()[0].Requests
 	}
 	b.measure("ClickHouse", "a stop's preview", func() int64 { return count(benchStop, *benchRecords) })
-	b.measure("ClickHouse", "a limit's replay (131,072)", func() int64 { return count(limitOfAll, 1<<17) })
+	b.measure("ClickHouse", "a limit's replay (65,536)", func() int64 { return count(limitOfAll, 1<<16) })
 }
 
 // measureEmbedded measures a gateway with the default memory, and one whose memory holds all records.

@@ -1,6 +1,7 @@
 package warehouse
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -18,6 +19,7 @@ type PreviewRange struct {
 
 	MinRecords int // If the period has fewer, it starts earlier.
 	MaxRecords int // If it has more, it starts later. This is required.
+	MaxRows    int // the same for the records that are read one by one; the default is MaxRecords
 }
 
 // errReplayFull ends the reading of rows early.
@@ -31,12 +33,20 @@ func (w *Warehouse) Ping(ctx context.Context) error {
 // FillPreview adds the records of a range to a preview, in groups where it can judge those. isShortened reports whether
 // the period had too many records. After an error, the preview must be discarded.
 func (w *Warehouse) FillPreview(ctx context.Context, preview *record.RowPreview, within PreviewRange) (isShortened bool, err error) {
+	within.MaxRows = cmp.Or(within.MaxRows, within.MaxRecords)
+	if preview.NeedsRows() {
+		within.MaxRecords = within.MaxRows
+	}
 	sel, isShortened, err := w.selectRange(ctx, within)
 	if err != nil {
 		return false, err
 	}
 	if !preview.NeedsRows() {
-		return isShortened, w.addGroups(ctx, sel, preview)
+		hasTooMany, err := w.addRestrictedRows(ctx, sel, preview, within.MaxRows)
+		if err != nil {
+			return false, err
+		}
+		return isShortened || hasTooMany, w.addGroups(ctx, sel, preview)
 	}
 	err = w.readRows(ctx, sel, "ORDER BY ended DESC", func(row *record.Row) error {
 		if preview.IsFull() {
@@ -83,6 +93,32 @@ func (w *Warehouse) countNewest(ctx context.Context, sel *selection, limit int) 
 	return count, oldest, err
 }
 
+// bindRestricted returns the condition that a record has one of record.RestrictedOutcomes.
+func (s *selection) bindRestricted() string {
+	outcomes := slicesx.Map(record.RestrictedOutcomes, func(o record.Outcome) int { return int(o) })
+	return "has(" + s.bind("Array(UInt8)", outcomes) + ", outcome)"
+}
+
+// addRestrictedRows moves the restricted records from a selection to a preview that needs them one by one. If they
+// exceed a limit, it shortens the selection's period first.
+func (w *Warehouse) addRestrictedRows(ctx context.Context, sel *selection, preview *record.RowPreview, limit int) (isShortened bool, err error) {
+	if !preview.NeedsRestrictedRows() {
+		return false, nil
+	}
+	restricted := sel.clone()
+	restricted.require(restricted.bindRestricted())
+	sel.require("NOT " + sel.bindRestricted())
+	count, oldest, err := w.countNewest(ctx, restricted, limit+1)
+	if err != nil || count == 0 {
+		return false, err
+	}
+	if count > limit {
+		restricted.require("ended > " + restricted.bind("Int64", oldest))
+		sel.require("ended > " + sel.bind("Int64", oldest))
+	}
+	return count > limit, w.readRows(ctx, restricted, "", preview.AddRow)
+}
+
 // groupSumsSQL gives the sums of a record.ProfileGroup. Records with several users are rare, and are unpacked in Go.
 const groupSumsSQL = "count(), min(" + beganSQL + "), max(" + beganSQL + "), " +
 	"groupUniqArrayIf(" + firstUserSQL + ", bitAnd(names, 15) = 1), " +
@@ -90,18 +126,7 @@ const groupSumsSQL = "count(), min(" + beganSQL + "), max(" + beganSQL + "), " +
 
 // addGroups adds the selected records to a preview, grouped by profile. The query is the same for every correction.
 func (w *Warehouse) addGroups(ctx context.Context, sel *selection, preview *record.RowPreview) error {
-	outcomes := slicesx.Map(record.RestrictedOutcomes, func(o record.Outcome) int { return int(o) })
-	wasRestricted := "has(" + sel.bind("Array(UInt8)", outcomes) + ", outcome)"
-	if preview.NeedsRestrictedRows() {
-		restricted := sel.clone()
-		restricted.require(wasRestricted)
-		err := w.readRows(ctx, restricted, "", preview.AddRow)
-		if err != nil {
-			return err
-		}
-		sel.require("NOT " + wasRestricted)
-	}
-	keys := "profile, " + wasRestricted + ", tool_calls > 0, number > 0"
+	keys := "profile, " + sel.bindRestricted() + ", tool_calls > 0, number > 0"
 	var group record.ProfileGroup
 	return w.client.Select(ctx, sel.build(keys+", "+groupSumsSQL, "GROUP BY "+keys), func(row *clickhouse.Row) error {
 		err := decodeProfileGroup(row, &group)

@@ -267,6 +267,23 @@ func TestPreview_AdjustsItsPeriodToTheNumberOfRecords(t *testing.T) {
 	}
 }
 
+func TestPreview_ManyRefusalsShortenThePeriodOfAllRecords(t *testing.T) {
+	f := newPreviewFixture(t)
+	block := correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Users: []string{"user-1"}}}
+	policy, err := record.Alone(block, nil)
+	f.failOnError(err)
+	q := newPreviewQuestion(stopOfAll)
+	q.Beside.Policy = policy
+	got, isShortened := f.askWarehouse(q, PreviewRange{MaxRecords: 1e6, MaxRows: 100})
+	restricted := slices.DeleteFunc(f.rows, func(row record.Row) bool { return !slices.Contains(record.RestrictedOutcomes, row.Outcome) })
+	q.Beside.Cutoff = time.Unix(0, restricted[len(restricted)-101].Ended+1)
+	want, err := f.recorder.PreviewBeside(stopOfAll, q.Beside, nil, q.Now)
+	f.failOnError(err)
+	if !isShortened || got[0].Recorded != want.Recorded || got[0].Already != want.Already || want.Already == 0 {
+		t.Errorf("%d of %d requests are already restricted, want %d of %d", got[0].Already, got[0].Recorded, want.Already, want.Recorded)
+	}
+}
+
 func TestPreview_FailsAfterHalfAResult(t *testing.T) {
 	f := newPreviewFixture(t)
 	for _, c := range []correction.Correction{stopOfAll, limitOfAll} {
