@@ -93,6 +93,7 @@ func TestStoreRetention_LegalHolds(t *testing.T) {
 		w.expectDeleted(map[int]bool{14: true, 15: false, 33: false, 34: true})
 
 		w.ok(201, "POST", "/retention/holds", `{"of":"requests","reason":"court"}`, nil)
+		w.prove(w.token)
 		w.bad(409, "legal_hold", "POST", "/users/erase", `{"user":"~3f9a0c1d5e7b2468","reason":"asked"}`)
 		w.ok(200, "POST", "/retention/holds/lh-2/release", `{"reason":"settled"}`, nil)
 		w.expectDeleted(map[int]bool{14: false, 100: false})

@@ -79,7 +79,10 @@ func (c *command) printRetention(v *api.Retention) error {
 	}
 	term.Table(c.Stdout, rows)
 	if v.Store != nil {
-		c.Printf("\n%s\n", strings.Join(v.Store.Describe(), "\n"))
+		c.Printf("\n")
+		for _, sentence := range v.Store.Describe() {
+			c.Printf("%s\n", sentence)
+		}
 	}
 	if len(v.Items) > 0 {
 		rows = [][]string{{"RECORD", "CONTENT", "STATE", "SINCE", "ERASURE", "HOLD REASON"}}
