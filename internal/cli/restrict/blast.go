@@ -2,6 +2,7 @@ package restrict
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -188,8 +189,17 @@ func (c *command) printCallerCounts(p *api.Preview) {
 
 func (c *command) printPeriod(v *api.Coverage, now time.Time) {
 	if v.Recorded > 0 {
-		c.Printf("Based on requests that %d of %d gateways recorded from %s until %s.\n", v.Answered, v.Points, v.Since.UTC().Format("2006-01-02 15:04 UTC"), words.Until(v.Until, now))
+		c.Printf("Based on requests that %s recorded from %s until %s.\n", nameSources(v), v.Since.UTC().Format("2006-01-02 15:04 UTC"), words.Until(v.Until, now))
 	}
+}
+
+// nameSources says whose records a preview has counted.
+func nameSources(v *api.Coverage) string {
+	gateways := fmt.Sprintf("%d of %d gateways", v.Answered, v.Points)
+	if slices.ContainsFunc(v.Records, func(r api.RecordView) bool { return r.Name == api.StoreName }) {
+		return "ClickHouse and " + gateways
+	}
+	return gateways
 }
 
 // unknownFigures has words for the members of a preview that the API lists as unknown.

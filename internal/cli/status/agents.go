@@ -35,7 +35,7 @@ SPEND shows tokens if no price is known. Andon cannot count the steps of an agen
 
 If a client sends no session ID, a gateway recognizes the session by its first message, and its ID
 starts with auto-. Sessions are kept for 7 days. Their figures include their subsessions, and cover
-the requests that gateways still have on record.`,
+the requests that Andon still has on record.`,
 		Example: "  andon agents list --org acme",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, org, key, limit) },
 	}

@@ -194,7 +194,7 @@ func (c *Service) listDeparted(s *state.State, q *Question, recordsSince map[str
 			continue
 		}
 		since, isLost := c.findLoss(q, d.Gateway, Period{Since: d.Joined, Until: d.Left})
-		if !isLost {
+		if !isLost || q.Split.includes(d.Gateway) && c.Deliveries.HasDeliveredAfter(d) {
 			continue
 		}
 		if len(gaps) == maxDeparted {

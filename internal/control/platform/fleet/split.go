@@ -25,6 +25,9 @@ type Deliveries interface {
 	// HasDeliveredAll reports whether a gateway made its last delivery before it left, or before its disk was replaced.
 	HasDeliveredAll(gateway string, joined, left time.Time) bool
 
+	// HasDeliveredAfter reports whether the disk with which a gateway left has come back, and has delivered since.
+	HasDeliveredAfter(d state.Departure) bool
+
 	// ListLosses returns the records of a period that gateways could not deliver.
 	ListLosses(p Period) []api.MissingRecord
 }
@@ -93,6 +96,15 @@ func (s *Split) covers(gateway string, p Period) bool {
 	return !wasListed || !p.Until.IsZero() && !cutoff.Before(p.Until)
 }
 
+// includes reports whether ClickHouse has answered for any of a gateway's records. s may be nil.
+func (s *Split) includes(gateway string) bool {
+	if s == nil {
+		return false
+	}
+	cutoff, wasListed := s.Cutoffs[gateway]
+	return !wasListed || !cutoff.IsZero()
+}
+
 // narrowGaps starts each gateway's gap at its cutoff, and drops the gaps that end before it. s may be nil.
 func (s *Split) narrowGaps(gaps []api.MissingRecord) []api.MissingRecord {
 	if s == nil {
@@ -124,12 +136,8 @@ func (c *Service) findLoss(q *Question, gateway string, gone Period) (since time
 	if !q.Period.overlaps(gone.Since, gone.Until) {
 		return time.Time{}, false
 	}
-	if q.Split == nil {
+	if !q.Split.includes(gateway) {
 		return time.Time{}, true
-	}
-	cutoff, wasListed := q.Split.Cutoffs[gateway]
-	if wasListed && cutoff.IsZero() {
-		return time.Time{}, true // ClickHouse has not answered for this name.
 	}
 	if c.Deliveries.HasDeliveredAll(gateway, gone.Since, gone.Until) {
 		return time.Time{}, false

@@ -5,6 +5,7 @@ package requeststore_test
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -86,7 +87,7 @@ func TestDelivery_OnlyAPodThatLeavesDuringAnOutageIsAGap(t *testing.T) {
 		s.db.Resume()
 		s.expectStored(7)
 		s.expectGaps("gateway-2 departed;")
-		s.expectProblem("may lack request records of gateway-2")
+		s.expectProblem("may lack request records of gateway-2 from between ")
 	})
 }
 
@@ -102,6 +103,22 @@ func TestDelivery_RefillsAnEmptiedDatabaseAndWaitsForAGrant(t *testing.T) {
 		s.db.Resume()
 		s.expectStored(6)
 		s.expectProblem("")
+	})
+}
+
+func TestDelivery_AnEmptiedDatabaseThatCannotBeRefilledIsAProblem(t *testing.T) {
+	runStoredSite(t, 1, "", func(s *storedSite) {
+		s.sendRequests(5)
+		s.ReplaceGateway("gateway-1")
+		s.sendRequests(2)
+		s.expectStored(7)
+		output, _ := s.RunCommand("stop", "sim-large", "--preview")
+		if !strings.Contains(output, "requests that ClickHouse and 1 of 1 gateways recorded") {
+			s.t.Errorf("The preview does not name its sources: %s", output)
+		}
+		clickhousetest.Exec(s.t, s.client, "ALTER TABLE requests DROP PARTITION ALL", "ALTER TABLE deliveries DROP PARTITION ALL")
+		s.expectStored(2)
+		s.expectProblem("has lost request records of gateway-1, because")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -53,6 +54,19 @@ func (t diskTable) findLatest(gateway string) warehouse.Progress {
 	return disks[len(disks)-1]
 }
 
+// listMissingFrom returns the progress of the disks whose delivered records a newer copy of the table lacks.
+func (t diskTable) listMissingFrom(newer diskTable) (missing []warehouse.Progress) {
+	for _, disks := range t {
+		for _, p := range disks {
+			stored := newer.findDisk(p.Gateway, p.Store)
+			if stored.Version < p.Version && stored.Place != p.Place && !p.Oldest.IsZero() {
+				missing = append(missing, p)
+			}
+		}
+	}
+	return missing
+}
+
 // sumVersions returns what warehouse.Warehouse.SumProgressVersions should.
 func (t diskTable) sumVersions() (sum uint64) {
 	for _, disks := range t {
@@ -93,6 +107,22 @@ func (c *Service) HasDeliveredAll(gateway string, joined, left time.Time) bool {
 		if p.FirstSeen.Before(left) && !p.LastSeen.Before(joined) {
 			hasReturned := p.LastSeen.After(left)
 			return p.Finished != "" || hasReturned || c.isAbandoned(&p)
+		}
+	}
+	return false
+}
+
+// HasDeliveredAfter implements fleet.Deliveries.
+func (c *Service) HasDeliveredAfter(d state.Departure) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.disks[d.Gateway] {
+		isSameDisk := p.Store == d.RecordStore
+		if d.RecordStore == "" { // The disk of an older release has no ID, so only its records identify it.
+			isSameDisk = !p.Oldest.IsZero() && p.Oldest.Before(d.Left)
+		}
+		if isSameDisk && p.LastSeen.After(d.Left) {
+			return true
 		}
 	}
 	return false

@@ -58,6 +58,9 @@ func (c *Service) fetchRecords(ctx context.Context, f *fetched, known []warehous
 			f.err = err
 			return
 		}
+		if len(rows) > 0 && progress.Oldest.IsZero() {
+			progress.Oldest = time.Unix(0, rows[0].Ended).UTC()
+		}
 		f.rows = append(f.rows, rows...)
 		f.progress = progress.Advance(batch, c.Cfg.Now())
 		if batch.Waiting <= 0 || len(rows) == 0 {

@@ -11,6 +11,8 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/recordgap"
+	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
@@ -58,6 +60,7 @@ func (d *delivery) reportHealth(err error) {
 	}
 	d.SetFault("ClickHouse backlog", backlog)
 	d.SetFault("ClickHouse losses", d.describeLosses(&h))
+	d.SetFault("ClickHouse dropped records", d.describeDropped(&h))
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.health = h
@@ -112,11 +115,40 @@ func (d *delivery) describeLosses(h *health) string {
 	gap := slices.MaxFunc(recent, func(a, b api.MissingRecord) int {
 		return cmp.Or(a.Until.Compare(b.Until), cmp.Compare(a.Gateway, b.Gateway))
 	})
-	text := fmt.Sprintf("ClickHouse may lack request records of %s from before %s, because %s", gap.Gateway, gap.Until.Format(time.RFC3339), gap.Why)
+	period := recordgap.DescribePeriod(gap, func(t time.Time) string { return t.Format(time.RFC3339) })
+	text := fmt.Sprintf("ClickHouse may lack request records of %s from %s, because %s", gap.Gateway, period, gap.Why)
 	if len(recent) > 1 {
 		text += ". The last hour had " + words.Plural(int64(len(recent)-1), "more such gap")
 	}
 	return text
+}
+
+// describeDropped adds to h the disks whose records ClickHouse has lost and cannot get again, and returns their text
+// for the status.
+func (d *delivery) describeDropped(h *health) string {
+	if d.Cfg.Now().Sub(d.droppedAt) >= lossShownFor {
+		d.dropped = nil
+		return ""
+	}
+	d.View(func(*state.State) {
+		d.dropped = slices.DeleteFunc(d.dropped, func(p warehouse.Progress) bool {
+			point := d.fleet.Points[p.Gateway]
+			deliversAgain := point != nil && cmp.Or(point.RecordStore, point.Boot()) == p.Store
+			return deliversAgain || d.disks.findDisk(p.Gateway, p.Store).Place == p.Place
+		})
+	})
+	gateways := map[string]bool{}
+	for _, p := range d.dropped {
+		gateways[p.Gateway] = true
+		if d.disks.findDisk(p.Gateway, p.Store).Abandoned.IsZero() { // Otherwise, describeLosses has counted it.
+			h.losses++
+		}
+	}
+	if len(gateways) == 0 {
+		return ""
+	}
+	return "ClickHouse has lost request records of " + words.AndFew(slices.Sorted(maps.Keys(gateways)), 3) +
+		", because its database was emptied or restored. No gateway has them anymore, so restore a newer backup if you have one"
 }
 
 // ListCollectors returns the package's metrics. There are none without ClickHouse.

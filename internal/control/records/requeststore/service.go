@@ -39,6 +39,10 @@ type Service struct {
 	reloads   atomic.Int64  // how often the positions were read anew, as after an outage or a restored backup
 	inserting chan struct{} // has an element during an insert
 
+	// Only the job of delivery uses these fields.
+	dropped   []warehouse.Progress // disks whose delivered records ClickHouse has recently lost
+	droppedAt time.Time            // when that was last noticed
+
 	mu         sync.Mutex // It guards the fields below, and is taken after the state's lock.
 	unreadable error      // why ClickHouse cannot answer questions; nil: it can
 	disks      diskTable  // Only the job of delivery changes it, so that job reads it without the lock.
@@ -157,6 +161,11 @@ func (c *Service) loadProgress(ctx context.Context) error {
 	disks.putAll(all)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	dropped := c.disks.listMissingFrom(disks)
+	if len(dropped) > 0 {
+		c.dropped = append(c.dropped, dropped...)
+		c.droppedAt = c.Cfg.Now()
+	}
 	c.disks = disks
 	c.deletedBefore = deletedBefore
 	c.reloads.Add(1)

@@ -26,6 +26,7 @@ type Progress struct {
 
 	Place    order.RecordPlace  `json:"place"`
 	Through  time.Time          `json:"through"`            // by the gateway's clock; see order.RecordBatch
+	Oldest   time.Time          `json:"oldest,omitzero"`    // when the first delivered request ended, by the same clock
 	Waiting  int64              `json:"waiting,omitzero"`   // records after Place
 	Finished string             `json:"finished,omitempty"` // the boot ID of the latest process, if it has delivered its last record
 	Losses   []order.RecordLoss `json:"losses,omitempty"`   // oldest first
