@@ -30,6 +30,8 @@ func TestRequests(t *testing.T) {
 			}
 		}
 		f.run(t, "requests", "--correction", "c-1", "--callers").want(t, 0, "REQUESTS  NOT SERVED", "2,900          31", "omits 2 other callers")
+		newFake(t).on("GET /requests", 200, `{"callers":[{"org":"acme"},{"org":"globex"}],"caller_count":2}`).
+			run(t, "requests", "--callers", "--limit", "1").want(t, 0, "acme", "omits 1 other caller")
 		f.run(t, "requests", "ls", "-o", "json").want(t, 0, `"id":"r-1-2"`, `"missing":[`)
 		newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[],"since":"2026-11-20T11:00:00Z"}`).run(t, "requests").
 			want(t, 0, "No recorded requests match", "cover the time since 11-20 11:00:00")

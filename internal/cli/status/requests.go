@@ -73,6 +73,9 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 				return err
 			}
 		}
+		if o.callers && cmd.Flags().Changed("limit") && o.limit > 0 { // The API's limit applies only to requests.
+			l.Callers = l.Callers[:min(len(l.Callers), o.limit)]
+		}
 		c.printRequestList(l, who, o)
 		if len(l.Requests) == 0 && who == cmd.Name() {
 			c.PrintHint("Andon looked for a caller named %q. If you meant the command, see %s", who, term.ActionOf(cmd, "--help"))
