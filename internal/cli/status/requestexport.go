@@ -58,6 +58,10 @@ func (c *command) exportRequests(ctx context.Context, request ops.Request[api.Re
 		for _, m := range recordgap.Merge(result.Missing) {
 			period := recordgap.DescribePeriod(m.MissingRecord, func(t time.Time) string { return t.Format(time.RFC3339) })
 			source := words.Join(" ", recordgap.NameSource(m.MissingRecord), period)
+			if m.Kind == api.GapStoreDown {
+				c.PrintWarning("The export may lack requests from %s, because it could not be read (%s).", source, term.Prose(m.Why))
+				continue
+			}
 			c.PrintWarning("The export may lack requests from %s, because %s.%s", source, term.Prose(m.Why), describeOtherGateways(m))
 		}
 	}

@@ -184,6 +184,8 @@ func (c *Service) listDeparted(s *state.State, q *Question, recordsSince map[str
 	why := "the gateway left at that time, and took its " + q.About.String() + " with it"
 	if q.Split != nil {
 		why = "the gateway left before it had delivered all its request records to ClickHouse"
+	} else if c.Deliveries != nil && q.About == RequestRecords { // ClickHouse may have the records.
+		why = "the gateway left at that time"
 	}
 	named := map[string]bool{}
 	for i, d := range paged.Backward(&s.Fleet.Departures) {
