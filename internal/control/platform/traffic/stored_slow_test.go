@@ -267,6 +267,9 @@ func TestStore_HidesMarkedCorrectionsAndErasedUsers(t *testing.T) {
 			t.Fatalf("%+v", stored)
 		}
 
+		const password = "a long enough passphrase"
+		fetch(in, ops.Send(ops.SetPassword, api.NewPassword{Password: password}))
+		fetch(in, ops.Send(ops.StepUp, api.StepUp{Password: password}))
 		in.hangsOn.Store(new("ALTER")) // The erasure stays pending.
 		fetch(in, ops.Send(ops.EraseUser, api.NewUserErasure{User: "u-0", Reason: "asked"}))
 		if byUser := fetch(in, ops.Call(ops.ListRequests).With("who", stored[0].User)); byUser.Total != 0 || !byUser.FromClickHouse {
