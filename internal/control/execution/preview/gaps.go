@@ -12,15 +12,15 @@ import (
 // used exactly those gateways. Merged.View describes the gateways that are connected but have not answered.
 func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 	v.Coverage.Missing = gaps
-	var disconnected, deleted, lost []string
+	var disconnected, undelivered, lost []string
 	for _, gap := range gaps {
 		switch {
 		case gap.Kind == api.GapDisconnected:
 			disconnected = append(disconnected, gap.Gateway)
 		case gap.Kind == api.GapStoreDown:
 			v.Unknown = append(v.Unknown, "requests that only ClickHouse has ("+gap.Why+")")
-		case gap.Kind == api.GapNotKept:
-			deleted = append(deleted, gap.Gateway)
+		case isOnlyInStore(gap):
+			undelivered = append(undelivered, gap.Gateway)
 		case gap.Kind.IsLoss():
 			lost = append(lost, gap.Gateway)
 		}
@@ -29,8 +29,8 @@ func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 		v.Incomplete = true
 		v.Unknown = append(v.Unknown, "past traffic of disconnected gateways ("+words.Few(disconnected, 3)+")")
 	}
-	if deleted != nil {
-		v.Unknown = append(v.Unknown, "requests that gateways deleted before they reached ClickHouse ("+words.Few(deleted, 3)+")")
+	if undelivered != nil {
+		v.Unknown = append(v.Unknown, "requests that gateways could not deliver to ClickHouse ("+words.Few(undelivered, 3)+")")
 	}
 	if lost == nil {
 		return
@@ -43,7 +43,8 @@ func noteGaps(v *api.Preview, gaps []api.MissingRecord) {
 
 // isOnlyInStore reports whether a gap concerns records that a preview would not have without ClickHouse either.
 func isOnlyInStore(gap api.MissingRecord) bool {
-	return gap.Kind == api.GapStoreDown || gap.Kind == api.GapNotKept
+	isBrief := gap.Kind == api.GapOther && !gap.Until.IsZero() // such as the second before a crash
+	return isBrief || gap.Kind == api.GapStoreDown || gap.Kind == api.GapNotKept
 }
 
 // LacksGateways reports whether a preview lacks the recent requests of some gateway. An outage of ClickHouse alone does

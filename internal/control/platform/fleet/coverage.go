@@ -153,7 +153,13 @@ func (c *Service) listLosses(s *state.State, q *Question, recordsSince map[strin
 		}
 	}
 	if q.Split != nil {
-		gaps = append(gaps, c.Deliveries.ListLosses(q.Period)...)
+		for _, gap := range c.Deliveries.ListLosses(q.Period) {
+			lost := slices.IndexFunc(gaps, func(other api.MissingRecord) bool { return other.Gateway == gap.Gateway && other.Kind.IsLoss() })
+			if lost >= 0 && !gap.Kind.IsLoss() { // MergeGaps keeps only the later gap, which must not hide a lost disk.
+				gap.Kind = gaps[lost].Kind
+			}
+			gaps = append(gaps, gap)
+		}
 	}
 	return gaps
 }
