@@ -69,16 +69,18 @@ func TestServer_ReportsCrashesAndOverflowsAfterFurtherRestarts(t *testing.T) {
 func TestServer_LeavesOnceItsLastRecordsAreStored(t *testing.T) {
 	t.Parallel()
 	for finished, want := range map[string]time.Duration{"a": time.Second, "an earlier process": leaveTimeout} {
-		bubble.Case(t, finished, func(t *testing.T) {
-			s := startProcess(t.TempDir(), "a")
-			s.cfg.IsWanted.Store(true)
-			addCalls(s, 3)
-			time.AfterFunc(time.Second, func() { fetchAll(t, s, finished) })
-			began := time.Now()
-			s.Leave()
-			if took := time.Since(began).Round(time.Second); took != want {
-				t.Errorf("The gateway waited for %v, want %v.", took, want)
-			}
+		t.Run(finished, func(t *testing.T) {
+			bubble.Run(t, func(t *testing.T) {
+				s := startProcess(t.TempDir(), "a")
+				s.cfg.IsWanted.Store(true)
+				addCalls(s, 3)
+				time.AfterFunc(time.Second, func() { fetchAll(t, s, finished) })
+				began := time.Now()
+				s.Leave()
+				if took := time.Since(began).Round(time.Second); took != want {
+					t.Errorf("The gateway waited for %v, want %v.", took, want)
+				}
+			})
 		})
 	}
 }

@@ -84,17 +84,19 @@ func TestDelivery_AWrongStoreIsAProblemAndDelaysNoStop(t *testing.T) {
 			<-r.Context().Done()
 		},
 	} {
-		bubble.Case(t, want, func(t *testing.T) {
-			s := startSite(t, 1, "http://andon:"+password+"@"+serveClickHouse(t, handler)+"/andon", "")
-			time.Sleep(40 * time.Second)
-			if strings.Contains(s.expectProblem(want), password) {
-				t.Error("The status shows the password.")
-			}
-			began := time.Now()
-			output, code := s.RunCommand("stop", "sim-large", "--reason", "dangerous", "--yes")
-			if code != 0 || time.Since(began) > time.Second || s.sendRequests(1) == http.StatusOK {
-				t.Errorf("The stop took %v, and printed: %s", time.Since(began), output)
-			}
+		t.Run(want, func(t *testing.T) {
+			bubble.Run(t, func(t *testing.T) {
+				s := startSite(t, 1, "http://andon:"+password+"@"+serveClickHouse(t, handler)+"/andon", "")
+				time.Sleep(40 * time.Second)
+				if strings.Contains(s.expectProblem(want), password) {
+					t.Error("The status shows the password.")
+				}
+				began := time.Now()
+				output, code := s.RunCommand("stop", "sim-large", "--reason", "dangerous", "--yes")
+				if code != 0 || time.Since(began) > time.Second || s.sendRequests(1) == http.StatusOK {
+					t.Errorf("The stop took %v, and printed: %s", time.Since(began), output)
+				}
+			})
 		})
 	}
 }
