@@ -168,9 +168,9 @@ func TestClickHouse_ErasesRequestsThatArriveLate(t *testing.T) {
 }
 
 func TestClickHouse_DeletesExpiredRequestsExceptHeldOnes(t *testing.T) {
-	runStoring(t, "36h", func(in *storing) {
+	runStoring(t, "45h", func(in *storing) { // Virtual time begins at 09:00, so the cutoff is 36 hours before midnight.
 		in.expectOutput("incidents create misbehavior", "i-1")
-		in.expectOutput("ledger retention hold i-1 --reason test", "only the request records from 2000-01-01")
+		in.expectOutput("ledger retention hold i-1 --reason test", "only the request records from 2026-12-07")
 		midnight := time.Now().UTC().Truncate(24 * time.Hour)
 		store := warehouse.New(in.client)
 		insertAged := func(hours ...time.Duration) {
@@ -198,7 +198,7 @@ func TestClickHouse_DeletesExpiredRequestsExceptHeldOnes(t *testing.T) {
 		in.expectOutput("ledger retention hold requests --reason test", "keeps all request records")
 		insertAged(100)
 		expectOldestOfDays(100, 35, 1)
-		in.expectOutput("ledger retention", "deleted up to 1999-12-30 12:00 UTC. These legal holds keep request records longer: lh-1, lh-2.")
-		in.expectOutput("requests list --since 10d -o json", "1999-12-27T")
+		in.expectOutput("ledger retention", "deleted up to 2026-12-05 12:00 UTC. These legal holds keep request records longer: lh-1, lh-2.")
+		in.expectOutput("requests list --since 10d -o json", "2026-12-02T")
 	})
 }
