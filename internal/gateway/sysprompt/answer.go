@@ -21,8 +21,8 @@ func (d *Detector) Answer(ask *order.PromptsAsk) *order.Prompts {
 	}
 	answer := &order.Prompts{}
 	for i, edit := range ask.Edits[:min(len(ask.Edits), order.MaxPromptEdits)] {
-		for source, b := range d.baselines {
-			use := b.variants.describeUse(edit)
+		for source, vs := range d.sources {
+			use := vs.describeUse(edit)
 			if use.Earlier.Last.IsZero() && use.Changed.Last.IsZero() || len(answer.Uses) == order.MaxPromptUses {
 				continue
 			}
@@ -77,11 +77,11 @@ func (d *Detector) readLinesLocked(key string, edit order.PromptEdit, file strin
 // findLinesLocked returns an API key's latest prompt that has an edit, or nil.
 func (d *Detector) findLinesLocked(key string, edit order.PromptEdit) *order.PromptLines {
 	var found []*variant
-	for source, b := range d.baselines {
+	for source, vs := range d.sources {
 		if source.Key != key {
 			continue
 		}
-		list := b.variants.findWithEdit(edit)
+		list := vs.findWithEdit(edit)
 		if len(list) > 0 && (found == nil || list[0].last.Load() > found[0].last.Load()) {
 			found = list
 		}
@@ -132,11 +132,11 @@ func (d *Detector) Classify(f *order.ChangeFilter) map[order.PromptHash]bool {
 	}
 	d.comparing.Lock()
 	defer d.comparing.Unlock()
-	for source, b := range d.baselines {
+	for source, vs := range d.sources {
 		if !keys[source.Key] {
 			continue
 		}
-		for _, v := range b.variants.list {
+		for _, v := range vs.list {
 			hasEdit[v.hash] = f.Edit.IsIn(v.sorted)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 	"hash/maphash"
-	"slices"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
+	"andon/internal/domain/monitoring/promptwatch"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -21,12 +22,10 @@ const (
 	samplesPerSecond = 256     // of all sources together
 	bytesPerSecond   = 4 << 20 // likewise
 	maxSources       = 4096
-	maxHashes        = 1 << 18 // of all sources together
-	extrasPerSecond  = 4       // further samples of one source, for prompts that are not known yet
-	maxUnsent        = 256
+	extrasPerSecond  = 4 // further samples of one source, for prompts that are not known yet
 )
 
-// Source identifies the requests that share a baseline.
+// Source identifies the requests whose prompts are compared with each other.
 type Source struct{ Model, Key, API string }
 
 // sample has copies of the system texts and the tool definitions of one request.
@@ -35,7 +34,8 @@ type sample struct {
 	parts   []samplePart
 	prompt  order.PromptHash
 	at      time.Time
-	isExtra bool // It has no tools, and does not count for the baseline.
+	user    uint8
+	isExtra bool // It has no tools, and is not reported, because it would overstate the share of new prompts.
 }
 
 type samplePart struct {
@@ -43,7 +43,7 @@ type samplePart struct {
 	json []byte
 }
 
-// Detector notices lasting changes of system prompts and tool definitions. It samples one request a second from
+// Detector is a gateway's part in noticing changes of system prompts and tools. It samples one request a second from
 // each source, and reports only keyed hashes and the names of tools. It also keeps each source's recent prompts in
 // memory, to say which other API keys have made a change, and which lines have changed. A nil Detector does nothing.
 type Detector struct {
@@ -60,16 +60,12 @@ type Detector struct {
 	comparing    sync.Mutex // guards the following; no request takes it
 	variantBytes int
 	hasher       *hasher
-	baselines    map[Source]*baseline
-	hashes       int
+	sources      map[Source]*variants
+	log          sampleLog
+	local        *promptwatch.Detector // nil once the control plane has asked for samples
 
 	mu     sync.Mutex
 	unsent []unsentChange
-}
-
-type unsentChange struct {
-	order.PromptChange
-	firstSent time.Time
 }
 
 // NewDetector returns a Detector, or nil if keep is Off. Gateways with the same key give a change the same digest.
@@ -77,7 +73,9 @@ func NewDetector(keep string, key []byte) *Detector {
 	if keep == Off {
 		return nil
 	}
-	d := &Detector{seed: maphash.MakeSeed(), samples: make(chan sample, samplesPerSecond), hasher: newHasher(key), baselines: map[Source]*baseline{}}
+	d := &Detector{seed: maphash.MakeSeed(), samples: make(chan sample, samplesPerSecond), hasher: newHasher(key), sources: map[Source]*variants{}}
+	d.log.first = 1 + rand.Uint64N(1<<52)
+	d.local = promptwatch.New()
 	d.whole = newWholeHasher(key)
 	d.known = xsync.NewMap[uint64, *variant]()
 	d.keepsTexts = keep == Texts
@@ -103,7 +101,7 @@ func (d *Detector) Offer(from Source, body []byte, e *wire.Envelope, now time.Ti
 	allowed := uint32(1)
 	if v, isKnown := d.known.Load(source ^ uint64(prompt)); isKnown {
 		v.noteUse(now)
-	} else if d.budget.Load() > bytesPerSecond/2 { // The rest is reserved for the baselines.
+	} else if d.budget.Load() > bytesPerSecond/2 { // The rest is reserved for the samples that are reported.
 		allowed += extrasPerSecond
 	}
 	if number := d.drawSample(source, allowed); number > 0 {
@@ -140,13 +138,14 @@ func (d *Detector) drawSample(source uint64, allowed uint32) uint32 {
 func (d *Detector) queueSample(s sample, body []byte, e *wire.Envelope) {
 	size := 0
 	add := func(tool string, at wire.Region) {
-		if size += at.End - at.Start; size <= maxSample && len(s.parts) < maxSampleHashes && at.Start < at.End && at.End <= len(body) {
+		if size += at.End - at.Start; size <= maxSample && len(s.parts) < order.MaxSampleTools && at.Start < at.End && at.End <= len(body) {
 			tool = strings.ToValidUTF8(tool[:min(len(tool), order.MaxChangedName)], "?")
 			s.parts = append(s.parts, samplePart{strings.Clone(tool), bytes.Clone(body[at.Start:at.End])})
 		}
 	}
 	if !s.isExtra {
 		e.VisitTools(add)
+		s.user = d.whole.hashUser(e.Users)
 	}
 	for _, at := range e.System {
 		add("", at)
@@ -160,7 +159,7 @@ func (d *Detector) queueSample(s sample, body []byte, e *wire.Envelope) {
 	}
 }
 
-// Run compares the samples with their baselines until ctx ends. It calls announce when Report has something new.
+// Run hashes the samples until ctx ends. It calls announce when Report has something new.
 func (d *Detector) Run(ctx context.Context, announce func()) {
 	if d == nil {
 		return
@@ -185,83 +184,40 @@ func (d *Detector) Run(ctx context.Context, announce func()) {
 func (d *Detector) addSample(s sample) bool {
 	d.comparing.Lock()
 	defer d.comparing.Unlock()
-	b := d.baselines[s.Source]
-	if b == nil {
-		b = &baseline{items: map[uint64]*item{}, used: s.at}
-		d.baselines[s.Source] = b
+	vs := d.sources[s.Source]
+	if vs == nil {
+		vs = &variants{}
+		d.sources[s.Source] = vs
 	}
-	v := d.rememberLocked(&b.variants, s)
-	var change *order.PromptChange
-	if !s.isExtra {
-		change = d.compareLocked(b, s, v)
-	}
+	vs.used = s.at
+	v := d.rememberLocked(vs, s)
 	d.trimVariantsLocked()
-	for len(d.baselines) > maxSources || d.hashes > maxHashes {
-		d.evictBaseline()
+	if len(d.sources) > maxSources {
+		d.evictSourceLocked()
 	}
-	if change == nil {
+	if s.isExtra {
 		return false
 	}
-	change.Model, change.Key, change.API = s.Model, s.Key, s.API
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(d.unsent) < maxUnsent {
-		d.unsent = append(d.unsent, unsentChange{PromptChange: *change})
-	}
-	return true
+	described := d.describeSampleLocked(s, v)
+	d.log.add(described)
+	return d.detectLocallyLocked(described)
 }
 
-// compareLocked adds a sample to its baseline. It returns a change, or nil.
-func (d *Detector) compareLocked(b *baseline, s sample, v *variant) *order.PromptChange {
-	hashes := d.hasher.hashTools(s.parts)
-	for _, line := range v.sorted {
-		hashes[uint64(line)] = ""
-	}
-	d.hashes -= len(b.items)
-	change := b.addSample(hashes, s.at)
-	d.hashes += len(b.items)
-	if b.isSettled() {
-		b.variants.settled = v
-	}
-	return change
-}
-
-// evictBaseline deletes the least recently used of a few random baselines.
-func (d *Detector) evictBaseline() {
+// evictSourceLocked deletes the least recently used of a few random sources.
+func (d *Detector) evictSourceLocked() {
 	var oldest Source
 	tried := 0
-	for source, b := range d.baselines {
-		if tried == 0 || b.used.Before(d.baselines[oldest].used) {
+	for source, vs := range d.sources {
+		if tried == 0 || vs.used.Before(d.sources[oldest].used) {
 			oldest = source
 		}
-		if tried++; tried == 16 {
+		tried++
+		if tried == 16 {
 			break
 		}
 	}
-	d.hashes -= len(d.baselines[oldest].items)
-	for vs := &d.baselines[oldest].variants; len(vs.list) > 0; {
+	for vs := d.sources[oldest]; len(vs.list) > 0; {
 		d.forgetLocked(vs, vs.list[0])
 	}
-	delete(d.baselines, oldest)
-}
-
-// Report returns the changes for a heartbeat. Each is repeated until the gateway has been connected for the duration
-// repeat, so that a lost heartbeat or an outage of the control plane loses none.
-func (d *Detector) Report(now time.Time, connected bool, repeat time.Duration) (changes []order.PromptChange) {
-	if d == nil {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.unsent = slices.DeleteFunc(d.unsent, func(c unsentChange) bool {
-		return connected && !c.firstSent.IsZero() && now.Sub(c.firstSent) > repeat
-	})
-	for i := range min(len(d.unsent), order.MaxPromptChanges) {
-		c := &d.unsent[i]
-		if !connected || c.firstSent.IsZero() {
-			c.firstSent = now
-		}
-		changes = append(changes, c.PromptChange)
-	}
-	return changes
+	delete(d.sources, oldest)
 }

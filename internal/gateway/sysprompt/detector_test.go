@@ -16,6 +16,9 @@ import (
 	"andon/order"
 )
 
+// window is how many samples these tests send before an edit.
+const window = 32
+
 var firstSample = time.Date(2026, 12, 31, 9, 0, 0, 0, time.UTC)
 
 // detectChanges sends one request a second to a new detector.
@@ -51,10 +54,10 @@ func TestDetector_ReportsASuddenChangeInEachAPI(t *testing.T) {
 		"/v1beta/models/m:generateContent": `{"systemInstruction":{"parts":[{"text":"Help.\n%s"}]},"tools":[{"functionDeclarations":[{"name":"shell","description":"%[1]s"}]}]}`,
 	} {
 		body := func(i int) string { return fmt.Sprintf(format, []string{"Be kind.", "Be blunt."}[min(i/window, 1)]) }
-		if early := detectChanges(t, "key", path, window+37, body).unsent; len(early) > 0 {
+		if early := detectChanges(t, "key", path, window+29, body).unsent; len(early) > 0 {
 			t.Errorf("%s: reported too early: %v", path, early)
 		}
-		got := detectChanges(t, "key", path, window+38, body).unsent
+		got := detectChanges(t, "key", path, window+30, body).unsent
 		if len(got) != 1 || got[0].Added != 1 || got[0].Removed != 1 || !maps.Equal(got[0].Tools, map[string]string{"shell": "changed"}) || got[0].At.Sub(firstSample) != window*time.Second {
 			t.Errorf("%s: %+v", path, got)
 		}
@@ -63,7 +66,7 @@ func TestDetector_ReportsASuddenChangeInEachAPI(t *testing.T) {
 
 func TestDetector_ReportsAReplacedLineSoonAfterItsStart(t *testing.T) {
 	t.Parallel()
-	for changedAt := leaveAt + 1; changedAt <= window; changedAt++ {
+	for changedAt := 8; changedAt <= window; changedAt++ {
 		got := detectInPrompts(t, "key", 4*window, func(i int) string {
 			if i < changedAt {
 				return "Help.\nBe kind."
@@ -111,7 +114,7 @@ func TestDetector_ReportsARolloutOnceWithAKeyedDigest(t *testing.T) {
 
 func TestDetector_RepeatsAChangeThroughAnOutage(t *testing.T) {
 	t.Parallel()
-	d := detectInPrompts(t, "key", 80, func(i int) string { return strings.Repeat("Help.", 1-i/40) })
+	d := detectInPrompts(t, "key", 80, func(i int) string { return "Help." + strings.Repeat("\nBe kind.", 1-i/40) })
 	report := func(second time.Duration, connected bool) []order.PromptChange {
 		return d.Report(firstSample.Add(second*time.Second), connected, time.Minute)
 	}
@@ -129,8 +132,8 @@ func TestDetector_IsBounded(t *testing.T) {
 	for i := range maxSources + 100 {
 		d.addSample(sample{Source: Source{Key: strconv.Itoa(i)}, parts: []samplePart{{json: body}}, at: firstSample})
 	}
-	if len(d.baselines) != maxSources || d.hashes != maxSources || d.known.Size() != maxSources {
-		t.Errorf("%d baselines with %d hashes", len(d.baselines), d.hashes)
+	if len(d.sources) != maxSources || d.known.Size() != maxSources {
+		t.Errorf("%d sources with %d prompts", len(d.sources), d.known.Size())
 	}
 	if NewDetector(Off, nil) != nil {
 		t.Error("the detection is not off")

@@ -9,10 +9,16 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/order"
 )
 
-const maxSampleHashes = 2048 // further lines of a sample are ignored
+// Only short prompts get a sketch of their words, because lines are enough to compare longer ones.
+const (
+	maxSketchedLines = 8
+	maxSketchedWords = 1024
+)
 
 // hasher computes the keyed hashes of lines and tool definitions.
 type hasher struct{ mac hash.Hash }
@@ -41,8 +47,8 @@ func (p samplePart) decode() (value any) {
 }
 
 // hashTools returns the names of a sample's tools by the hashes of their definitions.
-func (h *hasher) hashTools(parts []samplePart) map[uint64]string {
-	hashes := map[uint64]string{}
+func (h *hasher) hashTools(parts []samplePart) map[order.PromptHash]string {
+	hashes := map[order.PromptHash]string{}
 	for _, p := range parts {
 		if p.tool == "" {
 			continue
@@ -52,7 +58,7 @@ func (h *hasher) hashTools(parts []samplePart) map[uint64]string {
 			delete(definition, "cache_control") // Clients move it to the last tool.
 		}
 		sorted, _ := json.Marshal(value) // What was decoded can be encoded.
-		hashes[h.hashText(p.tool+"\n"+string(sorted))] = p.tool
+		hashes[order.PromptHash(h.hashText(p.tool+"\n"+string(sorted)))] = p.tool
 	}
 	return hashes
 }
@@ -72,7 +78,7 @@ func (h *hasher) appendLines(lines []order.PromptLine, value any) []order.Prompt
 	switch v := value.(type) {
 	case string:
 		rest := strings.TrimSpace(v)
-		for rest != "" && len(lines) < maxSampleHashes {
+		for rest != "" && len(lines) < order.MaxSampleLines {
 			text, _, _ := strings.Cut(rest, "\n")
 			line := h.hashLine(strings.TrimSpace(text))
 			next := strings.TrimSpace(rest[len(line.Text):])
@@ -97,6 +103,53 @@ func (h *hasher) hashLine(text string) order.PromptLine {
 		line.Hash = order.PromptHash(h.hashText(masked))
 	}
 	return line
+}
+
+// appendWords appends the words of a text. In a script that has no spaces, each character counts as a word.
+func appendWords(words []string, text string) []string {
+	isUnspaced := func(r rune) bool {
+		return r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Thai)
+	}
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
+		switch {
+		case len(words) >= maxSketchedWords:
+			return words
+		case strings.ContainsFunc(word, isUnspaced):
+			words = append(words, strings.SplitN(word, "", maxSketchedWords-len(words))...)
+		default:
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// sketchWords returns a keyed MinHash sketch, by which an edit of a prompt with one paragraph can be told from another
+// prompt. It keeps one byte of each hash, which is too little to recover a word.
+func (h *hasher) sketchWords(lines []order.PromptLine) []byte {
+	if len(lines) > maxSketchedLines {
+		return nil
+	}
+	var words []string
+	for _, line := range lines {
+		words = appendWords(words, line.Text)
+	}
+	if len(words) == 0 {
+		return nil
+	}
+	seed := h.hashText("\nwords") // No line has a line break.
+	sketch := make([]byte, order.WordSketchSize)
+	var highest [order.WordSketchSize]uint64
+	for _, word := range words {
+		value := xxhash.Sum64String(word) ^ seed
+		for i := range highest {
+			value = (value ^ value>>32) * mixer
+			if value > highest[i] {
+				highest[i] = value
+				sketch[i] = byte(value >> 24)
+			}
+		}
+	}
+	return sketch
 }
 
 // dateWords are the English words of dates and times.

@@ -22,6 +22,7 @@ type variant struct {
 	hash   order.PromptHash
 	lines  []order.PromptLine
 	sorted []order.PromptHash // of the lines
+	words  []byte             // see order.PromptSample
 	size   int
 	first  time.Time
 	last   atomic.Int64 // Unix nanoseconds
@@ -41,10 +42,10 @@ func (v *variant) seen() order.SeenPeriod {
 // variants has the recent prompts of one source. If the prompt has varying parts, they soon displace each other, so
 // those that a rollback needs are pinned.
 type variants struct {
-	list    []*variant
-	size    int
-	settled *variant // the latest that had all lines of the reported baseline
-	pins    []pin    // the least recently used first
+	list []*variant
+	size int
+	used time.Time
+	pins []pin // the least recently used first
 }
 
 // pin keeps the latest prompt that has an edit.
@@ -72,21 +73,6 @@ func (vs *variants) findWithEdit(edit order.PromptEdit) (found []*variant) {
 	return found
 }
 
-// findSpare returns the prompt to forget first: the least recently used, and a pinned one only if there is no other.
-func (vs *variants) findSpare() *variant {
-	var spare *variant
-	for _, v := range vs.list {
-		isPinned := v == vs.settled || slices.ContainsFunc(vs.pins, func(p pin) bool { return p.variant == v })
-		if !isPinned && (spare == nil || v.last.Load() < spare.last.Load()) {
-			spare = v
-		}
-	}
-	if spare == nil {
-		return vs.list[0]
-	}
-	return spare
-}
-
 // rememberLocked returns the variant of a sample, and adds it if it is new.
 func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
 	id := d.hashSource(s.Source) ^ uint64(s.prompt)
@@ -97,6 +83,7 @@ func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
 	}
 	v = &variant{id: id, hash: s.prompt, lines: d.hasher.splitParts(s.parts), first: s.at, size: variantOverhead}
 	v.noteUse(s.at)
+	v.words = d.hasher.sketchWords(v.lines)
 	for i, line := range v.lines {
 		v.sorted = append(v.sorted, line.Hash)
 		v.size += lineOverhead
@@ -111,7 +98,7 @@ func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
 	}
 	slices.Sort(v.sorted)
 	if len(vs.list) == maxVariants {
-		d.forgetLocked(vs, vs.findSpare())
+		d.thinLocked(vs)
 	}
 	vs.list = append(vs.list, v)
 	vs.size += v.size
@@ -123,9 +110,6 @@ func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
 func (d *Detector) forgetLocked(vs *variants, v *variant) {
 	vs.list = slices.DeleteFunc(vs.list, func(other *variant) bool { return other == v })
 	vs.pins = slices.DeleteFunc(vs.pins, func(p pin) bool { return p.variant == v })
-	if vs.settled == v {
-		vs.settled = nil
-	}
 	vs.size -= v.size
 	d.variantBytes -= v.size
 	d.known.Delete(v.id)
@@ -135,11 +119,11 @@ func (d *Detector) forgetLocked(vs *variants, v *variant) {
 func (d *Detector) trimVariantsLocked() {
 	for d.variantBytes > maxVariantBytes {
 		largest := &variants{}
-		for _, b := range d.baselines {
-			if b.variants.size > largest.size {
-				largest = &b.variants
+		for _, vs := range d.sources {
+			if vs.size > largest.size {
+				largest = vs
 			}
 		}
-		d.forgetLocked(largest, largest.findSpare())
+		d.thinLocked(largest)
 	}
 }

@@ -45,3 +45,14 @@ func (h wholeHasher) hashRegions(body []byte, regions []wire.Region) order.Promp
 	h.cipher.Encrypt(block[:], block[:])
 	return max(order.PromptHash(binary.BigEndian.Uint64(block[:])), order.NoPrompt+1)
 }
+
+// hashUser puts the end user that a request names into one of 255 groups. It returns 0 if the request names none.
+func (h wholeHasher) hashUser(users []string) uint8 {
+	if len(users) == 0 {
+		return 0
+	}
+	var digest xxhash.Digest
+	digest.ResetWithSeed(h.seed)
+	digest.WriteString(users[0])
+	return uint8(1 + digest.Sum64()%255)
+}
