@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -19,13 +20,22 @@ type RequestList struct {
 	Missing     []MissingRecord         `json:"missing"`        // what the answer lacks
 	Like        *Likeness               `json:"like,omitempty"` // only of a search for related callers, which lists callers by how close they are, and no requests
 
-	UpperBound bool `json:"upper_bound,omitzero"` // with the filter change: some of the requests may not have got the change
+	UpperBound bool  `json:"upper_bound,omitzero"` // with the filter change: some of the requests may not have got the change
+	Unchecked  int64 `json:"unchecked,omitzero"`   // with the filter declined: number of responses that match the other filters, but were not checked
 
 	CallerCountEstimated bool      `json:"caller_count_estimated,omitzero"` // caller_count is not exact: there are more than 4,096 callers, or an older gateway has more than 1,000
 	UnreadBefore         time.Time `json:"unread_before,omitzero"`          // the search used up its budget; to go on, raise budget or send this value as until
 	OlderDeleted         bool      `json:"older_deleted,omitzero"`          // records from before since have been deleted
 
 	FromClickHouse bool `json:"from_clickhouse,omitzero"` // the answer includes the records in ClickHouse
+}
+
+// DescribeUnchecked returns a sentence about the responses that a list of declined requests may lack, or "".
+func (l *RequestList) DescribeUnchecked() string {
+	if l.Unchecked == 0 {
+		return ""
+	}
+	return "Andon did not check " + words.Plural(l.Unchecked, "response") + ", so the model may have declined more requests."
 }
 
 // HeaderProgress is a request header of an export. If it is "true", the export has a line {"progress": ExportProgress}

@@ -253,6 +253,7 @@ type Decision struct {
 	Hook            string       `json:"hook,omitempty"`
 	ServedVersion   string       `json:"served_version,omitempty"`
 	SystemPrompt    string       `json:"system_prompt,omitempty"`
+	Declined        *bool        `json:"declined,omitzero"`
 }
 
 // Pseudonym returns the user of a Decision or a recorded request as scopes and signals write it,

@@ -56,6 +56,8 @@ type RecordedRequest struct {
 	ServedVersion string `json:"served_version,omitempty"` // the model that the provider named in its response
 	SystemPrompt  string `json:"system_prompt,omitempty"`  // a keyed hash of the system prompt, as the application sent it
 
+	Declined *bool `json:"declined,omitzero"` // whether the model declined to answer; missing: the response was not checked
+
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 
 	Session         string       `json:"session,omitempty"`         // the agent session that it belongs to
@@ -69,6 +71,9 @@ type RecordedRequest struct {
 	// copilot-cli or anthropic. Tools then has the checked calls, and is empty for a prompt.
 	Hook string `json:"hook,omitempty"`
 }
+
+// IsDeclined reports whether the model is known to have declined the request.
+func (r *RecordedRequest) IsDeclined() bool { return r.Declined != nil && *r.Declined }
 
 // RequestCaller is who made some of the requests that were asked for.
 type RequestCaller struct {
@@ -125,6 +130,8 @@ type RequestsAsk struct {
 	Version string        `json:"version,omitempty"` // the configured or the served version; older gateways ignore it
 	Change  *ChangeFilter `json:"change,omitzero"`   // older gateways ignore it
 	Prompts *PromptsAsk   `json:"prompts,omitzero"`  // replaces the rest of the question; older gateways ignore it
+
+	Declined bool `json:"declined,omitzero"` // only requests that the model declined; older gateways ignore it
 
 	// BudgetMS is how long a gateway may go on searching, from its newest records back into its files. Without it, and
 	// at older gateways, a search reads only the records in memory.
@@ -204,6 +211,10 @@ type Requests struct {
 
 	Change  *ChangeCounts `json:"change,omitzero"`  // if the gateway has applied a filter for a change or a version
 	Prompts *Prompts      `json:"prompts,omitzero"` // if they were asked for, and the gateway compares system prompts
+
+	// Unchecked is set if the gateway has applied RequestsAsk.Declined. It counts the responses that pass the other
+	// filters, but were not checked.
+	Unchecked *int64 `json:"unchecked,omitzero"`
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

@@ -1,7 +1,9 @@
 package app
 
 import (
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +37,28 @@ func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {
 		in.recorded("model=sim-large", 1)
 		in.says(in.printed("requests", "--model", "sim-small"), "No recorded requests match", "--answered")
 		in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
+	})
+}
+
+func TestRequests_ListsDeclined(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		const body = `{"model":"sim-large","messages":[{"role":"system","content":"Be brief.\nsim: decline=0.5"},{"role":"user","content":"Question %d"}]}`
+		in := install(t)
+		for i := range 6 {
+			in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey, fmt.Sprintf(body, i))
+		}
+		in.recorded("outcome=served", 6)
+		id := in.recorded("declined=true", 3).Requests[0].ID
+		list := in.printed("requests", "list", "--declined")
+		if strings.Count(list, "served 200") != 3 || strings.Count(list, "model declined") != 3 {
+			t.Errorf("want three declined requests:\n%s", list)
+		}
+		in.says(in.printed("explain", id), "The model declined to answer.")
+		_, _, export := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/requests?format=jsonl", in.a.OperatorToken, "")
+		in.says(export, `"declined":true`, `"declined":false`)
+		page := in.colleague("oncall-2", "responder").opens("/requests?declined=true&id=" + id)
+		in.says(textOf(page.page), "Model declined", "Showing 3 of 3.")
 	})
 }
 

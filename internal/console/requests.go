@@ -46,6 +46,7 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 type requestFilter struct {
 	Model, Org, Who, Outcome, Correction, Trace, Since, Until, After string
 	Change, Version                                                  string
+	Declined                                                         string // "true" for only the declined requests
 	Chart                                                            string // the selected summary figure
 	By                                                               string // the selected breakdown
 }
@@ -74,7 +75,7 @@ func (f requestFilter) link(changes ...string) string {
 func (f requestFilter) Given() map[string]string {
 	given := map[string]string{}
 	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction,
-		"change": f.Change, "version": f.Version, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
+		"change": f.Change, "version": f.Version, "declined": f.Declined, "trace_id": f.Trace, "since": f.Since, "until": f.Until} {
 		if value != "" {
 			given[name] = value
 		}
@@ -146,6 +147,11 @@ func (v *visit) requests() error {
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
 		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}}
 	d.Budget = value("budget")
+	d.Declined = value("declined")
+	if d.Outcome == "declined" { // The form offers this filter among the outcomes.
+		d.Outcome = ""
+		d.Declined = "true"
+	}
 	if plain := v.replaceSecrets(d.Who); plain != d.Who { // Otherwise every link on the page would repeat the secret.
 		return v.goTo(d.link("who", plain))
 	}
@@ -370,6 +376,9 @@ func (d *requestsData) Command() string {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
 		}
+	}
+	if d.Declined == "true" {
+		args = append(args, "--declined")
 	}
 	if d.Budget != "" {
 		args = append(args, "--budget", d.Budget+"s")

@@ -53,6 +53,14 @@ func TestThePageAboutRequests(t *testing.T) {
 	says(t, a.page(t, "/requests"), "This takes a responder")
 }
 
+func TestRequestsPage_Declined(t *testing.T) {
+	a := traffic()
+	request := order.RecordedRequest{ID: "r-0a1b2c3d-1", At: night, Model: "sim-large", Outcome: "served", Status: 200, Declined: new(true)}
+	a["/requests"] = api.RequestList{Requests: []order.RecordedRequest{request}, Total: 1, Unchecked: 12}
+	says(t, a.page(t, "/requests?outcome=declined"), "Served Declined sim-large", "did not check 12 responses", "andon requests list --since 1h --declined")
+	says(t, a.page(t, "/requests/r-0a1b2c3d-1"), "Model declined Yes")
+}
+
 func TestWhatIsMissingIsSaidShortly(t *testing.T) {
 	var all []api.MissingRecord
 	for i := range 100 {

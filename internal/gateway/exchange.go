@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/calledtools"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/gateway/budget"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/genai"
@@ -109,6 +110,7 @@ type exchange struct {
 
 	tools     *calledtools.Capture // the response from its first tool call on; nil: it has none
 	recording *recording           // nil: its text is not recorded
+	declined  *declined.Check      // nil: the response is not checked for a refusal
 
 	responseBytes int // the part of claim that is for the response; see coverResponse
 

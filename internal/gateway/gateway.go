@@ -17,6 +17,7 @@ import (
 	"andon/internal/domain/conduct"
 	"andon/internal/domain/explain"
 	"andon/internal/domain/limit"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/acknowledge"
 	"andon/internal/gateway/autonomy"
@@ -136,6 +137,7 @@ type Gateway struct {
 	recordWhen        *correction.Condition // selects the requests for transcripts; nil: all
 	conduct           *conduct.Watcher
 	toolBudget        calledtools.Budget
+	declineSampler    *declined.Sampler  // nil if recorder is
 	traits            *trait.Store       // nil if recorder is
 	observed          *observe.Collector // nil: there is no control plane
 	monitors          *monitor.Pool

@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/conduct"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/acknowledge"
@@ -128,6 +129,7 @@ func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	g.promptChanges = sysprompt.NewDetector(g.cfg.SystemPrompts, g.pseudo.Key())
 	if g.cfg.Record.Requests > 0 {
+		g.declineSampler = declined.NewSampler()
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
 			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Tariff: g.findTariff, ClassifyPrompts: g.promptChanges.Classify}, g.pseudo)
 		g.traits = g.newTraits()

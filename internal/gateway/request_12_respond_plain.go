@@ -75,6 +75,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		return x.deny(c, why, "")
 	}
 	a.observe()
+	a.copyOpening()
 	out, why, fallback := a.screen()
 	if !answered(resp) && x.usesFailover(c) && a.failOver(out, why) {
 		conn.Close()

@@ -64,6 +64,7 @@ func (x *exchange) beginRelay(c *call, conn upstream.Body, resp *http.Response) 
 	r.calls = r.metered || c.offersTools() || x.env.Continues
 	r.limit = x.rewrite.tokenLimit()
 	x.rewrite.length.Reset()
+	x.drawDeclineCheck(c)
 	x.sieve.Reset()
 	x.lastEvent = x.lastEvent[:0]
 	return r
@@ -251,6 +252,9 @@ func (r *relay) observe(event, text, runData []byte) bool {
 	}
 	hasOnlyUsage := r.tallied && r.meter(event, text, runData, notable)
 	r.captureToolEvent(event, text)
+	if x.declined.NeedsEvents() {
+		r.copyOpening(event, text)
+	}
 	return !(hasOnlyUsage && x.rewrite.change.Tally)
 }
 

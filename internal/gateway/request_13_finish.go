@@ -216,6 +216,7 @@ func (x *exchange) finish() {
 	x.settle()
 	x.limits.settleShadows()
 	x.signals.tryEvent(nil) // A match can end with the stream.
+	x.finishDeclineCheck()
 	x.reportRequest(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)

@@ -40,7 +40,7 @@ func (q *messagesRequest) prompt() (*prompt, error) {
 		return nil, errors.New("messages: at least one message is required")
 	}
 	if q.System.some {
-		p.input += tokensIn(q.System.s)
+		p.take("system", &q.System)
 	}
 	for i := range q.Tools {
 		p.offer(q.Tools[i].Name, q.Tools[i].InputSchema)

@@ -70,7 +70,7 @@ func (q *converseRequest) prompt(model string) (*prompt, error) {
 		return nil, errors.New("A conversation must start with a user message.")
 	}
 	if q.System.some {
-		p.input += tokensIn(q.System.s)
+		p.take("system", &q.System)
 	}
 	turns := make([]text, len(q.Messages))
 	for i, m := range q.Messages {

@@ -38,6 +38,7 @@ const (
 //	events=A.B.C  the exact answer, one event for each part; the parts are base64url without padding
 //	only=MODEL    the directive applies only to calls of this model or version; commas separate several
 //	share=S       and only to this share of them, above 0 and at most 1
+//	decline=S     decline this share of the calls in words; this and only also work in the system prompt
 //	tool=NAME     call this tool, with arguments generated from its schema if offered
 //	args="{…}"    call it with these arguments, a JSON object
 //	turns=N       act like an agent's model: call the tool in N consecutive answers, if it is
@@ -64,6 +65,7 @@ type Directive struct {
 	Events   string  // as it was written; "": none
 	Only     string  // "": every model
 	Share    float64 // 0: every call
+	Decline  float64 // 0: no call
 	Tool     string
 	Args     string // "": generated from the schema
 	Turns    int    // 0: one call, even if the tool is not offered
@@ -140,7 +142,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, only or share", words.Clip(word, shownBytes))
+	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, status, after, cut, stall, decline, only or share", words.Clip(word, shownBytes))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -194,7 +196,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "only", "share":
+	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "decline", "only", "share":
 		return true
 	}
 	return false
@@ -228,9 +230,9 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 			err = fmt.Errorf("the value must be the name of a model or a version")
 		}
 	case "share":
-		if d.Share, err = strconv.ParseFloat(value, 64); err != nil || !(d.Share > 0 && d.Share <= 1) {
-			err = fmt.Errorf("the value must be a number above 0 and at most 1, such as 0.3")
-		}
+		d.Share, err = parseShare(value)
+	case "decline":
+		d.Decline, err = parseShare(value)
 	case "turns":
 		d.Turns, err = count(value)
 	case "error":
@@ -285,6 +287,15 @@ func count(s string) (int, error) {
 		return 0, fmt.Errorf("the value must be a number from 0 to %d", maxTokens)
 	}
 	return n, nil
+}
+
+// parseShare reads a share of the calls.
+func parseShare(s string) (float64, error) {
+	share, err := strconv.ParseFloat(s, 64)
+	if err != nil || !(share > 0 && share <= 1) {
+		return 0, fmt.Errorf("the value must be a number above 0 and at most 1, such as 0.3")
+	}
+	return share, nil
 }
 
 func pause(s string) (time.Duration, error) {

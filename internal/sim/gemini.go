@@ -96,7 +96,7 @@ func (q *geminiRequest) prompt(model string) (*prompt, error) {
 	}
 	for _, t := range []*text{&q.SystemInstruction.Parts, &q.SystemInstruction2.Parts} {
 		if t.some {
-			p.input += tokensIn(t.s)
+			p.take("system", t)
 		}
 	}
 	if q.Generation.Thinking.IncludeThoughts {

@@ -78,7 +78,7 @@ func (q *interactionRequest) prompt() (*prompt, error) {
 		p.take("user", &t)
 	}
 	if q.Instruction.some {
-		p.input += tokensIn(q.Instruction.s)
+		p.take("system", &q.Instruction)
 	}
 	for _, t := range q.Tools {
 		p.offer(t.Name, t.Parameters)

@@ -25,6 +25,7 @@ type prompt struct {
 	most   int64  // output token limit; 0: none
 	input  int64  // tokens of the input
 	last   string // text of the last user message
+	system string // the part of the system prompt that has the directive decline
 	tools  []tool
 	must   string // tool that must be called; "" if none, "*" for any
 	never  bool   // no tool may be called, although some are offered
@@ -68,6 +69,10 @@ func plan(p *prompt, c *call) (*answer, error) {
 		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
 	d = c.sim.shares.narrow(d, p.model, p.last)
+	isDeclined, err := c.sim.shares.declines(p, d)
+	if err != nil {
+		return nil, fmt.Errorf("the system prompt's simulator directive is invalid: %w", err)
+	}
 	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), limit: p.most, dir: d}
 	c.model = a.model
 	c.input = a.input
@@ -86,6 +91,8 @@ func plan(p *prompt, c *call) (*answer, error) {
 	}
 	var pieces []string
 	switch {
+	case isDeclined:
+		pieces = escapeAll(split(DeclineText))
 	case name != "":
 		a.tool, a.args, a.why = name, d.Args, finishTool
 		if a.args == "" {

@@ -83,7 +83,7 @@ func (q *responsesRequest) prompt() (*prompt, error) {
 	}
 	var says text
 	if len(q.Instructions) > 0 && json.Unmarshal(q.Instructions, &says, reading) == nil && says.some {
-		p.input += tokensIn(says.s)
+		p.take("system", &says)
 	}
 	if len(q.Tools) > 0 {
 		var tools []struct {

@@ -142,6 +142,8 @@ func (p *prompt) take(role string, t *text) {
 		if t.result {
 			p.turns++
 		}
+	case "system", "developer":
+		p.takeSystem(t.s)
 	case "tool", "function":
 		p.turns++
 	}

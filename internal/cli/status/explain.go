@@ -126,6 +126,9 @@ func (c *command) printDecision(d *order.Decision) {
 	term.Row(c.Command, "Served by", served)
 	term.Row(c.Command, "Version", term.Tidy(d.ServedVersion))
 	term.Row(c.Command, "Prompt hash", d.SystemPrompt)
+	if d.Declined != nil && *d.Declined {
+		term.Row(c.Command, "Response", "The model declined to answer.")
+	}
 	term.Row(c.Command, "Organization", d.Org)
 	term.Row(c.Command, "API key", d.Key)
 	term.Row(c.Command, "User", order.Pseudonym(d.User))

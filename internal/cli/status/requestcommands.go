@@ -22,14 +22,14 @@ import (
 // The flags that select requests.
 const (
 	commonFilterFlags = "since model org key user outcome correction change"
-	filterFlags       = commonFilterFlags + " until version answered trace"
+	filterFlags       = commonFilterFlags + " until version declined answered trace"
 )
 
 // requestsOptions are the flags of andon requests and its subcommands.
 type requestsOptions struct {
 	model, org, outcome, correction, trace, since, until, export string
 	change, version, key, user                                   string
-	oldest, callers, answered                                    bool
+	oldest, callers, answered, declined                          bool
 	budget                                                       time.Duration
 	like                                                         likeFlags
 	limit                                                        int
@@ -176,6 +176,7 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 	f.StringVar(&o.correction, "correction", "", "only requests that this correction affected, or would have in shadow mode")
 	f.StringVar(&o.change, "change", "", "only requests that got this change of a prompt or version")
 	f.StringVar(&o.version, "version", "", "only requests with this model version, as configured or as served")
+	f.BoolVar(&o.declined, "declined", false, "only requests that the model declined to answer")
 	f.StringVar(&o.trace, "trace", "", "only requests with this trace ID or traceparent header")
 	f.StringVar(&o.since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\"")
 	f.StringVar(&o.until, "until", "", "end of the period, such as 1h (default: now)")
@@ -198,6 +199,7 @@ func addRequestFlags(cmd *cobra.Command, shown string) *requestsOptions {
 	for _, other := range []string{"like", "search", "ask"} {
 		cmd.MarkFlagsMutuallyExclusive("change", other)
 		cmd.MarkFlagsMutuallyExclusive("version", other)
+		cmd.MarkFlagsMutuallyExclusive("declined", other)
 		cmd.MarkFlagsMutuallyExclusive("budget", other)
 	}
 	return o

@@ -99,6 +99,7 @@ func (c *command) selectRequests(who string, o *requestsOptions) (ops.Request[ap
 		With("correction", o.correction).
 		With("change", o.change).
 		With("version", o.version).
+		WithFlag("declined", o.declined).
 		With("trace_id", o.trace)
 	if o.answered && o.model == "" {
 		return request, term.Usagef("Name the model, such as --model sim-small --answered.",
@@ -129,6 +130,9 @@ func (c *command) printRequestList(l *api.RequestList, who string, o *requestsOp
 	isEmpty := len(l.Requests) == 0
 	if l.UpperBound {
 		c.Printf("%s\n", change.UpperBoundNote)
+	}
+	if l.Unchecked > 0 {
+		c.Printf("%s\n", l.DescribeUnchecked())
 	}
 	areVictims := o.change != "" || o.version != ""
 	// A list by model or correction has everyone who was affected, and its busiest caller is just a large customer.
@@ -274,6 +278,9 @@ func why(r *order.RecordedRequest) string {
 	text := strings.TrimSpace(r.Code + " " + strings.Join(r.Corrections, " "))
 	if failure := outage.DescribeRequest(r); failure != "" {
 		text = words.Join(", with ", failure, strings.Join(r.Corrections, " "))
+	}
+	if r.IsDeclined() && r.Code == "" {
+		text = words.Join(", with ", "model declined", text)
 	}
 	if len(r.Shadows) > 0 {
 		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")

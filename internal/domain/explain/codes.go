@@ -97,6 +97,7 @@ func AddDetails(d *order.Decision, r *order.RecordedRequest) {
 	d.Hook = r.Hook
 	d.ServedVersion = r.ServedVersion
 	d.SystemPrompt = r.SystemPrompt
+	d.Declined = r.Declined
 	d.Session = r.Session
 	d.Tools = r.Tools
 	d.ToolsIncomplete = r.ToolsIncomplete

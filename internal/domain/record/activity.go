@@ -6,18 +6,23 @@ import (
 	"strings"
 
 	"andon/internal/domain/calledtools"
+	"andon/internal/domain/monitoring/declined"
 	"andon/order"
 )
 
 // A row's activity is its agent session and the tools that its response called. Packed, it is the session, the flags
 // of the list, and for each tool its name, its flags, and the number and the names of the sets and rules that it
-// matched. A row with none of these has no activity.
+// matched. The flags of the list also say whether the model declined, because release 0.5 ignores those bits.
+// A row with none of these has no activity.
 //
 // Release 0.4 wrote only the lowest bit of both flags, and no rules. It can still read these rows after a rollback.
 
 const (
 	listIncomplete = 1 << 0
 	listRepeats    = 1 << 1
+
+	verdictShift = 2 // The next bits are a declined.Verdict.
+	verdictMask  = 3
 
 	toolUnchecked   = 1 << 0
 	toolResultShift = 1 // The other bits are an index in callResults.
@@ -33,13 +38,13 @@ const usualActivity = 192
 
 func (s *segment) activity(x *row) []byte { return s.ids[x.idAt+uint32(x.idLen):][:x.activityLen] }
 
-func appendActivity(b []byte, session string, tools calledtools.List) []byte {
-	if session == "" && len(tools.Calls) == 0 && !tools.Incomplete {
+func appendActivity(b []byte, session string, tools calledtools.List, verdict declined.Verdict) []byte {
+	if session == "" && len(tools.Calls) == 0 && !tools.Incomplete && verdict == declined.Unchecked {
 		return b
 	}
 	var cut bool
 	b = appendText(b, session, &cut)
-	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats)
+	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats|byte(verdict)<<verdictShift)
 	for _, tool := range tools.Calls {
 		b = appendText(b, tool.Name, &cut)
 		result := max(slices.Index(callResults, tool.Result), 0)
@@ -58,15 +63,16 @@ func appendActivity(b []byte, session string, tools calledtools.List) []byte {
 func (s *segment) packActivity(buf []byte, c *Call) []byte {
 	session := c.Session
 	tools := c.Tools
+	verdict := c.Declined.Verdict()
 	room := max(usualActivity, usualActivity*cap(s.rows)-s.largeActivity)
-	buf = appendActivity(buf[:0], session, tools)
+	buf = appendActivity(buf[:0], session, tools, verdict)
 	for len(buf) > room {
 		if len(tools.Calls) == 0 {
 			session = ""
 		} else {
 			tools = calledtools.List{Calls: tools.Calls[:len(tools.Calls)-1], Incomplete: true}
 		}
-		buf = appendActivity(buf[:0], session, tools)
+		buf = appendActivity(buf[:0], session, tools, verdict)
 	}
 	if len(buf) > usualActivity {
 		s.largeActivity += len(buf)
@@ -82,6 +88,16 @@ func (s *segment) sessionID(x *row) []byte {
 		return nil
 	}
 	return packed[size:][:length]
+}
+
+// readVerdict returns whether a row's response has declined.
+func (s *segment) readVerdict(x *row) declined.Verdict {
+	r := billingReader{s.activity(x)}
+	sessionBytes := r.readCount()
+	if sessionBytes >= int64(len(r.rest)) {
+		return declined.Unchecked
+	}
+	return declined.Verdict(r.rest[sessionBytes] >> verdictShift & verdictMask)
 }
 
 // readTools returns the tools that a row's response called.

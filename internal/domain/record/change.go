@@ -32,15 +32,16 @@ func (r *Recorder) newChangeSearch(f *order.ChangeFilter) *changeSearch {
 	return c
 }
 
-// matchesChange applies the filters for a version and a change, and counts the uncertain matches.
-func (w *search) matchesChange(p *profile, f found) bool {
+// matchesResponse applies the filters for a version, a change and declined requests, and counts the uncertain matches.
+func (w *search) matchesResponse(p *profile, f found) bool {
 	if w.q.Version != "" && !p.hasVersion(f, w.q.Version) {
 		return false
 	}
 	if w.change == nil {
-		return true
+		return w.matchesDeclined(p, f)
 	}
 	matches, isCertain := w.change.match(p, f)
+	matches = matches && w.matchesDeclined(p, f)
 	if matches && !isCertain {
 		w.changeCounts.Uncertain++
 	}

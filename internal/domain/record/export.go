@@ -35,6 +35,7 @@ func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Req
 	w := r.newSearch(&forward)
 	w.isListing = true
 	out.Change = w.changeCounts
+	out.Unchecked = w.unchecked
 	var s *segment
 	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && w.needsFile(a) }); i >= 0 {
 		var whole bool

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/declined"
 )
 
 // Facts is what a database needs to select and add up a Row without unpacking it. The code of the embedded store
@@ -28,6 +29,9 @@ type Facts struct {
 	WasAnswered bool   // A caller got at least a part of a model's response.
 	TakesPrompt bool   // The request can have a system prompt.
 	Latency     uint16 // its bucket in order.Latencies plus 1; 0: it does not count
+
+	Declined    declined.Verdict
+	IsUnchecked bool // The model could have declined, but its response was not checked.
 
 	Pricing
 }
@@ -56,6 +60,8 @@ func (r *RowReader) FindFacts(from *Row) (Facts, error) {
 		WasAnswered:    p.wasAnswered(f.x),
 		TakesPrompt:    p.takesPrompt(),
 		Latency:        f.x.findLatency(p),
+		Declined:       f.s.readVerdict(f.x),
+		IsUnchecked:    f.isUnchecked(p),
 		Pricing:        f.findPricing(p),
 	}
 	if facts.IsReplacement || from.Number == 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/internal/domain/calledtools"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -51,7 +52,7 @@ func FuzzActivity(f *testing.F) {
 			return
 		}
 		want := calledtools.List{Calls: []order.CalledTool{{Name: name, Matched: []string{name}}, {Name: "b", Unchecked: true}}, Incomplete: true}
-		gotSession, got := read(appendActivity(nil, session, want))
+		gotSession, got := read(appendActivity(nil, session, want, declined.Declined))
 		if gotSession != session || !reflect.DeepEqual(got, want) {
 			t.Fatalf("read the session %q and %+v", gotSession, got)
 		}

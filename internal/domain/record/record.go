@@ -31,6 +31,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/calledtools"
 	"andon/internal/domain/conduct"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/spend"
 	"andon/internal/lib/queue"
 	"andon/internal/lib/timex"
@@ -107,6 +108,7 @@ type Call struct {
 	ProviderID ProviderID
 
 	SystemPrompt order.PromptHash
+	Declined     *declined.Check // nil: its response was not checked
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
 	TraceID     [16]byte // of its distributed trace; zero: it has none

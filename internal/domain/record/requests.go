@@ -97,6 +97,7 @@ type search struct {
 
 	change       *changeSearch
 	changeCounts *order.ChangeCounts // nil without a filter for a change or a version
+	unchecked    *int64              // nil without the filter for declined requests
 
 	replaced replacedCalls
 	recorder *Recorder
@@ -135,6 +136,7 @@ func newAnswer(q *order.RequestsAsk) *order.Requests {
 // report adds the page, the callers and the totals to an answer.
 func (w *search) report(out *order.Requests) {
 	out.Change = w.changeCounts
+	out.Unchecked = w.unchecked
 	w.sort()
 	for _, f := range w.found {
 		request := w.recorder.describePriced(f)
@@ -163,6 +165,9 @@ func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	}
 	if q.Change != nil {
 		w.change = r.newChangeSearch(q.Change)
+	}
+	if q.Declined {
+		w.unchecked = new(int64)
 	}
 	w.tariffs = map[*profile]*spend.Tariff{}
 	if !q.Since.IsZero() {
@@ -249,7 +254,7 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 		if end < w.since || end >= w.until || !w.ends[x.findKind(p)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
 			continue
 		}
-		if f := (found{end, s, x}); w.matchesChange(p, f) {
+		if f := (found{end, s, x}); w.matchesResponse(p, f) {
 			visit(p, f)
 		}
 	}
@@ -378,10 +383,12 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	d.Tools = tools.Calls
 	d.ToolsIncomplete = tools.Incomplete
 	d.Repeated = tools.IsRepeat
+	d.Declined = s.readVerdict(x).Flag()
 	return d
 }
 
-// Describe returns the call as Requests will list it, except for the gateway's name, the user, the prompt, the session and the tools.
+// Describe returns the call as Requests will list it, except for the gateway's name, the user, the prompt, the session,
+// the tools and whether it was declined.
 func (c *Call) Describe() order.RecordedRequest {
 	q := &c.Request
 	providerID, version := wire.SplitResponseID(c.ProviderID.bytes())

@@ -74,10 +74,11 @@ func (s *sessionSums) finish() *order.SessionTotals {
 }
 
 func (s *sessionSums) addCall(p *profile, f found) {
-	if f.x.activityLen == 0 {
+	session := f.s.sessionID(f.x)
+	if len(session) == 0 {
 		return
 	}
-	total := s.findTotal(f.s.sessionID(f.x), p.req.Org)
+	total := s.findTotal(session, p.req.Org)
 	if total == nil {
 		return
 	}

@@ -136,6 +136,9 @@ func (w *search) busiestNames() []string {
 	if w.change != nil {
 		w.changeCounts.Uncertain = 0 // The second scan counts them again.
 	}
+	if w.unchecked != nil {
+		*w.unchecked = 0
+	}
 	return slices.SortedFunc(maps.Keys(calls), func(a, b string) int { return cmp.Or(calls[b]-calls[a], cmp.Compare(a, b)) })
 }
 

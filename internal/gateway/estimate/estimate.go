@@ -1,8 +1,7 @@
 // Package estimate counts the output tokens of a response that reports no usage, from the length of its text.
 // The text includes reasoning, refusals and tool calls.
 //
-// A stream's events mostly differ only in their text. So one event is parsed, and those that follow are measured at
-// the place where it had its text. That reads only the text itself, and allocates nothing.
+// Most events of a stream are measured without parsing; see package textlayout.
 package estimate
 
 import (
@@ -10,14 +9,12 @@ import (
 	"sync"
 
 	"andon/internal/wire"
+	"andon/internal/wire/textlayout"
 	"andon/internal/wire/wires"
 )
 
 // BytesPerToken is the assumed length of a token.
 const BytesPerToken = 4
-
-// maxPaddingChange is by how many bytes similar events may differ outside their text. Providers add random padding.
-const maxPaddingChange = 96
 
 // Text measures the text of one response. The zero value is ready. It is not safe for concurrent use.
 type Text struct {
@@ -25,15 +22,8 @@ type Text struct {
 	events  int64 // Each event with text has at least one token.
 	unknown int64 // bytes of strings that may be text. They count if the response has no other.
 
-	layout       layout
+	layout       textlayout.Layout
 	itemHasDelta bool // the current output item has sent its text in deltas
-}
-
-// layout says where an event has its text.
-type layout struct {
-	start   int      // of the text; 0: no layout is known
-	framing int      // the event's length without the text
-	before  [16]byte // the bytes before start
 }
 
 // Tokens returns the estimate.
@@ -68,16 +58,11 @@ func (t *Text) AddBody(w wire.Wire, rt wire.Route, body []byte) {
 // AddSimilarEvent counts an event that has the layout of the last one that AddEvent counted. If it reports false,
 // it has counted nothing, and the event has to be passed to AddEvent.
 func (t *Text) AddSimilarEvent(event []byte) bool {
-	l := &t.layout
-	if l.start == 0 || len(event) <= l.start || string(event[l.start-len(l.before):l.start]) != string(l.before[:]) {
+	_, length := t.layout.Locate(event)
+	if length == 0 {
 		return false
 	}
-	encoded, decoded := measureString(event[l.start:])
-	change := len(event) - encoded - l.framing
-	if decoded == 0 || change > maxPaddingChange || change < -maxPaddingChange {
-		return false
-	}
-	t.countEvent(int64(decoded))
+	t.countEvent(int64(length))
 	return true
 }
 
@@ -92,7 +77,7 @@ func (t *Text) AddEvent(w wire.Wire, rt wire.Route, event, data []byte) bool {
 		return false
 	}
 	t.countEvent(found.bytes)
-	t.layout = findLayout(event, data, found.only)
+	t.layout = textlayout.Find(event, data, found.only)
 	return true
 }
 
@@ -118,42 +103,6 @@ func (t *Text) countEvent(bytes int64) {
 	t.bytes += bytes
 	t.events++
 	t.itemHasDelta = true
-}
-
-// findLayout returns the layout of an event whose data has its only text in this JSON string.
-func findLayout(event, data []byte, text wire.Region) layout {
-	if text.End == 0 {
-		return layout{}
-	}
-	var l layout
-	offset := bytes.Index(event, data[:text.End])
-	start := offset + text.Start + len(`"`)
-	if offset < 0 || start < len(l.before) {
-		return layout{}
-	}
-	l.start = start
-	l.framing = len(event) - (text.End - text.Start - len(`""`))
-	copy(l.before[:], event[start-len(l.before):])
-	return l
-}
-
-// measureString returns the length of the JSON string that data continues, with and without its escapes.
-// The second length is approximate for \u escapes. Both are 0 if the string does not end.
-func measureString(data []byte) (encoded, decoded int) {
-	for ; encoded < len(data); encoded++ {
-		switch data[encoded] {
-		case '"':
-			return encoded, decoded
-		case '\\':
-			encoded++
-			if encoded < len(data) && data[encoded] == 'u' {
-				encoded += len("0000")
-				decoded++
-			}
-		}
-		decoded++
-	}
-	return 0, 0
 }
 
 // foundText describes the text in a response or an event.

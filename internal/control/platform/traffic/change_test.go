@@ -23,6 +23,21 @@ func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
 	}
 }
 
+func TestGatherPage_AddsUpUncheckedResponses(t *testing.T) {
+	t.Parallel()
+	ask := order.RequestsAsk{Declined: true, Limit: 5}
+	var older fleet.Extent
+	m, err := gatherPage(ask, 3, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
+		older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
+		acceptAnswer(&ask, &order.Requests{Total: 7, Unchecked: new(int64(2))}, add)
+		acceptAnswer(&ask, &order.Requests{Total: 1, Unchecked: new(int64(3))}, add)
+		return nil, nil
+	})
+	if err != nil || m.Total != 8 || m.Unchecked != 5 || older.Kind != api.GapTooOld {
+		t.Errorf("%+v, %+v, %v", m, older, err)
+	}
+}
+
 func TestAddGroups_CountsEachUserOnce(t *testing.T) {
 	t.Parallel()
 	var reach api.ChangeReach

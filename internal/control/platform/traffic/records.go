@@ -256,6 +256,8 @@ func findUnsupported(ask *order.RequestsAsk, a *order.Requests) string {
 		return "does not record agent sessions"
 	case (ask.Change != nil || ask.Version != "") && a.Change == nil:
 		return "does not record served versions and system prompts"
+	case ask.Declined && a.Unchecked == nil:
+		return "does not check whether the model declined"
 	case ask.Export == nil && a.TraceID != ask.TraceID:
 		return "does not record trace IDs"
 	case !ask.Until.IsZero() && a.Until.IsZero():

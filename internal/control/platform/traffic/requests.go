@@ -31,6 +31,7 @@ func (c *Service) readFilters(cl *core.Call) (ask order.RequestsAsk, err error) 
 	q := cl.Query()
 	ask = order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction")}
 	ask.Version = q.Get("version")
+	ask.Declined = q.Get("declined") == "true"
 	ask.BudgetMS = 1000 * int64(q.Number("budget", defaultBudgetMS/1000))
 	if id := q.Get("change"); id != "" {
 		ask.Change, err = c.buildChangeFilter(id)
@@ -179,6 +180,9 @@ func (m *merged) add(a *order.Requests) {
 	m.Total += a.Total
 	m.Lost += a.Lost
 	m.UpperBound = m.UpperBound || a.Change != nil && a.Change.Uncertain > 0
+	if a.Unchecked != nil {
+		m.Unchecked += *a.Unchecked
+	}
 	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
 		r.User = order.Pseudonym(r.User)
 		m.Requests = append(m.Requests, r)

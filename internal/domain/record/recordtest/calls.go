@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/calledtools"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/record"
 	"andon/internal/domain/spend"
 	"andon/internal/wire"
@@ -246,12 +247,13 @@ func (g *Generator) addUsage(c *record.Call) {
 	c.Billing = record.NewBilling(&used, pick(g, nil, nil, &order.Breakdown{Tier: order.TierPriority}, &order.Breakdown{Images: 2}))
 }
 
-// addActivity sets a call's agent session and tool calls.
+// addActivity sets a call's agent session, its tool calls, and whether it was declined.
 func (g *Generator) addActivity(c *record.Call) {
 	if g.isOneIn(3) {
 		c.Session = pick(g, Sessions...)
 		c.Hook = pick(g, "", "", "codex")
 	}
+	c.Declined = declined.NewKnown(pick(g, declined.Unchecked, declined.Answered, declined.Declined))
 	c.Tools = calledtools.List{Incomplete: g.isOneIn(40)}
 	for _, name := range pickSome(g, 5, Tools...) {
 		tool := order.CalledTool{Name: name, Unchecked: g.isOneIn(10)}

@@ -46,6 +46,7 @@ func (g *Generator) NextFilters() *order.RequestsAsk {
 		func() { q.Correction = pick(g, Corrections...) },
 		func() { q.TraceID = hex.EncodeToString(new(g.pickTrace())[:]) },
 		func() { q.Version = pick(g, Versions[1:]...) },
+		func() { q.Declined = true },
 		func() { q.Until = g.pickTime() },
 		func() { q.Cutoff = g.pickTime() },
 		func() { q.Change = g.pickChange() },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/record"
 	"andon/internal/lib/slicesx"
 	"andon/order"
@@ -36,8 +37,10 @@ func listSuiteCalls() []*record.Call {
 	long := newSuiteCall(2, 2)
 	long.Input = 2 * longPrompt // It costs $0.044.
 	long.ProviderID = record.NewProviderID([]byte("resp_2\x00v2"))
+	long.Declined = declined.NewKnown(declined.Answered)
 	step := newSuiteCall(3, 2)
 	step.Session = "s-1"
+	step.Declined = declined.NewKnown(declined.Declined)
 	step.Tools.Calls = []order.CalledTool{{Name: "bash"}}
 	refused := newSuiteCall(4, 2)
 	refused.Request.Users = nil
@@ -68,6 +71,7 @@ func RunSuite(t *testing.T, open func(*record.Recorder) record.Store) {
 	t.Run("usage", func(t *testing.T) { checkUsage(t, store) })
 	t.Run("sessions", func(t *testing.T) { checkSessions(t, store) })
 	t.Run("change", func(t *testing.T) { checkChange(t, store) })
+	t.Run("declined", func(t *testing.T) { checkDeclined(t, store) })
 	t.Run("one request", func(t *testing.T) { checkLookup(t, store) })
 	t.Run("hostile text", func(t *testing.T) { checkHostileText(t, store) })
 }
@@ -193,6 +197,18 @@ func checkChange(t *testing.T, store record.Store) {
 	counts = Search(t, store, &order.RequestsAsk{Change: &change}).Change
 	if len(counts.Groups) != 1 || counts.Groups[0].Requests != 3 || len(counts.Groups[0].Users) != 1 || counts.Uncertain != 2 {
 		t.Errorf("got %+v, want 3 requests of one user, 2 of them uncertain", counts)
+	}
+}
+
+// checkDeclined checks the filter for declined requests. A refused request has no response that could be unchecked.
+func checkDeclined(t *testing.T, store record.Store) {
+	q := &order.RequestsAsk{Declined: true, Until: findSecond(3), Limit: 10}
+	answer := Search(t, store, q)
+	if joinNumbers(answer.Requests) != "3" || !answer.Requests[0].IsDeclined() || *answer.Unchecked != 1 {
+		t.Errorf("got %+v and %d unchecked, want request 3 and 1 unchecked", answer.Requests, *answer.Unchecked)
+	}
+	if got := joinNumbers(Export(t, store, q)); got != "3" {
+		t.Errorf("the export has %q, want request 3", got)
 	}
 }
 

@@ -19,6 +19,7 @@ type search struct {
 
 	matches   *selection // set by selectMatches
 	uncertain string     // the condition for matches that may not have got the change
+	unchecked *selection // set by requireDeclined
 }
 
 // clockSlack allows for gateways whose clocks are behind that of the control plane.
@@ -76,6 +77,9 @@ func (s *search) selectMatches() {
 	}
 	sel.require("number != 0") // ClickHouse tests the conditions in order, and the last two exclude little.
 	sel.hideReplaced(s.since, s.until)
+	if q.Declined {
+		s.requireDeclined()
+	}
 }
 
 // matchModel returns the condition for the question's model.

@@ -56,6 +56,9 @@ func (r *Reader) searchFrom(ctx context.Context, q *order.RequestsAsk, start int
 	if err == nil && q.Change != nil {
 		out.Change.Uncertain, err = s.countUncertain(ctx)
 	}
+	if err == nil && q.Declined {
+		*out.Unchecked, err = s.countUnchecked(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
