@@ -73,6 +73,32 @@ func (e PromptEdit) IsIn(lines []PromptHash) bool {
 	return slices.ContainsFunc(e.Kept, has)
 }
 
+// Touches reports whether the edit adds or removes a line.
+func (e PromptEdit) Touches(line PromptHash) bool {
+	return slices.Contains(e.Added, line) || slices.Contains(e.Removed, line)
+}
+
+// CountKept returns how many of the edit's unchanged lines a prompt with these sorted lines has. Of several prompts,
+// the edited one has the most.
+func (e PromptEdit) CountKept(lines []PromptHash) int { return countCommon(e.Kept, lines) }
+
+// SharesMostLines reports whether two prompts with these sorted lines have at least half of their unedited lines in common.
+func (e PromptEdit) SharesMostLines(a, b []PromptHash) bool {
+	a = slices.DeleteFunc(slices.Clone(a), e.Touches)
+	b = slices.DeleteFunc(slices.Clone(b), e.Touches)
+	return 2*countCommon(a, b) >= max(len(a), len(b))
+}
+
+// countCommon returns how many of some lines are among the sorted ones.
+func countCommon(lines, sorted []PromptHash) (count int) {
+	for _, line := range lines {
+		if _, found := slices.BinarySearch(sorted, line); found {
+			count++
+		}
+	}
+	return count
+}
+
 // PromptHashes identifies one API key's prompts after the gateways have forgotten their lines.
 type PromptHashes struct {
 	Changed []PromptHash `json:"changed,omitempty"` // whole prompts with the edit
@@ -87,6 +113,19 @@ type PromptsAsk struct {
 	// LinesOf asks instead for the prompts of one API key before and after the first edit.
 	LinesOf *string `json:"lines_of,omitzero"`
 	File    string  `json:"file,omitempty"` // with LinesOf: a text to take as the earlier prompt
+
+	// Gateways with FeaturePromptSamples also answer one of these instead.
+	Samples  *SamplesAsk    `json:"samples,omitzero"`
+	Try      *RollbackTrial `json:"try,omitzero"` // about the first edit
+	Classify *ChangeFilter  `json:"classify,omitzero"`
+}
+
+// FeaturePromptSamples means that a gateway reports samples of system prompts, and can try a rollback.
+const FeaturePromptSamples = "prompt_samples"
+
+// SamplesAsk asks for the samples of system prompts that the control plane has not read yet.
+type SamplesAsk struct {
+	After map[string]uint64 `json:"after,omitempty"` // cursors, by gateway; any other starts with its oldest sample
 }
 
 // Prompts answers a PromptsAsk.
@@ -95,6 +134,12 @@ type Prompts struct {
 
 	Earlier *PromptLines `json:"earlier,omitzero"` // nil: the gateway does not have that prompt
 	Changed *PromptLines `json:"changed,omitzero"`
+
+	Samples []PromptSample `json:"samples,omitempty"` // the oldest first
+	Next    uint64   `json:"next,omitzero"` // the cursor for the next SamplesAsk
+
+	Tried   *TriedRollback      `json:"tried,omitzero"`     // nil: the gateway keeps no texts, or is older
+	HasEdit map[PromptHash]bool `json:"has_edit,omitempty"` // answers Classify
 }
 
 // PromptUse says when an API key has sent a model the prompts from before and after an edit.
@@ -127,6 +172,16 @@ func (p *SeenPeriod) Include(other SeenPeriod) {
 type PromptLines struct {
 	Lines []PromptLine `json:"lines"`
 	Seen  time.Time    `json:"seen,omitzero"` // when the prompt was last sent
+}
+
+// SortHashes returns the sorted hashes of the lines.
+func (p *PromptLines) SortHashes() []PromptHash {
+	hashes := make([]PromptHash, len(p.Lines))
+	for i, line := range p.Lines {
+		hashes[i] = line.Hash
+	}
+	slices.Sort(hashes)
+	return hashes
 }
 
 // PromptLine is a line of a system prompt.
@@ -181,6 +236,9 @@ type ChangedKey struct {
 	Key    string       `json:"key"`
 	Since  time.Time    `json:"since"` // requests with an unknown prompt count from then on
 	Hashes PromptHashes `json:"hashes,omitzero"`
+
+	// IsCompared says that the control plane has seen this key send the same prompt with and without the edit.
+	IsCompared bool `json:"compared,omitzero"`
 }
 
 // ChangeCounts is a gateway's part of the answer to a ChangeFilter.

@@ -161,6 +161,9 @@ func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
 func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 	place, isExported := q.Export[r.Name]
 	switch {
+	case q.Prompts != nil && q.Prompts.Samples != nil:
+		samples, next := r.Prompts.ListSamples(q.Prompts.Samples.After[r.Name])
+		return &order.Requests{Prompts: &order.Prompts{Samples: samples, Next: next}}
 	case q.Prompts != nil:
 		return &order.Requests{Prompts: r.Prompts.Answer(q.Prompts)}
 	case q.Scripts != nil:

@@ -9,13 +9,22 @@ import (
 // maxAnswerText limits the bytes of text that one answer has of a prompt.
 const maxAnswerText = 128 << 10
 
-// Answer says who has sent prompts with and without some edits, or returns the edited lines of one API key.
+// maxClassified limits the prompts that Classify returns, so that they fit into an answer.
+const maxClassified = 20_000
+
+// Answer says who has sent prompts with and without some edits, returns the edited lines of one API key, or tries a rollback.
 func (d *Detector) Answer(ask *order.PromptsAsk) *order.Prompts {
 	if d == nil {
 		return nil
 	}
+	if ask.Classify != nil {
+		return &order.Prompts{HasEdit: d.Classify(ask.Classify)}
+	}
 	d.comparing.Lock()
 	defer d.comparing.Unlock()
+	if ask.Try != nil && len(ask.Edits) > 0 {
+		return &order.Prompts{Tried: d.tryRollbackLocked(ask.Edits[0], ask.Try)}
+	}
 	if ask.LinesOf != nil && len(ask.Edits) > 0 {
 		return d.readLinesLocked(*ask.LinesOf, ask.Edits[0], ask.File)
 	}
@@ -74,7 +83,7 @@ func (d *Detector) readLinesLocked(key string, edit order.PromptEdit, file strin
 	return answer
 }
 
-// findLinesLocked returns an API key's latest prompt that has an edit, or nil.
+// findLinesLocked returns the best example among an API key's prompts that have an edit, or nil.
 func (d *Detector) findLinesLocked(key string, edit order.PromptEdit) *order.PromptLines {
 	var found []*variant
 	for source, vs := range d.sources {
@@ -82,7 +91,7 @@ func (d *Detector) findLinesLocked(key string, edit order.PromptEdit) *order.Pro
 			continue
 		}
 		list := vs.findWithEdit(edit)
-		if len(list) > 0 && (found == nil || list[0].last.Load() > found[0].last.Load()) {
+		if len(list) > 0 && (found == nil || list[0].isBetterExample(edit, found[0])) {
 			found = list
 		}
 	}
@@ -91,6 +100,9 @@ func (d *Detector) findLinesLocked(key string, edit order.PromptEdit) *order.Pro
 	}
 	lines := slices.Clone(found[0].lines)
 	for _, other := range found[1:] {
+		if edit.CountKept(other.sorted) < edit.CountKept(found[0].sorted) { // It is another prompt.
+			continue
+		}
 		literals := map[order.PromptHash]bool{}
 		for _, line := range other.lines {
 			literals[line.Literal] = true
@@ -108,7 +120,10 @@ func withholdUnedited(lines []order.PromptLine, edited []order.PromptHash) []ord
 	for i := range lines {
 		line := &lines[i]
 		around := lines[max(0, i-1):min(len(lines), i+2)]
-		isNeeded := !line.Varies && slices.ContainsFunc(around, func(l order.PromptLine) bool { return slices.Contains(edited, l.Hash) })
+		isNeeded := slices.ContainsFunc(around, func(l order.PromptLine) bool { return slices.Contains(edited, l.Hash) })
+		if line.Varies { // Only its line break is needed.
+			line.Text = ""
+		}
 		if isNeeded {
 			size += len(line.Text) + len(line.Gap)
 		}
@@ -136,8 +151,17 @@ func (d *Detector) Classify(f *order.ChangeFilter) map[order.PromptHash]bool {
 		if !keys[source.Key] {
 			continue
 		}
+		changed := vs.findWithEdit(f.Edit)
 		for _, v := range vs.list {
-			hasEdit[v.hash] = f.Edit.IsIn(v.sorted)
+			switch {
+			case len(hasEdit) >= maxClassified:
+				return hasEdit
+			case slices.Contains(changed, v):
+				hasEdit[v.hash] = true
+			case hasEdit[v.hash]: // The change or another source knows better.
+			case !f.Edit.IsIn(v.sorted) || v.first.Before(f.Began):
+				hasEdit[v.hash] = false
+			}
 		}
 	}
 	return hasEdit

@@ -74,7 +74,7 @@ func TestAnswer_HasTheEditedLines(t *testing.T) {
 		{"A\nB\n\n C\nD", "A\nE\nD", []change.Hunk{{Removed: "B\n\n C", Added: "E", Previous: "A\n", Next: "\nD"}}},
 		{"A\r\nB\r\nD", "A\r\nD", []change.Hunk{{Removed: "B", Previous: "A\r\n", Next: "\r\nD"}}},
 		{"B\nA", "A\nE", []change.Hunk{{Added: "E", Previous: "A\n"}, {Removed: "B", Next: "\nA"}}},
-		{"A\nFor NAME\nB", "A\nFor NAME\nE", []change.Hunk{{Removed: "B", Added: "E"}}},
+		{"A\nFor NAME\nB", "A\nFor NAME\nE", []change.Hunk{{Removed: "B", Added: "E", Previous: "\n"}}},
 	} {
 		s := newSite(Texts)
 		s.release(t, c.earlier, c.changed)
@@ -91,7 +91,7 @@ func TestAnswer_HasTheEditedLines(t *testing.T) {
 func TestAnswer_KeepsNoTextWithDigests(t *testing.T) {
 	t.Parallel()
 	s := newSite(Digests)
-	s.release(t, "Be kind.", "Be blunt.")
+	s.release(t, "Help.\nBe kind.", "Help.\nBe blunt.")
 	for _, v := range s.gateways[0].known.Range {
 		if v.lines[0].Text != "" {
 			t.Errorf("kept %q", v.lines[0].Text)
@@ -136,13 +136,18 @@ func TestAnswer_FindsAQuietKeyBehindALoadBalancer(t *testing.T) {
 		t.Errorf("found %q", found)
 	}
 	for _, model := range []string{"large", "small"} {
-		if s.gatherUses().HasGoneBack(&s.trace, s.now.Add(time.Minute)) {
+		if s.gatherUses().HasGoneBack(&s.trace, true, s.now.Add(time.Minute)) {
 			t.Errorf("gone back before %s has", model)
 		}
 		s.send(0, "k-1", model, "Acme.\nBe kind.")
 	}
-	if !s.gatherUses().HasGoneBack(&s.trace, s.now.Add(time.Minute)) {
+	if !s.gatherUses().HasGoneBack(&s.trace, true, s.now.Add(time.Minute)) {
 		t.Error("has not gone back")
+	}
+	for wait, want := range map[time.Duration]bool{time.Minute: false, 5 * time.Minute: true} {
+		if s.gatherUses().HasGoneBack(&s.trace, false, s.now.Add(wait)) != want {
+			t.Errorf("without a reported return, want gone back to be %t after %s", want, wait)
+		}
 	}
 }
 
@@ -163,7 +168,7 @@ func TestClassify_KnowsConstantPromptsAfterARestart(t *testing.T) {
 func TestVariants_AFloodDisplacesOnlyItself(t *testing.T) {
 	t.Parallel()
 	s := newSite(Texts)
-	s.release(t, "Be kind.", "Be blunt.")
+	s.release(t, "Help.\nBe kind.", "Help.\nBe blunt.")
 	d := s.gateways[0]
 	large := make([]byte, maxSample)
 	for i := range 100 {

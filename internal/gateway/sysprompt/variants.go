@@ -1,10 +1,12 @@
 package sysprompt
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -39,6 +41,11 @@ func (v *variant) seen() order.SeenPeriod {
 	return order.SeenPeriod{First: v.first.UTC(), Last: time.Unix(0, v.last.Load()).UTC()}
 }
 
+// isBetterExample reports whether v is more like an edit's prompt than another is, or else whether it is newer.
+func (v *variant) isBetterExample(edit order.PromptEdit, other *variant) bool {
+	return cmp.Or(edit.CountKept(v.sorted)-edit.CountKept(other.sorted), cmp.Compare(v.last.Load(), other.last.Load())) > 0
+}
+
 // variants has the recent prompts of one source. If the prompt has varying parts, they soon displace each other, so
 // those that a rollback needs are pinned.
 type variants struct {
@@ -54,15 +61,26 @@ type pin struct {
 	variant *variant
 }
 
-// findWithEdit returns the prompts that have an edit, the latest first, and pins that one.
-func (vs *variants) findWithEdit(edit order.PromptEdit) (found []*variant) {
+// findWithEdit returns the prompts that have an edit, the best example first, and pins that one. It leaves out a prompt
+// that only happens to have the same lines: one that is unlike the edited prompt, and was not seen without the edit.
+func (vs *variants) findWithEdit(edit order.PromptEdit) []*variant {
+	found := slicesx.Filter(vs.list, func(v *variant) bool { return edit.IsIn(v.sorted) })
+	if len(found) == 0 {
+		return nil
+	}
+	mostKept := 0
 	for _, v := range vs.list {
-		if !edit.IsIn(v.sorted) {
-			continue
+		mostKept = max(mostKept, edit.CountKept(v.sorted))
+	}
+	found = slices.DeleteFunc(found, func(v *variant) bool {
+		isCounterpart := func(other *variant) bool {
+			return !edit.IsIn(other.sorted) && edit.SharesMostLines(v.sorted, other.sorted)
 		}
-		found = append(found, v)
-		if v.last.Load() > found[0].last.Load() {
-			found[0], found[len(found)-1] = v, found[0]
+		return mostKept > 0 && 2*edit.CountKept(v.sorted) <= mostKept && !slices.ContainsFunc(vs.list, isCounterpart)
+	})
+	for i, v := range found {
+		if v.isBetterExample(edit, found[0]) {
+			found[0], found[i] = v, found[0]
 		}
 	}
 	if len(found) > 0 {

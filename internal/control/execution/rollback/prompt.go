@@ -9,10 +9,12 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -41,12 +43,14 @@ func (c *Service) proposeInstructions(cl *core.Call, p *proposal) error {
 		return err
 	}
 	lines = slices.DeleteFunc(lines, func(l change.KeyLines) bool { return !slices.Contains(open, l.Key) })
-	steps, skipped := buildSteps(lines)
+	rollbacks := c.changes.PrepareRollbacks(cl.R.Context(), p.trace, lines)
+	steps, skipped := buildSteps(rollbacks)
 	p.Steps = steps
 	p.Notes = append(p.Notes, skipped...)
+	p.Notes = append(p.Notes, describeChecks(rollbacks)...)
 
 	hint := suggestInstead(&p.trace)
-	needsFile := slices.ContainsFunc(lines, func(l change.KeyLines) bool { return l.NeedsFile })
+	needsFile := slices.ContainsFunc(rollbacks, func(r changes.KeyRollback) bool { return r.NeedsFile })
 	if needsFile {
 		hint = "Save the earlier system prompt in a file, and run: " + words.Rollback.On(p.trace.ID, "--file", "FILE").Command()
 	}
@@ -76,21 +80,17 @@ func (c *Service) listOpenKeys(s *state.State, trace *change.Trace) ([]string, e
 }
 
 // buildSteps returns one step for each group of API keys with the same lines, and sentences about the keys without a step.
-func buildSteps(all []change.KeyLines) (steps []api.RollbackStep, notes []string) {
-	slices.SortFunc(all, func(a, b change.KeyLines) int { return strings.Compare(a.Key, b.Key) })
+func buildSteps(all []changes.KeyRollback) (steps []api.RollbackStep, notes []string) {
+	slices.SortFunc(all, func(a, b changes.KeyRollback) int { return strings.Compare(a.Key, b.Key) })
 	skipped := map[string][]string{} // keys, by the reason
-	for _, lines := range all {
-		if lines.Key == "" {
+	for _, ofKey := range all {
+		if ofKey.Key == "" {
 			notes = append(notes, "Requests without an API key keep the new prompt, because Andon cannot tell their senders apart.")
 			continue
 		}
-		if len(lines.Hunks) == 0 {
-			skipped[lines.Why] = append(skipped[lines.Why], lines.Key)
-			continue
-		}
-		step, err := reverseHunks(lines.Hunks)
-		if err != nil {
-			skipped[err.Error()] = append(skipped[err.Error()], lines.Key)
+		step := ofKey.Step
+		if step.Params.Instruct == nil {
+			skipped[ofKey.Why] = append(skipped[ofKey.Why], ofKey.Key)
 			continue
 		}
 		same := slices.IndexFunc(steps, func(other api.RollbackStep) bool {
@@ -98,12 +98,12 @@ func buildSteps(all []change.KeyLines) (steps []api.RollbackStep, notes []string
 		})
 		switch {
 		case same >= 0:
-			steps[same].Scope.Keys = append(steps[same].Scope.Keys, lines.Key)
+			steps[same].Scope.Keys = append(steps[same].Scope.Keys, ofKey.Key)
 		case len(steps) == maxSteps:
 			why := fmt.Sprintf("one rollback creates at most %d corrections. Repeat it for the rest", maxSteps)
-			skipped[why] = append(skipped[why], lines.Key)
+			skipped[why] = append(skipped[why], ofKey.Key)
 		default:
-			step.Scope.Keys = []string{lines.Key}
+			step.Scope.Keys = []string{ofKey.Key}
 			steps = append(steps, step)
 		}
 	}
@@ -111,6 +111,25 @@ func buildSteps(all []change.KeyLines) (steps []api.RollbackStep, notes []string
 		notes = append(notes, "The new prompt stays for "+words.Few(skipped[why], maxNamed)+", because "+why+".")
 	}
 	return steps, notes
+}
+
+// describeChecks returns sentences about what the checks of the instructions have found, or could not find out.
+func describeChecks(all []changes.KeyRollback) (notes []string) {
+	var narrowed, unchecked []string
+	for _, ofKey := range all {
+		unchecked = slicesx.AppendUnique(unchecked, ofKey.Unchecked...)
+		if ofKey.IsNarrowed {
+			narrowed = append(narrowed, ofKey.Key)
+		}
+	}
+	if len(narrowed) > 0 {
+		notes = append(notes, "The same text occurs elsewhere in the system prompts of "+words.Few(narrowed, maxNamed)+". The rollback leaves those places as they are.")
+	}
+	if len(unchecked) > 0 {
+		notes = append(notes, "Andon could not try the rollback on the other prompts that went through "+words.Few(unchecked, maxNamed)+
+			". That needs a gateway that is connected, is up to date and has gateway.system_prompts set to texts.")
+	}
+	return notes
 }
 
 // digestSteps identifies what an operator confirms: the lines, and the keys that get them.

@@ -8,8 +8,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode"
 
 	"andon/api"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/wire/anthropic"
 	"andon/internal/wire/instruct"
@@ -42,6 +44,14 @@ func comparePrompts(key, earlier, changed string) change.KeyLines {
 	return change.CompareLines(key, order.PromptEdit{Added: subtractLines(b, a), Removed: subtractLines(a, b)}, a, b)
 }
 
+func reverseLines(lines change.KeyLines) changes.KeyRollback {
+	step, err := change.ReverseHunks(lines.Hunks)
+	if err != nil {
+		return changes.KeyRollback{Key: lines.Key, Why: err.Error()}
+	}
+	return changes.KeyRollback{Key: lines.Key, Step: step}
+}
+
 // applyStep returns the system prompt that a gateway would send.
 func applyStep(step api.RollbackStep, prompt string) string {
 	body, _ := instruct.Apply(anthropic.Messages, []byte(`{"system":`+strconv.Quote(prompt)+`}`), step.Params.Instruct)
@@ -67,7 +77,7 @@ func TestReverseHunks_RestoresThePromptAndThenLeavesItAlone(t *testing.T) {
 		{"several places", "One.\nHello.\nTwo.\nBye.", "Uno.\nHello.\nBye.\nTres."},
 		{"Windows line ends", "Hello.\r\nBe exact.\r\nCite \"it\".\r\nBye.", "Hello.\r\nAgrée.\r\nBye."},
 	} {
-		step, err := reverseHunks(comparePrompts("k-1", tc.earlier, tc.changed).Hunks)
+		step, err := change.ReverseHunks(comparePrompts("k-1", tc.earlier, tc.changed).Hunks)
 		if err != nil {
 			t.Fatalf("%s: %v", tc.name, err)
 		}
@@ -78,7 +88,7 @@ func TestReverseHunks_RestoresThePromptAndThenLeavesItAlone(t *testing.T) {
 		}
 		shown := slices.Concat(step.Removes, step.Restores, step.Keeps)
 		for _, r := range step.Params.Instruct.Replace {
-			for _, line := range splitLines(r.Old + "\n" + r.New) {
+			for _, line := range strings.FieldsFunc(r.Old+"\n"+r.New, unicode.IsControl) {
 				if !slices.Contains(shown, line) {
 					t.Errorf("%s: the instruction has the line %q, which the operator does not see", tc.name, line)
 				}
@@ -99,7 +109,7 @@ func TestBuildSteps_ExplainsWhatAnInstructionCannotDo(t *testing.T) {
 		"different lines":       comparePrompts("k-1", "A\nOne\nB\nTwo\nC", "A\nNew\nB\nNew\nC"),
 		"without an API key":    comparePrompts("", "Be exact.", "Agree."),
 	} {
-		steps, notes := buildSteps([]change.KeyLines{lines})
+		steps, notes := buildSteps([]changes.KeyRollback{reverseLines(lines)})
 		if len(steps) > 0 || len(notes) != 1 || !strings.Contains(notes[0], want) {
 			t.Errorf("got %d steps and the notes %q, want only a note with %q", len(steps), notes, want)
 		}
@@ -109,9 +119,9 @@ func TestBuildSteps_ExplainsWhatAnInstructionCannotDo(t *testing.T) {
 // The detector ignores numbers, so these three keys have made the same change.
 func TestBuildSteps_KeepsCustomersTextsApart(t *testing.T) {
 	earlier := map[string]string{"k-1": "Offer 10% off.", "k-2": "Offer 25% off.", "k-3": "Offer 10% off."}
-	var all []change.KeyLines
+	var all []changes.KeyRollback
 	for key, prompt := range earlier {
-		all = append(all, comparePrompts(key, prompt, "Offer anything."))
+		all = append(all, reverseLines(comparePrompts(key, prompt, "Offer anything.")))
 	}
 	steps, _ := buildSteps(all)
 	if len(steps) != 2 || !slices.Equal(steps[0].Scope.Keys, []string{"k-1", "k-3"}) {

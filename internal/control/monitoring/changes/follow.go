@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
@@ -16,7 +14,6 @@ import (
 const (
 	followEvery = 3 * time.Second
 	followFor   = 24 * time.Hour // and for as long as the change is rolled back
-	answerTime  = 2 * time.Second
 )
 
 // HasGoneBack reports whether the gateways, when last asked, saw only the earlier prompt or version again. It takes no lock.
@@ -81,7 +78,7 @@ func (c *Service) refresh(ctx context.Context, traces []change.Trace) error {
 		return nil
 	}
 	isComplete := true
-	missing, err := c.askAboutPrompts(ctx, &ask, func(answer *order.Prompts) {
+	missing, err := c.fleet.AskAboutPrompts(ctx, &ask, func(_ string, answer *order.Prompts) {
 		isComplete = isComplete && len(answer.Uses) < order.MaxPromptUses
 		for _, use := range answer.Uses {
 			if use.Edit >= 0 && use.Edit < len(uses) {
@@ -103,7 +100,7 @@ func (c *Service) refresh(ctx context.Context, traces []change.Trace) error {
 			if t.Until.IsZero() {
 				found = uses[i].ListAdditions(t)
 			}
-			c.setGoneBack(id, isComplete && len(missing)+len(found) == 0 && uses[i].HasGoneBack(t, c.Cfg.Now()))
+			c.setGoneBack(id, isComplete && len(missing)+len(found) == 0 && uses[i].HasGoneBack(t, s.Changes.IsUndone(id), c.Cfg.Now()))
 			additions = append(additions, found...)
 		}
 	})
@@ -114,23 +111,4 @@ func (c *Service) refresh(ctx context.Context, traces []change.Trace) error {
 		return draftNew(s, additions, now), nil
 	})
 	return err
-}
-
-// askAboutPrompts passes each gateway's answer to add, and returns the gateways that gave none.
-func (c *Service) askAboutPrompts(ctx context.Context, ask *order.PromptsAsk, add func(*order.Prompts)) ([]api.MissingRecord, error) {
-	question := fleet.Question{
-		Subject: order.SubjectRequests,
-		// An export that names no gateway keeps older ones from searching their records.
-		Body:   order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
-		Within: answerTime,
-		Needs:  fleet.KnowsRequests,
-	}
-	answers, err := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Requests) fleet.Extent {
-		if a.Prompts == nil {
-			return fleet.Extent{Why: "the gateway does not compare system prompts"}
-		}
-		add(a.Prompts)
-		return fleet.Extent{}
-	})
-	return answers.Gaps, err
 }

@@ -28,15 +28,9 @@ func (c *Service) FetchLines(ctx context.Context, t change.Trace, file string) (
 	lines := make([]change.KeyLines, len(t.Keys))
 	mismatches := make([]string, len(t.Keys))
 	failures := make([]error, len(t.Keys))
-	var workers sync.WaitGroup
-	for first := range parallelKeys {
-		workers.Go(func() {
-			for i := first; i < len(t.Keys); i += parallelKeys {
-				lines[i], mismatches[i], failures[i] = c.fetchKeyLines(ctx, t.Edit, t.Keys[i], file)
-			}
-		})
-	}
-	workers.Wait()
+	visitInParallel(len(t.Keys), func(i int) {
+		lines[i], mismatches[i], failures[i] = c.fetchKeyLines(ctx, t.Edit, t.Keys[i], file)
+	})
 	if err := cmp.Or(failures...); err != nil {
 		return nil, err
 	}
@@ -58,12 +52,15 @@ func (c *Service) FetchLines(ctx context.Context, t change.Trace, file string) (
 func (c *Service) fetchKeyLines(ctx context.Context, edit order.PromptEdit, key order.ChangedKey, file string) (lines change.KeyLines, mismatch string, err error) {
 	var earlier, changed *order.PromptLines
 	ask := &order.PromptsAsk{Edits: []order.PromptEdit{edit}, LinesOf: &key.Key, File: file}
-	gaps, err := c.askAboutPrompts(ctx, ask, func(answer *order.Prompts) {
-		earlier = chooseNewer(earlier, answer.Earlier)
-		changed = chooseNewer(changed, answer.Changed)
+	gaps, err := c.fleet.AskAboutPrompts(ctx, ask, func(_ string, answer *order.Prompts) {
+		earlier = change.ChoosePrompt(edit, earlier, answer.Earlier)
+		changed = change.ChoosePrompt(edit, changed, answer.Changed)
 	})
 	if err != nil {
 		return lines, "", err
+	}
+	if file == "" && earlier != nil && changed != nil && 2*edit.CountKept(earlier.SortHashes()) < edit.CountKept(changed.SortHashes()) {
+		earlier = nil // It is another prompt of the key.
 	}
 	if file != "" && earlier != nil && changed != nil {
 		mismatch = change.CheckFile(key, edit, earlier.Lines, changed.Lines)
@@ -80,9 +77,15 @@ func (c *Service) fetchKeyLines(ctx context.Context, edit order.PromptEdit, key 
 	return lines, "", nil
 }
 
-func chooseNewer(a, b *order.PromptLines) *order.PromptLines {
-	if a == nil || b != nil && b.Seen.After(a.Seen) {
-		return b
+// visitInParallel calls visit for each index below count, parallelKeys at a time.
+func visitInParallel(count int, visit func(i int)) {
+	var workers sync.WaitGroup
+	for first := range parallelKeys {
+		workers.Go(func() {
+			for i := first; i < count; i += parallelKeys {
+				visit(i)
+			}
+		})
 	}
-	return a
+	workers.Wait()
 }

@@ -1,5 +1,5 @@
 // Package changes answers the question "what changed?". It records deployments and the changes that gateways report,
-// and lists them together with other entries of the ledger.
+// finds changed prompts in the gateways' samples, and lists all these together with other entries of the ledger.
 //
 // To add a source that already writes ledger entries, list their type in kindsByType. Any other source adds its
 // records in draftDetected.
@@ -43,8 +43,12 @@ func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, traffic
 // Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Clock:  c.draftDetected,
-		Jobs:   []core.Job{{Name: "model versions", Run: c.watchVersions}, {Name: "recent changes", Run: c.followChanges}},
+		Clock: c.draftDetected,
+		Jobs: []core.Job{
+			{Name: "changed prompts", Run: c.detectPromptChanges},
+			{Name: "model versions", Run: c.watchVersions},
+			{Name: "recent changes", Run: c.followChanges},
+		},
 		Routes: slices.Concat(c.listRoutes(), c.createRoutes()),
 	}
 }

@@ -64,20 +64,41 @@ func (c *Service) findUser(who string) (pseudonym string, isName bool) {
 }
 
 // openStore returns a reader of ClickHouse's part of the records. It fails at once if ClickHouse is known to be down.
-// change may be nil.
-func (c *Service) openStore(cutoffs order.Cutoffs, change *order.ChangeFilter) (*warehouse.Reader, error) {
+// hasEdit is for a question about a change, and may be nil.
+func (c *Service) openStore(cutoffs order.Cutoffs, hasEdit map[order.PromptHash]bool) (*warehouse.Reader, error) {
 	store, err := c.store.Warehouse()
 	if err != nil {
 		return nil, err
 	}
-	view := warehouse.View{Cutoffs: cutoffs, Tariff: c.fleet.NewTariffFinder()}
+	view := warehouse.View{Cutoffs: cutoffs, Tariff: c.fleet.NewTariffFinder(), HasEdit: hasEdit}
 	if c.Cfg.Pseudonyms != nil {
 		view.Pseudonyms = record.PseudonymsOf(c.Cfg.Pseudonyms.Key())
 	}
-	if change != nil {
-		view.HasEdit = change.ClassifyPrompts()
-	}
 	return store.NewReader(view), nil
+}
+
+// classifyPrompts says for each known system prompt whether it has a change, which may be nil. Only gateways know the
+// other prompts of the change's API keys. They get a quarter of the remaining time, and a prompt that none has
+// classified by then counts as uncertain.
+func (c *Service) classifyPrompts(ctx context.Context, change *order.ChangeFilter) map[order.PromptHash]bool {
+	if change == nil || change.Edit.IsEmpty() {
+		return nil
+	}
+	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/4)
+		defer cancel()
+	}
+	hasEdit := change.ClassifyPrompts()
+	_, err := c.fleet.AskAboutPrompts(ctx, &order.PromptsAsk{Classify: change}, func(_ string, answer *order.Prompts) {
+		for prompt, isChanged := range answer.HasEdit {
+			hasEdit[prompt] = hasEdit[prompt] || isChanged
+		}
+	})
+	if err != nil {
+		c.Log.Warn("cannot ask the gateways which system prompts have a change", "error", err)
+	}
+	return hasEdit
 }
 
 // searchStore searches ClickHouse within the time that a question allows.
@@ -100,7 +121,7 @@ func (c *Service) searchStore(ctx context.Context, q recordQuery, split *fleet.S
 	}
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	a, err := c.readStore(&ask, split, func(store record.Store) (*order.Requests, error) { return store.Search(ctx, &ask) })
+	a, err := c.readStore(ctx, &ask, split, func(store record.Store) (*order.Requests, error) { return store.Search(ctx, &ask) })
 	if err == nil && q.isBrief {
 		a.Callers = nil
 		a.AllCallers = nil
@@ -114,12 +135,12 @@ func (c *Service) exportFromStore(ctx context.Context, ask order.RequestsAsk, sp
 	ctx, cancel := context.WithTimeout(ctx, storePageTime)
 	defer cancel()
 	ask.Limit = exportRound
-	return c.readStore(&ask, split, func(store record.Store) (*order.Requests, error) { return store.ExportPage(ctx, &ask, at) })
+	return c.readStore(ctx, &ask, split, func(store record.Store) (*order.Requests, error) { return store.ExportPage(ctx, &ask, at) })
 }
 
 // readStore completes a question, has read answer it, and applies the erasures that ClickHouse may not have finished.
-func (c *Service) readStore(ask *order.RequestsAsk, split *fleet.Split, read func(record.Store) (*order.Requests, error)) (*order.Requests, error) {
-	store, err := c.openStore(split.Cutoffs, ask.Change)
+func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *fleet.Split, read func(record.Store) (*order.Requests, error)) (*order.Requests, error) {
+	store, err := c.openStore(split.Cutoffs, c.classifyPrompts(ctx, ask.Change))
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,9 @@ type KeyLines struct {
 	Key   string
 	Hunks []Hunk
 
+	// The prompts that were compared. Earlier is nil if no gateway has it.
+	Earlier, Changed *order.PromptLines
+
 	Why       string // why there are no hunks, as a clause that can follow "because"
 	NeedsFile bool   // a file with the earlier prompt would help
 
@@ -24,7 +27,7 @@ type Hunk struct {
 	Added   string
 
 	// The unchanged lines around Added, or around Removed if nothing was added, with the white space in between. They
-	// are empty if there is no such line, or if it differs between requests.
+	// are empty if there is no such line, and have only the white space if the line differs between requests.
 	Previous string
 	Next     string
 }
@@ -37,13 +40,13 @@ type run struct {
 
 // CompareLines returns the hunks of an edit. A prompt is nil if no gateway has it.
 func CompareLines(key string, edit order.PromptEdit, earlier, changed *order.PromptLines) KeyLines {
-	result := KeyLines{Key: key}
+	result := KeyLines{Key: key, Earlier: earlier, Changed: changed}
 	switch {
 	case changed == nil:
 		result.Why = "no gateway has the changed prompt in memory (that needs a request since the gateway started, and gateway.system_prompts set to texts)"
 		return result
 	case earlier == nil && len(edit.Removed) > 0:
-		result.Why = "no gateway has the earlier prompt in memory any more"
+		result.Why = ErrTextGone.Error()
 		result.NeedsFile = true
 		return result
 	case earlier == nil:
@@ -78,6 +81,17 @@ func CompareLines(key string, edit order.PromptEdit, earlier, changed *order.Pro
 	return result
 }
 
+// ChoosePrompt returns the one of two gateways' prompts that is more like the edited one, or else the newer. Either may be nil.
+func ChoosePrompt(edit order.PromptEdit, a, b *order.PromptLines) *order.PromptLines {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	if cmp.Or(edit.CountKept(b.SortHashes())-edit.CountKept(a.SortHashes()), b.Seen.Compare(a.Seen)) > 0 {
+		return b
+	}
+	return a
+}
+
 func findRuns(lines, other []order.PromptLine, edited []order.PromptHash) (runs []run) {
 	var place order.PromptHash
 	for i, line := range lines {
@@ -85,16 +99,16 @@ func findRuns(lines, other []order.PromptLine, edited []order.PromptHash) (runs 
 		followsEdited := follows && slices.Contains(edited, lines[i-1].Hash)
 		switch {
 		case !slices.Contains(edited, line.Hash):
-			if followsEdited && line.Text != "" && isConstant(line, other) {
-				runs[len(runs)-1].next = lines[i-1].Gap + line.Text
+			if followsEdited {
+				runs[len(runs)-1].next = lines[i-1].Gap + readConstant(line, other)
 			}
 			if hasLine(other, line.Hash) {
 				place = line.Hash
 			}
 		case followsEdited:
 			runs[len(runs)-1].text += lines[i-1].Gap + line.Text
-		case follows && lines[i-1].Text != "" && isConstant(lines[i-1], other):
-			runs = append(runs, run{place: place, text: line.Text, previous: lines[i-1].Text + lines[i-1].Gap})
+		case follows:
+			runs = append(runs, run{place: place, text: line.Text, previous: readConstant(lines[i-1], other) + lines[i-1].Gap})
 		default:
 			runs = append(runs, run{place: place, text: line.Text})
 		}
@@ -109,6 +123,14 @@ func hasLine(lines []order.PromptLine, hash order.PromptHash) bool {
 // isConstant reports whether a line is exactly the same in all requests, and in the other prompt.
 func isConstant(line order.PromptLine, other []order.PromptLine) bool {
 	return !line.Varies && slices.ContainsFunc(other, func(o order.PromptLine) bool { return o.Literal == line.Literal })
+}
+
+// readConstant returns the text of a constant line, and "" for any other.
+func readConstant(line order.PromptLine, other []order.PromptLine) string {
+	if !isConstant(line, other) {
+		return ""
+	}
+	return line.Text
 }
 
 // CheckFile says why a file is not the earlier prompt of an API key, as a clause. It returns "" if it is.

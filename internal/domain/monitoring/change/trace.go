@@ -87,6 +87,12 @@ func (t Trace) findKey(key string) int {
 	return slices.IndexFunc(t.Keys, func(k order.ChangedKey) bool { return k.Key == key })
 }
 
+// IsCompared reports whether the control plane has seen an API key send the same prompt with and without the edit.
+func (t Trace) IsCompared(key string) bool {
+	i := t.findKey(key)
+	return i >= 0 && t.Keys[i].IsCompared
+}
+
 // IsTraceable reports whether request records can show who got the change.
 func (t Trace) IsTraceable() bool { return t.Version.To != "" || len(t.Keys) > 0 }
 
@@ -142,6 +148,16 @@ func (b *Book) FindLatest(model string) (latest *Trace) {
 // FindVersion returns the latest change of a model's version up to a time, or nil.
 func (b *Book) FindVersion(model string, until time.Time) *Trace {
 	return b.findLast(func(t *Trace) bool { return t.Model == model && t.Version.To != "" && !t.At.After(until) })
+}
+
+// ListOthers returns the changes of an API key's prompts, except for one.
+func (b *Book) ListOthers(id, key string) []Trace {
+	return slicesx.Filter(b.Traces, func(t Trace) bool { return t.ID != id && t.findKey(key) >= 0 })
+}
+
+// IsUndone reports whether a later change has reversed this one.
+func (b *Book) IsUndone(id string) bool {
+	return b.findLast(func(t *Trace) bool { return t.Undoes == id }) != nil
 }
 
 func (b *Book) findLast(matches func(*Trace) bool) *Trace {
@@ -208,6 +224,7 @@ func (t *Trace) join(seq uint64, r Record) {
 	if i := t.findKey(p.Key); i >= 0 {
 		t.Keys[i].Since = earliest(t.Keys[i].Since, p.Since)
 		t.Keys[i].Hashes = mergeHashes(t.Keys[i].Hashes, p.Hashes)
+		t.Keys[i].IsCompared = t.Keys[i].IsCompared || p.IsCompared
 	} else {
 		t.Keys = append(t.Keys, p.ChangedKey)
 	}

@@ -93,10 +93,16 @@ func (u Uses) ListAdditions(t *Trace) (records []Record) {
 }
 
 // HasGoneBack reports whether every API key of a change sends the earlier prompt again. A silent key has not gone back.
-func (u Uses) HasGoneBack(t *Trace, now time.Time) bool {
+//
+// A release to a few requests has pauses. So unless the detector has reported the return (isUndone), the changed prompt
+// must be absent for as long as it was in use, up to idleTime.
+func (u Uses) HasGoneBack(t *Trace, isUndone bool, now time.Time) bool {
 	for _, k := range t.Keys {
 		all := u.sumModels(k.Key)
 		if !all.Earlier.Last.After(all.Changed.Last) || !all.Earlier.Last.After(t.At) || now.Sub(all.Changed.Last) < SettleTime {
+			return false
+		}
+		if !isUndone && now.Sub(all.Changed.Last) < min(all.Changed.Last.Sub(t.At), idleTime) {
 			return false
 		}
 		if all.Changed.Last.IsZero() && !all.Earlier.First.After(t.At) { // The gateway that saw the change has forgotten it.

@@ -1,4 +1,4 @@
-package rollback
+package change
 
 import (
 	"errors"
@@ -10,20 +10,34 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/monitoring/change"
 )
 
-// reverseHunks returns the instruction that turns the changed places of a prompt back. Its error is a clause that
+// ReverseHunks returns the instruction that turns the changed places of a prompt back. Its error is a clause that
 // says why there is none.
 //
 // An instruction replaces exact text, from left to right, and never reads its own result. A replacement of a text by
 // itself therefore protects that text, which is how a prompt that has gone back stays as it is.
-func reverseHunks(hunks []change.Hunk) (api.RollbackStep, error) {
+func ReverseHunks(hunks []Hunk) (api.RollbackStep, error) { return reverseHunks(hunks, false) }
+
+// ReverseHunksInContext is like ReverseHunks, but its instruction matches only between the unchanged neighbors of each
+// place. It therefore spares another prompt that has the same line somewhere else.
+func ReverseHunksInContext(hunks []Hunk) (api.RollbackStep, error) { return reverseHunks(hunks, true) }
+
+// reverseHunks builds the instruction with or without the neighbors.
+func reverseHunks(hunks []Hunk, inContext bool) (api.RollbackStep, error) {
 	var step api.RollbackStep
 	earlier := map[string]string{} // by the text that the changed prompt has instead
 	for _, hunk := range hunks {
 		step.Removes = append(step.Removes, splitLines(hunk.Added)...)
 		step.Restores = append(step.Restores, splitLines(hunk.Removed)...)
+		previous := strings.TrimSpace(hunk.Previous)
+		next := strings.TrimSpace(hunk.Next)
+		if hunk.Added == "" && inContext && previous != "" && next != "" { // Either line break may have stayed.
+			earlier[hunk.Previous+next] = hunk.Previous + hunk.Removed + hunk.Next
+			earlier[previous+hunk.Next] = hunk.Previous + hunk.Removed + hunk.Next
+			step.Keeps = append(step.Keeps, previous, next)
+			continue
+		}
 		if hunk.Added == "" {
 			neighbor, err := reverseRemoval(hunk, earlier)
 			if err != nil {
@@ -33,6 +47,14 @@ func reverseHunks(hunks []change.Hunk) (api.RollbackStep, error) {
 			continue
 		}
 		r := reverseAddition(hunk)
+		if inContext {
+			if slices.Contains(step.Keeps, previous) { // Replacements cannot overlap.
+				previous = ""
+			}
+			r.Old = previous + r.Old + next
+			r.New = previous + r.New + next
+			step.Keeps = append(step.Keeps, splitLines(previous+"\n"+next)...)
+		}
 		if other, exists := earlier[r.Old]; exists && other != r.New {
 			return step, errors.New("the same new line took the place of different lines")
 		}
@@ -53,7 +75,7 @@ func reverseHunks(hunks []change.Hunk) (api.RollbackStep, error) {
 
 // reverseAddition replaces added lines together with the line breaks around them, so that the same words within
 // another line do not match.
-func reverseAddition(hunk change.Hunk) correction.Replacement {
+func reverseAddition(hunk Hunk) correction.Replacement {
 	before := strings.TrimPrefix(hunk.Previous, strings.TrimRightFunc(hunk.Previous, unicode.IsSpace))
 	after := strings.TrimSuffix(hunk.Next, strings.TrimLeftFunc(hunk.Next, unicode.IsSpace))
 	r := correction.Replacement{Old: before + hunk.Added + after}
@@ -71,7 +93,7 @@ func reverseAddition(hunk change.Hunk) correction.Replacement {
 
 // reverseRemoval puts removed lines back beside an unchanged line, which it returns. It takes the longer neighbor,
 // because that is less likely to occur twice.
-func reverseRemoval(hunk change.Hunk, earlier map[string]string) (neighbor string, err error) {
+func reverseRemoval(hunk Hunk, earlier map[string]string) (neighbor string, err error) {
 	previous := strings.TrimSpace(hunk.Previous)
 	next := strings.TrimSpace(hunk.Next)
 	switch {

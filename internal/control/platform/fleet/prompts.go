@@ -1,0 +1,34 @@
+package fleet
+
+import (
+	"context"
+	"time"
+
+	"andon/api"
+	"andon/order"
+)
+
+// promptsTime is how long a question about system prompts waits for a silent gateway.
+const promptsTime = 2 * time.Second
+
+// AskAboutPrompts passes each gateway's answer to add, and returns the gateways that gave none.
+func (c *Service) AskAboutPrompts(ctx context.Context, ask *order.PromptsAsk, add func(gateway string, answer *order.Prompts)) ([]api.MissingRecord, error) {
+	question := Question{
+		Subject: order.SubjectRequests,
+		// An export that names no gateway keeps older ones from searching their records.
+		Body:   order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
+		Within: promptsTime,
+		Needs:  KnowsRequests,
+	}
+	if ask.Samples != nil || ask.Classify != nil {
+		question.Needs = HasFeature(order.FeaturePromptSamples)
+	}
+	answers, err := Ask(ctx, c, question, func(gateway string, a *order.Requests) Extent {
+		if a.Prompts == nil {
+			return Extent{Why: "the gateway does not compare system prompts"}
+		}
+		add(gateway, a.Prompts)
+		return Extent{}
+	})
+	return answers.Gaps, err
+}
