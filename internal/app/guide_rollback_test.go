@@ -117,7 +117,7 @@ func (s *releaseSite) sendUntilNoticed(prompts []string) string {
 func (s *releaseSite) releasePrompts(before, after []string) string {
 	s.t.Helper()
 	s.sendRound(before, "chat-small")
-	for range 36 { // The first baseline takes 32 samples.
+	for range 36 { // The earlier prompt must have been sent regularly.
 		s.sendRound(before, "chat-large")
 	}
 	return s.sendUntilNoticed(after)

@@ -53,13 +53,19 @@ func echoPrompt(w http.ResponseWriter, r *http.Request) {
 func runPromptSite(t *testing.T, gateways int, keep string, test func(s *promptSite)) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		provider := bubble.NewServer(t, http.HandlerFunc(echoPrompt))
+		listener, err := bubble.Hosts(t).Host("echo").Listen(t.Context(), ":80")
+		if err != nil {
+			t.Fatal(err)
+		}
+		provider := &http.Server{Handler: http.HandlerFunc(echoPrompt)}
+		go provider.Serve(listener)
+		t.Cleanup(func() { provider.Close() })
 		config := fmt.Sprintf(`
 gateway:
   system_prompts: %q
-  upstreams: [{name: own, wire: openai, base_url: %q}]
+  upstreams: [{name: own, wire: openai, base_url: "http://echo"}]
   models: [{name: chat, upstream: own}, {name: other, upstream: own}]
-`, keep, provider.URL)
+`, keep)
 		in := apptest.Start(t, apptest.Options{Gateways: gateways, Config: config})
 		test(&promptSite{in, t, in.CreateKey("acme"), config})
 	})
@@ -280,4 +286,16 @@ func TestPrompts_FollowTheSetting(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPrompts_TheBacklogOfAGatewayIsNoReturn(t *testing.T) {
+	runPromptSite(t, 2, "texts", func(s *promptSite) {
+		cutOff := s.ListGateways()[0]
+		bubble.Hosts(s.t).Cut(cutOff, apptest.ControlHost)
+		s.sendInTurn(120, supportPrompt)
+		s.sendInTurn(180, editedPrompt)
+		bubble.Hosts(s.t).Heal(cutOff, apptest.ControlHost)
+		s.sendInTurn(60, editedPrompt)
+		s.expectChanges(1)
+	})
 }

@@ -5,6 +5,7 @@ package traffic_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"maps"
 	"math"
@@ -288,6 +289,30 @@ func TestStore_HidesMarkedCorrectionsAndErasedUsers(t *testing.T) {
 		data, _ := os.ReadFile(name)
 		if bytes.Count(data, []byte("\n")) != 2 || hidden.Match(data) || bytes.Contains(data, []byte(`"c-1"`)) {
 			t.Errorf("%s\n%s", output, data)
+		}
+	})
+}
+
+func TestStore_LeavesAKeysOtherPromptsOutOfAChange(t *testing.T) {
+	runWithStore(t, func(t *testing.T, in *storedInstallation) {
+		key := in.CreateKey("acme")
+		for i := range 100 {
+			prompt := "Help the customer.\nBe brief.\n" + []string{"Be kind.", "Be blunt."}[i/50]
+			if i%5 == 4 {
+				prompt = "Write a title."
+			}
+			body := fmt.Sprintf(`{"model":"sim-large","max_output_tokens":16,"input":"hi","instructions":%q}`, prompt)
+			response, err := in.SendRequest(t.Context(), key, "/v1/responses", body)
+			in.failOnError(err)
+			io.Copy(io.Discard, response.Body)
+			response.Body.Close()
+			time.Sleep(time.Second)
+		}
+		time.Sleep(deliveryTime)
+		change := fetch(in, ops.Call(ops.GetChange, "sim-large"))
+		list := fetch(in, ops.Call(ops.ListRequests).With("change", change.ID))
+		if list.Total != 40 || !list.FromClickHouse {
+			t.Errorf("got %d requests (from ClickHouse: %t), want the 40 with the edit", list.Total, list.FromClickHouse)
 		}
 	})
 }
