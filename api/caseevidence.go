@@ -87,17 +87,25 @@ type OutageCustomer struct {
 	Fallback int64  `json:"fallback"` // requests that another model served
 }
 
-// ChangeOutcomes counts the requests on one side of a change: those of its API keys, or else those of its model.
+// ChangeOutcomes counts the requests on one side of a change, without those that Andon refused or sent to a fallback.
 type ChangeOutcomes struct {
 	Requests int64 `json:"requests"`
-	Failed   int64 `json:"failed"`
+	Failed   int64 `json:"failed"`   // includes those that the provider rejected, such as with status 400
+	Checked  int64 `json:"checked"`  // responses that Andon checked for a refusal by the model
+	Declined int64 `json:"declined"` // checked responses in which the model declined
 }
 
-// Describe returns a phrase such as "40 of 100 requests failed (40.0%)".
+// Describe returns a phrase such as "40 of 100 requests failed (40.0%)", followed by the declined responses if any
+// were checked.
 func (o ChangeOutcomes) Describe() string {
 	if o.Requests == 0 {
 		return "No recorded requests"
 	}
 	share := words.Percent(float64(o.Failed) / float64(o.Requests))
-	return words.Number(o.Failed) + " of " + words.Plural(o.Requests, "request") + " failed (" + share + ")"
+	text := words.Number(o.Failed) + " of " + words.Plural(o.Requests, "request") + " failed (" + share + ")"
+	if o.Checked == 0 {
+		return text
+	}
+	share = words.Percent(float64(o.Declined) / float64(o.Checked))
+	return text + ", " + words.Number(o.Declined) + " of " + words.Plural(o.Checked, "checked response") + " declined (" + share + ")"
 }

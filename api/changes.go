@@ -37,6 +37,7 @@ type RecentChange struct {
 	Rollback string `json:"rollback,omitempty"` // ID of an active correction that rolls this change back
 	KeysLeft int    `json:"keys_left,omitzero"` // with rollback: how many of the API keys that made the change no rollback covers
 	GoneBack bool   `json:"gone_back,omitzero"` // the application or the provider has returned to the earlier prompt or version by itself
+	Rise     string `json:"rise,omitempty"`     // for a day after the change: the clear rise in declined or failed requests that Andon has reported
 }
 
 // ChangeDetail is a change, with who got it.
@@ -50,9 +51,9 @@ type ChangeDetail struct {
 	CannotRollBack string       `json:"cannot_roll_back,omitempty"` // why Andon cannot undo the change
 
 	HasLines        bool            `json:"has_lines,omitzero"`        // it has edited lines of a system prompt, and your role may read them
-	Before          *ChangeOutcomes `json:"before,omitzero"`           // in the hour before a changed prompt or version
-	After           *ChangeOutcomes `json:"after,omitzero"`            // in the hour after it, or until it was rolled back or undone
-	OutcomesPartial bool            `json:"outcomes_partial,omitzero"` // before and after lack some gateways' records, or some API keys
+	Before          *ChangeOutcomes `json:"before,omitzero"`           // in the hour before a changed prompt or version, or the day if there were few requests
+	After           *ChangeOutcomes `json:"after,omitzero"`            // likewise after it, or until it was rolled back or undone
+	OutcomesPartial bool            `json:"outcomes_partial,omitzero"` // before and after lack some gateways' records
 }
 
 // ChangeReach counts the recorded requests that a model answered under a changed prompt or version.

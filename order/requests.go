@@ -147,6 +147,8 @@ type RequestsAsk struct {
 	// Export asks the gateways that it names for a page of all their records, including those on
 	// disk, in the order in which they were recorded. Older gateways ignore it.
 	Export map[string]ExportPlace `json:"export,omitempty"`
+
+	Compare *CompareAsk `json:"compare,omitzero"` // asks for a Comparison instead of requests
 }
 
 // Start returns the time from which a complete answer needs records; zero if the question has no start.
@@ -215,6 +217,8 @@ type Requests struct {
 	// Unchecked is set if the gateway has applied RequestsAsk.Declined. It counts the responses that pass the other
 	// filters, but were not checked.
 	Unchecked *int64 `json:"unchecked,omitzero"`
+
+	Comparison *Comparison `json:"comparison,omitzero"` // if it was asked for
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

@@ -45,6 +45,7 @@ const (
 	TrafficCampaign    = "traffic.campaign"
 	ModelChanged       = "model.changed"
 	ModelFaultyVersion = "model.faulty_version"
+	ChangeRegressed    = "change.regressed"
 	SessionRunaway     = "session.runaway"
 	SessionDangerous   = "session.dangerous"
 	SessionLoop        = "session.loop"
@@ -125,6 +126,9 @@ var known = []Type{
 	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: ModelFaultyVersion, From: Gateway, Sender: "the control plane", Says: "the provider responded with a version that has failed an eval, although gateways asked for another"},
+	{Name: ChangeRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more requests are declined, or fail, since a system prompt or a model's version changed",
+		Fields: []string{"change", "kind", "measure", "before", "before_total", "after", "after_total"},
+		Values: map[string][]string{"kind": {"prompt", "version"}, "measure": {"declined", "failed"}}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session and its subagents made 500 tool calls, or doubled their calls since the last report", Fields: []string{"tool_calls"}},
 	{Name: SessionDangerous, From: Gateway, Sender: gateways, Says: "an agent made a destructive tool call that Andon did not refuse and no operator allowed", Fields: []string{"rule", "set", "rule_kind", "seen_at"},
 		Values: map[string][]string{"rule_kind": {RuleNamed, RuleGeneral}, "seen_at": places}},

@@ -25,6 +25,7 @@ var nouns = map[string]noun{
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
 	ModelFaultyVersion: {"a response from a faulty version", "responses from a faulty version"},
+	ChangeRegressed:    {"a regression after a change", "regressions after changes"},
 	SessionRunaway:     {"a runaway agent session", "runaway agent sessions"},
 	SessionDangerous:   {"a destructive tool call", "destructive tool calls"},
 	SessionLoop:        {"a loop of an agent", "loops of agents"},
@@ -94,6 +95,8 @@ func Title(name string, data map[string]string) string {
 		return cmp.Or(data["callers"], "Several") + " new callers sent the same prompt"
 	case ModelChanged:
 		return "The model changed to " + cmp.Or(data["to"], "another version")
+	case ChangeRegressed:
+		return words.Capital(cmp.Or(data["measure"], "declined or failed")) + " requests rose after " + cmp.Or(data["change"], "a change")
 	case SessionRunaway, SessionDangerous, SessionLoop:
 		return "An agent session " + DescribeConduct(name, data)
 	case MonitorFlagged:

@@ -315,7 +315,7 @@ func TestGuide_RollBackInTheConsole(t *testing.T) {
 	rollBack := func(id, button, preview, correction string) {
 		w.open("/changes/" + id)
 		w.reads("globex")
-		w.reads("Hour before")
+		w.reads("checked responses declined")
 		if preview == goodLine {
 			w.click(button, badLine)
 			w.look("change-lines")

@@ -124,7 +124,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepInvestigate, "Find related callers", base+"/investigation")
 	case words.ListRequests:
 		return newLinkStep(stepInvestigate, "Find the callers", "/requests")
-	case words.Failover:
+	case words.Failover, words.Rollback:
 		return newLinkStep(stepCorrect, labelAction(a), linkToAction(a))
 	case words.Stop, words.Block:
 		if i.Agent != nil {

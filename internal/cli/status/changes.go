@@ -96,7 +96,7 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 		rows = append(rows, []string{term.Dash(v.ID), v.At.UTC().Format(time.DateTime),
 			countBetween(&t, v.At, until, order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback, order.OutcomeClientGone),
 			countBetween(&t, v.At, until, order.OutcomeRefused, order.OutcomeCut), countBetween(&t, v.At, until, order.OutcomeFailed),
-			term.Dash(v.Kind), term.Dash(c.Cut(c.Person(v.By), 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL, describeUndoing(v))})
+			term.Dash(v.Kind), term.Dash(c.Cut(c.Person(v.By), 24)), words.Join(" ", c.Cut(v.Says, 200), v.URL, describeRise(v), describeUndoing(v))})
 	}
 	term.Table(c.Stdout, rows)
 	if err != nil {
@@ -105,6 +105,14 @@ func (c *command) printChanges(ctx context.Context, changes []api.RecentChange, 
 	}
 	c.Printf("\nEach row counts the requests until the next change, with times rounded down to %s.\n", words.Span(time.Duration(t.Slot)*time.Second))
 	c.printMissing(t.Missing, t.Lost)
+}
+
+// describeRise returns the note on a change after which more requests were declined or failed.
+func describeRise(v api.RecentChange) string {
+	if v.Rise == "" {
+		return ""
+	}
+	return "(" + words.EscapeLine(v.Rise) + ")"
 }
 
 func describeUndoing(v api.RecentChange) string {

@@ -48,6 +48,6 @@ func (c *Command) PrintOutcomes(v *api.ChangeDetail) {
 	if v.OutcomesPartial {
 		note = ", in a partial count"
 	}
-	Row(c, "Hour before", v.Before.Describe()+note)
-	Row(c, "Hour after", v.After.Describe()+note)
+	Row(c, "Before", v.Before.Describe()+note)
+	Row(c, "After", v.After.Describe()+note)
 }

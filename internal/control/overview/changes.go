@@ -24,7 +24,7 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 	got, err := read(m, ops.Call(ops.ListChanges).With("current", "true"))
 	listed := 0
 	for _, v := range slices.Backward(got.Changes) {
-		m.addStatusToCase(v)
+		hasCase := m.addStatusToCase(v)
 		item := api.WaitingItem{Kind: problem.Change.Name, ID: v.ID, Route: ops.GetChange.Spec.RequestLine(v.ID)}
 		isUndone := v.GoneBack || v.Rollback != "" || v.Undoes != ""
 		switch {
@@ -37,7 +37,7 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 			item.Yours = m.acts()
 			item.Action = words.Rollback.On(v.ID)
 			m.noteHarm(&item)
-		case v.Kind == api.ChangePrompt && !isUndone && listed < maxListedChanges && m.now.Sub(v.At) < changeListedFor:
+		case v.Kind == api.ChangePrompt && !isUndone && !hasCase && listed < maxListedChanges && m.now.Sub(v.At) < changeListedFor:
 			listed++
 			item.Says = v.Says + " (" + words.Until(v.At, m.now) + ")"
 			item.Action = words.ShowChange.On(v.ID)
@@ -49,12 +49,14 @@ func (m *maker) listChanges() (items []api.WaitingItem, err error) {
 	return items, err
 }
 
-// addStatusToCase tells the case of a changed version that the change has been undone.
-func (m *maker) addStatusToCase(v api.RecentChange) {
+// addStatusToCase tells the case of a change whether the change has been undone. It reports whether there is such a case.
+func (m *maker) addStatusToCase(v api.RecentChange) (hasCase bool) {
 	for i := range m.out.Waiting {
 		item := &m.out.Waiting[i]
-		if item.Action.Is(words.ShowChange) && item.Action.ID == v.ID {
+		if item.Action.Is(words.ShowChange, words.Rollback) && item.Action.ID == v.ID {
+			hasCase = true
 			item.Details = words.Join(". ", item.Details, strings.TrimSuffix(change.DescribeStatus(v), "."))
 		}
 	}
+	return hasCase
 }

@@ -134,6 +134,8 @@ func findCaseRoute(id string, action *api.Action) string {
 		return ops.LiftCorrection.Spec.RequestLine(action.ID)
 	case action.Is(words.Failover, words.Stop):
 		return ops.CreateCorrection.Spec.RequestLine()
+	case action.Is(words.Rollback):
+		return ops.CreateRollback.Spec.RequestLine()
 	case action.Is(words.CloseCase):
 		return ops.CloseCase.Spec.RequestLine(id)
 	case action.Is(words.ListAgents):

@@ -115,6 +115,8 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	switch {
 	case q.Change != nil && q.Change.Count:
 		w.countChange()
+	case q.Compare != nil:
+		out.Comparison = w.compareSides()
 	case q.Usage != nil:
 		out.Usage = w.sumUsage()
 	case q.Sessions != nil:

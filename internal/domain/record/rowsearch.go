@@ -26,7 +26,7 @@ func NewRowSearch(q *order.RequestsAsk, names *Pseudonyms, tariff func(model, de
 	switch {
 	case q.Change != nil && q.Change.Count:
 		s.changes = s.w.newChangeCounter()
-	case q.Usage != nil:
+	case q.Compare != nil, q.Usage != nil:
 	case q.Sessions != nil:
 		s.sessions = s.w.newSessionSums()
 	default:

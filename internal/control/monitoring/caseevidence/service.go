@@ -77,12 +77,16 @@ func (c *Service) findSubject(op *state.Operator, caseID string) (subject, error
 				if t := s.Changes.FindVersion(signal.Subject.Models[0], signal.LastAt); t != nil {
 					found.change = t.ID
 				}
+			case id == k.Signals[0] && defaultcase.FindRegressedChange(signal) != "":
+				found.change = defaultcase.FindRegressedChange(signal)
 			case id == k.Signals[0]: // A later signal must not change what an approval covers.
 				about = signal.Subject
 			}
 		}
 		if len(found.reports) > 0 {
 			found.excerpt = api.ExcerptCalls
+		} else if t := s.Changes.Find(found.change); t != nil && t.HasLines() {
+			found.excerpt = api.ExcerptLines
 		} else if t := findChangedPrompt(s, &about, k.OpenedAt); t != nil && found.change == "" && found.outage == nil {
 			found.excerpt = api.ExcerptLines
 			found.change = t.ID

@@ -102,7 +102,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 // shownRow is rowOf without incidents that the reader may not see.
 func (c *Service) shownRow(s *state.State, op *state.Operator, in *incident.Incident) api.IncidentRow {
 	v := rowOf(s, op, in, c.EarliestNow())
-	setStep(&v, c.preferOutageStep(s, op, in.ID, v.Step))
+	setStep(&v, c.preferCaseStep(s, op, in.ID, v.Step))
 	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}

@@ -38,7 +38,7 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		}
 		v := c.viewIncident(s, cl.Op, in)
 		v.Excluded = predictExclusion(s, cl.Op, in)
-		v.Step = c.preferOutageStep(s, cl.Op, in.ID, v.Step)
+		v.Step = c.preferCaseStep(s, cl.Op, in.ID, v.Step)
 		return v, nil
 	})
 	if err != nil {

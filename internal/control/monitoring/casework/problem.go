@@ -142,8 +142,8 @@ func (c *Service) observeAgents(w *watchedProblem) (seen triage.Observation) {
 	return seen
 }
 
-// observeAction returns who has carried out the action of a case about a bypass or a model's version. Other cases
-// recommend nothing that changes traffic. The caller holds mu.
+// observeAction returns who has carried out the action of a case about a bypass, a change or a faulty version. Other
+// cases recommend nothing that changes traffic. The caller holds mu.
 func (c *Service) observeAction(s *state.State, k *incident.Case) (seen triage.Observation) {
 	if k.OpenedBy != core.System || len(k.Signals) == 0 {
 		return seen
@@ -162,6 +162,8 @@ func (c *Service) observeAction(s *state.State, k *incident.Case) (seen triage.O
 	case signal.Type == signaltype.ModelChanged:
 		change := s.Changes.FindVersion(models[0], signal.LastAt)
 		isAction = func(r *state.Record) bool { return change != nil && r.RollsBack == change.ID }
+	case defaultcase.FindRegressedChange(signal) != "":
+		isAction = func(r *state.Record) bool { return r.RollsBack == defaultcase.FindRegressedChange(signal) }
 	case signal.Type == signaltype.ModelFaultyVersion:
 		isAction = func(r *state.Record) bool {
 			return r.Kind == correction.Stop && slices.Contains(r.Scope.Models, models[0]) && !r.Scope.Has(correction.CallerDims)

@@ -116,7 +116,7 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		k := s.Book().Case(v.ID)
 		switch {
 		case !v.IsOpen():
-			ofIncident := c.preferOutageStep(s, op, k.Incident, nextOf(s, op, k, c.EarliestNow()))
+			ofIncident := c.preferCaseStep(s, op, k.Incident, nextOf(s, op, k, c.EarliestNow()))
 			return c.suggestForBypass(s, op, k, ofIncident)
 		case v.Outage != nil && v.Outage.Step != nil:
 			return addressStep(s, op, *v.Outage.Step)
@@ -136,6 +136,9 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
 	if stop := c.suggestFaultyVersionStop(s, op, k); stop != nil {
 		return stop
+	}
+	if rollback := c.suggestRollback(s, op, k); rollback != nil {
+		return rollback
 	}
 	look := &api.Step{Says: "look at the case", Action: words.ShowCase.On(k.ID)}
 	newest := findNewestSignal(s, op, k, func(*incident.Signal) bool { return true })
@@ -189,6 +192,8 @@ func addressStep(s *state.State, op *state.Operator, step api.Step) *api.Step {
 		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.LiftCorrection.Spec.Permission.Name})
 	case step.Action.Is(words.Failover, words.Stop):
 		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CreateCorrection.Spec.Permission.Name})
+	case step.Action.Is(words.Rollback):
+		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CreateRollback.Spec.Permission.Name})
 	case step.Action.Is(words.CloseCase):
 		return stepFor(s, op, incident.NextStep{Step: step, Permission: ops.CloseCase.Spec.Permission.Name})
 	}

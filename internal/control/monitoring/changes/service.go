@@ -33,6 +33,7 @@ type Service struct {
 	Inbox *casework.Inbox
 
 	goneBack sync.Map // has the IDs of the changes that have gone back
+	rises    sync.Map // has the description of the reported rise, by the ID of a recent change
 }
 
 // New returns the service.
@@ -48,6 +49,7 @@ func (c *Service) Module() core.Module {
 			{Name: "changed prompts", Run: c.detectPromptChanges},
 			{Name: "model versions", Run: c.watchVersions},
 			{Name: "recent changes", Run: c.followChanges},
+			{Name: "regressions", Run: c.watchRegressions},
 		},
 		Routes: slices.Concat(c.listRoutes(), c.createRoutes()),
 	}

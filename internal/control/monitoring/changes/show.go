@@ -139,5 +139,6 @@ func (c *Service) viewTrace(t *change.Trace, rollbacks map[string][]*state.Recor
 		v.KeysLeft = len(left)
 	}
 	v.GoneBack = c.HasGoneBack(t.ID)
+	v.Rise = c.describeRise(t.ID)
 	return v
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -88,7 +89,7 @@ func (c *Service) ServesEarlierVersion(ctx context.Context, t change.Trace) bool
 		ask.Answered = true
 		ask.Limit = 2
 		if c.UsesClickHouse() { // Earlier months would cost time, and their gaps do not matter.
-			ask.Since = t.At.Add(-comparedSpan)
+			ask.Since = t.At.Add(-time.Hour)
 		}
 		page, err := c.list(ctx, recordQuery{ask: &ask, isBrief: true})
 		if err != nil || len(page.Missing) > 0 || len(page.Requests) == 0 {

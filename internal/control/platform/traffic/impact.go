@@ -7,113 +7,19 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
 const (
-	comparedSpan    = time.Hour       // on each side of a change
-	maxComparedKeys = 10              // each costs three questions to every gateway
-	outageMargin    = 5 * time.Minute // is shown before and after an outage
-	maxOutageSlots  = 60
-	sumsAtOnce      = 8
+	outageMargin   = 5 * time.Minute // is shown before and after an outage
+	maxOutageSlots = 60
+	sumsAtOnce     = 8
 )
 
 // outageSlots are the lengths of the slots for an outage's chart, shortest first.
 var outageSlots = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour, 6 * time.Hour, 24 * time.Hour}
-
-// AddOutcomes counts the requests of the hours before and after a change. It selects them by time, because the filter
-// for a change leaves out the requests that failed.
-func (c *Service) AddOutcomes(ctx context.Context, t *change.Trace, v *api.ChangeDetail) error {
-	subjects := []order.RequestsAsk{{Model: t.Model}}
-	if t.Kind == api.ChangePrompt {
-		keys := v.Keys[:min(len(v.Keys), maxComparedKeys)]
-		subjects = slicesx.Map(keys, func(key string) order.RequestsAsk { return order.RequestsAsk{Who: key} })
-	}
-	if len(subjects) == 0 {
-		return nil // Requests without an API key cannot be selected.
-	}
-	undone := c.listUndoings(t)
-	var before, after []order.RequestsAsk
-	for i, changed := range c.findArrivals(ctx, t, subjects) {
-		end := changed.Add(comparedSpan)
-		for _, at := range undone {
-			if at.After(changed) && at.Before(end) {
-				end = at
-			}
-		}
-		before = append(before, askForTotal(subjects[i], changed.Add(-comparedSpan), changed))
-		after = append(after, askForTotal(subjects[i], changed, end))
-	}
-	sums, err := c.sumEach(ctx, slices.Concat(before, after))
-	if err != nil {
-		return err
-	}
-	v.Before = addTotals(sums[:len(before)])
-	v.After = addTotals(sums[len(before):])
-	hasGaps := slices.ContainsFunc(sums, func(u api.Usage) bool { return len(u.Missing) > 0 })
-	v.OutcomesPartial = hasGaps || len(before) < len(t.Keys)
-	return nil
-}
-
-// findArrivals returns when a change reached each API key or model, because a release can reach keys one after the other.
-func (c *Service) findArrivals(ctx context.Context, t *change.Trace, subjects []order.RequestsAsk) []time.Time {
-	arrivals := slices.Repeat([]time.Time{t.At}, len(subjects))
-	if len(subjects) == 1 {
-		return arrivals
-	}
-	var workers guard.Group
-	for i, ask := range subjects {
-		workers.Go(func() {
-			ask.Change = t.BuildFilter(nil)
-			ask.Oldest = true
-			ask.Limit = 2
-			ask.BudgetMS = evidenceBudgetMS
-			page, err := c.list(ctx, recordQuery{ask: &ask, isBrief: true})
-			if err == nil && len(page.Requests) > 0 {
-				arrivals[i] = page.Requests[0].At
-			}
-		})
-	}
-	workers.Wait()
-	return arrivals
-}
-
-// askForTotal returns the question that adds up the selected requests of a period.
-func askForTotal(ask order.RequestsAsk, since, until time.Time) order.RequestsAsk {
-	ask.Since = since
-	ask.Until = until
-	ask.Usage = &order.UsageAsk{Slots: 1}
-	return ask
-}
-
-// listUndoings returns the times at which a change was rolled back or undone.
-func (c *Service) listUndoings(t *change.Trace) (ends []time.Time) {
-	c.View(func(s *state.State) {
-		for _, id := range s.ListRollbacks(t.ID) {
-			ends = append(ends, s.Correction(id).Created())
-		}
-		for i := range s.Changes.Traces {
-			if later := &s.Changes.Traces[i]; later.Undoes == t.ID {
-				ends = append(ends, later.At)
-			}
-		}
-	})
-	return ends
-}
-
-// addTotals adds up the requests of several sums.
-func addTotals(sums []api.Usage) *api.ChangeOutcomes {
-	total := &api.ChangeOutcomes{}
-	for i := range sums {
-		total.Requests += sums[i].Total.Requests
-		total.Failed += sums[i].Total.Failed
-	}
-	return total
-}
 
 // MeasureOutage counts what the callers of an outage's models got, by time and by customer. It leaves out Andon's own
 // test requests, which keep failing while a fallback serves every caller.

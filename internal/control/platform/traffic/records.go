@@ -252,6 +252,8 @@ func findUnsupported(ask *order.RequestsAsk, a *order.Requests) string {
 		return "does not record response IDs"
 	case ask.Usage != nil && a.Usage == nil:
 		return "does not report usage"
+	case ask.Compare != nil && a.Comparison == nil:
+		return "does not compare the requests before and after a change"
 	case ask.Sessions != nil && a.Sessions == nil:
 		return "does not record agent sessions"
 	case (ask.Change != nil || ask.Version != "") && a.Change == nil:

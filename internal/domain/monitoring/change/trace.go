@@ -160,6 +160,14 @@ func (b *Book) IsUndone(id string) bool {
 	return b.findLast(func(t *Trace) bool { return t.Undoes == id }) != nil
 }
 
+// IsUndoneForAll reports whether a later change has undone a change for all its API keys.
+func (b *Book) IsUndoneForAll(t *Trace) bool { return b.findLast(t.IsUndoneBy) != nil }
+
+// IsUndoneBy reports whether another change undoes this one for all its API keys.
+func (t *Trace) IsUndoneBy(other *Trace) bool {
+	return other.Undoes == t.ID && !slices.ContainsFunc(t.Keys, func(k order.ChangedKey) bool { return other.findKey(k.Key) < 0 })
+}
+
 func (b *Book) findLast(matches func(*Trace) bool) *Trace {
 	for i := len(b.Traces) - 1; i >= 0; i-- {
 		if matches(&b.Traces[i]) {

@@ -21,7 +21,7 @@ import (
 // Covers reports whether signals of a type and source open a case by default.
 func Covers(kind, source string) bool {
 	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
-		kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
+		kind == signaltype.ChangeRegressed || kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
 }
 
 // IsCopy reports whether a signal with this sender and deduplication key is the copy for a default case.
@@ -66,6 +66,8 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 		x.Text = fmt.Sprintf("The version %s changed from %s to %s.\nA new version can behave differently. If you did not expect this change, test the model. "+
 			"If the new version is worse, roll the change back.",
 			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
+	case signaltype.ChangeRegressed:
+		explainRegression(&x, who, data)
 	case signaltype.MonitorFlagged:
 		where := "prompt"
 		if data["direction"] == "output" {

@@ -80,6 +80,7 @@ func IsMarked(b *incident.Book, k *incident.Case) bool {
 
 // builtInHeadlines has the anonymous headlines for the signals of Andon's own checks.
 var builtInHeadlines = map[string]string{
+	signaltype.ChangeRegressed:  "More requests are declined or fail since a prompt or version changed",
 	signaltype.ModelChanged:     "A model's version changed",
 	signaltype.MonitorFlagged:   "A prompt or a response contained a secret",
 	signaltype.SessionDangerous: "An agent made a destructive tool call",

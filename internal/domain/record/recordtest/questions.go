@@ -57,6 +57,17 @@ func (g *Generator) NextFilters() *order.RequestsAsk {
 	return q
 }
 
+// ListComparisons returns the questions that compare both sides of a new version, and of an edited system prompt.
+func (g *Generator) ListComparisons() []*order.RequestsAsk {
+	version := &order.CompareAsk{At: g.pickTime(), Version: pick(g, Versions[1:]...)}
+	prompt := &order.CompareAsk{}
+	for _, key := range Keys {
+		hashes := order.PromptHashes{Earlier: []order.PromptHash{3}, Changed: pickSome[order.PromptHash](g, 2, 2, 4)}
+		prompt.Keys = append(prompt.Keys, order.ChangedKey{Key: key, Since: g.pickTime(), Hashes: hashes})
+	}
+	return []*order.RequestsAsk{{Model: pick(g, Models...), Compare: version}, {Compare: prompt}}
+}
+
 // PickID returns the ID of one of the calls so far.
 func (g *Generator) PickID() string { return formatID(g.boot, 1+g.random.IntN(g.calls)) }
 

@@ -72,6 +72,7 @@ func RunSuite(t *testing.T, open func(*record.Recorder) record.Store) {
 	t.Run("sessions", func(t *testing.T) { checkSessions(t, store) })
 	t.Run("change", func(t *testing.T) { checkChange(t, store) })
 	t.Run("declined", func(t *testing.T) { checkDeclined(t, store) })
+	t.Run("comparison", func(t *testing.T) { checkComparison(t, store) })
 	t.Run("one request", func(t *testing.T) { checkLookup(t, store) })
 	t.Run("hostile text", func(t *testing.T) { checkHostileText(t, store) })
 }
@@ -219,6 +220,15 @@ func checkLookup(t *testing.T, store record.Store) {
 		if err != nil || (request == nil) != (want == "") || request != nil && request.Outcome != want {
 			t.Errorf("%q: got %+v and the error %v, want the outcome %q", id, request, err, want)
 		}
+	}
+}
+
+// checkComparison checks both sides of a new version, which one response names before the time of the change.
+func checkComparison(t *testing.T, store record.Store) {
+	ask := &order.RequestsAsk{Model: "sim-large", Until: findSecond(3), Compare: &order.CompareAsk{At: findSecond(3), Version: "v2"}}
+	cohorts := Search(t, store, ask).Comparison.Cohorts
+	if len(cohorts) != 1 || cohorts[0].Before.Requests != 2 || cohorts[0].After.Requests != 1 {
+		t.Errorf("the cohorts are %+v, want one with 2 requests before the change and 1 after it", cohorts)
 	}
 }
 

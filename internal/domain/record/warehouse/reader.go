@@ -46,6 +46,8 @@ func (r *Reader) searchFrom(ctx context.Context, q *order.RequestsAsk, start int
 	switch {
 	case q.Change != nil && q.Change.Count:
 		out, err = s.countChange(ctx)
+	case q.Compare != nil:
+		out, err = s.compareSides(ctx)
 	case q.Usage != nil:
 		out, err = s.sumUsage(ctx)
 	case q.Sessions != nil:

@@ -4,6 +4,7 @@ package warehouse
 
 import (
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"testing"
 	"time"
@@ -62,6 +63,7 @@ var sameAnswer = cmp.Options{
 	cmpopts.IgnoreFields(order.Requests{}, "Since", "Deleted", "Unread"),
 	cmpopts.SortSlices(func(a, b order.SessionTotal) bool { return a.Org+"/"+a.ID < b.Org+"/"+b.ID }),
 	cmpopts.SortSlices(func(a, b order.ChangeGroup) bool { return a.Org+"/"+a.Model < b.Org+"/"+b.Model }),
+	cmpopts.SortSlices(func(a, b order.Cohort) bool { return fmt.Sprint(a.CohortID) < fmt.Sprint(b.CohortID) }),
 	cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".Users" }, cmpopts.SortSlices(func(a, b string) bool { return a < b })),
 	cmp.Transformer("text", func(s order.Sketch) string {
 		text, _ := s.MarshalText()
@@ -131,6 +133,9 @@ func compareRandomAnswers(t *testing.T, seed uint64) {
 		q := g.NextFilters()
 		q.Limit = 3000
 		compareExports(t, q, embedded, stored)
+		for _, q := range g.ListComparisons() {
+			expectSameAnswer(t, q, embedded.Requests(q), recordtest.Search(t, stored, q))
+		}
 		id := g.PickID()
 		request, err := stored.FindRequest(t.Context(), id)
 		if err != nil {
