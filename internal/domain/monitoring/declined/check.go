@@ -14,7 +14,6 @@ import (
 	"sync"
 
 	"andon/internal/lib/refusal"
-	"andon/internal/wire"
 )
 
 // Verdict says whether a response has declined. Request records store its values.
@@ -126,7 +125,10 @@ func (c *Check) Verdict() Verdict {
 
 // judge searches the response's opening for the phrases of a refusal.
 func (r *response) judge() Verdict {
-	if len(r.body) > 0 && r.parse(r.body).Kind == wire.PieceUnreadable {
+	if len(r.body) > 0 {
+		r.parse(r.body)
+	}
+	if r.hasUnreadable && !r.hasBegun {
 		return Unchecked
 	}
 	if refusal.Matches(r.opening.text()) || slices.ContainsFunc(r.turns, refusal.Matches) {

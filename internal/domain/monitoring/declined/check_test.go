@@ -130,6 +130,11 @@ func TestCheck_LeavesOddResponsesUnchecked(t *testing.T) {
 	if c.Verdict() != Unchecked {
 		t.Errorf("broken JSON has the verdict %d", c.Verdict())
 	}
+	c = newCheck(findSource(t, "/model/acme.unknown/invoke-with-response-stream"), new(allowance))
+	addEvents(c, splitEvents(`{"generation":%q}`, apology))
+	if c.Verdict() != Unchecked {
+		t.Errorf("a stream in an unknown format has the verdict %d", c.Verdict())
+	}
 }
 
 func TestCheck_WorkersShareOneVerdict(t *testing.T) {

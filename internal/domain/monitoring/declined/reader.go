@@ -27,6 +27,8 @@ type reader struct {
 	hasBegun bool
 	choice   uint32 // the group of the answer's first text
 
+	hasUnreadable bool // Some data had a format that the wire cannot read.
+
 	// The last event that was parsed.
 	layout   textlayout.Layout
 	after    suffix
@@ -90,7 +92,7 @@ type parser struct {
 var parsers = sync.Pool{New: func() any { return new(parser) }}
 
 // parse adds the answer's text in a response or an event to the opening. If the data has only one piece of a model's
-// output, or is unreadable, parse returns the kind and the place of that piece.
+// output, parse returns the kind and the place of that piece.
 func (r *reader) parse(data []byte) (only wire.Piece) {
 	p := parsers.Get().(*parser)
 	defer parsers.Put(p)
@@ -102,6 +104,8 @@ func (r *reader) parse(data []byte) (only wire.Piece) {
 		switch piece.Kind {
 		case wire.PieceOther, wire.PieceTool, wire.PieceEnd:
 			continue
+		case wire.PieceUnreadable:
+			r.hasUnreadable = true
 		case wire.PieceText:
 			r.addText(piece)
 		}

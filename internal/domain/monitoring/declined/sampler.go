@@ -10,7 +10,7 @@ import (
 // The allowances of a gateway, in checks. A check counts once more for each bytesPerCheck that it parses.
 const (
 	checksPerSecond = 200
-	burstChecks     = 4000
+	burstChecks     = 1000
 
 	// Beyond that, each group of API keys has a reserve, so that a busy application cannot hide a quiet one.
 	keyGroups          = 64

@@ -37,7 +37,7 @@ func TestSampler_BoundsTheWorkAndKeepsTheRate(t *testing.T) {
 			}
 		}
 		checked := counts[Answered] + counts[Declined]
-		if checked < 5000 || checked > 6000 || math.Abs(counts[Declined]/checked-0.3) > 0.02 {
+		if checked < 3500 || checked > 4200 || math.Abs(counts[Declined]/checked-0.3) > 0.02 {
 			t.Errorf("the verdicts are %v", counts)
 		}
 	})
