@@ -196,6 +196,8 @@ func (b *storeBench) measureEmbedded() {
 	}
 	// A preview reads no files, so this one includes loading them.
 	config.Requests = record.MaxRequests
+	config.Dir = b.TempDir() // Records that have left memory never return to it.
+	b.writeRecordFiles(config)
 	b.measure("embedded, files", "a stop's preview", func() int64 { return count(record.New(config, recordtest.Pseudonyms)) })
 	inMemory := record.New(config, recordtest.Pseudonyms)
 	b.measureSearches("embedded, memory", inMemory)
