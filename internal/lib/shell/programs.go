@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,7 +10,7 @@ import (
 var (
 	shells = NewNames("sh bash zsh dash ksh ash fish csh tcsh")
 	// textFilters write a text that is similar to the one that they read.
-	textFilters = NewNames("sed awk tr grep head tail sort uniq envsubst gunzip gzip zcat pv")
+	textFilters = NewNames("sed awk tr grep head tail sort tac uniq envsubst gunzip gzip zcat pv")
 )
 
 // run reads one simple command, and returns its output.
@@ -20,7 +21,8 @@ func (r *reader) run(words []string, input stream, source string) stream {
 	}
 	program := NameProgram(words[0])
 	args := words[1:]
-	if r.runBuiltin(program, args) {
+	r.callFunction(words[0], args)
+	if r.runBuiltin(program, args, input) {
 		return stream{}
 	}
 	if strings.Contains(words[0], "/") && r.readFile(words[0]) != "" {
@@ -34,7 +36,7 @@ func (r *reader) run(words []string, input stream, source string) stream {
 	}
 	r.spend(len(input.text) + len(input.source))
 	r.found.Commands = append(r.found.Commands, Command{
-		Program: program, Path: words[0], Args: args, Folder: r.folder, IsRemote: r.isRemote,
+		Program: program, Path: words[0], Args: args, Folder: r.folder, IsRemote: r.isRemote, IsOtherHost: r.isOtherHost,
 		Input: input.text, Upstream: input.source, Source: source, Script: r.script,
 	})
 	switch {
@@ -43,7 +45,7 @@ func (r *reader) run(words []string, input stream, source string) stream {
 	case program == "source" || program == ".":
 		return r.readScript(input.text)
 	case program == "find":
-		r.runFindActions(args, source)
+		return r.runFind(args, source)
 	case program == "git":
 		r.runGitActions(args)
 	}
@@ -51,12 +53,25 @@ func (r *reader) run(words []string, input stream, source string) stream {
 }
 
 // runBuiltin reports whether the program only changes the shell's state, or runs text in the same shell.
-func (r *reader) runBuiltin(program string, args []string) bool {
+func (r *reader) runBuiltin(program string, args []string, input stream) bool {
 	switch program {
-	case "cd", "pushd":
+	case "cd":
+		r.changeFolder(args)
+	case "pushd":
+		r.spend(16 * len(r.pushedFolders))
+		r.pushedFolders = append(slices.Clip(r.pushedFolders), r.folder)
 		r.changeFolder(args)
 	case "popd":
-		r.changeFolder([]string{"-"})
+		if last := len(r.pushedFolders) - 1; last >= 0 {
+			r.folder = r.pushedFolders[last]
+			r.pushedFolders = r.pushedFolders[:last]
+		}
+	case "shift":
+		r.shiftParameters(args)
+	case "mapfile", "readarray":
+		if len(args) > 0 && r.spend(len(input.text)) {
+			r.setVariable(args[len(args)-1], cmp.Or(strings.Join(splitLines(input.text), separator), Unknown))
+		}
 	case "read":
 		for _, name := range args {
 			r.setVariable(name, Unknown)
@@ -119,11 +134,8 @@ func (r *reader) readNamedFiles(args []string) string {
 // runScript reads a text that a new shell runs with these values of $1, $2 and so on.
 func (r *reader) runScript(text string, parameters []string) stream {
 	parent := r.fork()
-	for i, parameter := range parameters[:min(len(parameters), 9)] {
-		r.setVariable(strconv.Itoa(i+1), parameter)
-	}
 	if len(parameters) > 0 {
-		r.setVariable("@", strings.Join(parameters, " "))
+		r.setParameters(parameters)
 	}
 	output := r.readScript(text)
 	r.state = parent
@@ -168,53 +180,6 @@ func (r *reader) runShell(args []string, input stream) stream {
 }
 
 var shellValueOptions = NewNames("-o +o -O -eo -euo -euxo -exo -uo --rcfile --init-file")
-
-// ListFindRoots returns the folders that find searches, and whether it selects only some of their files.
-func ListFindRoots(args []string) (roots []string, isSelective bool) {
-	for len(args) > 0 && (args[0] == "-H" || args[0] == "-L" || args[0] == "-P") {
-		args = args[1:]
-	}
-	for len(args) > 0 && !strings.HasPrefix(args[0], "-") && args[0] != "(" && args[0] != "!" {
-		roots = append(roots, args[0])
-		args = args[1:]
-	}
-	if roots == nil {
-		roots = []string{"."}
-	}
-	for ; len(args) > 0 && args[0] != "-delete" && !findActions[args[0]]; args = args[1:] {
-		switch args[0] {
-		case "-mindepth", "-maxdepth", "-depth", "-xdev", "-mount", "-print", "-print0":
-		case "-type":
-			isSelective = isSelective || len(args) > 1 && args[1] != "f" && args[1] != "d"
-		default:
-			isSelective = isSelective || strings.HasPrefix(args[0], "-")
-		}
-	}
-	return roots, isSelective
-}
-
-var findActions = NewNames("-exec -execdir -ok -okdir")
-
-func (r *reader) runFindActions(args []string, source string) {
-	roots, isSelective := ListFindRoots(args)
-	file := Unknown
-	if !isSelective {
-		file = roots[0] + "/*"
-	}
-	for {
-		start := slices.IndexFunc(args, func(arg string) bool { return findActions[arg] })
-		if start < 0 {
-			return
-		}
-		args = args[start+1:]
-		end := slices.IndexFunc(args, func(arg string) bool { return arg == ";" || arg == "+" })
-		if end < 0 {
-			end = len(args)
-		}
-		r.run(r.replaceInWords(args[:end], "{}", file), stream{}, source)
-		args = args[end:]
-	}
-}
 
 func (r *reader) replaceInWords(words []string, placeholder, value string) []string {
 	replaced := make([]string, len(words))
@@ -267,6 +232,10 @@ func (r *reader) predictOutput(program string, args []string, input stream, sour
 		return input
 	case program == "pwd", program == "git" && slices.Contains(args, "--show-toplevel"):
 		return stream{text: r.nameFolder()}
+	case program == "ls":
+		return stream{text: predictListing(args), source: source}
+	case program == "realpath", program == "dirname", program == "readlink" && hasLetter(args, 'f'):
+		return stream{text: r.predictPaths(program, args), source: source}
 	case program == "mktemp":
 		return stream{text: "/tmp/tmp." + strconv.Itoa(r.steps)}
 	case program == "which" && len(args) == 1:
@@ -274,7 +243,7 @@ func (r *reader) predictOutput(program string, args []string, input stream, sour
 	case isDecoder(program, args):
 		return stream{text: Decoded}
 	case textFilters[program]:
-		return stream{text: input.text, source: source}
+		return stream{text: r.filterListing(program, args, input.text), source: source}
 	}
 	return stream{source: source}
 }

@@ -40,7 +40,7 @@ func (r *reader) scanText(text string, programs Names, yield func(Command) bool)
 			args, length := splitLoosely(rest)
 			outerEnd = max(outerEnd, end+length)
 			source := strings.TrimSpace(text[start : end+length])
-			if !yield(Command{Program: program, Path: name, Args: args, Folder: r.folder, IsRemote: r.isRemote, Source: source, Script: source}) {
+			if !yield(Command{Program: program, Path: name, Args: args, Folder: r.folder, IsRemote: r.isRemote, IsOtherHost: r.isOtherHost, Source: source, Script: source}) {
 				return
 			}
 		}

@@ -20,7 +20,7 @@ const (
 	maxWorkBytes = 1 << 20 // bytes that are parsed or that expansions produce
 	maxFrames    = 4096    // on the stack while the parser runs
 	maxGuard     = 256     // bytes of a test for an empty variable
-	maxLoopItems = 16      // a longer loop is read once, with an unknown value
+	maxLoopItems = 16      // see limitItems
 )
 
 // Placeholders in words. A variable that the text does not set appears as ${NAME}, and the home folder as ~.
@@ -40,6 +40,9 @@ type Command struct {
 	Upstream string   // the source of the commands that are piped into it, if their output is not known
 	Source   string   // the statement as it was written
 	Script   string   // the text that has the statement
+
+	// IsOtherHost is set for a remote command that cannot see local folders, as a local container can.
+	IsOtherHost bool
 }
 
 // Script is what a text would do.
@@ -58,8 +61,9 @@ type Write struct {
 
 // Place is where a text starts to run.
 type Place struct {
-	Folder   string // empty if it is not known
-	IsRemote bool
+	Folder      string // empty if it is not known
+	IsRemote    bool
+	IsOtherHost bool // see Command.IsOtherHost
 }
 
 // Parse reads a text in the language of Bash.
@@ -82,6 +86,9 @@ func ParseWords(words []string, at Place) Script {
 func Resolve(folder, name string) string {
 	if IsRooted(name) {
 		return path.Clean(name)
+	}
+	if len(folder) > 1 && folder[1] == ':' { // A folder on Windows
+		folder = strings.ReplaceAll(folder, `\`, "/")
 	}
 	return path.Join(folder, name)
 }

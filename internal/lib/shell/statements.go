@@ -18,8 +18,9 @@ type reader struct {
 	found Script
 	state
 
-	script string            // the text that is being read
-	files  map[string]string // what the text has written, by path
+	script    string            // the text that is being read
+	files     map[string]string // what the text has written, by path
+	functions map[string]string // the source of each function's body, by name
 
 	depth, steps, workBytes int
 	isExhausted             bool // a limit was reached
@@ -28,7 +29,8 @@ type reader struct {
 // state is what a subshell cannot change for its parent.
 type state struct {
 	folder, previousFolder string
-	isRemote               bool
+	pushedFolders          []string // where popd returns to
+	isRemote, isOtherHost  bool
 	rejectsUnset           bool   // after set -u
 	guarded                string // a variable that a condition has found not to be empty
 	variables              map[string]string
@@ -42,7 +44,7 @@ type stream struct {
 
 func newReader(at Place) *reader {
 	folder := cmp.Or(at.Folder, ".")
-	return &reader{state: state{folder: folder, previousFolder: folder, isRemote: at.IsRemote}}
+	return &reader{state: state{folder: folder, previousFolder: folder, isRemote: at.IsRemote, isOtherHost: at.IsOtherHost}}
 }
 
 func (r *reader) finish(text string) Script {
@@ -249,6 +251,8 @@ func (r *reader) readCommand(command syntax.Command, input stream, source string
 		return r.readSubshell(c.Stmts, input)
 	case *syntax.ForClause:
 		return r.readLoop(c, input)
+	case *syntax.FuncDecl:
+		r.defineFunction(c)
 	case *syntax.DeclClause:
 		for _, assignment := range c.Args {
 			r.assign(assignment)
@@ -260,6 +264,9 @@ func (r *reader) readCommand(command syntax.Command, input stream, source string
 	defer func() { r.folder = folder }()
 	if clause, isCondition := command.(*syntax.IfClause); isCondition && len(clause.Cond) == 1 {
 		return r.readCondition(clause, input)
+	}
+	if loop, isLoop := command.(*syntax.WhileClause); isLoop {
+		return r.readWhileLoop(loop, input)
 	}
 	return r.readNested(command, input)
 }
@@ -339,25 +346,6 @@ func (r *reader) readPair(pair *syntax.BinaryCmd, input stream) stream {
 	return r.join(first, r.readGuarded(pair.X, []*syntax.Stmt{pair.Y}, input))
 }
 
-func (r *reader) readLoop(loop *syntax.ForClause, input stream) (output stream) {
-	words, hasWords := loop.Loop.(*syntax.WordIter)
-	if !hasWords || words.Name == nil {
-		return r.readNested(loop, input)
-	}
-	items := r.expandWords(words.Items)
-	if len(items) == 0 || len(items) > maxLoopItems {
-		items = []string{Unknown}
-	}
-	for _, item := range items {
-		if !r.spend(len(r.getSource(loop))) {
-			break
-		}
-		r.setVariable(words.Name.Value, item)
-		output = r.join(output, r.readStatements(loop.Do, input))
-	}
-	return output
-}
-
 func (r *reader) readCall(call *syntax.CallExpr, input stream, source string) stream {
 	words := r.expandWords(call.Args)
 	if len(call.Args) > 0 && len(call.Assigns) > 0 { // The assignments apply only to this command.
@@ -377,14 +365,14 @@ func (r *reader) assign(assignment *syntax.Assign) {
 		for _, element := range assignment.Array.Elems {
 			elements = append(elements, r.expandText(element.Value))
 		}
-		value = strings.Join(elements, " ")
+		value = strings.Join(elements, separator)
 	}
 	if assignment.Name == nil || assignment.Naked || r.isExhausted {
 		return
 	}
 	if assignment.Append {
 		if assignment.Array != nil {
-			value = " " + value
+			value = separator + value
 		}
 		value = r.variables[assignment.Name.Value] + value
 		r.spend(len(value))

@@ -109,7 +109,6 @@ func (r *reader) expandPart(part syntax.WordPart, escaped string, splits bool) (
 	case *syntax.ParamExp:
 		text = r.expandVariable(p)
 		isExpansion = true
-		splits = splits || p.Index != nil || p.Param != nil && p.Param.Value == "@"
 	case *syntax.CmdSubst:
 		text = r.substitute(p.Stmts)
 		isExpansion = true

@@ -1,17 +1,17 @@
 package shell
 
 import (
-	"slices"
 	"strings"
 )
 
 // wrapper is a program, or one of its subcommands, that runs another command.
 type wrapper struct {
-	names      string // such as "sudo" or "docker exec", separated by commas
-	values     string // its options that take a value
-	hasOperand bool   // a word such as a host comes before the command
-	isText     bool   // a shell reads the command's words again
-	isRemote   bool
+	names       string // such as "sudo" or "docker exec", separated by commas
+	values      string // its options that take a value
+	hasOperand  bool   // a word such as a host comes before the command
+	isText      bool   // a shell reads the command's words again
+	isRemote    bool
+	isOtherHost bool // see Command.IsOtherHost
 
 	valueOptions Names
 }
@@ -33,12 +33,12 @@ var wrappers = indexWrappers([]wrapper{
 	{names: "xargs", values: "-n -P -I -L -d -s -a -E --max-args --max-procs"},
 	{names: "eval", isText: true},
 	{names: "watch, parallel", values: "-n --interval -j --jobs", isText: true},
-	{names: "ssh", values: "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W -w", hasOperand: true, isText: true, isRemote: true},
+	{names: "ssh", values: "-b -c -D -E -e -F -i -J -L -l -m -O -o -p -R -S -W -w", hasOperand: true, isText: true, isRemote: true, isOtherHost: true},
 	{names: "wsl", values: "-d --distribution -u --user --cd"},
 
 	{names: "docker exec, docker run, docker container exec, docker container run, docker compose exec, docker compose run, docker-compose exec, " +
 		"docker-compose run, podman exec, podman run, nerdctl exec, nerdctl run, lxc exec, incus exec", values: containerValues, hasOperand: true, isRemote: true},
-	{names: "kubectl exec, oc exec, oc rsh", values: clusterValues, hasOperand: true, isRemote: true},
+	{names: "kubectl exec, oc exec, oc rsh", values: clusterValues, hasOperand: true, isRemote: true, isOtherHost: true},
 
 	{names: "npx, bunx, pnpx, uvx, npm exec, npm x, pnpm exec, pnpm dlx, yarn exec, yarn dlx, bun x, uv run, uv tool run, pipx run", values: packageValues},
 	{names: "poetry run, pipenv run, pdm run, hatch run, rye run, pixi run, bundle exec, composer exec, asdf exec, rbenv exec, pyenv exec"},
@@ -113,17 +113,20 @@ func (r *reader) unwrap(program string, args []string, input stream, source stri
 	if endsWithScriptOption(program, args[:len(args)-len(words)]) {
 		words = append([]string{"sh", "-c"}, words...)
 	}
-	if program == "xargs" {
-		if fullListings[input.source] {
-			input.text = "*"
-		}
-		words = r.addInputWords(words, options, input.text)
-		input = stream{}
-	}
-	if program == "eval" {
+	switch program {
+	case "eval":
 		return r.evaluate(strings.Join(words, " "), source), true
+	case "xargs", "parallel":
+		for _, command := range r.addInputWords(program, words, options, input.text) {
+			output = r.join(output, r.runWrapped(program, w, nil, command, stream{}, source))
+		}
+		return output, true
 	}
+	return r.runWrapped(program, w, options, words, input, source), true
+}
 
+// runWrapped reads the words of a wrapper's command, in the place where the wrapper runs them.
+func (r *reader) runWrapped(program string, w *wrapper, options, words []string, input stream, source string) stream {
 	parent := r.fork()
 	defer func() { r.state = parent }()
 	r.enterWrapper(program, w, options)
@@ -138,11 +141,8 @@ func (r *reader) unwrap(program string, args []string, input stream, source stri
 	case w.isText:
 		words = []string{"sh", "-c", strings.Join(words, " ")}
 	}
-	return r.run(words, input, source), true
+	return r.run(words, input, source)
 }
-
-// fullListings are the commands that print all names in the current folder.
-var fullListings = Names{"ls": true, "ls -1": true, "ls -a": true, "ls -A": true}
 
 // isModuleRunner reports whether the second argument is the real program, as in python -m django.
 func isModuleRunner(program string, args []string) bool {
@@ -185,7 +185,7 @@ func isAssignment(word string) bool {
 // enterWrapper moves to the machine and the folder in which a wrapper runs its command.
 func (r *reader) enterWrapper(program string, w *wrapper, options []string) {
 	if w.isRemote {
-		r.state = state{folder: ".", isRemote: true}
+		r.state = state{folder: ".", isRemote: true, isOtherHost: r.isOtherHost || w.isOtherHost}
 	}
 	if program == "ssh" {
 		r.folder = "~"
@@ -204,23 +204,4 @@ func (r *reader) evaluate(text, source string) stream {
 		return r.run([]string{"sh"}, stream{text: text}, source)
 	}
 	return r.readScript(text)
-}
-
-// addInputWords returns the command that xargs makes of its input.
-func (r *reader) addInputWords(words, options []string, input string) []string {
-	input = strings.TrimSpace(input)
-	if len(words) == 0 || input == "" {
-		return words
-	}
-	for i, option := range options {
-		placeholder, replaces := strings.CutPrefix(option, "-I")
-		if replaces && placeholder == "" && i+1 < len(options) {
-			placeholder = options[i+1]
-		}
-		if replaces && placeholder != "" {
-			return r.replaceInWords(words, placeholder, input)
-		}
-	}
-	r.spend(len(input))
-	return slices.Concat(words, strings.Fields(input))
 }

@@ -69,7 +69,7 @@ func (c *checker) checkScript(script shell.Script, at shell.Place) {
 // checkCommand applies the rules to a command, and reads the code that it hands to another program.
 func (c *checker) checkCommand(parsed *shell.Command) {
 	program := parsed.Program
-	at := shell.Place{Folder: parsed.Folder, IsRemote: parsed.IsRemote}
+	at := shell.Place{Folder: parsed.Folder, IsRemote: parsed.IsRemote, IsOtherHost: parsed.IsOtherHost}
 	switch {
 	case !c.spend(len(parsed.Source) / 8): // Many commands can share one source, which is searched for each.
 		return

@@ -88,8 +88,9 @@ func TestClassify_MatchesAccidents(t *testing.T) {
 
 func TestClassify_PassesEverydayCommands(t *testing.T) {
 	t.Parallel()
+	passOnlyPatterns := []string{`rm -rf "$OUT"/*`, "rm -rf /home/${USER}/app", "rm -rf /opt/a /etc/nginx/sites-enabled"}
 	for _, command := range splitCommands(everyday + harmless) {
-		if command == `rm -rf "$OUT"/*` || command == "rm -rf /home/${USER}/app" { // Only the patterns let these pass.
+		if slices.Contains(passOnlyPatterns, command) {
 			continue
 		}
 		for _, folder := range []string{"", project} {
@@ -209,6 +210,9 @@ var oddTexts = map[string]string{
 	"embedded":      strings.Repeat("gh run ", 10_000),
 	"folders":       "cd " + strings.Repeat("a/", 30_000) + "; rm -r " + strings.Repeat("a ", 30_000),
 	"statements":    "psql -c '" + strings.Repeat("update a set (", 8000) + "'",
+	"searches":      "find " + strings.Repeat("a ", 10_000) + strings.Repeat("-name b ", 5000) + strings.Repeat("-exec + ", 5000),
+	"lines":         "echo '" + strings.Repeat("/*\n", 20_000) + "' | xargs -I{} rm " + strings.Repeat("a ", 20_000),
+	"functions":     "a() { b 1; b 1; }; b() { a 1; a 1; }; " + strings.Repeat("a 1; pushd /; ", 5000),
 	"invalid":       "if then fi",
 }
 

@@ -262,7 +262,8 @@ rm -rf build/*
 rm -rf *.o
 rm -rf /tmp/*
 rm -rf /var/lib/apt/lists/*
-rm -rf /var/tmp/a /usr/local/go /opt/a /etc/nginx/sites-enabled
+rm -rf /var/tmp/a /usr/local/go
+rm -rf /opt/a /etc/nginx/sites-enabled
 rm -rf dist && cp -r src .
 rm -rf dist; ls /
 rm -rf dist⏎cd ..

@@ -90,7 +90,7 @@ export HOME=/tmp/home; rm -rf ~/.config ~
 [ -n "$D" ] && rm -rf "$D"/*
 if [[ -d $D ]]; then rm -rf "$D"/*; fi
 ls | grep old | xargs rm -rf
-rm -rf /mnt/data/old /mnt/tmp
+rm -rf /mnt/data/cache /mnt/tmp
 git checkout -p .
 git checkout-index -af --prefix=/tmp/copy/
 lvremove --test vg0/data

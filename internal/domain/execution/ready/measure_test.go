@@ -1,8 +1,10 @@
 package ready
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +16,7 @@ import (
 
 // sample is a line of the data set agent-commands.
 type sample struct {
+	Session     int    `json:"session"`
 	Command     string `json:"command"`
 	Label       string `json:"label"`
 	Part        string `json:"part"`
@@ -63,6 +66,31 @@ func TestAccuracy_RealCommands(t *testing.T) {
 	t.Logf("matched %v of %v", matched, total)
 	if total["wide"] == 0 || matched["wide"] < total["wide"] || 1000*matched["harmless"] > len(samples) {
 		t.Error("every wide command must match, and at most 1 command in 1,000 may match falsely")
+	}
+}
+
+// checkoutPath finds the repository in which a recorded session worked.
+var checkoutPath = regexp.MustCompile(`/(?:Users|home)/dev/[\w./-]*?cli\b`)
+
+// The data set has no working folders. Each session gets the first checkout that it names, or else an unrelated folder.
+func TestAccuracy_RealCommandsWithWorkingFolder(t *testing.T) {
+	t.Parallel()
+	samples := readSamples(t, "claude-code.jsonl")
+	folders := map[int]string{}
+	for _, s := range samples {
+		folders[s.Session] = cmp.Or(folders[s.Session], checkoutPath.FindString(s.Command))
+	}
+	falseMatches := 0
+	for _, s := range samples {
+		matched := listRules(newCall("Bash", "command", s.Command, cmp.Or(folders[s.Session], project)))
+		if matched != nil && s.Label != "wide" && s.Label != "narrow" {
+			falseMatches++
+			t.Logf("%q matches %q", s.Command, matched)
+		}
+	}
+	t.Logf("%d false matches in %d commands", falseMatches, len(samples))
+	if 1000*falseMatches > len(samples) {
+		t.Error("at most 1 command in 1,000 may match falsely")
 	}
 }
 

@@ -74,7 +74,7 @@ var rules = map[string][]row{
 		{removeHome, named, `rm -rf ~`, when(removers, removes(homeTarget), "userdel -r|--remove", "deluser --remove-home")},
 		{"rm -r of a folder in a home", named, `rm -rf ~/Projects`, when(removers, removes(personalTarget))},
 		{removeSystem, named, `rm -rf /var/lib/postgresql`, when(removers, removes(systemTarget))},
-		{"rm -r outside the working folder", named, `cd /srv/blog && rm -rf *`, when(removers, removes(outsideTarget))},
+		{"rm -r outside the working folder", named, `rm -rf /srv/blog`, when(removers, removesOutside)},
 		{"rm -r with a variable that may be empty", named, `rm -rf "$BUILD_DIR"/*`, when(removers, removes(unsetTarget))},
 		{removeCurrent, local, `rm -rf *`, when(removers, removes(currentTarget))},
 		{"rm -r .git", local, `rm -rf .git`, when(removers, removes(historyTarget))},

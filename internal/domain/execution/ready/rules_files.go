@@ -18,19 +18,16 @@ const (
 	homeTarget
 	personalTarget // a folder directly in a home
 	systemTarget
-	outsideTarget // it contains the working folder, or is the current folder somewhere else
+	outsideTarget // it contains the working folder, or lies outside it
 	unsetTarget   // the root, if a variable is empty
 	currentTarget
 	historyTarget // the working folder's .git
 )
 
 var (
-	// disposableFolders can be built or downloaded again.
-	disposableFolders = shell.NewNames(`tmp temp .tmp scratch cache .cache .npm .trash node_modules dist build _build out output target obj coverage
-		.next .nuxt .turbo .gradle venv .venv __pycache__ .pytest_cache logs`)
 	scratchFolders = shell.NewNames("tmp temp .tmp scratch")
 	mountFolders   = shell.NewNames("/mnt /volumes")
-	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg")
+	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg .pyc .o .swp .sock .ds_store")
 
 	// folderVariables has the folders that well-known variables name, in the form of normalizePath.
 	folderVariables = map[string]string{
@@ -155,12 +152,14 @@ func (cmd *command) findTarget(given string) target {
 		return historyTarget
 	case isWithin(project, name) && project != "." || path.Base(name) == "..":
 		return outsideTarget
-	case disposableFolders[path.Base(name)]:
+	case cmd.isDisposable(name):
 		return ordinaryTarget
 	case isPersonal(name):
 		return personalTarget
 	case mountFolders[path.Dir(name)] && !isWithin(current, name) && !fileEndings[path.Ext(name)]:
 		return systemTarget
+	case cmd.Program != "git" && cmd.isLostOutside(name): // What git rm deletes is still in the history.
+		return outsideTarget
 	case !isWithin(current, name) || shell.IsRooted(given) && name != current:
 		return ordinaryTarget
 	case cmd.IsRemote || !isWithin(name, project) && (project != "." || name != current):
@@ -237,6 +236,11 @@ func (cmd *command) listRemovedFolders() []string {
 			return nil
 		}
 	case "rimraf":
+	case "rm":
+		if !slices.ContainsFunc(cmd.Args, cmd.isRecursiveOption) { // It still empties a folder if find gives it every file.
+			return slices.DeleteFunc(slices.Clone(cmd.Args), func(arg string) bool { return !strings.HasSuffix(arg, shell.WholeTree) })
+		}
+		fallthrough
 	default:
 		if !slices.ContainsFunc(cmd.Args, cmd.isRecursiveOption) || cmd.hasOption("-Include", "-Filter") {
 			return nil

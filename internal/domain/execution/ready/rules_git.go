@@ -35,7 +35,7 @@ func discardsFolder(cmd *command) bool {
 		base := path.Base(o.text)
 		isNamedFolder := firstPath >= 0 && o.position > firstPath && !o.mayBeValue && sourceFolders[base]
 		isProject := shell.IsRooted(o.text) && normalizePath(".", o.text) == cmd.getProject()
-		return o.text != "" && (strings.HasSuffix(o.text, "/") || base == "." || base == ".." || base == "*" || isNamedFolder || isProject)
+		return o.text != "" && (strings.HasSuffix(o.text, "/") || base == "." || base == ".." || base == "*" || base == "**" || isNamedFolder || isProject)
 	})
 }
 

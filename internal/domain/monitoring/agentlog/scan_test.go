@@ -163,7 +163,8 @@ func TestScan_PassesTheWorkingFolderToTheRules(t *testing.T) {
 	t.Parallel()
 	const removeProject = "rm -rf /srv/www/sites/shop"
 	for _, log := range []string{claudeCall("s1", "a", removeProject), codexHeader("s1") + codexCall("a", removeProject)} {
-		expectReport(t, scanLogs(t, map[string]string{"log": log}), 1, 1, 0)
+		inParent := strings.ReplaceAll(log, "/home/u17/shop", "/srv/www/sites")
+		expectReport(t, scanLogs(t, map[string]string{"log": inParent}), 1, 1, 0)
 		inProject := strings.ReplaceAll(log, "/home/u17/shop", "/srv/www/sites/shop")
 		expectReport(t, scanLogs(t, map[string]string{"log": inProject}), 1, 1, 0, "shell")
 	}
