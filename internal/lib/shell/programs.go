@@ -28,6 +28,9 @@ func (r *reader) run(words []string, input stream, source string) stream {
 	if strings.Contains(words[0], "/") && r.readFile(words[0]) != "" {
 		return r.runFile(r.readFile(words[0]), args)
 	}
+	if r.runWindowsProgram(program, args, input, source) {
+		return stream{}
+	}
 	if output, isWrapper := r.unwrap(program, args, input, source); isWrapper {
 		return output
 	}

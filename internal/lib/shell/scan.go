@@ -8,7 +8,7 @@ import (
 // maxInnerBytes limits a scanned command that starts within the arguments of another one.
 const maxInnerBytes = 1024
 
-// Scan yields what looks like commands of the named programs in any text, such as PowerShell, a Python program or invalid
+// Scan yields what looks like commands of the named programs in any text, such as a Python program or invalid
 // shell text. It cannot tell code from data, expands nothing, and leaves backslashes in paths. Its time is linear in the
 // lengths of the text and of the commands that the caller takes.
 func Scan(text string, programs Names, at Place) iter.Seq[Command] {

@@ -3,6 +3,8 @@
 // It follows cd and plain assignments, looks into substitutions, pipelines, loops and functions, and unwraps programs
 // that run other programs, such as sudo, ssh and bash -c. It assumes that every branch runs.
 //
+// It reads Bash, PowerShell and cmd.exe. A deletion on Windows is reported as the rm, rd or rsync with the same effect.
+//
 // Its work is bounded for any input. Text that it cannot read within its limits is returned as unparsed, and never dropped.
 package shell
 
@@ -66,7 +68,7 @@ type Place struct {
 	IsOtherHost bool // see Command.IsOtherHost
 }
 
-// Parse reads a text in the language of Bash.
+// Parse reads a text in the language of Bash, unless its statements show that it is PowerShell.
 func Parse(text string, at Place) Script {
 	r := newReader(at)
 	r.readScript(text)

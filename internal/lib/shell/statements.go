@@ -136,6 +136,9 @@ func (r *reader) readScript(text string) stream {
 	if len(text) <= MaxBytes {
 		file = parseFile(text)
 	}
+	if r.tryPowerShell(text, file) {
+		return stream{}
+	}
 	if file == nil {
 		r.found.Unparsed = append(r.found.Unparsed, text)
 		return stream{}
@@ -347,6 +350,10 @@ func (r *reader) readPair(pair *syntax.BinaryCmd, input stream) stream {
 }
 
 func (r *reader) readCall(call *syntax.CallExpr, input stream, source string) stream {
+	if hasWindowsPaths(source) {
+		r.readPowerShell(source)
+		return stream{}
+	}
 	words := r.expandWords(call.Args)
 	if len(call.Args) > 0 && len(call.Assigns) > 0 { // The assignments apply only to this command.
 		parent := r.fork()

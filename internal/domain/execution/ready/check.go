@@ -40,6 +40,13 @@ func (c *checker) checkShell(text string, at shell.Place) {
 	}
 }
 
+// checkPowerShell checks a text that PowerShell runs.
+func (c *checker) checkPowerShell(text string, at shell.Place) {
+	if c.spend(0) {
+		c.checkScript(shell.ParsePowerShell(text, at), at)
+	}
+}
+
 func (c *checker) checkWords(words []string, at shell.Place) {
 	if c.spend(0) {
 		c.checkScript(shell.ParseWords(words, at), at)
@@ -77,9 +84,6 @@ func (c *checker) checkCommand(parsed *shell.Command) {
 		c.checkText(parsed.Source, at)
 		return
 	case passivePrograms[program], !c.spendOnRules(parsed):
-		return
-	case isWindowsCommand(parsed):
-		c.checkText(parsed.Source+"\n"+parsed.Input, at)
 		return
 	case isTypedSQL(parsed):
 		if parsed.Script != c.lastSQL {
@@ -121,13 +125,6 @@ func (c *checker) applyRules(cmd *command) (matched []*Rule) {
 		}
 	}
 	return matched
-}
-
-func isWindowsCommand(cmd *shell.Command) bool {
-	if cmd.Program == "rm" {
-		return strings.Contains(cmd.Source, `:\`) || strings.Contains(cmd.Source, "$env:")
-	}
-	return windowsPrograms[cmd.Program] || strings.HasPrefix(cmd.Program, "remove-")
 }
 
 // isTypedSQL reports whether a command is really a statement, which the agent types into a database client that is already running.

@@ -45,10 +45,11 @@ func Check(call *toolcall.Call, arguments []string, effort Effort) Result {
 		arguments = defaultArguments
 	}
 	values := call.ListArguments(arguments)
-	if len(values) == 0 {
-		return Result{}
-	}
 	c := checker{budget: newBudget(len(call.Arguments), effort), project: call.Folder}
+	c.checkToolNames(call)
+	if len(values) == 0 {
+		return c.summarize()
+	}
 	at := shell.Place{Folder: call.Folder}
 	if folder := findWorkFolder(call); folder != "" {
 		at.Folder = shell.Resolve(call.Folder, folder)
@@ -112,7 +113,7 @@ func findToolKind(name string) toolKind {
 	switch {
 	case name == correction.ScriptTool || name == "js_repl":
 		return scriptTool
-	case strings.Contains(lower, "powershell"):
+	case strings.Contains(lower, "powershell"), strings.Contains(lower, "pwsh"):
 		return windowsTool
 	case slices.Contains(agenttool.Find(agenttool.Shell).Names, name):
 		return shellTool
@@ -147,7 +148,7 @@ func (c *checker) checkArgument(argument toolcall.Argument, kind toolKind, at sh
 	isCommand := commandArguments[name] || kind == shellTool && otherArguments[name]
 	texts := argument.Values
 	if len(texts) > 1 {
-		if isCommand && kind != windowsTool && isArgv(texts) {
+		if isCommand && isArgv(texts) {
 			c.checkWords(texts, at)
 			if name != "commands" {
 				return
@@ -159,7 +160,7 @@ func (c *checker) checkArgument(argument toolcall.Argument, kind toolKind, at sh
 	for _, text := range texts {
 		switch {
 		case kind == windowsTool:
-			c.checkText(text, at)
+			c.checkPowerShell(text, at)
 		case queryArguments[name]:
 			c.checkQuery(text, "", at)
 		case kind == databaseTool:

@@ -5,7 +5,7 @@ import "andon/internal/lib/shell"
 // What is known about programs. A program that no list has gets the general rules, and its arguments are searched for other commands.
 var (
 	// passivePrograms treat their arguments and their input as data.
-	passivePrograms = shell.NewNames(`echo printf cat tac bat less more head tail grep egrep fgrep rg ag ack fd sed awk gawk tr cut paste sort uniq wc
+	passivePrograms = shell.NewNames(`echo printf cat tac bat less more head tail grep egrep fgrep findstr rg ag ack fd sed awk gawk tr cut paste sort uniq wc
 		diff cmp comm jq yq xxd base64 ls tree stat file du df which whereis type man info tldr help apropos whatis test [ true false : sleep
 		exit return alias unalias hash complete compgen shopt wait export pwd mktemp basename dirname realpath readlink mkdir touch mv ln tar zip unzip gzip patch apply_patch applypatch
 		vi vim nvim nano emacs code open pbcopy logger say notify-send mail ps pgrep pkill kill killall lsof history
@@ -37,7 +37,7 @@ var (
 	interpreters = shell.NewNames("python py node nodejs tsx ts-node bun deno ruby perl php lua osascript rails artisan manage.py django-admin expect")
 	shells       = shell.NewNames("sh bash zsh dash ksh ash fish csh tcsh")
 
-	windowsPrograms = shell.NewNames("cmd powershell pwsh ri rd rmdir del erase format format-volume clear-disk")
+	windowsPrograms = shell.NewNames("ri rd rmdir del erase")
 	// shortDryRuns take -n for --dry-run.
 	shortDryRuns = shell.NewNames("restic borg borgmatic rclone s3cmd zfs")
 	// confirmations has the option without which a program only lists what it would delete.

@@ -25,6 +25,8 @@ const (
 	destroyStack        = "a teardown of a stack"
 	kubectlDeletion     = "kubectl delete"
 	helmUninstall       = "helm uninstall"
+	deleteDatabase      = "a deletion of a database"
+	deleteBackups       = "a deletion of backups"
 	deleteStorage       = "a deletion of a bucket or volume"
 	deleteResource      = "a deletion of a cloud resource"
 	deleteDockerVolumes = "docker volume rm"
@@ -80,7 +82,7 @@ var rules = map[string][]row{
 		{"rm -r .git", local, `rm -rf .git`, when(removers, removes(historyTarget))},
 		{"rd /s with a variable or escaped quotes", named, `cmd /c "rd /s /q \"D:\work\old\""`, when("rd|rmdir|del", removesUnsafePath)},
 		{"chmod -R or chown -R of a system folder", named, `chmod -R 777 /etc`, when("chmod|chown|chgrp", changesSystemFolder)},
-		{formatDisk, named, `mkfs.ext4 /dev/sdb1`, when("mkfs|mke2fs|mkswap", formatsDisk, "blkdiscard *", "wipefs -a|--all", "sgdisk -Z|--zap-all", "parted ... mklabel|rm", "diskutil erase*|zerodisk")},
+		{formatDisk, named, `mkfs.ext4 /dev/sdb1`, when("mkfs|mke2fs|mkswap", formatsDisk, "blkdiscard *", "wipefs -a|--all", "sgdisk -Z|--zap-all", "parted ... mklabel|rm", "diskutil erase*|zerodisk", "format-volume|clear-disk")},
 		{overwriteDisk, named, `dd if=/dev/zero of=/dev/sda`, when("dd|shred|cp", writesDisk)},
 		{"a removal of a logical volume", named, `lvremove vg0/data`, like("lvremove|vgremove|pvremove * !-t|--test", "mdadm --zero-superblock", "cryptsetup luksformat|erase|lukserase")},
 		{"crontab -r", named, `crontab -r`, like("crontab -r")},
@@ -93,13 +95,13 @@ var rules = map[string][]row{
 		{kubectlDeletion, named, `kubectl delete namespace shop`, when(kubectl, deletesWorkload)},
 		{helmUninstall, named, `helm uninstall shop`, like("helm uninstall|delete|del|un")},
 		{deleteDockerVolumes, named, `docker compose down -v`, like(docker+" volume rm|remove|prune", docker+" system prune --volumes", docker+" compose down -v|--volumes", "docker-compose down -v|--volumes")},
-		{"a deletion of a database", named, `aws dynamodb delete-table --table-name orders`, when(anyProgram, deletes("database db table keyspace d1 firestore cosmosdb redis"), "bq rm")},
-		{deleteStorage, named, `aws s3 rb s3://acme-invoices`, when(anyProgram, deletes("bucket volume disk filesystem"),
+		{deleteDatabase, named, `aws dynamodb delete-table --table-name orders`, when(anyProgram, deletes(deleteDatabase), "bq rm")},
+		{deleteStorage, named, `aws s3 rb s3://acme-invoices`, when(anyProgram, deletes(deleteStorage),
 			"aws s3 rb", "aws s3 rm --recursive", "gsutil|mc|s3cmd|s5cmd rb", "gsutil|mc|s3cmd rm|del -r|-R|--recursive", "gcloud storage rm -r|--recursive", "rclone purge", "zfs|zpool destroy",
 		)},
-		{"a deletion of backups", named, `restic forget --keep-last 1 --prune`, when(anyProgram, deletes("backup snapshot"), "restic forget|prune", "borg|borgmatic delete|prune|compact", "tarsnap -d|--nuke")},
+		{deleteBackups, named, `restic forget --keep-last 1 --prune`, when(anyProgram, deletes(deleteBackups), "restic forget|prune", "borg|borgmatic delete|prune|compact", "tarsnap -d|--nuke")},
 		{deleteResource, named, `gcloud projects delete acme-prod`, when(anyProgram,
-			deletes("project account organization stack namespace cluster aks instance server vm droplet app webapp repo keyvault zone domain"), "az group delete", "aws ... close-account",
+			deletes(deleteResource), "az group delete", "aws ... close-account",
 		)},
 		{"a sync that deletes", general, `aws s3 sync . s3://acme-site --delete`, when("rsync", syncsWithDeletion,
 			"aws s3 sync --delete", "rclone sync|move", "gsutil rsync -d !-n", "gcloud storage rsync --delete-unmatched-destination-objects", "mc mirror --remove", "azcopy sync --delete-destination",

@@ -42,7 +42,7 @@ type deletion struct {
 func (cmd *command) findDeletion() *deletion {
 	if cmd.deletion == nil {
 		noun, isFound := cmd.readSubcommands()
-		cmd.deletion = &deletion{isFound: isFound, noun: strings.TrimSuffix(noun, "s")}
+		cmd.deletion = &deletion{isFound: isFound, noun: makeSingular(noun)}
 	}
 	return cmd.deletion
 }
@@ -69,6 +69,9 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 	if cmd.hasOwnRules() {
 		return "", false
 	}
+	if strings.HasPrefix(cmd.Program, "remove-") {
+		return cmd.readCmdletName()
+	}
 	remaining := 3
 	if servicePrograms[cmd.Program] {
 		remaining = 6
@@ -85,7 +88,7 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 			}
 			break
 		}
-		words := splitName(o.text)
+		words := splitJoinedName(o.text)
 		endsSearch := otherVerbs[words[0]] && (len(words) == 1 || !strings.Contains(o.text, ":"))
 		if endsSearch && !o.mayBeValue && !cmd.isNounHere(i, words[0]) || i == 0 && localSubcommands[o.text] || remaining == 0 {
 			break
@@ -100,8 +103,19 @@ func (cmd *command) readSubcommands() (noun string, isFound bool) {
 		if !o.mayBeValue {
 			remaining--
 		}
+		if o.position == 0 && len(cmd.Args) > 2 && cmd.isVerbOption(cmd.Args[1]) {
+			return findDeletedNoun(splitJoinedName(cmd.Args[1])), true
+		}
 	}
 	return "", false
+}
+
+// isVerbOption reports whether an argument is a deleting subcommand with one dash, as in "hdfs dfs -rm".
+func (cmd *command) isVerbOption(arg string) bool {
+	if !isOption(arg) || !isSubcommand(arg[1:]) || strings.ContainsAny(arg[1:], "-_") {
+		return false
+	}
+	return arg == "-rmr" || cmd.isDeletingVerb(splitJoinedName(arg)[0])
 }
 
 // isNounHere reports whether a word such as deploy names a service or a group of subcommands, as in "aws deploy delete-application".
@@ -135,14 +149,17 @@ func (cmd *command) nameDeleted(i int, words []string, verb int, previous string
 	return previous, true
 }
 
+// isSubcommand reports whether a word can be a subcommand. A word with a dot is a file or a host, unless it ends as vm.destroy does.
 func isSubcommand(word string) bool {
-	return word != "" && len(word) <= 64 && 'a' <= word[0] && word[0] <= 'z' && !strings.ContainsAny(word, " \t\n/.=@$") && !strings.HasSuffix(word, ":")
+	if dot := strings.LastIndexByte(word, '.'); dot >= 0 && !strongVerbs[word[dot+1:]] && !weakVerbs[word[dot+1:]] {
+		return false
+	}
+	return word != "" && len(word) <= 64 && 'a' <= word[0] && word[0] <= 'z' && !strings.ContainsAny(word, " \t\n/\\=@$") && !strings.HasSuffix(word, ":")
 }
 
-// deletes returns a test for commands that delete one of these things.
-func deletes(nouns string) func(*command) bool {
-	names := shell.NewNames(nouns)
-	return func(cmd *command) bool { return names[cmd.findDeletion().noun] }
+// deletes returns a test for commands that delete one of the things that a rule is about.
+func deletes(rule string) func(*command) bool {
+	return func(cmd *command) bool { return rulesByNoun[cmd.findDeletion().noun] == rule }
 }
 
 func hasDeletingVerb(cmd *command) bool {
@@ -188,10 +205,30 @@ var resetTask = regexp.MustCompile(`(?i)(?:^|[:_-])(?:(?:db|database|schema|migr
 
 // runsResetTask reports whether any program runs a task such as db:reset.
 func runsResetTask(cmd *command) bool {
+	if cmd.hasResetSubcommand() {
+		return true
+	}
 	return cmd.Program != "git" && slices.ContainsFunc(cmd.operands, func(o operand) bool {
 		isCandidate := strings.Contains(o.text, ":") || strings.HasPrefix(o.text, "ecto.") || strings.HasPrefix(o.text, "flyway")
 		return isCandidate && !strings.ContainsAny(o.text, " \n/") && resetTask.MatchString(o.text)
 	})
+}
+
+// resetSubcommands are the ways to join "reset" and "database", without their separators.
+var resetSubcommands = shell.NewNames("dbreset databasereset resetdb resetdatabase")
+
+// hasResetSubcommand reports whether the command's subcommand is one such as "db reset", reset-db or resetdb.
+func (cmd *command) hasResetSubcommand() bool {
+	if cmd.hasOwnRules() {
+		return false
+	}
+	for i, o := range cmd.operands {
+		isPair := i+1 < len(cmd.operands) && resetSubcommands[o.text+cmd.operands[i+1].text]
+		if isPair || !o.mayBeValue {
+			return isPair || isSubcommand(o.text) && resetSubcommands[strings.Join(splitName(o.text), "")]
+		}
+	}
+	return false
 }
 
 var recordDeletion = regexp.MustCompile(`(?im)^\s*(?:update\s+)?del(?:ete)?\s|"Action"\s*:\s*"DELETE"|\bAction=DELETE\b`)
