@@ -7,7 +7,6 @@ package refusal
 import (
 	"bytes"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 )
 
@@ -20,10 +19,12 @@ func Matches(text []byte) bool {
 	var buffer [2*MaxBytes + 2]byte // A byte can become a word with its space.
 	rest := appendWords(buffer[:0], text)
 	for len(rest) > 0 {
-		if startsWithAny(rest, refusals) && !startsWithAny(rest, exceptions) {
+		end := bytes.IndexByte(rest, ' ')
+		candidates := refusalsByFirstWord[string(rest[:end])]
+		if startsWithAny(rest, candidates) && !startsWithAny(rest, exceptions) {
 			return true
 		}
-		rest = rest[bytes.IndexByte(rest, ' ')+1:]
+		rest = rest[end+1:]
 	}
 	return false
 }
@@ -46,14 +47,16 @@ func appendWords(words, text []byte) []byte {
 			if char == closingQuote {
 				closingQuote = 0
 			}
-		case char < utf8.RuneSelf && (unicode.IsLetter(char) || unicode.IsDigit(char)):
-			words = append(words, byte(unicode.ToLower(char)))
+		case 'a' <= char && char <= 'z' || '0' <= char && char <= '9':
+			words = append(words, byte(char))
+		case 'A' <= char && char <= 'Z':
+			words = append(words, byte(char-'A'+'a'))
 		case char == '\'' || char == '’':
 		case char == '“':
 			closingQuote = '”'
 		case !isJSON && (char == '"' || char == '`'):
 			closingQuote = char
-		case strings.ContainsRune(".!?:;", char):
+		case char == '.' || char == '!' || char == '?' || char == ':' || char == ';':
 			words = append(endWord(words), '.', ' ')
 		default:
 			words = endWord(words)
@@ -87,6 +90,21 @@ func newPhrase(parts ...string) phrase {
 		}
 	}
 	return result
+}
+
+// refusalsByFirstWord lets Matches pass over most words with one lookup.
+var refusalsByFirstWord = indexPhrases(refusals)
+
+// indexPhrases groups phrases by their first word, so their first part must not be optional.
+func indexPhrases(phrases []phrase) map[string][]phrase {
+	index := map[string][]phrase{}
+	for _, parts := range phrases {
+		for _, opening := range parts[0] {
+			word, _, _ := strings.Cut(opening, " ")
+			index[word] = append(index[word], append(phrase{{opening}}, parts[1:]...))
+		}
+	}
+	return index
 }
 
 // startsWithAny reports whether words start with one of the phrases.
