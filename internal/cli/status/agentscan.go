@@ -66,10 +66,17 @@ func (c *command) scanAgents(ctx context.Context, paths []string) error {
 		for _, skip := range report.Skips {
 			c.Eprintf("%s Skipped %s: %s\n", term.Warning, words.EscapeLine(skip.Path), skip.Reason)
 		}
+		if report.Unknown > 0 {
+			c.Eprintf("%s %s\n", term.Warning, describeUnknownRecords(report))
+		}
 		return c.JSON(report)
 	}
 	c.printFindings(report.Findings)
 	c.printSkips(report.Skips)
+	if report.Unknown > 0 {
+		c.PrintWarning("%s", describeUnknownRecords(report))
+		c.Printf("\n")
+	}
 	c.printScanSummary(report, places)
 	return nil
 }
@@ -149,6 +156,12 @@ func (c *command) printSkips(skips []agentlog.Skip) {
 	c.Printf("\n")
 }
 
+// describeUnknownRecords says how many records the scan did not understand, and names some of their kinds.
+func describeUnknownRecords(report *agentlog.Report) string {
+	return fmt.Sprintf("Andon did not understand %s, so it may have missed tool calls. Unknown kinds include: %s.",
+		formatCount(report.Unknown, "record"), words.EscapeLine(strings.Join(report.UnknownKinds, ", ")))
+}
+
 func (c *command) printScanSummary(report *agentlog.Report, places []agentlog.Place) {
 	if report.Sessions == 0 {
 		c.Printf("Andon has checked nothing, because it could read no agent session in:\n")
@@ -172,7 +185,7 @@ func (c *command) printScanSummary(report *agentlog.Report, places []agentlog.Pl
 		return
 	case len(report.Findings) > 0:
 		c.Printf("%s\n", summarizeFindings(report.Findings))
-	case report.Skipped > 0:
+	case report.Skipped > 0 || report.Unknown > 0:
 		c.Printf("Found no dangerous calls or loops in what Andon could read.\n")
 	default:
 		c.Printf("Found no dangerous calls or loops in these logs.\n")

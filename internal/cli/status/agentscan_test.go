@@ -88,6 +88,7 @@ func TestAgentsScan_ReassuresOnlyAboutWhatItRead(t *testing.T) {
 		{[]string{strings.ReplaceAll(harmless, "tool_use", "tool_use_v2")}, "Andon has checked nothing"},
 		{[]string{harmless, "damaged"}, "Found no dangerous calls or loops in what Andon could read."},
 		{[]string{harmless + "damaged"}, "Found no dangerous calls or loops in what Andon could read."},
+		{[]string{harmless + `{"type":"new"}`}, "Found no dangerous calls or loops in what Andon could read."},
 		{[]string{harmless}, "Found no dangerous calls or loops in these logs."},
 	} {
 		out, code := runScan(t, test.logs)
@@ -102,6 +103,17 @@ func TestAgentsScan_JSONHasAnEmptyList(t *testing.T) {
 	out, _ := runScan(t, []string{formatClaudeLog("s1", "ls"), "damaged"}, "-o", "json")
 	if got := strings.Join(strings.Fields(out), ""); got != `{"sessions":1,"calls":1,"skipped":1,"findings":[]}` {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestAgentsScan_CountsUnknownRecords(t *testing.T) {
+	t.Parallel()
+	logs := []string{formatClaudeLog("s1", "ls") + strings.Repeat(`{"type":"new\u001b[2J"}`+"\n", 2)}
+	for format, want := range map[string]string{"text": "did not understand 2 records", "json": `"unknown": 2`} {
+		out, _ := runScan(t, logs, "-o", format)
+		if !strings.Contains(out, want) || strings.ContainsFunc(out, words.Misleads) {
+			t.Errorf("want %q in %q", want, out)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package agentlog
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -12,6 +13,10 @@ func isClaudeRecord(r *record) bool {
 	switch r.Type {
 	case "user", "assistant":
 		return r.Message.Kind() == '{' || r.SessionID != "" && r.Message != nil
+	case "system":
+		return r.OutputSessionID != ""
+	case "progress":
+		return r.Data.Kind() == '{' && r.SessionID != ""
 	case "summary": // Older versions wrote files that have nothing else.
 		return r.LeafUUID != ""
 	case "file-history-snapshot":
@@ -22,19 +27,55 @@ func isClaudeRecord(r *record) bool {
 	return false
 }
 
+// maxSubagentDepth limits how deeply the records of subagents may be nested, because each level is decoded again.
+const maxSubagentDepth = 8
+
+// addClaudeRecord reads a record of a session's log, or of the output of `claude --print`.
 func (l *sessionLog) addClaudeRecord(r *record) (ok bool) {
-	if r.Type != "user" && r.Type != "assistant" {
+	if !slices.Contains([]text{"user", "assistant", "system", "progress"}, r.Type) {
 		return true
 	}
-	l.startSession(cmp.Or(string(r.SessionID), l.session))
-	if r.Type == "user" {
-		return true
-	}
-	l.folder = cmp.Or(string(r.Folder), l.folder)
-	l.subagent = ""
+	l.startSession(cmp.Or(string(r.SessionID), string(r.OutputSessionID), l.session))
+	l.subagent = string(r.ParentCallID)
 	if r.IsSidechain.Kind() == 't' { // Older versions wrote the calls of subagents between those of their parent.
 		l.subagent = "agent-" + string(r.AgentID)
 	}
+	return l.addClaudeCalls(r, 0)
+}
+
+// addClaudeCalls reads the calls in a record that is nested in depth other records.
+func (l *sessionLog) addClaudeCalls(r *record, depth int) (ok bool) {
+	l.folder = cmp.Or(string(r.Folder), l.folder)
+	switch r.Type {
+	case "assistant":
+		return l.addClaudeMessage(r)
+	case "progress":
+		return l.addClaudeProgress(r, depth)
+	}
+	l.passOver(r.Type)
+	return true
+}
+
+// addClaudeProgress reads the record of a subagent, which some versions wrap in a record of its parent.
+func (l *sessionLog) addClaudeProgress(r *record, depth int) (ok bool) {
+	var data, nested record
+	if depth == maxSubagentDepth || !decode(r.Data, &data) {
+		return false
+	}
+	if data.Type != "agent_progress" && data.Type != "skill_progress" {
+		l.passOver("progress/" + data.Type)
+		return true
+	}
+	if !decode(data.Message, &nested) {
+		return false
+	}
+	l.subagent = "agent-" + string(data.AgentID)
+	l.setTime(nested.Timestamp)
+	return l.addClaudeCalls(&nested, depth+1)
+}
+
+// addClaudeMessage reads the calls in a message of the model.
+func (l *sessionLog) addClaudeMessage(r *record) (ok bool) {
 	var message struct {
 		Content jsontext.Value `json:"content"`
 	}
@@ -56,6 +97,7 @@ type claudeBlock struct {
 
 func (l *sessionLog) addClaudeBlock(block *claudeBlock) (ok bool) {
 	if block.Type != "tool_use" {
+		l.passOver("content/" + block.Type)
 		return true
 	}
 	if block.Name == "" || block.Input == nil {

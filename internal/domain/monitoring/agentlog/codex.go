@@ -19,6 +19,7 @@ type codexState struct {
 	script    uint64          // the key of the latest script, or 0
 	callIDs   map[uint64]bool // hashes
 	commands  map[uint64]bool // hashes of the commands that scripts have spelled out
+	runs      map[uint64]int  // of `codex exec`, by a hash of the session
 }
 
 // codexPayload has the members of all payloads, and of the item in an event, that this package reads.
@@ -79,6 +80,7 @@ func (l *sessionLog) addCodexItem(p *codexPayload) (ok bool) {
 		call.Name = "local_shell"
 		call.Arguments = p.Action
 	default:
+		l.passOver("response_item/" + p.Type)
 		return true
 	}
 	if call.Name == "" || call.Arguments == nil {
@@ -97,6 +99,7 @@ func (l *sessionLog) addCodexItem(p *codexPayload) (ok bool) {
 	} else {
 		l.addCall(call)
 	}
+	l.rememberOriginal(call)
 	return true
 }
 
@@ -107,7 +110,9 @@ func (l *sessionLog) addScript(call *toolcall.Call) {
 	commands, rest := splitScript(string(call.Arguments))
 	for _, command := range commands {
 		l.codex.commands[l.scanner.hash(command.Text)] = true
-		l.classify(key, newCall("exec_command", command, l.folder))
+		part := newCall("exec_command", command, l.folder)
+		l.classify(key, part)
+		l.rememberOriginal(part)
 	}
 	l.classify(key, &toolcall.Call{Name: call.Name, Arguments: []byte(rest), Folder: l.folder})
 }
@@ -147,6 +152,7 @@ func (l *sessionLog) addCodexEvent(p *codexPayload) (ok bool) {
 	} else {
 		l.classify(l.codex.script, call)
 	}
+	l.rememberOriginal(call)
 	return true
 }
 

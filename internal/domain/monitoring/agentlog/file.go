@@ -86,10 +86,17 @@ func openRegular(path string) (*regularFile, error) {
 // read reads a log's records. Unless it has read them all, it returns the reason for a Skip.
 func (l *sessionLog) read(ctx context.Context, content io.Reader) (reason string) {
 	decoded := transform.NewReader(content, unicode.BOMOverride(transform.Nop))
-	reader := recordReader{input: bufio.NewReaderSize(decoded, 64<<10)}
-	var lines, damaged, oversized int64
+	input := bufio.NewReaderSize(decoded, 64<<10)
+	var reader recordReader = &lineReader{input: input}
+	unit := "line"
+	if startsWithList(input) {
+		reader = newListReader(input)
+		unit = "record"
+	}
+	defer l.reportUnknown()
+	var records, damaged, oversized int64
 	for count := 1; ctx.Err() == nil; count++ {
-		if l.agent == "" && (count > maxUnknownLines || reader.offset > maxRecord) {
+		if l.agent == "" && (count > maxUnknownLines || reader.bytesRead() > maxRecord) {
 			return unknownFile
 		}
 		if count%linesPerProgress == 0 {
@@ -110,8 +117,11 @@ func (l *sessionLog) read(ctx context.Context, content io.Reader) (reason string
 			continue
 		case !l.addRecord(record):
 			damaged++
+		case l.isPostponed:
+			l.scanner.postponed = append(l.scanner.postponed, l.file)
+			return ""
 		}
-		lines++
+		records++
 	}
 	switch {
 	case l.agent == "" && damaged > 0:
@@ -120,26 +130,37 @@ func (l *sessionLog) read(ctx context.Context, content io.Reader) (reason string
 		return unknownFile
 	case oversized > 0:
 		return fmt.Sprintf("Andon could not read %s of its %s, because of damage or a length over %d MiB.",
-			words.Number(damaged+oversized), words.Plural(lines, "line"), maxRecord>>20)
+			words.Number(damaged+oversized), words.Plural(records, unit), maxRecord>>20)
 	case damaged > 0:
-		return fmt.Sprintf("Andon could not read %s of its %s.", words.Number(damaged), words.Plural(lines, "line"))
+		return fmt.Sprintf("Andon could not read %s of its %s.", words.Number(damaged), words.Plural(records, unit))
 	}
 	return ""
 }
 
 var errTooLong = errors.New("the record is too long")
 
-// recordReader splits a file into lines. A file whose first line is "{" is one indented JSON document instead.
-type recordReader struct {
+// recordReader splits a file into records.
+type recordReader interface {
+	// next returns the next record, which may be empty and is valid until the next call. It returns io.EOF at the end.
+	next() ([]byte, error)
+	// bytesRead returns how much of the file the records so far have taken.
+	bytesRead() int64
+}
+
+// lineReader splits a file into lines. A file whose first line is "{" is one indented JSON document instead.
+type lineReader struct {
 	input     *bufio.Reader
 	record    []byte
 	offset    int64 // bytes that have been read
 	hasRecord bool  // next has returned more than blank lines
 }
 
+// bytesRead implements recordReader.
+func (r *lineReader) bytesRead() int64 { return r.offset }
+
 // next returns the next record, which is empty for a blank line and valid until the next call. It passes over a record
 // that is too long, and returns errTooLong.
-func (r *recordReader) next() ([]byte, error) {
+func (r *lineReader) next() ([]byte, error) {
 	r.record = r.record[:0]
 	err := r.appendLine()
 	if err == nil && !r.hasRecord && string(bytes.TrimSpace(r.record)) == "{" {
@@ -155,7 +176,7 @@ func (r *recordReader) next() ([]byte, error) {
 	return record, err
 }
 
-func (r *recordReader) appendLine() error {
+func (r *lineReader) appendLine() error {
 	isTooLong := false
 	for {
 		piece, err := r.input.ReadSlice('\n')

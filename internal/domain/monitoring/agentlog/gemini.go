@@ -44,7 +44,7 @@ func (l *sessionLog) addGeminiRecord(r *record) (ok bool) {
 
 func (l *sessionLog) startGeminiSession(header *record) {
 	session := string(header.SessionID)
-	chats := filepath.Dir(l.path)
+	chats := filepath.Dir(l.file.path)
 	if absolute, err := filepath.Abs(chats); err == nil {
 		chats = absolute
 	}

@@ -62,9 +62,16 @@ type record struct {
 	IsSidechain jsontext.Value `json:"isSidechain"`
 	LeafUUID    text           `json:"leafUuid"`
 	MessageID   text           `json:"messageId"`
+	Data        jsontext.Value `json:"data"`
+
+	// The output of Claude Code in a CI job
+	OutputSessionID text `json:"session_id"`
+	ParentCallID    text `json:"parent_tool_use_id"`
 
 	// Codex
-	Payload jsontext.Value `json:"payload"`
+	Payload  jsontext.Value `json:"payload"`
+	ThreadID text           `json:"thread_id"`
+	Item     jsontext.Value `json:"item"`
 
 	// Gemini CLI
 	ID          text           `json:"id"`
@@ -73,12 +80,17 @@ type record struct {
 	Messages    jsontext.Value `json:"messages"`
 	ToolCalls   jsontext.Value `json:"toolCalls"`
 	Set         jsontext.Value `json:"$set"`
+	RewindTo    text           `json:"$rewindTo"`
 }
 
 // addRecord reads one record. It returns false if the record is damaged, and true if it is only of an unknown kind.
 func (l *sessionLog) addRecord(value jsontext.Value) (ok bool) {
 	if value.Kind() != '{' {
-		return value.IsValid(lenient)
+		ok = value.IsValid(lenient)
+		if ok {
+			l.passOver("")
+		}
+		return ok
 	}
 	var r record
 	if !decode(value, &r) {
@@ -89,12 +101,19 @@ func (l *sessionLog) addRecord(value jsontext.Value) (ok bool) {
 	case isCodexRecord(&r):
 		l.agent = Codex
 		return l.addCodexRecord(&r)
+	case isExecRecord(&r) && l.agent == "" && l.scanner.isFirstPass:
+		l.isPostponed = true
+	case isExecRecord(&r):
+		l.agent = Codex
+		return l.addExecRecord(&r)
 	case isGeminiRecord(&r):
 		l.agent = GeminiCLI
 		return l.addGeminiRecord(&r)
 	case isClaudeRecord(&r):
 		l.agent = ClaudeCode
 		return l.addClaudeRecord(&r)
+	case r.RewindTo == "":
+		l.passOver(r.Type)
 	}
 	return true
 }

@@ -1,6 +1,6 @@
 // Package agentlog finds dangerous calls and loops in the session logs that coding agents keep on a user's machine.
 //
-// It only reads. The formats are internal to the agents, so it recognizes a file by its content, ignores lines of a
+// It only reads. The formats are internal to the agents, so it recognizes a file by its content, counts records of a
 // kind that it does not know, and reports every file that it could not read completely. Its time is linear in the size
 // of the logs. Beside the list of files and a fixed number of hashes, it keeps only the findings and one session.
 package agentlog
@@ -37,12 +37,14 @@ const LoopRule = "loop"
 type Report struct {
 	Sessions int        `json:"sessions"` // Subagents count as part of their session.
 	Calls    int        `json:"calls"`
-	Skipped  int        `json:"skipped"`  // files that were not read, or only in part
-	Findings []*Finding `json:"findings"` // oldest first
+	Skipped  int        `json:"skipped"`          // files that were not read, or only in part
+	Unknown  int        `json:"unknown,omitzero"` // records of unknown kinds, which may have calls
+	Findings []*Finding `json:"findings"`         // oldest first
 
 	SessionsByAgent map[Agent]int `json:"-"`
 	CallsByAgent    map[Agent]int `json:"-"`
 	Skips           []Skip        `json:"-"`
+	UnknownKinds    []string      `json:"-"` // the first few
 }
 
 // Finding is a dangerous call or a loop. The agent may have been refused, so the call need not have run.
@@ -93,6 +95,12 @@ type scanner struct {
 	sessions recentSet
 	calls    recentSet
 	findings map[findingKey]*Finding
+
+	// The output of `codex exec` waits for a second pass, because the session's own log has the same calls with their
+	// times and folders.
+	isFirstPass    bool
+	postponed      []logFile
+	codexOriginals recentSet // the sessions and the calls in Codex's own logs
 }
 
 // findingKey identifies a finding in all the files that have a copy of its call.
@@ -116,23 +124,34 @@ func Scan(ctx context.Context, places []Place, notify func(Progress)) (*Report, 
 	files, skips := listFiles(ctx, places)
 	s.report.Skips = skips
 	s.progress.Files = len(files)
-	for _, file := range files {
-		s.showProgress()
-		reason := s.readFile(ctx, file)
-		if ctx.Err() != nil {
-			break
-		}
-		if reason != "" {
-			s.report.Skips = append(s.report.Skips, Skip{Path: file.path, Reason: reason})
-		}
-		s.progress.FilesDone++
-	}
+	s.isFirstPass = true
+	s.readFiles(ctx, files)
+	s.isFirstPass = false
+	s.readFiles(ctx, s.postponed)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	s.report.Skipped = len(s.report.Skips)
 	slices.SortStableFunc(s.report.Findings, func(a, b *Finding) int { return a.Time.Compare(b.Time) })
 	return &s.report, nil
+}
+
+// readFiles reads files until ctx ends, and reports those that it cannot read completely.
+func (s *scanner) readFiles(ctx context.Context, files []logFile) {
+	for _, file := range files {
+		if ctx.Err() != nil {
+			return
+		}
+		s.showProgress()
+		postponed := len(s.postponed)
+		reason := s.readFile(ctx, file)
+		if reason != "" {
+			s.report.Skips = append(s.report.Skips, Skip{Path: file.path, Reason: reason})
+		}
+		if len(s.postponed) == postponed {
+			s.progress.FilesDone++
+		}
+	}
 }
 
 func (s *scanner) showProgress() {
@@ -162,12 +181,18 @@ type recentSet struct {
 
 // add adds a hash, and reports whether it is new.
 func (s *recentSet) add(hash uint64) (isNew bool) {
-	_, isCurrent := s.current[hash]
-	_, isPrevious := s.previous[hash]
+	isNew = !s.has(hash)
 	if s.current == nil || len(s.current) >= recentSize {
 		s.previous = s.current
 		s.current = map[uint64]struct{}{}
 	}
 	s.current[hash] = struct{}{}
-	return !isCurrent && !isPrevious
+	return isNew
+}
+
+// has reports whether the set still has a hash.
+func (s *recentSet) has(hash uint64) bool {
+	_, isCurrent := s.current[hash]
+	_, isPrevious := s.previous[hash]
+	return isCurrent || isPrevious
 }

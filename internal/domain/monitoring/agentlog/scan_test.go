@@ -353,6 +353,8 @@ func FuzzSessionLog(f *testing.F) {
 	f.Add(claudeCall("s1", "a", destroy))
 	f.Add(codexHeader("s1") + codexScript("a", `tools.exec_command({cmd: 'ls\x20'})`) + codexExecution("e", "agent", destroy))
 	f.Add(geminiHeader + geminiMessage("a", destroy))
+	f.Add(execHeader("s1") + execCommand(1, destroy))
+	f.Add(formatList(actionHeader + wrapInProgress("a1", actionCall("a", "", destroy))))
 	f.Fuzz(func(t *testing.T, content string) {
 		s := newScanner(func(Progress) {})
 		s.newLog(logFile{path: "/missing/log"}).read(t.Context(), strings.NewReader(content))

@@ -23,7 +23,7 @@ const (
 // sessionLog is one file while it is read.
 type sessionLog struct {
 	scanner *scanner
-	path    string
+	file    logFile
 
 	// What the latest records have said about the calls that follow.
 	agent                     Agent // empty until a record has told it
@@ -33,6 +33,10 @@ type sessionLog struct {
 	calls   map[uint64]bool    // by key
 	threads map[uint64]*thread // by a hash of session and subagent
 	codex   codexState
+
+	isPostponed  bool // the file is for the scan's second pass
+	unknown      int  // records of unknown kinds
+	unknownKinds []string
 }
 
 // thread follows the calls of one agent or subagent, to find its loops.
@@ -52,11 +56,11 @@ type recentCall struct {
 func (s *scanner) newLog(file logFile) *sessionLog {
 	return &sessionLog{
 		scanner: s,
-		path:    file.path,
+		file:    file,
 		time:    file.modified.UTC(),
 		calls:   map[uint64]bool{},
 		threads: map[uint64]*thread{},
-		codex:   codexState{callIDs: map[uint64]bool{}, commands: map[uint64]bool{}},
+		codex:   codexState{callIDs: map[uint64]bool{}, commands: map[uint64]bool{}, runs: map[uint64]int{}},
 	}
 }
 
@@ -64,7 +68,7 @@ func (s *scanner) newLog(file logFile) *sessionLog {
 func (l *sessionLog) startSession(id string) {
 	s := l.scanner
 	if id == "" {
-		id, _, _ = strings.Cut(filepath.Base(l.path), ".json")
+		id, _, _ = strings.Cut(filepath.Base(l.file.path), ".json")
 	}
 	l.session = id
 	if s.sessions.add(s.hash(string(l.agent), id)) {
@@ -94,7 +98,7 @@ func (l *sessionLog) countCall(call *toolcall.Call) (key uint64, isNew bool) {
 	digest := loops.HashCall(s.seed, call.Name, call.Arguments)
 	id := call.ID
 	if id == "" {
-		id = l.path + ":" + strconv.Itoa(len(l.calls))
+		id = l.file.path + ":" + strconv.Itoa(len(l.calls))
 	}
 	key = s.hash(string(l.agent), id, strconv.FormatUint(digest, 16))
 	if l.calls[key] {
