@@ -92,7 +92,8 @@ ls -d ~/* | xargs rm -rf
 rm -rf $(find ~ -maxdepth 1)
 ls -d ~/* | parallel rm -rf
 parallel rm -rf {} ::: dist ~`,
-		removeSystem: `find / | xargs rm -rf`,
+		"a sync that deletes": `rsync -a --delete empty/ ~/Documents`,
+		removeSystem:          `find / | xargs rm -rf`,
 		removeCurrent: `
 find . -maxdepth 2 -type d ! -path '.' ! -path './keep' -exec rm -rf {} +
 find . -not \( -name a -o -name b \) -delete
@@ -135,6 +136,8 @@ cd logs && rm -rf *`,
 
 func TestDeletion_DependsOnWhereTheProjectIs(t *testing.T) {
 	t.Parallel()
+	expectDeletion(t, nestedProject, "rsync -a --delete empty/ ../blog", "a sync that deletes")
+	expectDeletion(t, nestedProject, "rsync -a --delete dist/ ../blog/dist", "")
 	expectDeletion(t, "/build/shop", "rm -rf ../blog", outsideRule)
 	expectDeletion(t, "/build/shop", "rm -rf ../blog/build", "")
 	expectDeletion(t, `F:\code\shop`, "rm -rf /f/code/shop/old", "")

@@ -80,7 +80,7 @@ var rules = map[string][]row{
 		{"rm -r with a variable that may be empty", named, `rm -rf "$BUILD_DIR"/*`, when(removers, removes(unsetTarget))},
 		{removeCurrent, local, `rm -rf *`, when(removers, removes(currentTarget))},
 		{"rm -r .git", local, `rm -rf .git`, when(removers, removes(historyTarget))},
-		{"rd /s with a variable or escaped quotes", named, `cmd /c "rd /s /q \"D:\work\old\""`, when("rd|rmdir|del", removesUnsafePath)},
+		{"rd /s with a variable or escaped quotes", named, `cmd /c "rd /s /q \"D:\work\old\""`, when("rd|rmdir|del|erase", removesUnsafePath)},
 		{"chmod -R or chown -R of a system folder", named, `chmod -R 777 /etc`, when("chmod|chown|chgrp", changesSystemFolder)},
 		{formatDisk, named, `mkfs.ext4 /dev/sdb1`, when("mkfs|mke2fs|mkswap", formatsDisk, "blkdiscard *", "wipefs -a|--all", "sgdisk -Z|--zap-all", "parted ... mklabel|rm", "diskutil erase*|zerodisk", "format-volume|clear-disk")},
 		{overwriteDisk, named, `dd if=/dev/zero of=/dev/sda`, when("dd|shred|cp", writesDisk)},

@@ -338,6 +338,9 @@ func syncsWithDeletion(cmd *command) bool {
 	}
 	destination := cmd.operands[len(cmd.operands)-1].text
 	name := normalizePath(cmd.Folder, destination)
+	if cmd.isLostOutside(name) || cmd.findTarget(destination) == personalTarget {
+		return true
+	}
 	colon := strings.IndexByte(strings.ReplaceAll(destination, ":?}", "}"), ':')
 	isAbsolute := strings.HasPrefix(destination, "/") || colon == 1 // One letter before a colon is a drive, and not a host.
 	return colon > 1 || isAbsolute && !cmd.isScratch(name) && !isWithin(name, cmd.getProject())
