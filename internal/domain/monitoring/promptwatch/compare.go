@@ -11,7 +11,7 @@ import (
 type comparison struct {
 	*history
 	split
-	related sampleSet // the samples that resemble the newest, including outdated ones
+	related sampleSet // the samples that resemble the changed ones, including outdated ones
 
 	kept           map[order.PromptHash]bool // the lines that all samples of both sides have
 	added, removed []*item
@@ -19,10 +19,14 @@ type comparison struct {
 
 // compareSides returns the edit that a split shows, or nil if the difference is no edit.
 func (h *history) compareSides(s split) *comparison {
-	related, closely := h.findRelatives()
+	s.changed = h.dropStrays(s.changed)
+	if !s.changed.has(len(h.samples) - 1) {
+		return nil
+	}
+	related, closely := h.findRelatives(s.changed)
 	c := &comparison{history: h, split: s, related: related, kept: map[order.PromptHash]bool{}}
 	c.narrowSides()
-	if !c.changed.has(len(h.samples)-1) || c.changed.count() < minRepeats-maxStrays || c.computeChance() > maxChance {
+	if c.computeChance() > maxChance || c.earlier.count() < minEstablished && c.changed.count() < youngRepeats {
 		return nil
 	}
 	if c.earlier.intersect(closely).count() == 0 && !c.hasTakenOver() {
@@ -32,7 +36,7 @@ func (h *history) compareSides(s split) *comparison {
 		return nil
 	}
 	c.classifyLines()
-	if !c.discardVaryingLines() {
+	if c.isExplained() || !c.discardVaryingLines() {
 		return nil
 	}
 	c.compareTools()
@@ -44,7 +48,6 @@ func (h *history) compareSides(s split) *comparison {
 
 // narrowSides leaves only the earlier prompt that is most like the changed one.
 func (c *comparison) narrowSides() {
-	c.changed = c.dropStrays(c.changed.intersect(c.related))
 	c.earlier = c.earlier.intersect(c.related)
 	c.others = c.others.intersect(c.related)
 	for _, it := range c.ordered {
@@ -56,23 +59,55 @@ func (c *comparison) narrowSides() {
 	c.earlier = c.dropStrays(c.earlier)
 }
 
-// dropStrays removes the few samples that lack a line which all others have.
-func (c *comparison) dropStrays(set sampleSet) sampleSet {
-	size := set.count()
-	needed := size - min(maxStrays, size/10)
-	for _, it := range c.ordered {
-		if it.countIn(set) >= needed {
+// dropStrays removes the samples that lack a line which nearly all others have, if they are very few or long past.
+func (h *history) dropStrays(set sampleSet) sampleSet {
+	const recentSamples = 100
+	positions := slices.Collect(set.all())
+	if len(positions) == 0 {
+		return set
+	}
+	recent := set.keepFrom(positions[max(0, len(positions)-recentSamples)])
+	for _, it := range h.ordered {
+		strays := len(positions) - it.countIn(set)
+		if strays <= len(positions)/10 && (strays <= maxStrays || it.isInAll(recent)) {
 			set = set.intersect(it.samples)
 		}
 	}
 	return set
 }
 
+// isExplained reports whether the changed prompt comes from an edit that has been reported. Its real predecessor is
+// then outdated, and the earlier side is merely a similar prompt.
+func (c *comparison) isExplained() bool {
+	if c.hasReportedSample(c.changed) && !c.hasReportedSample(c.earlier) {
+		return true
+	}
+	outdated := c.related.subtract(c.current)
+	same := outdated
+	for _, it := range c.ordered {
+		if it.isInAll(c.changed) {
+			same = same.intersect(it.samples)
+		}
+	}
+	isInherited := func(it *item) bool { return it.countIn(outdated) > maxStrays }
+	return same.count() == 0 && slices.ContainsFunc(c.added, isInherited) && !c.hasTakenOver()
+}
+
+// hasReportedSample reports whether one of some samples has led to the report of a change.
+func (c *comparison) hasReportedSample(set sampleSet) bool {
+	for position := range set.all() {
+		if c.samples[position].isReported {
+			return true
+		}
+	}
+	return false
+}
+
 // isInAll reports whether all of some samples have the item.
 func (it *item) isInAll(set sampleSet) bool { return set.intersect(it.samples) == set }
 
 // countIn returns how many of some samples have the item.
-func (it *item) countIn(set sampleSet) int { return set.intersect(it.samples).count() }
+func (it *item) countIn(set sampleSet) int { return it.samples.countShared(&set) }
 
 // hasTakenOver reports whether the earlier prompt is no longer sent.
 func (c *comparison) hasTakenOver() bool {

@@ -41,6 +41,7 @@ type sample struct {
 	at         time.Time
 	prompt     order.PromptHash
 	user       uint8
+	isReported bool // It has led to the report of a change.
 	isOutdated bool // A reported change has replaced its prompt.
 }
 

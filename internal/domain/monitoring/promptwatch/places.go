@@ -123,10 +123,25 @@ func (c *comparison) isEditAt(at place, before, after filling, r *rivals) bool {
 		wasOptional := len(after.edited) == 0 && r.empty > maxStrays
 		becameVarying := len(after.edited) == 0 && after.most > 0
 		return !wasOptional && !becameVarying && len(r.values) <= maxValues && !slices.Contains(c.varying, at)
-	case before.least == after.least && before.most == after.most && (before.most <= maxSlotLines || before.least == before.most):
-		return true // The varying lines are all still there.
+	case c.earlier.count() < minEstablished:
+		return false // Too little is known about the varying lines here.
+	case before.most <= maxSlotLines || before.least == before.most:
+		return before.least == after.least && before.most == after.most // The varying lines are all still there.
 	}
-	return len(before.edited) > 0 && after.most > 0 && c.isAtEdge(at, after.edited)
+	return c.isEditBesideDocuments(at, before, after)
+}
+
+// isEditBesideDocuments decides for a place at which the number of varying lines says little.
+func (c *comparison) isEditBesideDocuments(at place, before, after filling) bool {
+	switch {
+	case after.most == 0 || !c.isAtEdge(at, after.edited):
+		return false
+	case len(before.edited) == 0:
+		return after.least >= before.least && c.hasTakenOver()
+	case len(after.edited) == 0:
+		return after.most <= before.most && c.earlier.count() >= 2*minRepeats
+	}
+	return true
 }
 
 // isAtEdge reports whether new lines are always together at the same end of a place, unlike a popular document.
@@ -187,10 +202,10 @@ func (c *comparison) mapRivals(places map[place]bool) map[place]*rivals {
 	return all
 }
 
-// addRival counts a line if it is regular. A line that never repeats belongs to another prompt's varying place.
+// addRival counts a line if it repeats. Any other belongs to a varying place of another prompt.
 func (c *comparison) addRival(r *rivals, line order.PromptHash) {
 	it := c.items[line]
-	if it != nil && it.countIn(c.earlier)+it.countIn(c.changed) == 0 {
+	if c.rare[line].count > 1 || it != nil && it.countIn(c.earlier)+it.countIn(c.changed) == 0 {
 		r.values[line] = true
 	}
 }

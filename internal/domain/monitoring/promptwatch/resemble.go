@@ -11,16 +11,17 @@ const (
 	near
 )
 
-// findRelatives returns the samples that resemble the newest at all, and those that resemble it closely.
-func (h *history) findRelatives() (related, closely sampleSet) {
+// findRelatives returns the samples that resemble a changed prompt at all, and those that resemble it closely. It
+// ignores the lines that vary among the changed samples.
+func (h *history) findRelatives(changed sampleSet) (related, closely sampleSet) {
 	newest := len(h.samples) - 1
 	sizes := make([]int, len(h.samples))
 	shared := make([]int, len(h.samples))
 	for _, it := range h.ordered {
-		if it.tool != "" {
+		isShared := it.isInAll(changed)
+		if it.tool != "" || !isShared && it.countIn(changed) > 0 {
 			continue
 		}
-		isShared := it.samples.has(newest)
 		for position := range it.samples.all() {
 			sizes[position]++
 			if isShared {
@@ -46,9 +47,9 @@ func rateLines(shared, a, b int) resemblance {
 	switch {
 	case a+b == 0: // Only their tools can differ.
 		return distant
-	case 10*shared >= 3*(a+b):
+	case 4*shared > a+b:
 		return near
-	case 4*shared >= a+b, shared > 0 && shared == min(a, b):
+	case 4*shared == a+b, shared > 0 && shared == min(a, b):
 		return distant
 	}
 	return unrelated

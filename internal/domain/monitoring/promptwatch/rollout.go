@@ -10,9 +10,8 @@ import (
 )
 
 const (
-	maxRollouts  = 8  // of one source
-	reportedKept = 16 // unchanged lines that a report names
-	runFactor    = 6  // A version has won when it has been alone for this many times as long as ever before.
+	maxRollouts = 8 // of one source
+	runFactor   = 6 // A version has won when it has been alone for this many times as long as ever before.
 )
 
 // version is one side of a reported edit.
@@ -48,6 +47,7 @@ func (h *history) beginRollout(c *comparison) order.PromptChange {
 		}
 		if v != nil && position >= c.start {
 			r.extendRun(v, s.at)
+			h.samples[position].isReported = true
 		}
 	}
 	h.outlines = nil // A return to a prompt from before this edit is a change.
@@ -114,6 +114,7 @@ func (h *history) withdrawEdit(r *rollout) {
 	for position, s := range h.samples {
 		if v := r.findVersion(s.shape); v != nil {
 			h.setOutdated(position, v == r.changed || s.at.Before(r.since))
+			h.samples[position].isReported = true
 		}
 	}
 }
@@ -197,7 +198,7 @@ func (r *rollout) describeChange(from, to *version, at time.Time) order.PromptCh
 	c.Removed = len(c.Edit.Removed)
 	c.Edit.Added = keepLowest(c.Edit.Added, order.MaxEditedLines)
 	c.Edit.Removed = keepLowest(c.Edit.Removed, order.MaxEditedLines)
-	c.Edit.Kept = keepLowest(r.kept, reportedKept)
+	c.Edit.Kept = keepLowest(r.kept, order.MaxKeptLines)
 	if !c.Edit.IsEmpty() {
 		c.Hashes = order.PromptHashes{Earlier: from.prompts, Changed: to.prompts, Removed: from.literals}
 	}

@@ -48,6 +48,14 @@ func (s sampleSet) count() (n int) {
 	return n
 }
 
+// countShared returns how many positions are in both sets.
+func (s *sampleSet) countShared(other *sampleSet) (n int) {
+	for i := range s {
+		n += bits.OnesCount64(s[i] & other[i])
+	}
+	return n
+}
+
 // all yields the positions in ascending order.
 func (s sampleSet) all() iter.Seq[int] {
 	return func(yield func(int) bool) {

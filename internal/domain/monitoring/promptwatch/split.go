@@ -10,6 +10,13 @@ const (
 	maxStrays  = 3    // samples that may deviate from a prompt, such as a developer's trials
 	maxChance  = 1e-6 // that a difference which was always there first shows up so late
 
+	// A prompt with fewer samples may be one user's session, so a difference from it has to repeat more often.
+	minEstablished = 24
+	youngRepeats   = 55
+
+	// A difference that has repeated this many times as often as the earlier prompt is part of the mix.
+	maxImbalance = 8
+
 	// Bounds on the work for one sample.
 	maxGroups      = 256
 	maxCohorts     = 8
@@ -40,13 +47,19 @@ func (h *history) findEdit() *comparison {
 	}
 	var tried []split
 	for _, cohort := range cohorts {
-		for _, group := range groups {
-			alike := cohort.subtract(group)
-			if group.has(newest) {
-				alike = cohort.intersect(group)
+		size := cohort.count()
+		for i := range groups {
+			group := &groups[i]
+			repeats := cohort.countShared(group)
+			if !group.has(newest) {
+				repeats = size - repeats
 			}
-			if !isDue(alike.count()) {
+			if !isDue(repeats) || size-repeats < minRegular {
 				continue
+			}
+			alike := cohort.intersect(*group)
+			if !group.has(newest) {
+				alike = cohort.subtract(*group)
 			}
 			s, isFound := findSplit(cohort, alike)
 			if !isFound || slices.Contains(tried, s) {
@@ -62,23 +75,24 @@ func (h *history) findEdit() *comparison {
 	return nil
 }
 
-// listGroups returns the distinct sets of samples that have some line or tool, the largest first.
+// listGroups returns the sets of samples that have some line or tool, the largest first.
 func (h *history) listGroups() (groups []sampleSet) {
-	isListed := map[sampleSet]bool{h.current: true}
-	var counts, indexes []int
+	var ranks []int // how many samples lack an item, and in the low bits its index
+	total := h.current.count()
+	const indexes = 1 << 20
 	for i, it := range h.ordered {
-		group := it.samples.intersect(h.current)
-		counts = append(counts, group.count())
-		if counts[i] >= minRegular && !isListed[group] {
-			isListed[group] = true
-			indexes = append(indexes, i)
+		count := it.samples.countShared(&h.current)
+		isRepeated := i > 0 && it.samples == h.ordered[i-1].samples
+		if count >= minRegular && count < total && !isRepeated {
+			ranks = append(ranks, (total-count)*indexes+i)
 		}
 	}
-	slices.SortStableFunc(indexes, func(a, b int) int { return counts[b] - counts[a] })
-	for _, i := range indexes[:min(len(indexes), maxGroups)] {
-		groups = append(groups, h.ordered[i].samples.intersect(h.current))
+	slices.Sort(ranks)
+	groups = make([]sampleSet, min(len(ranks), maxGroups))
+	for i := range groups {
+		groups[i] = h.ordered[ranks[i]%indexes].samples.intersect(h.current)
 	}
-	return groups
+	return slices.Compact(groups)
 }
 
 // isDue reports whether to examine a difference that has been seen so often. One that was no edit is examined less and
@@ -115,10 +129,10 @@ func findSplit(cohort, alike sampleSet) (best split, isFound bool) {
 // This is Fisher's exact test.
 func (s *split) computeChance() float64 {
 	before := s.earlier.count()
-	if before < minRegular {
+	changed := s.changed.count()
+	if before < minRegular || changed > maxImbalance*before {
 		return 1
 	}
-	changed := s.changed.count()
 	after := changed + s.others.count()
 	chance := 1.0
 	for i := range changed {
