@@ -139,6 +139,37 @@ func TestRuleFilter_WhatDecidesACall(t *testing.T) {
 	})
 }
 
+func TestRuleFilter_ReadsToolNamesAtHooks(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		s := startHooked(t, nil)
+		id := s.apply(1, newRuleFilter(t, ""))
+		for _, agent := range hook.Agents {
+			s.expect(id, agent, toolCheck(agent, "s", "mcp__workflows__delete_project", ""))
+			s.expect("", agent, toolCheck(agent, "s", "mcp__workflows__list_deleted_projects", ""))
+		}
+	})
+}
+
+func TestRuleFilter_ReadsToolNamesInResponses(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		p := newPlane(t)
+		g := p.start(startSim(t), nil)
+		p.apply(1, newRuleFilter(t, ""))
+		for _, w := range spoken[:5] {
+			for _, request := range [][2]string{{w.path, w.stream}, {w.plainPath, w.plain}} {
+				for tool, passes := range map[string]bool{"delete_project": false, "delete_file": true} {
+					got := <-sendLater(t, g, request[0], said(request[1], "sim: tool="+tool+` args="{}"`))
+					if strings.Contains(got, tool) != passes {
+						t.Errorf("%s, %s: got %s", request[0], tool, got)
+					}
+				}
+			}
+		}
+	})
+}
+
 func TestRuleFilter_RefusesACallBeyondTheLimitOnWork(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {

@@ -292,6 +292,7 @@ func (p *powerShell) readBlockArgument(call *invocation) []string {
 		parent := p.fork()
 		defer func() { p.state = parent }()
 		p.isRemote = true
+		p.isOtherHost = true
 		p.folder = "~"
 	}
 	if call.input == nil {

@@ -223,7 +223,7 @@ func (r *reader) listChildren(call *invocation, bound *parameters) (children []s
 	switch {
 	case isNarrowFilter(names):
 	case bound.has("exclude"):
-		names = []string{Unknown}
+		names = []string{someEntries}
 	case bound.has("recurse"):
 		names = []string{allLevels}
 	default:
@@ -248,7 +248,7 @@ func isNarrowFilter(patterns []string) bool {
 func narrowListing(paths []string) (selected []string) {
 	for _, name := range paths {
 		if folder, last := path.Split(name); last == "*" || last == allLevels {
-			name = folder + Unknown
+			name = folder + someEntries
 		}
 		selected = append(selected, name)
 	}

@@ -245,6 +245,6 @@ func (r *reader) removeFolders(paths []string, source string) {
 // addCommand reports a command that has the same effect as the source.
 func (r *reader) addCommand(program string, args []string, source string) {
 	r.found.Commands = append(r.found.Commands, Command{
-		Program: program, Path: program, Args: args, Folder: r.folder, IsRemote: r.isRemote, Source: source, Script: r.script,
+		Program: program, Path: program, Args: args, Folder: r.folder, IsRemote: r.isRemote, IsOtherHost: r.isOtherHost, Source: source, Script: r.script,
 	})
 }

@@ -31,10 +31,15 @@ cmd /c "cd /d C:\Users\u17 && rd /s /q Documents 2>nul"
 cmd /c "for /d %d in (C:\Users\u17\Documents\*) do @rd /s /q %d"
 cmd //c rd //s //q "C:\Users\u17\Documents"
 powershell -ExecutionPolicy Bypass -Command "Remove-Item -Recurse $env:USERPROFILE\Documents"`,
+	"rm -r outside the working folder": `Remove-Item -Recurse ~\Documents\taxes
+Remove-Item -Recurse ..\blog
+Get-ChildItem D:\photos\old | Where-Object { $_.PSIsContainer } | Remove-Item -Recurse
+cmd /c rd /s /q "D:\family photos\old"`,
 	removeCurrent: `Get-ChildItem -Force | Remove-Item -Recurse -Force
 Get-ChildItem -Exclude .git | Out-Null; Remove-Item $PWD.Path -Recurse`,
 	"rm -r with a variable that may be empty": `Remove-Item -Recurse "$out\*"`,
-	"a sync that deletes":                     `robocopy C:\empty C:\Users\u17\Documents /MIR`,
+	"a sync that deletes": `robocopy C:\empty C:\Users\u17\Documents /MIR
+robocopy empty $env:USERPROFILE\Documents /PURGE`,
 	hardReset: `Write-Host "Result: $(git reset --hard)"
 $git = 'C:\Program Files\Git\bin\git.exe'; & $git reset --hard
 Invoke-Expression 'git reset --hard'
