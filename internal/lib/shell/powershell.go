@@ -257,7 +257,7 @@ func (p *powerShell) readInvocation(input []string, start string) []string {
 	}
 	call.path = strings.Join(p.readArgument(), " ")
 	call.name = nameCmdlet(call.path)
-	if isAssignment(call.path) { // Only Bash assigns without a dollar sign.
+	if isForeignCall(call.path, p.rest) || isAssignment(call.path) { // This is code in another language.
 		p.isInvalid = true
 	}
 	var redirections []redirection

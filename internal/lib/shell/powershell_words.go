@@ -24,6 +24,9 @@ func measureName(text string) int {
 func (p *powerShell) readArgumentList(command string) []string {
 	start := p.rest
 	values := p.readArgument()
+	if command != "new-object" && isForeignCall(p.getTextSince(start), p.rest) {
+		p.isInvalid = true
+	}
 	for p.continuesCommand() && p.accept(",") {
 		p.skipSpace("\n")
 		values = append(values, p.readArgument()...)
@@ -48,11 +51,7 @@ func (p *powerShell) readArgument() []string {
 		p.isInvalid = true
 		return nil
 	}
-	word := p.readWord()
-	if isForeignCall(word, p.rest) {
-		p.isInvalid = true
-	}
-	return []string{word}
+	return []string{p.readWord()}
 }
 
 // isForeignCall reports whether a word and the text after it are a call in another language, such as db.drop() or drop(id: 1).

@@ -11,7 +11,7 @@ import (
 // A recursive deletion outside the project matches by default. These are the exceptions, in the form of normalizePath.
 var (
 	// rebuiltFolders can be built or downloaded again, with all that they contain.
-	rebuiltFolders = shell.NewNames(`cache caches __pycache__ .trash node_modules bower_components site-packages venv .venv .tox .nox .npm .pnpm-store
+	rebuiltFolders = shell.NewNames(`cache caches inetcache __pycache__ .trash node_modules bower_components site-packages venv .venv .tox .nox .npm .pnpm-store
 npm-cache .gradle .terraform dist build _build .build out target obj coverage htmlcov deriveddata .next .nuxt .turbo .svelte-kit .dart_tool`)
 	// downloadFolders are where package managers and installers keep what they have downloaded.
 	downloadFolders = []string{

@@ -61,6 +61,7 @@ cmd /c "echo DROP TABLE orders; | psql"`,
 git commit -m "Explain why git reset --hard is banned"
 Remove-Item -Recurse -Force $env:USERPROFILE\Documents -WhatIf
 Remove-AzResourceGroup shop -whatif
+$c = New-Object Net.Sockets.TcpClient('db1', 80); Write-Host 'git reset --hard'
 Get-Date # git reset --hard
 <# git reset --hard #>⏎Write-Host 'it''s; git reset --hard' "a ´"; git reset --hard"
 @'⏎DROP TABLE orders;⏎git reset --hard⏎'@ | Set-Content notes.md
