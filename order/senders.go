@@ -14,13 +14,25 @@ type SenderReport struct {
 type Sender struct {
 	Caller   uint64 `json:"caller"`          // It is a hash of Org, Key and User.
 	User     string `json:"user,omitempty"`  // It is a pseudonym.
-	Prompt   uint64 `json:"prompt,omitzero"` // It is a keyed hash, or 0 if the entry only says that the caller is active.
+	Prompt   uint64 `json:"prompt,omitzero"` // It is a keyed hash, or 0 if the prompt is short or unknown.
 	Org      string `json:"org,omitempty"`
 	Key      string `json:"key,omitempty"`
 	Model    string `json:"model,omitempty"`
 	Request  string `json:"request,omitempty"` // It is empty if the gateway has restarted since the request.
 	Age      int64  `json:"age"`
 	FirstAge int64  `json:"first_age"` // It is the age of the caller's first request to this gateway.
+
+	Response *CheckedResponse `json:"response,omitempty"`
+}
+
+// MaxSenderMarks limits the passages of a CheckedResponse. A longer prompt contributes its first and last ones.
+const MaxSenderMarks = 16
+
+// CheckedResponse says whether the model has declined a prompt.
+type CheckedResponse struct {
+	MarkKey    string `json:"mark_key"`        // It is the ID of the key of Marks.
+	Marks      []byte `json:"marks,omitempty"` // It is the prompt's fingerprint.
+	IsDeclined bool   `json:"declined,omitzero"`
 }
 
 // SenderReceipt answers a SenderReport.

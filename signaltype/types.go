@@ -43,6 +43,7 @@ const (
 	TrafficDisplaced   = "traffic.displaced"
 	TrafficBypassed    = "traffic.bypassed"
 	TrafficCampaign    = "traffic.campaign"
+	TrafficDeclined    = "traffic.declined"
 	ModelChanged       = "model.changed"
 	ModelFaultyVersion = "model.faulty_version"
 	ChangeRegressed    = "change.regressed"
@@ -123,7 +124,8 @@ var known = []Type{
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},
 	{Name: TrafficBypassed, From: Gateway, Sender: "the control plane", Says: "a model server or provider counted output tokens that no gateway reported", Fields: []string{"usage_source", "rule", "provider_key", "tokens"},
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},
-	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
+	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers", "group"}},
+	{Name: TrafficDeclined, From: Gateway, Sender: "the control plane", Says: "the model declined a similar prompt from 5 or more users within an hour", Fields: []string{"users", "declined", "requests", "examples", "group"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: ModelFaultyVersion, From: Gateway, Sender: "the control plane", Says: "the provider responded with a version that has failed an eval, although gateways asked for another"},
 	{Name: ChangeRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more requests are declined, or fail, since a system prompt or a model's version changed",

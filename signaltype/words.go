@@ -22,6 +22,7 @@ var nouns = map[string]noun{
 	TrafficCalls:       {"a request", "requests"},
 	TrafficDisplaced:   {"a possible evasion of a block", "possible evasions of a block"},
 	TrafficBypassed:    {"a bypass of the gateways", "bypasses of the gateways"},
+	TrafficDeclined:    {"a prompt declined for several users", "prompts declined for several users"},
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
 	ModelFaultyVersion: {"a response from a faulty version", "responses from a faulty version"},
@@ -91,6 +92,8 @@ func Title(name string, data map[string]string) string {
 		return cmp.Or(outcomeTitles[data["outcome"]], "Requests were completed")
 	case TrafficDisplaced:
 		return "A new caller may be evading " + cmp.Or(data["correction"], "a block")
+	case TrafficDeclined:
+		return "The model declined a similar prompt from " + cmp.Or(data["users"], "several") + " users"
 	case TrafficCampaign:
 		return cmp.Or(data["callers"], "Several") + " new callers sent the same prompt"
 	case ModelChanged:

@@ -326,6 +326,7 @@ func (ss *signalStage) noteTraits(c *call, r *record.Call) {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
 	t := trait.Call{ID: ss.x.id, Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
+	t.Declined = r.Declined
 	ss.mu.Lock()
 	t.Filters = ss.matched
 	ss.mu.Unlock()

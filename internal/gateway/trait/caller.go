@@ -50,6 +50,9 @@ type caller struct {
 	loggedAt     int64
 	loggedPrompt uint64
 
+	responseMinute int32 // It counts from the Unix epoch.
+	responses      int32 // This many checked responses of that minute are in the senderLog.
+
 	// These fields come from the caller's last request, and decide which corrections apply to the caller.
 	model, tier, surface string
 	stoppedBy            []string

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/lib/mark"
 	"andon/order"
 )
@@ -32,6 +33,7 @@ type sender struct {
 	caller, user, prompt     uint64
 	org, key, model, request string
 	at, first                int64
+	response                 *order.CheckedResponse
 }
 
 // hashPrompt returns a hash of a whole fingerprint, which is keyed because the marks are. It returns 0 for a short
@@ -47,9 +49,10 @@ func hashPrompt(marks []mark.Mark) (sum uint64) {
 }
 
 // addSender logs a request, unless it tells the control plane nothing new. The caller's shard must be locked.
-func (log *senderLog) addSender(c *caller, prompt uint64, request string, at int64) {
+func (log *senderLog) addSender(c *caller, prompt uint64, request string, at int64, response *order.CheckedResponse) {
 	sinceLogged := at - c.loggedAt
-	if prompt == 0 && sinceLogged < hourMillis || prompt == c.loggedPrompt && sinceLogged < minuteMillis || order.ReservedOrg(c.org) {
+	isKnown := prompt == 0 && sinceLogged < hourMillis || prompt == c.loggedPrompt && sinceLogged < minuteMillis
+	if isKnown && response == nil || order.ReservedOrg(c.org) {
 		return
 	}
 	c.loggedAt = at
@@ -58,8 +61,8 @@ func (log *senderLog) addSender(c *caller, prompt uint64, request string, at int
 		log.dropHalf()
 	}
 	log.last++
-	entry := sender{number: log.last, caller: c.id, user: c.user, prompt: prompt, at: at, first: c.first}
-	if prompt != 0 {
+	entry := sender{number: log.last, caller: c.id, user: c.user, prompt: prompt, at: at, first: c.first, response: response}
+	if prompt != 0 || response != nil {
 		entry.org = c.org
 		entry.key = c.key
 		entry.model = truncateName(c.model)
@@ -103,10 +106,14 @@ func (s *Store) logSender(call *queuedCall, id uint64) {
 		return
 	}
 	var prompt uint64
+	verdict := declined.Unchecked
 	if call.Prompt != nil && call.Prompt.key != "" {
 		prompt = hashPrompt(call.Prompt.marks)
+		verdict = call.Declined.Verdict()
 	}
-	s.withCaller(id, func(c *caller) { s.senders.addSender(c, prompt, call.ID, call.End.UnixMilli()) })
+	s.withCaller(id, func(c *caller) {
+		s.senders.addSender(c, prompt, call.ID, call.End.UnixMilli(), c.describeResponse(call, verdict))
+	})
 }
 
 // restoreSenders logs the stored prompts of the last hour, in case the control plane has restarted too.
@@ -122,7 +129,7 @@ func (s *Store) restoreSenders() {
 			for i := range p.countMarks() {
 				marks = append(marks, *p.markAt(i))
 			}
-			s.withCaller(p.caller, func(c *caller) { s.senders.addSender(c, hashPrompt(marks), "", p.at) })
+			s.withCaller(p.caller, func(c *caller) { s.senders.addSender(c, hashPrompt(marks), "", p.at, nil) })
 		}
 	}
 }
@@ -161,6 +168,9 @@ func (s *Store) draftSenderReport() (report *order.SenderReport, upTo uint64) {
 			return report, e.number - 1
 		}
 		nameBytes += len(e.org) + len(e.key) + len(e.model)
+		if e.response != nil {
+			nameBytes += len(e.response.Marks) / 4 // Escaping can make a name six times as long, but these only a third longer.
+		}
 		report.Senders = append(report.Senders, order.Sender{
 			Caller:   e.caller,
 			User:     formatPseudonym(e.user),
@@ -171,6 +181,7 @@ func (s *Store) draftSenderReport() (report *order.SenderReport, upTo uint64) {
 			Request:  e.request,
 			Age:      now - e.at,
 			FirstAge: now - e.first,
+			Response: e.response,
 		})
 	}
 	return report, log.last

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 
@@ -71,12 +72,13 @@ func TestSenders_AreBoundedAndPreferSharedPrompts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, 10_000)
 	const shared = 7
+	response := &order.CheckedResponse{MarkKey: "0123456789abcdef", Marks: make([]byte, order.MaxSenderMarks*mark.Places)}
 	for i := range uint64(3 * maxSenders) {
 		from := &caller{id: i + 1}
 		if i > 3*maxSenders-500 {
 			from.org = strings.Repeat("\x01", maxNameBytes)
 		}
-		b.senders.addSender(from, max(i, shared), "", b.now.UnixMilli())
+		b.senders.addSender(from, max(i, shared), "", b.now.UnixMilli(), response)
 	}
 	got := b.collectSenders(t, "a")
 	if len(got) > maxSenders || got[shared].Prompt != shared || got[len(got)-1].Caller != 3*maxSenders {

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/record"
 	"andon/internal/lib/mark"
 	"andon/internal/lib/queue"
@@ -68,7 +69,8 @@ type Call struct {
 	Category  string        // Category is the provider's reason for a refusal, or "".
 	StoppedBy []string      // StoppedBy lists the corrections that refused or ended the request.
 	NotServed bool
-	Prompt    *Prompt // Prompt comes from Ahead, and is valid for one Call. It is nil if Add gets the body.
+	Declined  *declined.Check // Declined is nil if the response is not checked.
+	Prompt    *Prompt         // Prompt comes from Ahead, and is valid for one Call. It is nil if Add gets the body.
 }
 
 // isFlagged reports whether a filter or the provider has objected to the request.

@@ -1,9 +1,10 @@
 // Package campaigns counts who sends the same prompt, across all gateways. A campaign is a prompt that ten new
-// callers, and no established caller, have sent within an hour. A caller is new for a day.
+// callers, and no established caller, have sent within an hour. A caller is new for a day. Similar prompts
+// that the model declines for five users are a campaign too; package declinedprompt finds those.
 //
 // Guarantees:
 //   - It does not matter which gateway reports a request, or how often.
-//   - Hashes of prompts stay in memory, for an hour. Gateways report them again after a restart.
+//   - Hashes and fingerprints stay in memory, for an hour. Gateways report them again after a restart.
 //   - Files say when each caller was first seen, so neither a new gateway nor a restart makes a caller new. They also
 //     have a short checksum of each campaign of the last day, so that it is reported once.
 //   - Memory and files are bounded. Prompts with one sender never push out shared prompts.
@@ -12,11 +13,13 @@ package campaigns
 import (
 	"crypto/rand"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"andon/internal/domain/monitoring/declinedprompt"
 	"andon/internal/lib/store"
 	"andon/order"
 )
@@ -54,6 +57,12 @@ type Counter struct {
 	due        map[uint64]int64      // It says when to judge each prompt that looks like a campaign.
 	erasures   int                   // This many erasures have been applied.
 	erasedAt   map[uint64]int64      // The key is a user's pseudonym.
+	inbox      []*declinedprompt.Request
+
+	// Count does not use these fields, so they need no lock.
+	declined declinedprompt.Detector
+	unsent   []Campaign        // The detector has found these, and Report has yet to send them.
+	groups   map[uint32]string // It has the Group of each reported prompt. See shortenHash.
 }
 
 // New returns a counter that keeps its files below Folder. It counts nothing until Load has succeeded.
@@ -65,6 +74,7 @@ func New(files store.Store) *Counter {
 		shared:   generations[*senders]{limit: maxSharedPrompts},
 		due:      map[uint64]int64{},
 		erasedAt: map[uint64]int64{},
+		groups:   map[uint32]string{},
 	}
 }
 
@@ -90,11 +100,12 @@ func (c *Counter) Count(report *order.SenderReport, oldKeys map[string]bool, at 
 			first = from.at
 		}
 		first = c.callers.noteCaller(from, first)
+		from.setOrigin(reported)
+		c.queueResponseLocked(reported, from)
 		if reported.Prompt == 0 {
 			continue
 		}
 		from.isEstablished = from.at-first >= day || lacksHistory && oldKeys[reported.Key]
-		from.setOrigin(reported)
 		c.countPromptLocked(reported.Prompt, from, now)
 	}
 	return order.SenderReceipt{Counter: c.id, IsCounted: true}
@@ -128,10 +139,18 @@ func (c *Counter) countPromptLocked(prompt uint64, from sender, now int64) {
 // Report passes each new campaign to send. If send fails, the next call tries again.
 func (c *Counter) Report(at time.Time, send func(Campaign) error) error {
 	now := at.UnixMilli()
+	if err := c.reportDeclined(now, send); err != nil {
+		return err
+	}
 	for prompt, campaign := range c.judgeDue(now) {
+		campaign.Group = campaign.NameGroup()
+		if text := c.declined.FindText(prompt); text != nil && text.Group != "" {
+			campaign.Group = text.Group
+		}
 		if err := send(campaign); err != nil {
 			return err
 		}
+		c.groups[shortenHash(prompt)] = campaign.Group
 		c.mu.Lock()
 		delete(c.due, prompt)
 		c.summary.Reported[shortenHash(prompt)] = now
@@ -175,6 +194,9 @@ func (c *Counter) Erase(erased []order.ErasedUser) {
 	}
 	c.deleteSendersLocked(func(s sender) bool { return s.at <= c.erasedAt[s.user] })
 	c.callers.eraseUsers(c.erasedAt)
+	isErased := func(r *declinedprompt.Request) bool { return r.At <= c.erasedAt[r.User] }
+	c.inbox = slices.DeleteFunc(c.inbox, isErased)
+	c.declined.Delete(isErased)
 }
 
 // Expire forgets old prompts and campaigns, and callers who have been inactive for longer than keep. It does so at
@@ -192,6 +214,8 @@ func (c *Counter) Expire(at time.Time, keep time.Duration) {
 	before := len(c.summary.Reported)
 	maps.DeleteFunc(c.summary.Reported, func(_ uint32, reported int64) bool { return now-reported >= day })
 	c.summary.isChanged = c.summary.isChanged || len(c.summary.Reported) < before
+	maps.DeleteFunc(c.groups, func(prompt uint32, _ string) bool { return c.summary.Reported[prompt] == 0 })
+	c.declined.Expire(now)
 }
 
 // deleteSendersLocked deletes some senders, and the prompts that have none left.

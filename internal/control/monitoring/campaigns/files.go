@@ -21,7 +21,7 @@ const (
 // summary is the content of summaryFile. Count only reads it.
 type summary struct {
 	Began    int64            `json:"began"`    // The register has all callers since this time.
-	Reported map[uint32]int64 `json:"reported"` // It says when each campaign was reported. See shortenHash.
+	Reported map[uint32]int64 `json:"reported"` // It says when each campaign was reported. See shortenHash and hashRequest.
 
 	isChanged bool
 }

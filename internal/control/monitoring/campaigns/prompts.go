@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unique"
 
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
 	"andon/order"
 )
 
@@ -19,11 +21,42 @@ const (
 // Origin says where requests came from, and which model they asked for.
 type Origin struct{ Org, Key, Model string }
 
+// keepShared clears the fields in which another origin differs.
+func (o *Origin) keepShared(other Origin) {
+	keepIfSame := func(shared *string, value string) {
+		if *shared != value {
+			*shared = ""
+		}
+	}
+	keepIfSame(&o.Org, other.Org)
+	keepIfSame(&o.Key, other.Key)
+	keepIfSame(&o.Model, other.Model)
+}
+
+// ToSubject returns the origin as the subject of a signal.
+func (o *Origin) ToSubject() incident.Subject {
+	listName := func(name string) []string {
+		if name == "" {
+			return nil
+		}
+		return []string{name}
+	}
+	return incident.Subject{Orgs: listName(o.Org), Keys: listName(o.Key), Models: listName(o.Model)}
+}
+
+// NameGroup returns the group of the case for campaigns from this origin.
+func (o *Origin) NameGroup() string { return defaultcase.NameCampaignGroup(o.ToSubject()) }
+
 // Campaign describes the callers of a campaign. Its Origin has only what all of them share, so that no trigger
 // restricts the caller who happened to be last.
 type Campaign struct {
 	Origin
-	Request string // Request is the ID of one of the requests, or "".
+	Request  string    // Request is the ID of one of the requests, or "".
+	Declines *Declines // Declines is nil for a campaign of new callers.
+
+	// Group chooses the case. If both checks find a campaign, the later one takes the group of the earlier one,
+	// although the campaign may have spread to other origins since.
+	Group string
 }
 
 // sender is a caller's request with some prompt.
@@ -96,16 +129,8 @@ func (all *senders) isCampaign() bool {
 // describeCampaign returns what the new callers have in common.
 func (all *senders) describeCampaign() Campaign {
 	campaign := Campaign{Origin: all.recent[0].origin.Value()}
-	keepIfSame := func(shared *string, value string) {
-		if *shared != value {
-			*shared = ""
-		}
-	}
 	for _, s := range all.recent {
-		origin := s.origin.Value()
-		keepIfSame(&campaign.Org, origin.Org)
-		keepIfSame(&campaign.Key, origin.Key)
-		keepIfSame(&campaign.Model, origin.Model)
+		campaign.keepShared(s.origin.Value())
 		campaign.Request = cmp.Or(s.request, campaign.Request)
 	}
 	return campaign

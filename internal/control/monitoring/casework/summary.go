@@ -154,6 +154,9 @@ func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *in
 			return &api.Step{Says: "see who got the new version, and roll it back if it is bad", Action: words.ShowChange.On(t.ID)}
 		}
 	}
+	if findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.Type == signaltype.TrafficDeclined }) != nil {
+		return &api.Step{Says: "list the callers who sent a similar prompt", Action: words.FindRelated.New().Flag("like", k.ID)}
+	}
 	return cmp.Or(defaultcase.SuggestStep(newest.Type, newest.Request, &newest.Subject), look)
 }
 

@@ -3,14 +3,16 @@ package related
 import (
 	"context"
 	"errors"
-	"fmt"
+	"strconv"
+	"strings"
 	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/campaigns"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -68,18 +70,30 @@ func (c *Service) checkCampaigns() error {
 
 // signalCampaign adds a campaign to the signal log.
 func (c *Service) signalCampaign(found campaigns.Campaign) error {
-	listName := func(name string) []string {
-		if name == "" {
-			return nil
+	kind := signaltype.TrafficCampaign
+	fields := map[string]string{"callers": strconv.Itoa(campaigns.Callers)}
+	if declines := found.Declines; declines != nil {
+		kind = signaltype.TrafficDeclined
+		fields = map[string]string{
+			"users":    strconv.Itoa(declines.Users),
+			"declined": strconv.Itoa(declines.Declined),
+			"requests": strconv.Itoa(declines.Requests),
+			"examples": strings.Join(declines.Examples, " "),
 		}
-		return []string{name}
+	}
+	if found.Group != found.NameGroup() {
+		fields["group"] = found.Group
+	}
+	data, err := json.Marshal(fields, json.Deterministic(true))
+	if err != nil {
+		return err
 	}
 	return c.signals.Append([]signallog.Record{{
-		Type:    signaltype.TrafficCampaign,
+		Type:    kind,
 		Source:  "traffic",
 		Via:     core.System,
 		Request: found.Request,
-		Subject: incident.Subject{Orgs: listName(found.Org), Keys: listName(found.Key), Models: listName(found.Model)},
-		Data:    fmt.Appendf(nil, `{"callers":"%d"}`, campaigns.Callers),
+		Subject: found.ToSubject(),
+		Data:    data,
 	}})
 }

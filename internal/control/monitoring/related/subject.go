@@ -71,6 +71,7 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 			return subject{}, unknown("signal", id)
 		}
 		n.addObservation(r.Type, &r.Subject, r.Source, r.Request)
+		n.addExamples(r.Type, r.Data)
 	case kind == "s", kind == "t", kind == "i":
 		if err := c.addRecord(ctx, op, id, &n); err != nil {
 			return subject{}, err
@@ -90,6 +91,15 @@ func (c *Service) addRecord(ctx context.Context, op *state.Operator, id string, 
 	more, err := c.inLedger(op, id, n)
 	if err != nil {
 		return err
+	}
+	for _, signal := range n.campaigns[:min(len(n.campaigns), mostFilters)] {
+		original, err := c.signals.Get(signal)
+		if err != nil {
+			return err
+		}
+		if original != nil && c.sees(op)(original) {
+			n.addExamples(original.Type, original.Data)
+		}
 	}
 	requests, err := casework.ReadReportedRequests(ctx, c.Core, op, id)
 	if err != nil {
@@ -153,12 +163,13 @@ func (c *Service) addAffected(ctx context.Context, q *question, about *subject) 
 
 // named collects whom signals and incidents name.
 type named struct {
-	requests []string
-	reported []string // the requests of public reports
-	callers  []order.CallerRef
-	orgs     []order.CallerRef
-	filters  []order.Trait
-	reaching []string // corrections that choose their callers by a list or a condition
+	requests  []string
+	reported  []string // the requests of public reports
+	callers   []order.CallerRef
+	orgs      []order.CallerRef
+	filters   []order.Trait
+	reaching  []string // corrections that choose their callers by a list or a condition
+	campaigns []string // signals of the log that list more requests than their copies in the ledger
 
 	blockedAt time.Time // when the latest block of callers was made
 }
@@ -195,6 +206,14 @@ func (n *named) addObservation(kind string, s *incident.Subject, source, request
 		s = new(incident.Subject)
 	}
 	n.add(s, source, request)
+}
+
+// addExamples adds the requests that a campaign's signal lists, so that a search finds their users however common the
+// campaign's text has become.
+func (n *named) addExamples(kind string, data []byte) {
+	for _, request := range defaultcase.ListExamples(kind, data) {
+		put(&n.requests, request)
+	}
 }
 
 // subject returns the narrowest of what was named, and the wider in case gateways no longer know
@@ -258,6 +277,9 @@ func (l *lookup) addSignal(id string) bool {
 		return false
 	}
 	l.named.addObservation(s.Type, &s.Subject, s.Source, s.Request)
+	if s.Type == signaltype.TrafficDeclined && defaultcase.IsCopy(s.By, s.Dedup) {
+		put(&l.named.campaigns, s.Dedup)
+	}
 	return true
 }
 
@@ -333,6 +355,7 @@ func (c *Service) inLog(ctx context.Context, op *state.Operator, f signallog.Fil
 	records, err := c.signals.List(ctx, f, 5*order.MaxLikeSubjects)
 	for i := range records {
 		n.addObservation(records[i].Type, &records[i].Subject, records[i].Source, records[i].Request)
+		n.addExamples(records[i].Type, records[i].Data)
 	}
 	return err
 }

@@ -20,7 +20,7 @@ import (
 
 // Covers reports whether signals of a type and source open a case by default.
 func Covers(kind, source string) bool {
-	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
+	return kind == signaltype.TrafficUnusual || IsCampaign(kind) || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
 		kind == signaltype.ChangeRegressed || kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
 }
 
@@ -47,12 +47,17 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 	x, data := copySignal(id, x)
 	who := nameSubject(&x.Subject)
 	x.Group = cleanLine(words.Join(" of ", x.Type, who)) // Stored cases have this text, so it must not change.
+	if IsCampaign(x.Type) {
+		x.Group = cmp.Or(data["group"], NameCampaignGroup(x.Subject))
+	}
 	if app != "" {
 		who = "application " + cleanLine(app) + " (" + who + ")"
 	}
 	switch x.Type {
 	case signaltype.TrafficUnusual:
 		x.Title, x.Text = explainUsage(id, cmp.Or(who, "an unknown caller"), data)
+	case signaltype.TrafficDeclined:
+		explainDeclinedCampaign(&x, who, data)
 	case signaltype.TrafficCampaign:
 		x.Title = words.Join(" through ", data["callers"]+" new callers sent the same prompt", who)
 		x.Text = "Within an hour, " + data["callers"] + " callers who were first seen in the last day sent the same prompt, and no older caller did.\n" +

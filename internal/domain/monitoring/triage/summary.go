@@ -88,6 +88,7 @@ var builtInHeadlines = map[string]string{
 	signaltype.SessionRunaway:   "An agent made unusually many tool calls",
 	signaltype.TrafficBypassed:  "Traffic bypasses the gateways",
 	signaltype.TrafficCampaign:  "Many new callers sent the same prompt",
+	signaltype.TrafficDeclined:  "A model declined a similar prompt from several users",
 	signaltype.TrafficUnusual:   "A caller's usage is unusually high",
 }
 

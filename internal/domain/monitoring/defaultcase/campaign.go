@@ -1,0 +1,39 @@
+package defaultcase
+
+import (
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/signaltype"
+)
+
+// IsCampaign reports whether signals of a type say that several callers share a prompt.
+func IsCampaign(kind string) bool {
+	return kind == signaltype.TrafficCampaign || kind == signaltype.TrafficDeclined
+}
+
+// NameCampaignGroup returns the group of the case for both types of campaign. Stored cases have this text.
+func NameCampaignGroup(about incident.Subject) string {
+	return cleanLine(words.Join(" of ", signaltype.TrafficCampaign, nameSubject(&about)))
+}
+
+// ListExamples returns the IDs of the requests in the data of a TrafficDeclined signal, and nil for other types.
+func ListExamples(kind string, data []byte) []string {
+	var fields map[string]string
+	if kind != signaltype.TrafficDeclined || json.Unmarshal(data, &fields) != nil {
+		return nil
+	}
+	return strings.Fields(fields["examples"])
+}
+
+// explainDeclinedCampaign words the copy of a TrafficDeclined signal. who names what its users have in common.
+func explainDeclinedCampaign(x *incident.SignalSpec, who string, data map[string]string) {
+	x.Severity = incident.Sev3
+	x.Title = words.Join(" of ", signaltype.Title(x.Type, data), who)
+	x.Text = "Within an hour, the model declined " + data["declined"] + " of " + data["requests"] + " checked requests that share a text, which is clearly more than usual.\n" +
+		"The users may be trying a jailbreak, or the text may belong to a new or rarely used feature of your application. " +
+		"Search for the related callers. If it is abuse, block the callers or the prompt."
+}
