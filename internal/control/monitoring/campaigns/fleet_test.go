@@ -42,7 +42,7 @@ func makePrompt(number int) string {
 func (s *site) send(prompt string, first, last int) {
 	s.t.Helper()
 	for user := first; user <= last; user++ {
-		body := fmt.Sprintf(`{"model":"sim-large","max_tokens":1,"user":"user-%d","messages":[{"role":"user","content":%q}]}`, user, prompt)
+		body := fmt.Sprintf(`{"model":"sim-large","max_tokens":16,"user":"user-%d","messages":[{"role":"user","content":%q}]}`, user, prompt)
 		response, err := s.SendRequest(s.t.Context(), s.key, "/v1/chat/completions", body)
 		if err != nil || response.StatusCode != http.StatusOK {
 			s.t.Fatal(response, err)
