@@ -74,6 +74,7 @@ func (s *Sink) drain(w Writer, batch []Request) {
 	for more := true; more; {
 		var r Request
 		if r, more = s.queue.Take(); more {
+			r.Declined = r.DeclineCheck.Verdict().Flag()
 			batch = append(batch, r)
 		}
 		if len(batch) == batchSize || !more && len(batch) > 0 {

@@ -11,6 +11,7 @@ package telemetry
 import (
 	"time"
 
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -42,6 +43,8 @@ type Request struct {
 	SpanID        string `json:"span_id,omitempty"`
 
 	CheckedTools []string `json:"checked_tools,omitempty"` // the names of the tool calls that a hook has asked about
+
+	DeclineCheck *declined.Check `json:"-"` // from which a Sink sets Declined
 
 	Span       Span          `json:"-"`
 	Usage      wire.Usage    `json:"-"` // only what the provider has reported, without estimates
