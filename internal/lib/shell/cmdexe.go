@@ -43,8 +43,8 @@ func cutCmdStatement(text string) (statement string, operator byte, rest string)
 			b = text[i]
 		case b == '\n' || b == '|' || b == '&' && !strings.HasSuffix(text[:i], ">"):
 			return plain.String(), b, text[i+1:]
-		case b == ')' && strings.HasPrefix(text[i:], ") else"):
-			return plain.String(), b, text[i+len(") else"):]
+		case b == ')' && strings.HasPrefix(strings.TrimLeft(text[i+1:], " "), "else"):
+			return plain.String(), b, text[i+1:]
 		case strings.HasPrefix(text[i:], Unknown):
 			plain.WriteString(Unknown)
 			i += len(Unknown) - 1
