@@ -12,7 +12,10 @@ import (
 var (
 	// rebuiltFolders can be built or downloaded again, with all that they contain.
 	rebuiltFolders = shell.NewNames(`cache caches inetcache __pycache__ .trash node_modules bower_components site-packages venv .venv .tox .nox .npm .pnpm-store
-npm-cache .gradle .terraform dist build _build .build out target obj coverage htmlcov deriveddata .next .nuxt .turbo .svelte-kit .dart_tool`)
+npm-cache .gradle .terraform dist build _build .build out target obj coverage htmlcov deriveddata .next .nuxt .turbo .svelte-kit .dart_tool
+.angular .astro .aws-sam .docusaurus .expo .nyc_output .output .serverless .vite __generated__ _site playwright-report storybook-static`)
+	// packageOutputs can be rebuilt if they belong to a package beside the working folder. Elsewhere, as in ~/bin, they may be the only copy.
+	packageOutputs = shell.NewNames("bin vendor generated pods test-results build-debug build-release")
 	// downloadFolders are where package managers and installers keep what they have downloaded.
 	downloadFolders = []string{
 		"/var/lib/apt/lists", "/usr/local/go", "~/go/pkg", "~/.m2/repository", "~/.cargo/registry", "~/.cargo/git", "~/.rustup/toolchains",
@@ -77,12 +80,23 @@ func (cmd *command) isDisposable(name string) bool {
 		segments = segments[1:]
 	}
 	isDownload := slices.ContainsFunc(downloadFolders, func(folder string) bool { return isWithin(name, folder) })
-	return isDownload || slices.ContainsFunc(segments, isDisposableName)
+	return isDownload || slices.ContainsFunc(segments, isDisposableName) || cmd.isNeighborOutput(name)
+}
+
+// isNeighborOutput reports whether a normalized path is the output of a package beside the working folder, such as ../api/bin.
+func (cmd *command) isNeighborOutput(name string) bool {
+	parent := path.Dir(cmd.getProject())
+	if cmd.IsOtherHost || parent == "~" || parent == "/" {
+		return false
+	}
+	base := path.Base(name)
+	isOutput := packageOutputs[base] || strings.HasPrefix(base, "dist-")
+	return isOutput && strings.HasPrefix(path.Dir(name), parent+"/")
 }
 
 // isDisposableName reports whether a folder's name says that it is temporary or can be rebuilt, as .mypy_cache and tmp-clone do.
 func isDisposableName(name string) bool {
 	isCache := strings.HasPrefix(name, ".") && strings.HasSuffix(name, "cache")
-	isTemporary := scratchFolders[name] || strings.Contains(name, "tmp") && slices.Contains(splitName(name), "tmp")
-	return rebuiltFolders[name] || isCache || isTemporary || path.Ext(name) == ".egg-info"
+	isTemporary := scratchFolders[strings.Trim(name, "_.")] || strings.Contains(name, "tmp") && slices.Contains(splitName(name), "tmp")
+	return rebuiltFolders[name] || isCache || isTemporary || path.Ext(name) == ".egg-info" || strings.HasPrefix(name, "cmake-build-")
 }

@@ -151,3 +151,16 @@ func TestDeletion_DependsOnWhereTheProjectIs(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletion_OutputOfNeighboringPackages(t *testing.T) {
+	t.Parallel()
+	const web = nestedProject + "/packages/web"
+	for name := range strings.FieldsSeq("bin vendor ios/Pods dist-electron .angular cmake-build-debug _temp/a tsconfig.tsbuildinfo") {
+		expectDeletion(t, web, "rm -rf ../api/"+name, "")
+	}
+	for name := range strings.FieldsSeq("../vendor ../api/src ../api/vendor/contracts ~/Documents/vendor ~/.local/bin") {
+		expectDeletion(t, web, "rm -rf "+name, outsideRule)
+	}
+	expectDeletion(t, "/home/u17/shop", "rm -rf ../Documents/vendor", outsideRule)
+	expectDeletion(t, nestedProject, "ssh build7 'rm -rf ~/code/api/bin'", outsideRule)
+}

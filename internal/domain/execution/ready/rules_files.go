@@ -27,7 +27,7 @@ const (
 var (
 	scratchFolders = shell.NewNames("tmp temp .tmp scratch")
 	mountFolders   = shell.NewNames("/mnt /volumes")
-	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg .pyc .o .swp .sock .ds_store")
+	fileEndings    = shell.NewNames(".txt .log .json .csv .md .zip .gz .tgz .tar .tmp .bak .sh .py .js .out .pid .lock .yaml .yml .deb .dmg .pyc .o .swp .sock .ds_store .tsbuildinfo")
 
 	// folderVariables has the folders that well-known variables name, in the form of normalizePath.
 	folderVariables = map[string]string{
