@@ -1,11 +1,14 @@
 package console
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/order"
+	"andon/signaltype"
 )
 
 func TestThePageAboutRelatedCallers(t *testing.T) {
@@ -27,4 +30,24 @@ func TestThePageAboutRelatedCallers(t *testing.T) {
 	a = stopPage()
 	a["/lists/campaign"], a["/corrections/preview"] = api.List{Name: "campaign", Dimension: "users", Entries: 12}, api.Preview{Requests: &requests, ShareOfTraffic: &share, Users: &requests}
 	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign has 12 entries (users)", "Affected 40 Of all traffic 25%", "Block callers of acme on list campaign", "andon block --org acme --list campaign")
+}
+
+func TestCase_OfABadReleaseOffersNoBlockOfItsUsers(t *testing.T) {
+	t.Parallel()
+	caller := order.RequestCaller{Org: "acme", User: "~00112233445566aa", Requests: 38, Last: night}
+	for kind, want := range map[string]bool{signaltype.ChangeRegressed: false, signaltype.TrafficDeclined: true} {
+		signal := api.Signal{ID: "s-1", Type: kind, Text: "The model declined."}
+		a := caseRecommending(nil)
+		a["/cases/t-1"] = api.TriageCase{ID: "t-1", Status: incident.CaseNew, Signals: []api.Signal{signal}}
+		a["/requests/like"] = api.RequestList{
+			Callers:     []order.RequestCaller{caller},
+			CallerCount: 1,
+			Like:        &api.Likeness{Like: "t-1", Callers: []api.RelatedCaller{{RequestCaller: caller, First: night}}},
+		}
+		page := a.page(t, "/triage/t-1")
+		says(t, page, signal.Text)
+		if strings.Contains(page, caller.User) != want {
+			t.Errorf("a case about %s should list its callers: %v\n%s", kind, want, page)
+		}
+	}
 }

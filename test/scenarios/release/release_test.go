@@ -116,6 +116,10 @@ func TestRelease_FromAlertToRollback(t *testing.T) {
 		s.run("status", "Declined "+riseInTitle+" 1", "andon rollback "+id)
 		s.run("cases show t-1", "SEV-3", "1 of 100", "may be intended", "andon rollback "+id)
 		s.run("cases show t-1 --transcript", "+ sim: decline")
+		output, code := s.RunCommand("rollback", "t-1")
+		if code == 0 || !strings.Contains(output, "andon cases show t-1") {
+			s.t.Errorf("a rollback with the ID of the case ended with code %d: %s", code, output)
+		}
 		detail, err := ops.Do(s.t.Context(), s.Operator, ops.Call(ops.GetChange, id))
 		if err != nil {
 			s.t.Fatal(err)

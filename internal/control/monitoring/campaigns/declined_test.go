@@ -89,6 +89,7 @@ func TestDeclinedCampaign_LeadsToUsersWhoOutnumberTheOthers(t *testing.T) {
 		}
 		s.expectDeclinedCases(1)
 		s.expectOutput("requests related t-1", "6 users of 1 customer")
+		s.expectOutput("cases show t-1", "next: andon incidents create --case t-1")
 	})
 }
 

@@ -155,6 +155,9 @@ func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *in
 		}
 	}
 	if findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.Type == signaltype.TrafficDeclined }) != nil {
+		if k.Finding != nil { // The search has been done.
+			return nextOf(s, op, k, c.EarliestNow())
+		}
 		return &api.Step{Says: "list the callers who sent a similar prompt", Action: words.FindRelated.New().Flag("like", k.ID)}
 	}
 	return cmp.Or(defaultcase.SuggestStep(newest.Type, newest.Request, &newest.Subject), look)

@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/internal/ops/kinds"
 	"andon/ledger"
 )
 
@@ -46,6 +47,10 @@ func (c *Service) resolveID(idOrModel string) (string, error) {
 			return t.ID, nil
 		}
 		if names.Catalog[model] == nil {
+			if slices.Contains(kinds.Find(idOrModel), kinds.TriageCase) {
+				const format = "There is no change %q, because that is the ID of a case. To see the case's change, run: %s"
+				return "", api.NewProblem("not_found", fmt.Sprintf(format, idOrModel, words.Command("cases", "show", idOrModel)))
+			}
 			return "", reportMissing("There is no change or model %q.", idOrModel)
 		}
 		return "", reportMissing("Andon has noticed no change to the version or the system prompts of %s.", model)
