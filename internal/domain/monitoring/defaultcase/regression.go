@@ -10,7 +10,7 @@ import (
 )
 
 // regressionGroup, followed by the ID of a change, is the group of its case. Stored cases have this text.
-const regressionGroup = signaltype.ChangeRegressed + " of "
+const regressionGroup = signaltype.ChangeRegressed + ":"
 
 // FindRegressedChange returns the ID of the change that a default case's signal blames for a rise, or "".
 func FindRegressedChange(x *incident.Signal) string {
