@@ -83,9 +83,14 @@ func (c *Service) listOpenKeys(s *state.State, trace *change.Trace) ([]string, e
 func buildSteps(all []changes.KeyRollback) (steps []api.RollbackStep, notes []string) {
 	slices.SortFunc(all, func(a, b changes.KeyRollback) int { return strings.Compare(a.Key, b.Key) })
 	skipped := map[string][]string{} // keys, by the reason
+	var undone []string
 	for _, ofKey := range all {
 		if ofKey.Key == "" {
 			notes = append(notes, "Requests without an API key keep the new prompt, because Andon cannot tell their senders apart.")
+			continue
+		}
+		if ofKey.IsUndone {
+			undone = append(undone, ofKey.Key)
 			continue
 		}
 		step := ofKey.Step
@@ -106,6 +111,9 @@ func buildSteps(all []changes.KeyRollback) (steps []api.RollbackStep, notes []st
 			step.Scope.Keys = []string{ofKey.Key}
 			steps = append(steps, step)
 		}
+	}
+	if len(undone) > 0 {
+		notes = append(notes, "The rollback of an earlier change is still active, and already undoes this edit for "+words.Few(undone, maxNamed)+".")
 	}
 	for _, why := range slices.Sorted(maps.Keys(skipped)) {
 		notes = append(notes, "The new prompt stays for "+words.Few(skipped[why], maxNamed)+", because "+why+".")

@@ -299,3 +299,15 @@ func TestPrompts_TheBacklogOfAGatewayIsNoReturn(t *testing.T) {
 		s.expectChanges(1)
 	})
 }
+
+func TestPrompts_AnActiveRollbackCoversTheSameEditAgain(t *testing.T) {
+	runPromptSite(t, 1, "texts", func(s *promptSite) {
+		s.sendInTurn(45, supportPrompt)
+		s.sendInTurn(90, editedPrompt)
+		s.rollBack(s.expectChanges(1)[0].ID)
+		s.sendInTurn(90, supportPrompt)
+		s.sendInTurn(90, editedPrompt)
+		s.expectNoRollback(s.expectChanges(3)[2].ID, "already undoes this edit")
+		s.expectPrompt(editedPrompt, supportPrompt)
+	})
+}

@@ -6,10 +6,14 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
 )
+
+// errAlreadyUndone is for an edit that is released again while its first rollback is active.
+var errAlreadyUndone = errors.New("an active rollback already undoes the same edit")
 
 // KeyRollback is the checked instruction that undoes a change for one API key.
 type KeyRollback struct {
@@ -18,6 +22,7 @@ type KeyRollback struct {
 	Why  string // why there is no step, as a clause that can follow "because"
 
 	NeedsFile  bool     // A file with the earlier prompt would help.
+	IsUndone   bool     // No step is needed, because an active rollback undoes the same edit.
 	IsNarrowed bool     // The instruction names unchanged lines, so that it spares other prompts.
 	Unchecked  []string // the gateways that could not try the instruction
 }
@@ -40,6 +45,9 @@ func (c *Service) prepareRollback(ctx context.Context, t change.Trace, lines cha
 		return plain
 	}
 	narrowed, narrowedErr := c.tryRollback(ctx, t, lines, change.ReverseHunksInContext)
+	if errors.Is(errors.Join(err, narrowedErr), errAlreadyUndone) {
+		return KeyRollback{Key: lines.Key, IsUndone: true}
+	}
 	if narrowedErr != nil {
 		return KeyRollback{Key: lines.Key, Why: err.Error(), NeedsFile: errors.Is(err, change.ErrTextGone)}
 	}
@@ -66,6 +74,10 @@ func (c *Service) tryRollback(ctx context.Context, t change.Trace, lines change.
 			}
 		}
 	})
+	isMissing := func(r correction.Replacement) bool { return !slices.Contains(trial.Active, r) }
+	if !slices.ContainsFunc(trial.Replace, isMissing) {
+		return KeyRollback{}, errAlreadyUndone
+	}
 	result := KeyRollback{Key: lines.Key, Step: step}
 	gaps, err := c.fleet.AskAboutPrompts(ctx, &order.PromptsAsk{Edits: []order.PromptEdit{t.Edit}, Try: &trial}, func(gateway string, answer *order.Prompts) {
 		if answer.Tried == nil {

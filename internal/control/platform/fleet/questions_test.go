@@ -82,7 +82,7 @@ var unreported = map[string]string{
 	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",
 	"namedlist.namesOf":            "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
 	"drills.findCheckedGateways":   "It credits only the gateways that confirm a request of the running check.",
-	"changes.askAboutPrompts":      "It asks about the present, and any gap keeps a change from counting as rolled back.",
+	"fleet.AskAboutPrompts":        "It asks about the present, and any gap keeps a change from counting as gone back. The preview of a rollback names its gaps.",
 }
 
 func TestQuestions_NameTheirGaps(t *testing.T) {
