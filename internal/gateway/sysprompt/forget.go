@@ -10,16 +10,17 @@ import (
 )
 
 const (
-	forgottenAtOnce = maxVariants / 4  // Choosing reads all lines, so it is not done for every new prompt.
-	keptOfKind      = 3                // so many variants make a line constant, and so many of each kind stay
+	forgottenAtOnce = maxVariants / 4 // Choosing reads all lines, so it is not done for every new prompt.
+	keptOfKind      = 3               // so many variants make a line constant, and so many of each kind stay
+	regularRepeats  = 7               // so many make a variant regular
+	keptRegular     = maxVariants / 4
 	staleAfter      = 10 * time.Minute // The control plane has usually asked for a replaced prompt by then.
 )
 
 // spare is a variant that may be forgotten.
 type spare struct {
 	*variant
-	kind order.PromptHash // is the same for variants that differ only in varying lines
-	used int64            // a copy of last, which requests change
+	used int64 // a copy of last, which requests change
 }
 
 // thinLocked forgets some prompts of a source. The gateway does not know yet which prompt a rollback will need, so it
@@ -40,7 +41,8 @@ func (d *Detector) thinLocked(vs *variants) {
 	}
 }
 
-// listSpares returns the variants that are not pinned, the least recently used first.
+// listSpares returns the variants that are neither pinned nor among the latest regular ones, the least recently used
+// first.
 func (vs *variants) listSpares() (spares []spare) {
 	counts := map[order.PromptHash]int{}
 	for _, v := range vs.list {
@@ -52,16 +54,35 @@ func (vs *variants) listSpares() (spares []spare) {
 		if slices.ContainsFunc(vs.pins, func(p pin) bool { return p.variant == v }) {
 			continue
 		}
-		s := spare{variant: v, used: v.last.Load()}
-		for _, line := range v.sorted {
-			if counts[line] >= keptOfKind {
-				s.kind += line
-			}
-		}
-		spares = append(spares, s)
+		v.updateKind(counts)
+		spares = append(spares, spare{variant: v, used: v.last.Load()})
 	}
 	slices.SortStableFunc(spares, func(a, b spare) int { return cmp.Compare(a.used, b.used) })
+	regular := 0
+	for i := len(spares) - 1; i >= 0 && regular < keptRegular && len(spares) > 1; i-- {
+		if spares[i].repeats >= regularRepeats {
+			spares = slices.Delete(spares, i, i+1)
+			regular++
+		}
+	}
 	return spares
+}
+
+// updateKind takes how many variants have each line. A kind never loses lines, or the last variants with a removed line
+// would pass for the changed prompt.
+func (v *variant) updateKind(counts map[order.PromptHash]int) {
+	var kind order.PromptHash
+	constant := 0
+	for _, line := range v.sorted {
+		if counts[line] >= keptOfKind {
+			kind += line
+			constant++
+		}
+	}
+	if constant > v.constant {
+		v.kind = kind
+		v.constant = constant
+	}
 }
 
 // findRedundant returns the oldest variant of the largest kind, or -1 if no kind has enough. It prefers one that was

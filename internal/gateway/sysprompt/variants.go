@@ -18,7 +18,7 @@ const (
 	lineOverhead    = 64       // bytes
 )
 
-// variant is one system prompt that a source has sent. It is only in memory, and only last changes.
+// variant is one system prompt that a source has sent. It is only in memory, and requests use only last.
 type variant struct {
 	id     uint64 // its key in Detector.known
 	hash   order.PromptHash
@@ -28,6 +28,10 @@ type variant struct {
 	size   int
 	first  time.Time
 	last   atomic.Int64 // Unix nanoseconds
+
+	repeats  int              // how often it was sampled again
+	kind     order.PromptHash // the same for variants that differ only in varying lines
+	constant int              // how many lines make up kind
 }
 
 // noteUse runs on the request path. It writes at most once in a millisecond, because all cores share the value.
@@ -97,6 +101,7 @@ func (d *Detector) rememberLocked(vs *variants, s sample) *variant {
 	v, isKnown := d.known.Load(id)
 	if isKnown {
 		v.noteUse(s.at)
+		v.repeats++
 		return v
 	}
 	v = &variant{id: id, hash: s.prompt, lines: d.hasher.splitParts(s.parts), first: s.at, size: variantOverhead}
