@@ -3,17 +3,18 @@ package release
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
+	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/sim"
-	"andon/internal/sim/sink"
 )
 
 const (
@@ -24,8 +25,6 @@ const (
 	declinedQuestion = "sim: decline=1"
 	riseInTitle      = "requests rose from"
 )
-
-var rollbackCommand = regexp.MustCompile(`rollback (ch-\d+)`)
 
 // shop is an installation with one application and its operator.
 type shop struct {
@@ -84,11 +83,20 @@ func (s *shop) sendUntilAlert(limit int, step func()) string {
 	s.t.Helper()
 	for i := range limit {
 		step()
-		alerts := s.Alerts.Taken()
-		found := slices.IndexFunc(alerts, func(alert sink.Request) bool { return rollbackCommand.Match(alert.Payload) })
-		if found >= 0 {
-			s.t.Logf("the alert came after %d requests: %s", i+1, alerts[found].Payload)
-			return string(rollbackCommand.FindSubmatch(alerts[found].Payload)[1])
+		for _, alert := range s.Alerts.Taken() {
+			var payload struct {
+				Data struct {
+					Action *words.Action `json:"action"`
+				} `json:"data"`
+			}
+			err := json.Unmarshal(alert.Payload, &payload)
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			if payload.Data.Action.Is(words.Rollback) {
+				s.t.Logf("the alert came after %d requests: %s", i+1, alert.Payload)
+				return payload.Data.Action.ID
+			}
 		}
 	}
 	s.run("cases list")
@@ -101,7 +109,7 @@ func (s *shop) sendUntilAlert(limit int, step func()) string {
 func (s *shop) expectCases(want int) {
 	s.t.Helper()
 	cases := strings.Count(s.run("cases list"), riseInTitle)
-	signals := strings.Count(s.run("signals list --type change.regressed -o json"), `"measure"`)
+	signals := strings.Count(s.run("signals list --type change.regressed -o json"), `"change.regressed"`)
 	if cases != want || signals != want {
 		s.t.Errorf("there are %d cases and %d signals about a rise, want %d", cases, signals, want)
 	}
@@ -154,13 +162,13 @@ func TestRelease_WithAVaryingLine(t *testing.T) {
 
 func TestRelease_OfAVersionThatDeclines(t *testing.T) {
 	runShop(t, func(s *shop) {
-		const prompt = badPrompt + " only=v2"
+		const question = "sim: decline=0.5 only=sim-large" // A request for v1 is answered.
 		s.Provider.SetVersion("sim-large", "v1")
-		s.send(100, prompt, "Hello")
+		s.send(100, goodPrompt, "Hello")
 		s.Provider.SetVersion("sim-large", "v2")
-		id := s.sendUntilAlert(100, func() { s.send(1, prompt, "Hello") })
+		id := s.sendUntilAlert(100, func() { s.send(1, goodPrompt, question) })
 		s.run("rollback " + id + " --reason declines --yes")
-		if declined := s.send(40, prompt, "Hello"); declined > 0 {
+		if declined := s.send(40, goodPrompt, question); declined > 0 {
 			s.t.Errorf("%d requests were declined after the rollback", declined)
 		}
 		s.expectCases(1)
