@@ -184,6 +184,9 @@ func (c *command) printRelated(v *api.RequestList) {
 	if like.Known > 0 {
 		among = ", among at least " + words.Plural(like.Known, "caller")
 	}
+	if like.Others == 0 && v.CallerCount > 1 { // The next line alone would read as if the search had found nobody.
+		c.Printf("The search started from the %s of %s, who are listed below.\n", words.Plural(v.CallerCount, "caller"), like.Like)
+	}
 	c.Printf("Found %s related to %s since %s%s.\n", words.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), among)
 	if len(like.Traits) > 0 {
 		rows := [][]string{{"CALLERS", "DISTINCTIVE", "TRAIT"}}
