@@ -136,7 +136,7 @@ type Prompts struct {
 	Changed *PromptLines `json:"changed,omitzero"`
 
 	Samples []PromptSample `json:"samples,omitempty"` // the oldest first
-	Next    uint64   `json:"next,omitzero"` // the cursor for the next SamplesAsk
+	Next    uint64         `json:"next,omitzero"`     // the cursor for the next SamplesAsk
 
 	Tried   *TriedRollback      `json:"tried,omitzero"`     // nil: the gateway keeps no texts, or is older
 	HasEdit map[PromptHash]bool `json:"has_edit,omitempty"` // answers Classify
