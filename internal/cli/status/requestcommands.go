@@ -82,6 +82,7 @@ If a gateway's records are missing, the command names the gap and exits with 1.`
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return c.runWithOperand(cmd, args, o, &o.export)
 	}
+	term.SetCommonFlags(cmd, commonFilterFlags+" until")
 	return cmd
 }
 
