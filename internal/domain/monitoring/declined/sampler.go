@@ -40,11 +40,11 @@ func NewSampler() *Sampler {
 // Draw returns the check for a response to an API key, or nil if the response stays unchecked.
 func (s *Sampler) Draw(key string, source Source) *Check {
 	now := time.Since(s.started)
-	if s.shared.take(now) {
+	if s.shared.useCheck(now) {
 		return newCheck(source, &s.shared)
 	}
 	reserve := &s.reserves[xxhash.Sum64String(key)%keyGroups]
-	if reserve.take(now) {
+	if reserve.useCheck(now) {
 		return newCheck(source, reserve)
 	}
 	return nil
@@ -57,8 +57,8 @@ type allowance struct {
 	fullAt   atomic.Int64 // when it is full again, in nanoseconds after Sampler.started
 }
 
-// take uses one check, and reports whether there was one.
-func (a *allowance) take(now time.Duration) bool {
+// useCheck uses one check, and reports whether there was one.
+func (a *allowance) useCheck(now time.Duration) bool {
 	for {
 		fullAt := a.fullAt.Load()
 		next := max(fullAt, int64(now)) + int64(a.interval)

@@ -12,7 +12,7 @@ import (
 	"andon/order"
 )
 
-// View is what answers depend on besides the records. Each field may be nil.
+// View has the inputs of a search besides the records. Each field may be nil.
 type View struct {
 	// Cutoffs leaves out a gateway's records that ended at its cutoff or later, because the gateway answers for them.
 	Cutoffs map[string]time.Time
