@@ -50,8 +50,8 @@ func (p *powerShell) accept(prefix string) (wasFound bool) {
 	return wasFound
 }
 
-// take consumes and returns the next bytes.
-func (p *powerShell) take(count int) string {
+// readBytes consumes and returns the next bytes.
+func (p *powerShell) readBytes(count int) string {
 	text := p.rest[:min(count, len(p.rest))]
 	p.rest = p.rest[len(text):]
 	return text
@@ -75,13 +75,13 @@ func (p *powerShell) skipSpace(further string) {
 	for p.hasMore() {
 		switch {
 		case p.isAt(" \t\r"), p.isAt(further):
-			p.take(1)
+			p.readBytes(1)
 		case p.accept("`\n"), p.accept("`\r\n"), p.accept("\ufeff"):
 		case p.accept("<#"):
 			p.takeUntil("#>")
 		case p.isAt("#"):
 			comment, _, _ := strings.Cut(p.rest, "\n")
-			p.take(len(comment))
+			p.readBytes(len(comment))
 		default:
 			return
 		}
@@ -151,7 +151,7 @@ var keywords = NewNames("if elseif else while do until for switch try catch fina
 // readKeyword reports whether a statement starts with a keyword. If so, it reads the part that needs special treatment.
 func (p *powerShell) readKeyword() bool {
 	start := p.rest
-	name := strings.ToLower(p.take(measureName(p.rest)))
+	name := strings.ToLower(p.readBytes(measureName(p.rest)))
 	switch {
 	case !p.isAt(" \t\r\n({"):
 	case keywords[name]:
@@ -201,7 +201,7 @@ func (p *powerShell) readParameters() {
 func (p *powerShell) readForeach() {
 	name := p.readVariableName()
 	p.skipSpace("\n")
-	p.take(len("in"))
+	p.readBytes(len("in"))
 	items := p.readUntil(")")
 	p.skipSpace("\n")
 	if p.accept("{") {
@@ -269,7 +269,7 @@ func (p *powerShell) readInvocation(input []string, start string) []string {
 		case p.accept("{"):
 			call.args = append(call.args, p.readBlockArgument(&call))
 		case p.isAt("@") && measureName(p.rest[1:]) > 0: // The entries of a table become parameters.
-			p.take(1)
+			p.readBytes(1)
 			call.args = slices.AppendSeq(call.args, slices.Chunk(p.findValues(p.readVariableName()), 1))
 		default:
 			call.args = append(call.args, p.readArgumentList(call.name))

@@ -93,8 +93,8 @@ func (bound *parameters) has(names ...string) bool {
 	})
 }
 
-// take returns the value of the first given parameter of these, or else consumes the next positional argument.
-func (bound *parameters) take(names ...string) []string {
+// takeValues returns the value of the first given parameter of these, or else consumes the next positional argument.
+func (bound *parameters) takeValues(names ...string) []string {
 	for _, name := range names {
 		if bound.has(name) {
 			return bound.named[name]
@@ -110,7 +110,7 @@ func (bound *parameters) take(names ...string) []string {
 
 // takePaths returns the paths that a cmdlet works on, with forward slashes. Without such an argument, it uses fallback.
 func (bound *parameters) takePaths(fallback ...string) (paths []string) {
-	given := bound.take("path", "literalpath", "lp", "filepath")
+	given := bound.takeValues("path", "literalpath", "lp", "filepath")
 	if given == nil {
 		given = fallback
 	}
@@ -137,7 +137,7 @@ func (r *reader) invoke(call *invocation) []string {
 		r.removeItems(call, bound)
 	case "set-location", "push-location":
 		if len(call.args) > 1 && slices.Equal(call.args[0], []string{"/d"}) { // This is the form of cmd.exe.
-			bound.take()
+			bound.takeValues()
 		}
 		r.changeFolder(bound.takePaths("."))
 	case "pop-location":
@@ -146,12 +146,12 @@ func (r *reader) invoke(call *invocation) []string {
 		r.rejectsUnset = !bound.has("off")
 	case "set-content", "add-content", "out-file":
 		to := redirection{path: strings.Join(bound.takePaths(), " "), appends: call.name == "add-content" || bound.has("append")}
-		r.writeValues(to, slices.Concat(call.input, bound.take("value", "inputobject")), call.source)
+		r.writeValues(to, slices.Concat(call.input, bound.takeValues("value", "inputobject")), call.source)
 	case "invoke-expression":
-		return r.readPowerShell(strings.Join(slices.Concat(call.input, bound.take("command")), "\n"))
+		return r.readPowerShell(strings.Join(slices.Concat(call.input, bound.takeValues("command")), "\n"))
 	case "start-process":
 		program := strings.Join(bound.takePaths(), " ")
-		args := splitWindowsWords(strings.Join(bound.take("argumentlist", "args"), " "))
+		args := splitWindowsWords(strings.Join(bound.takeValues("argumentlist", "args"), " "))
 		folder := r.folder
 		r.changeFolder([]string{useSlashes(strings.Join(bound.named["workingdirectory"], " "))})
 		r.runFromWindows(append([]string{program}, args...), stream{}, call.source)
@@ -176,7 +176,7 @@ func (r *reader) predictValues(call *invocation, bound *parameters) []string {
 		return []string{r.nameFolder()}
 	case "join-path":
 		parents := bound.takePaths(call.input...)
-		child := bound.take("childpath")
+		child := bound.takeValues("childpath")
 		child = slices.Concat(child, slices.Concat(bound.positional...))
 		return r.joinPaths(parents, []string{strings.Join(child, "/")})
 	case "split-path":
@@ -219,7 +219,7 @@ func (r *reader) listChildren(call *invocation, bound *parameters) (children []s
 	if folders == nil {
 		folders = []string{"."}
 	}
-	names := bound.take("filter", "include")
+	names := bound.takeValues("filter", "include")
 	switch {
 	case isNarrowFilter(names):
 	case bound.has("exclude"):

@@ -27,10 +27,10 @@ func (p *powerShell) readExpression() (values []string) {
 			values = p.applyOperator(values, operator, p.readOperand())
 			operator = ""
 		case p.isAt("-"):
-			operator = p.take(1 + measureName(p.rest[1:]))
+			operator = p.readBytes(1 + measureName(p.rest[1:]))
 			p.skipSpace("\n")
 		case p.isAt("+,*/%!?:."):
-			operator = p.take(1)
+			operator = p.readBytes(1)
 			p.skipSpace("\n")
 		default: // A word such as else starts the next statement.
 			return values
@@ -60,7 +60,7 @@ func (p *powerShell) applyOperator(left []string, operator string, right []strin
 
 // readAssignment reads from the equals sign on. target is the text before it, such as "[string]$path" or "$paths +".
 func (p *powerShell) readAssignment(target string) {
-	p.take(1)
+	p.readBytes(1)
 	p.skipSpace("\n")
 	values := p.readPipeline()
 	if len(values) == 0 {
@@ -112,7 +112,7 @@ func (p *powerShell) readOperand() (values []string) {
 			return p.readOperand()
 		}
 	case p.isAtNumber():
-		return []string{p.take(measureName(p.rest))}
+		return []string{p.readBytes(measureName(p.rest))}
 	default:
 		values = []string{p.readString()}
 	}
@@ -130,7 +130,7 @@ func (p *powerShell) readBrackets() string {
 			depth--
 		}
 		if depth == 0 {
-			return p.take(i + 1)[1:i]
+			return p.readBytes(i + 1)[1:i]
 		}
 	}
 	p.isInvalid = true
@@ -177,7 +177,7 @@ func (p *powerShell) readMembers(values []string, start string) []string {
 			break
 		}
 		p.accept(".")
-		member := strings.ToLower(p.take(measureName(p.rest)))
+		member := strings.ToLower(p.readBytes(measureName(p.rest)))
 		if isStatic && len(values) == 1 {
 			class := strings.ToLower(values[0])
 			member = class[strings.LastIndexByte(class, '.')+1:] + "::" + member

@@ -79,7 +79,7 @@ func (p *powerShell) readWord() string {
 // readString reads a quoted string or a here-string.
 func (p *powerShell) readString() string {
 	isHereString := p.accept("@")
-	quote := p.take(1)
+	quote := p.readBytes(1)
 	closing := quote
 	if isHereString {
 		closing = "\n" + quote + "@"
@@ -96,7 +96,7 @@ func (p *powerShell) readString() string {
 			}
 			text.WriteString(quote)
 		case quote == "'":
-			text.WriteString(p.take(1))
+			text.WriteString(p.readBytes(1))
 		default:
 			text.WriteString(p.expandNext())
 		}
@@ -113,11 +113,11 @@ func (p *powerShell) expandNext() string {
 	case p.accept("`r"), p.accept("`t"):
 		return " "
 	case p.accept("`"):
-		return p.take(1)
+		return p.readBytes(1)
 	case p.isAt("$"):
 		return strings.Join(p.readExpansion(), " ")
 	}
-	return p.take(1)
+	return p.readBytes(1)
 }
 
 // readExpansion reads the variable or subexpression that starts with a dollar sign.
@@ -128,7 +128,7 @@ func (p *powerShell) readExpansion() []string {
 	if p.accept("$(") {
 		return p.readUntil(")")
 	}
-	p.take(1)
+	p.readBytes(1)
 	name := p.readVariableName()
 	if name == "" {
 		return []string{"$"}
@@ -145,14 +145,14 @@ func (p *powerShell) readVariableName() string {
 	if p.accept("{") {
 		name = p.takeUntil("}")
 	} else {
-		name = p.take(measureName(p.rest))
+		name = p.readBytes(measureName(p.rest))
 	}
 	prefix := strings.ToLower(name)
 	switch {
 	case prefix == "env" && p.accept(":"):
-		return "env:" + p.take(measureName(p.rest))
+		return "env:" + p.readBytes(measureName(p.rest))
 	case scopes[prefix] && p.accept(":"):
-		return p.take(measureName(p.rest))
+		return p.readBytes(measureName(p.rest))
 	}
 	return name
 }
