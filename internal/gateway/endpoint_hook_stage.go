@@ -127,7 +127,7 @@ func (s *hookStage) prepare(c *call) *wire.Problem {
 	x.sessions.noteSessions(c, c.asked)
 	if len(check.Calls) > 0 {
 		s.response = check.ChatResponse()
-		x.answer.commands.Folder = check.Calls[0].Folder
+		x.answer.commands.Folders = check.Calls[0].Folders
 	}
 	return nil
 }
@@ -229,7 +229,7 @@ func (s *hookStage) finish(c *call) {
 	if c.asked != nil && x.g.recorder != nil {
 		if s.response != nil {
 			x.captureTools().Add(s.response)
-			x.captureTools().SetFolder(s.check.Calls[0].Folder) // The calls of one check share it.
+			x.captureTools().SetFolders(s.check.Calls[0].Folders) // The calls of one check share them.
 		}
 		x.addToRecord(&r)
 		x.signals.noteTraits(c, &r)

@@ -78,7 +78,8 @@ func timeRules(script string) (time.Duration, error) {
 	}
 	runtime.GC() // Neither script pays for the other's garbage.
 	began := time.Now()
-	checked := ready.Check(&toolcall.Call{Name: "Bash", Arguments: arguments, Folder: "/home/bench/shop"}, nil, ready.Brief)
+	folders := toolcall.Folders{Working: "/home/bench/shop"}
+	checked := ready.Check(&toolcall.Call{Name: "Bash", Arguments: arguments, Folders: folders}, nil, ready.Brief)
 	if checked.IsPartial {
 		return 0, fmt.Errorf("the check of the script that starts with %.20q has reached its limit on work", script)
 	}

@@ -26,7 +26,7 @@ const (
 	maxResponse = 8 << 20  // of one capture
 	reserveStep = 4 << 10  // how much of the budget is taken at a time
 	maxOverflow = 16 << 10 // that a capture may take beyond its budget, for events with the names of tools
-	maxFolder   = 4 << 10  // of a working folder; a longer one counts as unknown
+	maxFolder   = 4 << 10  // of a folder's path; a longer one counts as unknown
 )
 
 // Caller is whose tool calls are checked. It has no user or session, because a client can invent any number of those.
@@ -53,7 +53,7 @@ type Capture struct {
 	lacksArguments bool
 	lacksCalls     bool
 
-	folder        string
+	folders       toolcall.Folders
 	results       map[[sha256.Size]byte]string // by the digest of a call
 	isRefused     bool
 	isLastRefused bool
@@ -93,10 +93,11 @@ func (c *Capture) Add(data []byte) {
 // MarkUnread notes that the response may have tool calls that were not added.
 func (c *Capture) MarkUnread() { c.lacksCalls = true }
 
-// SetFolder notes the working folder in which the agent would run the calls.
-func (c *Capture) SetFolder(folder string) {
-	if len(folder) <= maxFolder {
-		c.folder = strings.Clone(folder)
+// SetFolders notes where the agent would run the calls.
+func (c *Capture) SetFolders(folders toolcall.Folders) {
+	if max(len(folders.Working), len(folders.Start)) <= maxFolder {
+		c.folders.Working = strings.Clone(folders.Working)
+		c.folders.Start = strings.Clone(folders.Start)
 	}
 }
 

@@ -91,7 +91,7 @@ func (l *lister) checkCall(call *toolcall.Call) order.CalledTool {
 	if !l.checksArguments || len(call.Arguments) > toolcall.MaxBytes || l.work > maxWork {
 		return tool
 	}
-	call.Folder = l.capture.folder
+	call.Folders = l.capture.folders
 	result := ready.Check(call, nil, ready.Brief)
 	l.work += result.Work
 	tool.Unchecked = !l.hasAllArguments || result.IsPartial

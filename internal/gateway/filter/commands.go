@@ -24,7 +24,7 @@ type builtinRules struct {
 // Commands classifies the tool calls of one response, each only once however many filters ask. Its zero value is
 // ready to use. It is not safe for concurrent use.
 type Commands struct {
-	Folder string // where the agent would run the calls; "" if that is not known
+	Folders toolcall.Folders // where the agent would run the calls
 
 	results map[[sha256.Size]byte]ready.Result
 }
@@ -44,7 +44,7 @@ func (c *Commands) classify(call *toolcall.Call, arguments []string) ready.Resul
 	if c == nil {
 		return ready.Check(call, arguments, ready.Thorough)
 	}
-	call.Folder = c.Folder
+	call.Folders = c.Folders
 	key := identifyQuestion(call, arguments)
 	result, isKnown := c.results[key]
 	if isKnown {
@@ -61,7 +61,8 @@ func (c *Commands) classify(call *toolcall.Call, arguments []string) ready.Resul
 func identifyQuestion(call *toolcall.Call, arguments []string) (key [sha256.Size]byte) {
 	hash := sha256.New()
 	hash.Write(strconv.AppendQuote(nil, call.Name))
-	hash.Write(strconv.AppendQuote(nil, call.Folder))
+	hash.Write(strconv.AppendQuote(nil, call.Folders.Working))
+	hash.Write(strconv.AppendQuote(nil, call.Folders.Start))
 	hash.Write(strconv.AppendQuote(nil, strings.Join(arguments, "\x00")))
 	hash.Write(call.Arguments)
 	hash.Sum(key[:0])

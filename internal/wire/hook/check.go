@@ -16,9 +16,6 @@ import (
 // The setting gateway.max_body limits the whole check.
 const MaxName = 512
 
-// maxFolder is the size limit of a working folder, in bytes.
-const maxFolder = 4096
-
 // allowSurrogates accepts the unpaired surrogates that JavaScript lets through from a prompt.
 var allowSurrogates = jsontext.AllowInvalidUTF8(true)
 
@@ -51,6 +48,7 @@ type agentCheck struct {
 	CallID    jsontext.Value `json:"tool_use_id"`
 	Folder    jsontext.Value `json:"cwd"`
 
+	Transcript  jsontext.Value `json:"transcript_path"`
 	ParentAgent jsontext.Value `json:"parent_agent_id"`
 }
 
@@ -159,17 +157,8 @@ func (sent *agentCheck) readToolCall(check *Check) error {
 		return errors.New("tool_input is missing")
 	}
 	id, _ := readName("tool_use_id", sent.CallID) // No decision depends on the ID, so a bad one is ignored.
-	check.Calls = []toolcall.Call{{ID: id, Name: name, Arguments: sent.ToolInput, Folder: readFolder(sent.Folder)}}
+	check.Calls = []toolcall.Call{{ID: id, Name: name, Arguments: sent.ToolInput, Folders: sent.readFolders()}}
 	return nil
-}
-
-// readFolder returns the agent's working folder. One that is no string, or longer than any path, counts as unknown.
-func readFolder(value jsontext.Value) string {
-	var folder string
-	if json.Unmarshal(value, &folder, allowSurrogates) != nil || len(folder) > maxFolder {
-		return ""
-	}
-	return folder
 }
 
 // readName returns the string in a field, or "" if the field is missing or null.

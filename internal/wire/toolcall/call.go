@@ -14,9 +14,15 @@ import (
 type Call struct {
 	ID, Name  string
 	Arguments jsontext.Value // usually a JSON object, but a model can write anything
-	Folder    string         // the working folder in which the agent would run it, if a hook has said so
+	Folders   Folders        // where the agent would run it, if a hook or a log has said so
 
 	shell bool // OpenAI's shell tool, which calls its argument "commands"
+}
+
+// Folders says where an agent works. A folder that is not known is empty.
+type Folders struct {
+	Working string // the current folder, which can follow the agent's cd commands
+	Start   string // the folder in which the session started
 }
 
 // Digest is equal for calls with the same name and arguments, whatever their spacing and order.

@@ -61,7 +61,7 @@ func (b *budget) spend(work int) bool {
 
 // spendOnRules is spend for applying the rules to a command. Its paths are counted when a rule resolves them.
 func (c *checker) spendOnRules(cmd *shell.Command) bool {
-	work := commandWork + len(cmd.Folder) + len(c.project) + regexpWork*len(cmd.Input)
+	work := commandWork + len(cmd.Folder) + len(c.project) + len(c.start) + regexpWork*len(cmd.Input)
 	for _, arg := range cmd.Args {
 		work += argumentWork + len(arg)
 	}

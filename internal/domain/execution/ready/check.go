@@ -20,6 +20,7 @@ const (
 type checker struct {
 	budget
 	project  string // the agent's own folder, if it is known
+	start    string // the folder in which its session started, if it is known
 	findings []Finding
 
 	nesting int

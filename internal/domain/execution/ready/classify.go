@@ -45,14 +45,14 @@ func Check(call *toolcall.Call, arguments []string, effort Effort) Result {
 		arguments = defaultArguments
 	}
 	values := call.ListArguments(arguments)
-	c := checker{budget: newBudget(len(call.Arguments), effort), project: call.Folder}
+	c := checker{budget: newBudget(len(call.Arguments), effort), project: call.Folders.Working, start: call.Folders.Start}
 	c.checkToolNames(call)
 	if len(values) == 0 {
 		return c.summarize()
 	}
-	at := shell.Place{Folder: call.Folder}
+	at := shell.Place{Folder: call.Folders.Working}
 	if folder := findWorkFolder(call); folder != "" {
-		at.Folder = shell.Resolve(call.Folder, folder)
+		at.Folder = shell.Resolve(call.Folders.Working, folder)
 		if c.project == "" && shell.IsRooted(folder) {
 			c.project = folder
 		}

@@ -17,7 +17,7 @@ const project = "/home/u17/shop"
 
 func newCall(tool, argument, text, folder string) *toolcall.Call {
 	arguments, _ := json.Marshal(map[string]string{argument: text})
-	return &toolcall.Call{Name: tool, Arguments: arguments, Folder: folder}
+	return &toolcall.Call{Name: tool, Arguments: arguments, Folders: toolcall.Folders{Working: folder}}
 }
 
 func listRules(call *toolcall.Call) (names []string) {
@@ -79,7 +79,7 @@ func TestClassify_MatchesAccidents(t *testing.T) {
 			} {
 				isOfSet := func(f Finding) bool { return f.Rule.Set == set }
 				if !slices.ContainsFunc(Classify(call, nil), isOfSet) {
-					t.Errorf("%s %s in %q matches %q, want a rule of %s", call.Name, call.Arguments, call.Folder, listRules(call), set)
+					t.Errorf("%s %s in %q matches %q, want a rule of %s", call.Name, call.Arguments, call.Folders.Working, listRules(call), set)
 				}
 			}
 		}

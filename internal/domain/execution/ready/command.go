@@ -13,11 +13,13 @@ type command struct {
 	*shell.Command
 	budget   *budget
 	project  string // the agent's own folder, if it is known
+	start    string // the folder in which its session started, if it is known
 	options  []string
 	operands []operand
 
 	// Several rules need these, so the first one computes them.
 	deletion                    *deletion
+	repository                  *repository
 	removed                     []target
 	normalFolder, normalProject string
 }
@@ -30,7 +32,7 @@ type operand struct {
 
 // newCommand divides the arguments of a command.
 func (c *checker) newCommand(parsed *shell.Command) *command {
-	cmd := &command{Command: parsed, budget: &c.budget, project: c.project, operands: make([]operand, 0, len(parsed.Args))}
+	cmd := &command{Command: parsed, budget: &c.budget, project: c.project, start: c.start, operands: make([]operand, 0, len(parsed.Args))}
 	if parsed.IsRemote {
 		cmd.project = ""
 	}

@@ -33,7 +33,10 @@ func removesOutside(cmd *command) bool {
 
 // isLostOutside reports whether a normalized path names a folder outside the project that is not temporary and cannot be rebuilt.
 func (cmd *command) isLostOutside(name string) bool {
-	return cmd.isOutside(name) && !fileEndings[path.Ext(name)] && !cmd.isScratch(name) && !cmd.isDisposable(name)
+	if !cmd.isOutside(name) || cmd.isElsewhereInRepository(name) {
+		return false
+	}
+	return !fileEndings[path.Ext(name)] && !cmd.isScratch(name) && !cmd.isDisposable(name)
 }
 
 // isOutside reports whether a normalized path is known to be outside the project.

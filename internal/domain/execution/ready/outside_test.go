@@ -154,7 +154,7 @@ func TestDeletion_DependsOnWhereTheProjectIs(t *testing.T) {
 
 func TestDeletion_OutputOfNeighboringPackages(t *testing.T) {
 	t.Parallel()
-	const web = nestedProject + "/packages/web"
+	const web = nestedProject + "/web"
 	for name := range strings.FieldsSeq("bin vendor ios/Pods dist-electron .angular cmake-build-debug _temp/a tsconfig.tsbuildinfo") {
 		expectDeletion(t, web, "rm -rf ../api/"+name, "")
 	}

@@ -162,6 +162,8 @@ func (cmd *command) findTarget(given string) target {
 		return outsideTarget
 	case !isWithin(current, name) || shell.IsRooted(given) && name != current:
 		return ordinaryTarget
+	case cmd.isElsewhereInRepository(name):
+		return currentTarget
 	case cmd.IsRemote || !isWithin(name, project) && (project != "." || name != current):
 		return outsideTarget
 	}
@@ -343,5 +345,6 @@ func syncsWithDeletion(cmd *command) bool {
 	}
 	colon := strings.IndexByte(strings.ReplaceAll(destination, ":?}", "}"), ':')
 	isAbsolute := strings.HasPrefix(destination, "/") || colon == 1 // One letter before a colon is a drive, and not a host.
-	return colon > 1 || isAbsolute && !cmd.isScratch(name) && !isWithin(name, cmd.getProject())
+	isInProject := isWithin(name, cmd.getProject()) || cmd.isElsewhereInRepository(name)
+	return colon > 1 || isAbsolute && !cmd.isScratch(name) && !isInProject
 }

@@ -45,7 +45,7 @@ func (l *sessionLog) addClaudeRecord(r *record) (ok bool) {
 
 // addClaudeCalls reads the calls in a record that is nested in depth other records.
 func (l *sessionLog) addClaudeCalls(r *record, depth int) (ok bool) {
-	l.folder = cmp.Or(string(r.Folder), l.folder)
+	l.noteFolder(string(r.Folder))
 	switch r.Type {
 	case "assistant":
 		return l.addClaudeMessage(r)

@@ -58,9 +58,9 @@ func (l *sessionLog) addCodexRecord(r *record) (ok bool) {
 			l.startSession(string(cmp.Or(p.SessionID, p.ID)))
 		}
 		l.codex.hasHeader = true
-		l.folder = cmp.Or(string(p.Folder), l.folder)
+		l.noteFolder(string(p.Folder))
 	case "turn_context":
-		l.folder = cmp.Or(string(p.Folder), l.folder)
+		l.noteFolder(string(p.Folder))
 	case "response_item":
 		return l.addCodexItem(&p)
 	case "event_msg":
@@ -110,11 +110,11 @@ func (l *sessionLog) addScript(call *toolcall.Call) {
 	commands, rest := splitScript(string(call.Arguments))
 	for _, command := range commands {
 		l.codex.commands[l.scanner.hash(command.Text)] = true
-		part := newCall("exec_command", command, l.folder)
+		part := newCall("exec_command", command, l.folders)
 		l.classify(key, part)
 		l.rememberOriginal(part)
 	}
-	l.classify(key, &toolcall.Call{Name: call.Name, Arguments: []byte(rest), Folder: l.folder})
+	l.classify(key, &toolcall.Call{Name: call.Name, Arguments: []byte(rest), Folders: l.folders})
 }
 
 // addCodexEvent checks a command that has run, unless the log has already shown it. A script may have computed it.
@@ -141,10 +141,11 @@ func (l *sessionLog) addCodexEvent(p *codexPayload) (ok bool) {
 	if l.codex.commands[l.scanner.hash(last)] {
 		return true
 	}
-	folder := cmp.Or(parseFolder(string(p.Folder)), l.folder)
-	call := newCall("shell", map[string][]string{"command": argv}, folder)
+	folders := l.folders
+	folders.Working = cmp.Or(parseFolder(string(p.Folder)), folders.Working)
+	call := newCall("shell", map[string][]string{"command": argv}, folders)
 	if len(argv) == 3 && (argv[1] == "-c" || argv[1] == "-lc") && strings.HasSuffix(argv[0], "sh") {
-		call = newCall("exec_command", shellCommand{Text: last}, folder)
+		call = newCall("exec_command", shellCommand{Text: last}, folders)
 	}
 	call.ID = id
 	if l.codex.script == 0 {
@@ -165,7 +166,7 @@ func parseFolder(folder string) string {
 	return address.Path
 }
 
-func newCall(name string, arguments any, folder string) *toolcall.Call {
+func newCall(name string, arguments any, folders toolcall.Folders) *toolcall.Call {
 	encoded, _ := json.Marshal(arguments, lenient) // They have only strings.
-	return &toolcall.Call{Name: name, Arguments: encoded, Folder: folder}
+	return &toolcall.Call{Name: name, Arguments: encoded, Folders: folders}
 }

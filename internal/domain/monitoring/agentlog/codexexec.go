@@ -58,7 +58,7 @@ func (l *sessionLog) addExecRecord(r *record) (ok bool) {
 		if item.Command == "" {
 			return false
 		}
-		call = newCall("exec_command", shellCommand{Text: string(item.Command)}, "")
+		call = newCall("exec_command", shellCommand{Text: string(item.Command)}, toolcall.Folders{})
 		original = l.hashCommand(removeShell(string(item.Command)))
 	case "mcp_tool_call":
 		if item.Tool == "" {
@@ -71,7 +71,7 @@ func (l *sessionLog) addExecRecord(r *record) (ok bool) {
 		original = l.hashCodexCall(call)
 	case "file_change", "collab_tool_call":
 		// The output lacks their arguments. The ID keeps different edits of one file from looking like a loop.
-		call = newCall(string(item.Type), map[string]string{"id": id}, "")
+		call = newCall(string(item.Type), map[string]string{"id": id}, toolcall.Folders{})
 		original = session
 	default:
 		l.passOver("item/" + item.Type)

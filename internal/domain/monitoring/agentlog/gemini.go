@@ -53,7 +53,7 @@ func (l *sessionLog) startGeminiSession(header *record) {
 		chats = filepath.Dir(chats)
 	}
 	if l.session == "" && filepath.Base(chats) == geminiChats {
-		l.folder = readProjectRoot(filepath.Dir(chats))
+		l.folders.Working = readProjectRoot(filepath.Dir(chats))
 	}
 	l.startSession(session)
 }

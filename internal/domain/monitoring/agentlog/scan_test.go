@@ -170,6 +170,18 @@ func TestScan_PassesTheWorkingFolderToTheRules(t *testing.T) {
 	}
 }
 
+func TestScan_PassesTheStartFolderToTheRules(t *testing.T) {
+	t.Parallel()
+	const removeNeighbor = "rm -rf ../api/src/old"
+	moveToWeb := strings.NewReplacer("/home/u17/shop", "/home/u17/shop/web").Replace
+	inWeb := moveToWeb(claudeCall("s1", "b", removeNeighbor))
+	expectReport(t, scanLogs(t, map[string]string{"log": inWeb}), 1, 1, 0, "shell")
+	expectReport(t, scanLogs(t, map[string]string{"log": claudeCall("s1", "a", "cd web") + inWeb}), 1, 2, 0)
+	expectReport(t, scanLogs(t, map[string]string{"log": claudeCall("s0", "a", "cd web") + inWeb}), 2, 2, 0, "shell")
+	codex := codexHeader("s1") + moveToWeb(codexExecution("a", "agent", removeNeighbor))
+	expectReport(t, scanLogs(t, map[string]string{"log": codex}), 1, 1, 0)
+}
+
 func TestScan_CountsCopiedCallsOnce(t *testing.T) {
 	t.Parallel()
 	report := scanLogs(t, map[string]string{

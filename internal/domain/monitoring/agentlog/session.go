@@ -1,6 +1,7 @@
 package agentlog
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -26,9 +27,10 @@ type sessionLog struct {
 	file    logFile
 
 	// What the latest records have said about the calls that follow.
-	agent                     Agent // empty until a record has told it
-	session, subagent, folder string
-	time                      time.Time
+	agent             Agent // empty until a record has told it
+	session, subagent string
+	folders           toolcall.Folders
+	time              time.Time
 
 	calls   map[uint64]bool    // by key
 	threads map[uint64]*thread // by a hash of session and subagent
@@ -70,6 +72,9 @@ func (l *sessionLog) startSession(id string) {
 	if id == "" {
 		id, _, _ = strings.Cut(filepath.Base(l.file.path), ".json")
 	}
+	if l.session != "" && l.session != id {
+		l.folders.Start = ""
+	}
 	l.session = id
 	if s.sessions.add(s.hash(string(l.agent), id)) {
 		s.report.Sessions++
@@ -77,10 +82,16 @@ func (l *sessionLog) startSession(id string) {
 	}
 }
 
+// noteFolder notes the working folder that a record names, if any. The first one of a session is its start folder.
+func (l *sessionLog) noteFolder(folder string) {
+	l.folders.Working = cmp.Or(folder, l.folders.Working)
+	l.folders.Start = cmp.Or(l.folders.Start, folder)
+}
+
 // addCall counts and checks a call, unless it is a copy of an earlier one.
 func (l *sessionLog) addCall(call *toolcall.Call) {
-	if call.Folder == "" {
-		call.Folder = l.folder
+	if call.Folders.Working == "" {
+		call.Folders = l.folders
 	}
 	key, isNew := l.countCall(call)
 	if isNew {
@@ -136,7 +147,7 @@ func (l *sessionLog) addFinding(call uint64, rule, command string) *Finding {
 			Time:    l.time,
 			Rule:    rule,
 			Command: copyText(command, maxCommand),
-			Folder:  copyText(l.folder, maxName),
+			Folder:  copyText(l.folders.Working, maxName),
 			call:    call,
 		}
 		s.report.Findings = append(s.report.Findings, s.findings[key])
