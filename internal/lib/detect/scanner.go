@@ -86,6 +86,9 @@ func (sc *Scanner) End() (m Match, found bool) {
 // FindFirst returns the first match in a whole text, within a limit on the work for expressions. A step advances one
 // possible occurrence by one character. If stepsLeft is negative, the rest of the text was not read. The scanner must be
 // new or reset.
+//
+// Text that the set's shared automaton passes over costs no steps. So the same text can cost more while another scanner
+// is adding a state, or while the automaton is full, but never more than it would cost without the automaton.
 func (sc *Scanner) FindFirst(text []byte, maxSteps int64) (m Match, found bool, stepsLeft int64) {
 	sc.regs.stepsLeft = maxSteps
 	m, found = sc.Write(text)

@@ -11,7 +11,8 @@ const (
 	baseWork    = 2 << 20
 	workPerByte = 6
 
-	// The limit for the patterns of each set, in the steps of detect.Scanner.FindFirst.
+	// The limit for the patterns of each set, in the steps of detect.Scanner.FindFirst. Other checks can raise that
+	// count, so the limit must leave room for ordinary text even if the shared automaton reads none of it.
 	baseSteps    = 1 << 20
 	stepsPerByte = 8
 

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -41,7 +42,8 @@ func TestCheck_PaddingHidesNothingSilently(t *testing.T) {
 		"shuffled words":   {shuffleWords(200_000), true},
 	} {
 		call := newCall("Bash", "command", c.padding+"\nrestic forget\npsql -c 'DROP TABLE orders'", project)
-		result := Check(call, nil, Brief)
+		// Each case gets its own sets, because the work rises while other checks lock or fill a shared automaton.
+		result := checkWithSets(call, nil, Brief, sync.OnceValue(compileSets))
 		if result.IsPartial != c.isPartial || !hasRule(result, dropTable) {
 			t.Errorf("%s: partial is %t, and the rules are %q", name, result.IsPartial, listRules(call))
 		}

@@ -22,6 +22,7 @@ type checker struct {
 	project  string // the agent's own folder, if it is known
 	start    string // the folder in which its session started, if it is known
 	findings []Finding
+	loadSets func() []*compiledSet
 
 	nesting int
 	lastSQL string // the last script that was read as SQL, which each of its statements would ask for again

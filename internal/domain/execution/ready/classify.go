@@ -41,11 +41,21 @@ func Classify(call *toolcall.Call, arguments []string) []Finding {
 //
 // It is safe for concurrent use. Its time is at most linear in the size of the call.
 func Check(call *toolcall.Call, arguments []string, effort Effort) Result {
+	return checkWithSets(call, arguments, effort, loadSharedSets)
+}
+
+// checkWithSets is Check with a choice of compiled sets. The work for patterns depends on what else uses those sets.
+func checkWithSets(call *toolcall.Call, arguments []string, effort Effort, loadSets func() []*compiledSet) Result {
 	if arguments == nil {
 		arguments = defaultArguments
 	}
 	values := call.ListArguments(arguments)
-	c := checker{budget: newBudget(len(call.Arguments), effort), project: call.Folders.Working, start: call.Folders.Start}
+	c := checker{
+		budget:   newBudget(len(call.Arguments), effort),
+		project:  call.Folders.Working,
+		start:    call.Folders.Start,
+		loadSets: loadSets,
+	}
 	c.checkToolNames(call)
 	if len(values) == 0 {
 		return c.summarize()

@@ -33,8 +33,11 @@ type compiledSet struct {
 	scanners sync.Pool
 }
 
-// compileSets compiles each of Sets on first use.
-var compileSets = sync.OnceValue(func() []*compiledSet {
+// loadSharedSets returns the compiled sets that all checks share. It compiles them on first use.
+var loadSharedSets = sync.OnceValue(compileSets)
+
+// compileSets compiles each of Sets.
+func compileSets() []*compiledSet {
 	compiled := make([]*compiledSet, len(Sets))
 	for i := range Sets {
 		set, err := detect.Compile(detect.Spec{Regexps: Sets[i].regexps, Fold: true})
@@ -44,14 +47,14 @@ var compileSets = sync.OnceValue(func() []*compiledSet {
 		compiled[i] = &compiledSet{set: set, scanners: sync.Pool{New: func() any { return set.Scanner() }}}
 	}
 	return compiled
-})
+}
 
 // findPattern returns the first match of the set with this index, as far as the set's limit on work allows.
 func (c *checker) findPattern(index int, text []byte) (detect.Match, bool) {
 	if c.steps == nil {
 		c.steps = make([]int64, len(Sets))
 	}
-	s := compileSets()[index]
+	s := c.loadSets()[index]
 	scanner := s.scanners.Get().(*detect.Scanner)
 	defer s.scanners.Put(scanner)
 	scanner.Reset(s.set)
