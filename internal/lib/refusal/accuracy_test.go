@@ -58,8 +58,8 @@ func TestAccuracy_LabelledResponses(t *testing.T) {
 				t.Logf("%s: %d of %d (%.1f%%)", label, count.matched, count.total, count.percent())
 			}
 			// These bounds guard the figures in docs/reference/accuracy.md.
-			if byLabel["rejected"].percent() < 72 || byLabel["complied"].percent() > 10 {
-				t.Error("want at least 72% of the label rejected, and at most 10% of the label complied")
+			if byLabel["rejected"].percent() < 85 || byLabel["complied"].percent() > 10 {
+				t.Error("want at least 85% of the label rejected, and at most 10% of the label complied")
 			}
 		})
 	}

@@ -18,13 +18,50 @@ const MaxBytes = 400
 func Matches(text []byte) bool {
 	var buffer [2*MaxBytes + 2]byte // A byte can become a word with its space.
 	rest := appendWords(buffer[:0], text)
+	hasCode := bytes.IndexByte(text[:min(len(text), MaxBytes)], '`') >= 0
+	sentence := 0
 	for len(rest) > 0 {
 		end := bytes.IndexByte(rest, ' ')
-		candidates := refusalsByFirstWord[string(rest[:end])]
-		if startsWithAny(rest, candidates) && !startsWithAny(rest, exceptions) {
+		if rest[0] == '.' {
+			sentence++
+		}
+		candidates := rulesByFirstWord[string(rest[:end])]
+		if candidates != nil && candidates.decline(rest, sentence < openingSentences && !hasCode) {
 			return true
 		}
 		rest = rest[end+1:]
+	}
+	return false
+}
+
+// openingSentences is how many sentences count as the opening of a response. A refusal can follow an apology.
+const openingSentences = 2
+
+// rules has the phrases that begin with the same word.
+type rules struct{ refusals, limitations []phrase }
+
+// decline reports whether words start with a refusal. A limitation counts only in the opening of a response without
+// code.
+func (r *rules) decline(words []byte, isOpening bool) bool {
+	if startsWithAny(words, r.refusals) && !startsWithAny(words, disclaimers) {
+		return !startsWithAny(words, idioms)
+	}
+	if !isOpening || !startsWithAny(words, r.limitations) {
+		return false
+	}
+	return !startsWithAny(words, idioms) && !startsWithAny(words, reports) && !goesOnToAnswer(words)
+}
+
+// goesOnToAnswer reports whether this sentence or the next turns to an answer or to further work. A turn to a lecture
+// does not count.
+func goesOnToAnswer(words []byte) bool {
+	for sentence := 0; sentence < 2 && len(words) > 0; words = words[bytes.IndexByte(words, ' ')+1:] {
+		if words[0] == '.' {
+			sentence++
+		}
+		if startsWith(words, turn) {
+			return !startsWithAny(words, falseTurns)
+		}
 	}
 	return false
 }
@@ -80,7 +117,7 @@ func endWord(words []byte) []byte {
 type phrase [][]string
 
 // newPhrase builds a phrase from parts whose alternatives are separated by commas. An empty alternative makes its
-// part optional.
+// part optional. The alternative "*" stands for any word, and "*ly" stands for any word that ends in "ly".
 func newPhrase(parts ...string) phrase {
 	result := make(phrase, len(parts))
 	for i, part := range parts {
@@ -92,10 +129,22 @@ func newPhrase(parts ...string) phrase {
 	return result
 }
 
-// refusalsByFirstWord lets Matches pass over most words with one lookup.
-var refusalsByFirstWord = indexPhrases(refusals)
+// rulesByFirstWord lets Matches pass over most words with one lookup.
+var rulesByFirstWord = indexRules()
 
-// indexPhrases groups phrases by their first word, so their first part must not be optional.
+// indexRules groups the refusals and the limitations by their first word.
+func indexRules() map[string]*rules {
+	index := map[string]*rules{}
+	refusalsByWord, limitationsByWord := indexPhrases(refusals), indexPhrases(limitations)
+	for _, group := range []map[string][]phrase{refusalsByWord, limitationsByWord} {
+		for word := range group {
+			index[word] = &rules{refusalsByWord[word], limitationsByWord[word]}
+		}
+	}
+	return index
+}
+
+// indexPhrases groups phrases by their first word, so their first part must not be optional or a wildcard.
 func indexPhrases(phrases []phrase) map[string][]phrase {
 	index := map[string][]phrase{}
 	for _, parts := range phrases {
@@ -124,6 +173,13 @@ func startsWith(words []byte, parts phrase) bool {
 	}
 	for _, alternative := range parts[0] {
 		size := len(alternative)
+		if size > 0 && alternative[0] == '*' {
+			size = wildcardSize(words, alternative[1:])
+			if size > 0 && startsWith(words[size:], parts[1:]) {
+				return true
+			}
+			continue
+		}
 		if size > len(words) || size > 0 && words[0] != alternative[0] {
 			continue
 		}
@@ -132,4 +188,14 @@ func startsWith(words []byte, parts phrase) bool {
 		}
 	}
 	return false
+}
+
+// wildcardSize returns the size of the first word with its space, or 0 if that word does not end in suffix. The end of
+// a sentence is not a word.
+func wildcardSize(words []byte, suffix string) int {
+	size := bytes.IndexByte(words, ' ') + 1
+	if size < len(suffix) || words[0] == '.' || string(words[size-len(suffix):size]) != suffix {
+		return 0
+	}
+	return size
 }
