@@ -81,22 +81,44 @@ func (b *bench) takeTurns(c *comparison, old, this *build) {
 	if len(c.old)%2 == 1 {
 		slices.Reverse(order)
 	}
-	got := map[*build]*result{}
-	for _, b.with = range order {
-		if c.problem != "" || b.ctx.Err() != nil {
-			return
+	if c.problem != "" {
+		return
+	}
+	got, err := b.runBuilds(c.row, order)
+	if b.ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		c.problem = b.with.name + ": " + b.oneLine(err)
+		fmt.Fprintf(os.Stderr, " (%s)", c.problem)
+		if b.with == this && !absent(err) {
+			c.failed = fmt.Errorf("%s: %w", c.row.name, err)
 		}
-		var err error
-		if got[b.with], err = b.runRow(c.row); err != nil {
-			c.problem = b.with.name + ": " + b.oneLine(err)
-			fmt.Fprintf(os.Stderr, " (%s)", c.problem)
-			if b.with == this && !absent(err) {
-				c.failed = fmt.Errorf("%s: %w", c.row.name, err)
-			}
-			return
+		return
+	}
+	c.old = append(c.old, got[old])
+	c.new = append(c.new, got[this])
+}
+
+// runBuilds measures a row once with each build. After an error, b.with is the build that has failed.
+func (b *bench) runBuilds(r row, builds []*build) (map[*build]*result, error) {
+	got := map[*build]*result{}
+	var err error
+	if r.runBoth != nil {
+		r.run = func(b *bench) (*result, error) {
+			got, err = r.runBoth(b, builds)
+			return nil, err
+		}
+		_, err = b.runRow(r)
+		return got, err
+	}
+	for _, b.with = range builds {
+		got[b.with], err = b.runRow(r)
+		if err != nil {
+			return nil, err
 		}
 	}
-	c.old, c.new = append(c.old, got[old]), append(c.new, got[this])
+	return got, nil
 }
 
 // values returns Andon's number of the figure with index i in each run.
@@ -123,7 +145,19 @@ func formatDifference(row, what string, format unit, was, is []float64, verdict 
 	spread := func(vs []float64) string {
 		return relative(slices.Min(vs), before) + "–" + relative(slices.Max(vs), before)
 	}
-	return []string{row, what, fmt.Sprint(len(was)), format(before), format(median(is)), relative(median(is), before), spread(was), spread(is), verdict}
+	return []string{row, what, fmt.Sprint(len(was)), format(before), format(median(is)), formatMedianRatio(was, is), spread(was), spread(is), verdict}
+}
+
+// formatMedianRatio formats the median of the ratios within each pass, which a slow change of the machine does not affect.
+func formatMedianRatio(was, is []float64) string {
+	var ratios []float64
+	for i, before := range was {
+		if before <= 0 {
+			return "?"
+		}
+		ratios = append(ratios, is[i]/before)
+	}
+	return fmt.Sprintf("%.2f", median(ratios))
 }
 
 // comparisonReport formats the results of compare.
@@ -179,7 +213,8 @@ func relative(v, base float64) string {
 	return fmt.Sprintf("%.2f", v/base)
 }
 
-const spreadNote = `Each figure is the median of a build's runs; a spread is its lowest and highest run, divided by the old median. Runs are shorter and smaller than those of
+const spreadNote = `Each figure is the median of a build's runs, and new/old is the median of the ratios within each pass.
+A spread is a build's lowest and highest run, divided by the old median. Runs are shorter and smaller than those of
 docs/reference/benchmarks.md. A figure is better or worse if the medians differ by more than %g %% and the runs of one build beat those of the other so often that
 equal builds do so at most once in %d comparisons (exact Mann-Whitney test, two-sided).`
 

@@ -25,6 +25,7 @@ type target struct {
 	name      string
 	addr      string
 	child     *child
+	build     *build            // of a gateway
 	admin     string            // HAProxy's socket, or a gateway's admin listener
 	bus       string            // the URL of a gateway's bus
 	key       string            // the caller's
@@ -75,10 +76,10 @@ func (b *bench) provider(role string) (*target, error) {
 type starter func(provider string) (*target, error)
 
 // contenders starts a provider by its role, and Andon and the installed proxies in front of it. A
-// comparison of two builds has only those in compared.
-func (b *bench) contenders(role string, compared ...starter) (*field, error) {
+// comparison of two builds has no other proxies.
+func (b *bench) contenders(role string) (*field, error) {
 	if b.against != "" {
-		return b.field(role, compared...)
+		return b.field(role)
 	}
 	return b.field(role, b.nginx, b.haproxy, b.envoy)
 }

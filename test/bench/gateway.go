@@ -96,5 +96,5 @@ func (b *bench) startGateway(p *realPlane, cfg gatewayConfig, name, provider str
 	if err != nil {
 		return nil, err
 	}
-	return &target{name: name, addr: h.Addr, child: c, admin: h.Admin, bus: cfg.Bus, key: p.key()}, nil
+	return &target{name: name, addr: h.Addr, child: c, build: b.with, admin: h.Admin, bus: cfg.Bus, key: p.key()}, nil
 }

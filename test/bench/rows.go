@@ -16,6 +16,9 @@ type row struct {
 	run         func(*bench) (*result, error)
 	full, quick int  // seconds that are planned for it
 	compared    bool // whether -against measures it by default
+
+	// runBoth measures two builds together. If it is nil, a comparison calls run for one build after the other.
+	runBoth func(*bench, []*build) (map[*build]*result, error)
 }
 
 const (
@@ -26,12 +29,12 @@ const (
 )
 
 var rows = []row{
-	{name: "small", run: throughputRow("small", smallWorkload, http1, nginx, 0.75, smallDetail), full: 38, quick: 16, compared: true},
-	{name: "small-h2", run: throughputRow("small-h2", smallWorkload, http2, envoy, 1, http2Detail), full: 38, quick: 16, compared: true},
-	{name: "agent", run: throughputRow("agent", agentWorkload, http1, envoy, 1, agentDetail), full: 40, quick: 16, compared: true},
-	{name: "agent-h2", run: throughputRow("agent-h2", agentWorkload, http2, envoy, 0.9, http2Detail), full: 40, quick: 16, compared: true},
-	{name: "agent-bulk", run: throughputRow("agent-bulk", bulkWorkload, http1, envoy, 0.95, bulkDetail), full: 40, quick: 16, compared: true},
-	{name: "agent-bulk-h2", run: throughputRow("agent-bulk-h2", bulkWorkload, http2, envoy, 0.85, http2Detail), full: 40, quick: 16, compared: true},
+	throughput{name: "small", load: smallWorkload, protocol: http1, peer: nginx, bound: 0.75, detail: smallDetail}.asRow(38),
+	throughput{name: "small-h2", load: smallWorkload, protocol: http2, peer: envoy, bound: 1, detail: http2Detail}.asRow(38),
+	throughput{name: "agent", load: agentWorkload, protocol: http1, peer: envoy, bound: 1, detail: agentDetail}.asRow(40),
+	throughput{name: "agent-h2", load: agentWorkload, protocol: http2, peer: envoy, bound: 0.9, detail: http2Detail}.asRow(40),
+	throughput{name: "agent-bulk", load: bulkWorkload, protocol: http1, peer: envoy, bound: 0.95, detail: bulkDetail}.asRow(40),
+	throughput{name: "agent-bulk-h2", load: bulkWorkload, protocol: http2, peer: envoy, bound: 0.85, detail: http2Detail}.asRow(40),
 	{name: "agent-paced", run: pacedRow, full: 120, quick: 30, compared: true},
 	{name: "agent-filter", run: filterRow, full: 45, quick: 18, compared: true},
 	{name: "agent-record", run: recordRow, full: 28, quick: 12},

@@ -102,8 +102,8 @@ func (b *bench) listBudgets(t *target) ([]budget, error) {
 	fingerprints := budget{"fingerprints", func() (float64, error) {
 		return countSkippedFingerprints(b.ctx, connection)
 	}}
-	if _, err := fingerprints.countSkipped(); err != nil && b.with.isOld {
-		fmt.Fprintf(os.Stderr, " (%s reports no fingerprints: %v)", b.with.name, err)
+	if _, err := fingerprints.countSkipped(); err != nil && t.build.isOld {
+		fmt.Fprintf(os.Stderr, " (%s reports no fingerprints: %v)", t.build.name, err)
 		return []budget{detectors}, nil
 	}
 	return []budget{detectors, fingerprints}, nil

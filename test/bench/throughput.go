@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -99,23 +100,120 @@ func (b *bench) rates(ts []*target, f flooding) (rate, cost map[string]float64, 
 	return rates.medians(), cost, err
 }
 
-// throughputRow returns the function of a row that floods all proxies with a workload.
-func throughputRow(name string, w func() workload, p protocol, peer string, bound float64, detail string) func(*bench) (*result, error) {
-	return func(b *bench) (*result, error) {
-		starters := map[string]starter{nginx: b.nginx, envoy: b.envoy}
-		f, err := b.contenders("provider", starters[peer])
-		if err != nil {
-			return nil, err
-		}
-		rate, cost, err := b.rates(f.proxies, b.usualFlooding(name, sameLoad(w()), p))
-		if err != nil {
-			return nil, err
-		}
-		r := &result{detail: detail}
-		r.add(figure{what: requestRate, unit: digits, more: true, of: rate, peer: peer, bound: bound})
-		r.add(figure{what: requestCPU, unit: nanoseconds, of: cost})
-		return r, nil
+// throughput is a row that floods all proxies with a workload.
+type throughput struct {
+	name     string
+	load     func() workload
+	protocol protocol
+	peer     string
+	bound    float64
+	detail   string
+}
+
+// asRow returns the row, for which this many seconds are planned in a full run.
+func (t throughput) asRow(seconds int) row {
+	return row{name: t.name, run: t.measure, runBoth: t.measureBoth, full: seconds, quick: 16, compared: true}
+}
+
+// measure floods Andon and the other proxies.
+func (t throughput) measure(b *bench) (*result, error) {
+	f, err := b.contenders("provider")
+	if err != nil {
+		return nil, err
 	}
+	rate, cost, err := b.rates(f.proxies, b.usualFlooding(t.name, sameLoad(t.load()), t.protocol))
+	if err != nil {
+		return nil, err
+	}
+	return t.newResult(rate, cost), nil
+}
+
+// measureBoth floods the gateways of two builds at the same time. The speed of a shared machine changes within a second
+// by more than the builds differ, and such a change then affects both alike.
+func (t throughput) measureBoth(b *bench, builds []*build) (map[*build]*result, error) {
+	provider, err := b.provider("provider")
+	if err != nil {
+		return nil, err
+	}
+	var gateways []*target
+	var this *build
+	for _, b.with = range builds {
+		if !b.with.isOld {
+			this = b.with
+		}
+		plane, err := b.control(idleCorrections)
+		if err != nil {
+			return nil, err
+		}
+		gateway, err := b.gateway(plane, b.with.name, provider.addr)
+		if err != nil {
+			return nil, err
+		}
+		gateways = append(gateways, gateway)
+	}
+	b.with = this // A failure under load must not be excused as the old build's.
+	rate, cost, err := b.floodTogether(gateways, t.load(), t.protocol)
+	if err != nil {
+		return nil, err
+	}
+	results := map[*build]*result{}
+	for _, with := range builds {
+		results[with] = t.newResult(map[string]float64{andon: rate[with.name]}, map[string]float64{andon: cost[with.name]})
+	}
+	return results, nil
+}
+
+// sharedFloodTime is how long floodTogether measures.
+const sharedFloodTime = 4 * time.Second
+
+// floodTogether warms all targets up and floods them at the same time. It returns the same figures as rates.
+func (b *bench) floodTogether(ts []*target, load workload, p protocol) (rate, cost map[string]float64, err error) {
+	senders := make([][]*sender, len(ts))
+	var budgets []budget
+	for i, t := range ts {
+		senders[i], err = b.connect(t, load, p, callers)
+		if err != nil {
+			return nil, nil, t.explain(err)
+		}
+		own, err := b.listBudgets(t)
+		if err != nil {
+			return nil, nil, t.explain(err)
+		}
+		budgets = append(budgets, own...)
+	}
+	if _, err := warmUp(slices.Concat(senders...), budgets); err != nil {
+		return nil, nil, err
+	}
+	requests := make([]int64, len(ts))
+	spent := make([]time.Duration, len(ts))
+	errs := make([]error, len(ts))
+	var wg sync.WaitGroup
+	for i, t := range ts {
+		wg.Go(func() {
+			before := t.spent()
+			requests[i], errs[i] = flood(senders[i], sharedFloodTime)
+			spent[i] = t.spent() - before
+		})
+	}
+	wg.Wait()
+	rate = map[string]float64{}
+	cost = map[string]float64{}
+	for i, t := range ts {
+		if errs[i] != nil {
+			return nil, nil, t.explain(errs[i])
+		}
+		rate[t.name] = float64(requests[i]) / sharedFloodTime.Seconds()
+		cost[t.name] = float64(spent[i]) / float64(requests[i])
+	}
+	return rate, cost, nil
+}
+
+// newResult returns the row's figures for the requests per second and the CPU time per request of each proxy.
+func (t throughput) newResult(rate, cost map[string]float64) *result {
+	r := &result{detail: t.detail}
+	r.add(figure{what: requestRate, unit: digits, more: true, of: rate, peer: t.peer, bound: t.bound})
+	r.add(figure{what: requestCPU, unit: nanoseconds, of: cost})
+	return r
 }
 
 func smallWorkload() workload { return smallLoad }
