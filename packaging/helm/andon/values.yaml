@@ -37,7 +37,7 @@ control:
   actuatorNamespaces: []
   # More RBAC rules for those namespaces, such as get and patch on an actuator's pause objects.
   actuatorRules: []
-  # "Memory sizing" in docs/operations/gateways.md says when to request more.
+  # "Memory and disk" in docs/operations/gateways.md says when to request more.
   resources:
     requests: {cpu: 250m, memory: 384Mi}
   podLabels: {}
@@ -77,7 +77,7 @@ gateway:
     annotations: {}
     # Mounts the token for the Kubernetes API. Workload identities on EKS, GKE and AKS do not need it.
     mountToken: false
-  # Add limits: {memory: 1Gi}, or see "Memory sizing" in docs/operations/gateways.md. A gateway buffers requests in a
+  # Add limits: {memory: 1Gi}, or see "Memory and disk" in docs/operations/gateways.md. A gateway buffers requests in a
   # quarter of its limit, or in 256MiB if it has none. To choose another budget, set config.max_buffered.
   resources:
     requests: {cpu: 250m, memory: 512Mi}
