@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -14,21 +15,28 @@ const claimsPage = "docs/reference/claims.md"
 
 var blindedBy = regexp.MustCompile(`<!-- blinded by: (.+) --> \|$`)
 
-// TestClaims_EachRowNamesTestsThatExist keeps the table of claims tied to the tests that blind each witness.
+// TestClaims_EachRowNamesTestsThatExist keeps the tables of claims tied to the tests that blind each witness.
 func TestClaims_EachRowNamesTestsThatExist(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(root, claimsPage))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(page), "\n|---|---|---|\n")
-	if table == "" {
-		t.Fatalf("%s has no table with three columns", claimsPage)
+	rows := findTableRows(string(page))
+	if len(rows) == 0 {
+		t.Fatalf("%s has no table", claimsPage)
 	}
-	for row := range strings.Lines(table) {
-		row = strings.TrimSpace(row)
+	for _, row := range rows {
 		if err := checkClaimRow(row); err != nil {
 			t.Errorf("%s, row %.60q: %v", claimsPage, row, err)
 		}
+	}
+}
+
+func TestFindTableRows_ReadsEveryTable(t *testing.T) {
+	page := "# Title\n\n| A | B |\n|---|---|\n| 1 | 2 |\n| 3 | 4 |\n\nText\n\n| C |\n| :-- |\n| 5 |\n\n| 6 |\n"
+	want := []string{"| 1 | 2 |", "| 3 | 4 |", "| 5 |", "| 6 |"}
+	if got := findTableRows(page); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -47,6 +55,23 @@ func TestCheckClaimRow_Examples(t *testing.T) {
 			t.Errorf("%q: %v", comment, err)
 		}
 	}
+}
+
+// findTableRows returns the rows of all tables in a page, without their headers.
+func findTableRows(page string) (rows []string) {
+	for line := range strings.Lines(page) {
+		line = strings.TrimSpace(line)
+		if !strings.HasPrefix(line, "|") {
+			continue
+		}
+		isRule := strings.Trim(line, "|-: ") == ""
+		if isRule && len(rows) > 0 {
+			rows = rows[:len(rows)-1] // The row above a rule is the header.
+			continue
+		}
+		rows = append(rows, line)
+	}
+	return rows
 }
 
 func checkClaimRow(row string) error {
