@@ -46,7 +46,8 @@ type Control struct {
 	Listen string `yaml:"listen"`
 	// Where the control plane stores its data. Use `sqlite` for files in the data folder, or a URL such as
 	// `postgres://andon@db.example.com/andon`. Control planes that share a PostgreSQL database elect a leader, and
-	// the others are standbys.
+	// the others are standbys. Put the password in a file, and name it in `PGPASSFILE` or the URL's option `passfile`.
+	// Andon reads that file for each new connection, so you can change the password without a restart.
 	Store string `yaml:"store"`
 	// A secret of at least 32 characters that encrypts keys and files in PostgreSQL, and with which control planes
 	// authenticate each other. Required with PostgreSQL. Keep a copy, because the database is useless without it.

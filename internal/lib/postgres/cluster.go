@@ -136,7 +136,11 @@ func (db *DB) Changes(ctx context.Context) <-chan struct{} {
 func (db *DB) listen(ctx context.Context, listening *atomic.Bool, signal func()) error {
 	setup, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	conn, err := pgx.ConnectConfig(setup, db.config)
+	config := db.config.Copy()
+	if err := db.prepareConnection(setup, config); err != nil {
+		return err
+	}
+	conn, err := pgx.ConnectConfig(setup, config)
 	if err != nil {
 		return err
 	}

@@ -35,6 +35,8 @@ const (
 type DB struct {
 	pools    [poolCount]*pgxpool.Pool
 	config   *pgx.ConnConfig
+	password *passwordFile
+	hosts    hostPreference
 	sealer   sealer
 	lease    time.Duration
 	timeout  time.Duration // of one attempt to write or to hold an election
@@ -66,6 +68,8 @@ func open(ctx context.Context, url, storeKey string, writable bool) (*DB, error)
 		config.ConnConfig.ValidateConnect = requireWritable
 	}
 	db := &DB{config: config.ConnConfig, sealer: sealer{key: storeKey}, lease: leaseDuration, timeout: attemptTimeout}
+	db.password = findPasswordFile(url, &config.ConnConfig.Config)
+	config.BeforeConnect = db.prepareConnection
 	db.lifetime, db.cancel = context.WithCancel(context.Background())
 	for i := range db.pools {
 		if db.pools[i], err = pgxpool.NewWithConfig(db.lifetime, config.Copy()); err != nil {
@@ -78,6 +82,15 @@ func open(ctx context.Context, url, storeKey string, writable bool) (*DB, error)
 		return nil, fmt.Errorf("cannot use the database %s: %w", db, err)
 	}
 	return db, nil
+}
+
+// prepareConnection chooses the server and the password of one new connection. Every connection must pass through it.
+func (db *DB) prepareConnection(ctx context.Context, config *pgx.ConnConfig) error {
+	if err := db.hosts.reorderHosts(ctx, config); err != nil {
+		return err
+	}
+	db.password.setPassword(&config.Config)
+	return nil
 }
 
 func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {

@@ -25,6 +25,7 @@ var (
 var (
 	errReadOnly   = errors.New("the database is read-only; name the primary server in control.store, or list all servers there")
 	errPrivileges = errors.New("the database user lacks privileges; make it the owner of the database and of Andon's tables")
+	errPassword   = errors.New("PostgreSQL refused the login, because the password is wrong")
 	errDeposed    = errors.New("the database no longer names it as the leader")
 	errCommitted  = errors.New("the write has already committed")
 )
@@ -39,7 +40,6 @@ var errorsByCode = map[string]error{
 	"53100": ledger.ErrFull,
 	"25006": fmt.Errorf("%w: %w", ErrUnavailable, errReadOnly),
 	"28000": errors.New("PostgreSQL refused the login; check the user in control.store and the server's pg_hba.conf"),
-	"28P01": errors.New("PostgreSQL refused the login; check the user and the password in control.store or PGPASSWORD"),
 	"3D000": errors.New("the database does not exist; create it, or correct its name in control.store"),
 	"42704": errors.New("PostgreSQL does not know a name that it was sent; check the options in control.store, and remove those that are meant for other clients"),
 	"3F000": errors.New("the database user has no schema for Andon's tables; check its privileges and its search_path"),
@@ -47,6 +47,15 @@ var errorsByCode = map[string]error{
 
 // transientClasses are the SQLSTATE classes for connections, deadlocks, resources, locks, and shutdowns or timeouts.
 var transientClasses = []string{"08", "40", "53", "55", "57"}
+
+// explainError is the function of that name, with advice that depends on where the password comes from.
+func (db *DB) explainError(err error) error {
+	err = explainError(err)
+	if errors.Is(err, errPassword) {
+		return fmt.Errorf("%w; %s", err, db.password.advise())
+	}
+	return err
+}
 
 // explainError translates an error of the driver.
 func explainError(err error) error {
@@ -59,6 +68,8 @@ func explainError(err error) error {
 		return errorsByCode["25006"]
 	case errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("%w, because its certificate is not trusted; check the host name, and set PGSSLROOTCERT to the file of its certificate authority: %v", ErrUnavailable, err)
+	case refused && isWrongPassword(refusal):
+		return fmt.Errorf("%w (%s)", errPassword, refusal.Message)
 	case refused && errorsByCode[refusal.Code] != nil:
 		return fmt.Errorf("%w (%s)", errorsByCode[refusal.Code], refusal.Message)
 	case refused && refusal.ConstraintName == "andon_personal_pkey":

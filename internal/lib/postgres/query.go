@@ -22,14 +22,18 @@ const (
 
 // retry calls attempt until the database is available, and doubles the timeout whenever it was too short.
 func (db *DB) retry(ctx context.Context, timeout, patience time.Duration, attempt func(context.Context) error) error {
+	hasSwitchedPassword := false
 	for began := time.Now(); ; time.Sleep(retryPause) {
 		limited, cancel := context.WithTimeout(ctx, timeout)
-		err := explainError(attempt(limited))
+		err := db.explainError(attempt(limited))
 		if limited.Err() != nil {
 			timeout *= 2
 		}
 		cancel()
 		switch {
+		case errors.Is(err, errPassword) && !hasSwitchedPassword && db.password != nil:
+			hasSwitchedPassword = true // The next connection reads the file again, or uses the last accepted password.
+			continue
 		case !errors.Is(err, ErrUnavailable):
 			return err
 		case ctx.Err() != nil:

@@ -32,7 +32,6 @@ func parseURL(url string) (*pgxpool.Config, error) {
 	}
 	config.MaxConns, config.MaxConnIdleTime, config.MaxConnLifetime = 8, 24*time.Hour, 24*time.Hour
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // A retry replaces the extra round trip.
-	config.BeforeConnect = new(hostPreference).reorderHosts
 	conn := config.ConnConfig
 	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, attemptTimeout) // This applies to each host.
 	if err := applyClientOptions(&conn.Config); err != nil {

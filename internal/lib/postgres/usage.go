@@ -15,13 +15,14 @@ const usageSchema = 2
 // usageDatabase implements usagetable.Database. It needs no lane, because the table's revision counts each write
 // once. It retries nothing, so a slow statement neither ends the term nor resets the ledger's connections.
 type usageDatabase struct {
+	db    *DB
 	query func(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	term  *Term // nil if the table is read-only
 }
 
 // Usage returns the usage table, which can be written until the term ends.
 func (t *Term) Usage() *usagetable.Table {
-	return &usagetable.Table{Database: usageDatabase{query: t.db.pools[usagePool].Query, term: t}}
+	return &usagetable.Table{Database: usageDatabase{db: t.db, query: t.db.pools[usagePool].Query, term: t}}
 }
 
 // CopyUsage copies one moment of the usage table. It does nothing in the database of a release without that table.
@@ -31,7 +32,7 @@ func (db *DB) CopyUsage(ctx context.Context, to *usagetable.Table) error {
 		if err != nil || found.Schema < usageSchema {
 			return err
 		}
-		from := usagetable.Table{Database: usageDatabase{query: s.snapshot.Query}}
+		from := usagetable.Table{Database: usageDatabase{db: db, query: s.snapshot.Query}}
 		return from.CopyTo(ctx, to)
 	})
 }
@@ -43,13 +44,13 @@ func (u usageDatabase) Query(ctx context.Context, s usagetable.Statement, column
 	numbered := new(script).add(s.SQL, s.Args...)
 	rows, err := u.query(ctx, numbered.sql, numbered.args...)
 	if err != nil {
-		return explainError(err)
+		return u.db.explainError(err)
 	}
 	_, err = pgx.ForEachRow(rows, columns, func() error {
 		use()
 		return nil
 	})
-	return explainError(err)
+	return u.db.explainError(err)
 }
 
 // Commit implements usagetable.Database.
@@ -63,12 +64,12 @@ func (u usageDatabase) Commit(ctx context.Context, all []usagetable.Statement) e
 	}
 	ctx, cancel := context.WithTimeout(ctx, writePatience)
 	defer cancel()
-	conn, err := u.term.db.pools[usagePool].Acquire(ctx)
+	conn, err := u.db.pools[usagePool].Acquire(ctx)
 	if err != nil {
-		return explainError(err)
+		return u.db.explainError(err)
 	}
 	defer conn.Release()
-	return explainError(s.send(ctx, conn.Conn()))
+	return u.db.explainError(s.send(ctx, conn.Conn()))
 }
 
 // ArrayFunction implements usagetable.Database.
