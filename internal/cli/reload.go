@@ -12,6 +12,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) configReloadCmd() *cobra.Command {
@@ -26,7 +27,8 @@ The output lists any changed settings that need a restart. If the file has an er
 You can also send SIGHUP, and read the result in the log.
 
 A running process cannot see environment variables that you set after it started. Pass them with
---env NAME, and also set them for its next start.`,
+--env NAME. Such a value lasts only until Andon restarts, so also set it for the next start. To rotate
+a provider's API key without a reload, use the upstream's key_file setting.`,
 		Example: "  andon config reload\n  andon config reload --env ANTHROPIC_API_KEY",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			handed := map[string]string{}
@@ -74,6 +76,10 @@ A running process cannot see environment variables that you set after it started
 			}
 			if c.Output == "json" {
 				return c.JSON(all)
+			}
+			if len(variables) > 0 {
+				c.Printf("Values from --env last only until Andon restarts, so also set %s where Andon starts.\n", words.And(variables))
+				c.Printf("For a provider's API key, you can use the upstream's key_file instead, which needs no reload.\n")
 			}
 			return nil
 		},
