@@ -118,6 +118,9 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	if a.sim != nil {
 		gc.Simulator = a.sim.URL()
 	}
+	if gc.Keys, err = a.cfg.ReadKeyFiles(); err != nil {
+		return nil, err
+	}
 	if gc.Prices, err = a.cfg.Prices(); err != nil {
 		return nil, err
 	}

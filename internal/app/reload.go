@@ -153,6 +153,9 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 		if gc.Upstreams, gc.Authorities, err = a.providers(next); err != nil {
 			return out, err
 		}
+		if gc.Keys, err = next.ReadKeyFiles(); err != nil {
+			return out, err
+		}
 		if gc.Prices, err = next.Prices(); err != nil {
 			return out, err
 		}

@@ -41,6 +41,7 @@ type Config struct {
 
 	Authorities  map[string]*x509.CertPool       // by upstream: the CAs trusted there; without an entry, those of the system
 	Credentials  map[string]upstream.Credentials // by upstream, for each one that has the auth setting
+	Keys         map[string]string               // by upstream, for each one that has a key_file
 	Prices       *pricetable.Table               // of PricesFile; nil: models have only their own prices
 	SharedSecret string                          // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
 	Pseudonyms   *record.Pseudonyms              // as the control plane handed them to a gateway that joined; nil: they are made from a secret

@@ -79,7 +79,7 @@ const littleRoom = 64 << 20
 // is none.
 func (g *Gateway) notice() string {
 	k, now := g.catalog(), time.Now()
-	return words.Join(". ", g.describeOwnProblem(), k.DescribeUnreachable(now), k.DescribeRejections(now), g.transcripts.DescribeTrouble())
+	return words.Join(". ", g.describeOwnProblem(), k.DescribeKeyFiles(), k.DescribeUnreachable(now), k.DescribeRejections(now), g.transcripts.DescribeTrouble())
 }
 
 // describeOwnProblem returns the most important problem with the gateway or its configuration.

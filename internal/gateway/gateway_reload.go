@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"andon/correction"
 	"andon/internal/gateway/catalog"
+	"andon/internal/lib/timex"
 )
 
 // Reload serves new calls by the providers, models and detectors of cfg, and refers refusals to
@@ -16,6 +18,7 @@ import (
 // After an error nothing has changed. The error is [Faults] if the configuration would lift a
 // restriction that is in force.
 func (g *Gateway) Reload(ctx context.Context, cfg *Config) error {
+	g.catalog().ReloadKeyFiles(g.log) // The next catalog takes over these keys.
 	var err error
 	if broke := g.agent.Do(ctx, func() { err = g.reload(cfg) }); broke != nil {
 		return fmt.Errorf("cannot reload the gateway's configuration: %w", broke)
@@ -24,6 +27,18 @@ func (g *Gateway) Reload(ctx context.Context, cfg *Config) error {
 		g.agent.Announce()
 	}
 	return err
+}
+
+// keyFileInterval is the time between two readings of an upstream's key_file.
+const keyFileInterval = 5 * time.Second
+
+// followKeyFiles keeps the API keys of upstreams with a key_file current, until ctx ends.
+func (g *Gateway) followKeyFiles(ctx context.Context) {
+	for timex.Sleep(ctx, keyFileInterval) == nil {
+		if g.catalog().PollKeyFiles(g.log) {
+			g.agent.Announce()
+		}
+	}
 }
 
 // Faults are errors in settings. Fields are paths below the section gateway.
@@ -87,7 +102,7 @@ func (g *Gateway) buildCatalog(source *catalog.Source, before *catalog.Catalog) 
 
 // newCatalog is buildCatalog for real providers, which may be behind proxies.
 func (g *Gateway) newCatalog(cfg *Config, before *catalog.Catalog) (*catalog.Catalog, error) {
-	source := &catalog.Source{Settings: cfg.Gateway, Authorities: cfg.Authorities, Credentials: cfg.Credentials, Prices: cfg.Prices}
+	source := &catalog.Source{Settings: cfg.Gateway, Authorities: cfg.Authorities, Credentials: cfg.Credentials, Keys: cfg.Keys, Prices: cfg.Prices}
 	k, err := g.buildCatalog(source, before)
 	if err != nil {
 		return nil, err

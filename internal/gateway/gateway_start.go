@@ -108,6 +108,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
 	}
 	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
+	g.keep(ctx, "key files of upstreams", func() { g.followKeyFiles(ctx) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }

@@ -187,7 +187,7 @@ func (x *exchange) addUploadToken(c *call, address string) string {
 	if x.g.cfg.Identity.Mode != "keys" || x.rt.Op != wire.OpFile {
 		return address
 	}
-	return x.g.uploads.AddToken(address, c.model.Endpoint.Key, c.caller, x.g.clock.Now())
+	return x.g.uploads.AddToken(address, c.model.Endpoint.Key(), c.caller, x.g.clock.Now())
 }
 
 // findUploader returns the caller whose upload the request continues, or nil.
@@ -196,9 +196,16 @@ func (g *Gateway) findUploader(r *http.Request, rl *ruleset.Ruleset, now correct
 		if !w.Traits().UploadsByURL {
 			continue
 		}
-		if account := g.catalog().Accounts[w.Name()]; account != nil {
-			return g.uploads.FindUploader(r, account.Endpoint.Key, &rl.Keys, now)
+		account := g.catalog().Accounts[w.Name()]
+		if account == nil {
+			continue
 		}
+		for _, key := range account.Endpoint.ListKnownKeys() { // The upload may have begun before a rotation.
+			if caller := g.uploads.FindUploader(r, key, &rl.Keys, now); caller != nil {
+				return caller
+			}
+		}
+		return nil
 	}
 	return nil
 }

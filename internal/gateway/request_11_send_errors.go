@@ -53,8 +53,11 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 		code = codeKeyRefused
 		detail = "The provider rejected this gateway's own API key (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to correct that key."
 		wrong := "rejects this gateway's API key"
-		if c.model.Endpoint.Key == "" {
+		switch e := c.model.Endpoint; {
+		case !e.HasKey():
 			wrong = "requires an API key, but none is configured"
+		case e.KeyFile != "":
+			wrong += " from " + e.KeyFile
 		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
 	case answered(resp) && x.webPage(resp):

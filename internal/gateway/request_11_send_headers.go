@@ -52,7 +52,7 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	if r.Header["Content-Type"] == nil && len(body) > 0 && x.rt.Body != wire.BodyAny {
 		req.AddHeader("Content-Type", "application/json")
 	}
-	if m.Endpoint.Key != "" {
+	if m.Endpoint.HasKey() {
 		m.Endpoint.AddKey(req, x.wr, r.URL.Path)
 	} else if !own && x.g.cfg.Identity.Mode != "keys" {
 		req.AddCallerKeys(r)

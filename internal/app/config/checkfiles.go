@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"andon/internal/gateway/settings"
 	"andon/internal/lib/credential"
 	"andon/order"
 )
@@ -27,8 +28,32 @@ func (c *Config) CheckKeysAndFiles(control, gateway bool) error {
 			k.checkAuthorities(path+".ca", upstream.CA)
 			k.checkReadable(path+".auth.credentials_file", upstream.Auth.CredentialsFile)
 		}
+		if _, err := c.ReadKeyFiles(); err != nil {
+			k.errs = append(k.errs, err)
+		}
 	}
 	return errors.Join(k.errs...)
+}
+
+// ReadKeyFiles returns the API key of each upstream that has a key_file, by the upstream's name.
+func (c *Config) ReadKeyFiles() (map[string]string, error) {
+	k := &checker{c: c}
+	keys := map[string]string{}
+	for i, upstream := range c.Gateway.Upstreams {
+		path := fmt.Sprintf("gateway.upstreams[%d].key_file", i)
+		if upstream.KeyFile == "" {
+			if c.Given(path) && !upstream.HasCredentials() { // Callers' own keys would reach the provider.
+				k.fail(path, "the path is empty. Name the file that contains the API key, or remove this setting")
+			}
+			continue
+		}
+		key, err := settings.ReadKeyFile(upstream.KeyFile)
+		if err != nil {
+			k.fail(path, err.Error())
+		}
+		keys[upstream.Name] = key
+	}
+	return keys, errors.Join(k.errs...)
 }
 
 func (k *checker) checkPublicKeys(path string, keys []string) {

@@ -72,7 +72,9 @@ func (c *Config) Unset() (paths []string) {
 		}
 	}
 	for i, u := range c.Gateway.Upstreams {
-		add("upstreams", i, u.Key)
+		if u.KeyFile == "" {
+			add("upstreams", i, u.Key)
+		}
 	}
 	for i, d := range c.Gateway.Detectors {
 		add("detectors", i, d.Key)

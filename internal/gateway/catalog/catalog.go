@@ -68,6 +68,7 @@ type Source struct {
 	Settings    settings.Gateway
 	Authorities map[string]*x509.CertPool       // by upstream: the CAs trusted there; without an entry, those of the system
 	Credentials map[string]upstream.Credentials // by upstream, for each one that has the auth setting
+	Keys        map[string]string               // by upstream, for each one that has a key_file
 	Prices      *pricetable.Table               // nil: models have only their own prices
 }
 
@@ -266,6 +267,7 @@ func (b *Builder) digestSettings(configured *settings.Gateway) map[string]string
 	}
 	for _, u := range configured.Upstreams {
 		u.Key = ""
+		u.KeyFile = ""
 		if u.BaseURL == b.Simulator {
 			u.BaseURL = "" // Its port can differ after each start.
 		}

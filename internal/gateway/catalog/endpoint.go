@@ -12,8 +12,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"golang.org/x/net/http/httpguts"
-
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
 	"andon/internal/gateway/warning"
@@ -33,7 +31,7 @@ type Endpoint struct {
 	PassesAccount bool                 // callers may use the routes that go to the provider's account, and not to a model
 	Unreachable   warning.Recent       // set if the last attempt to connect to it has failed
 
-	bearer      string // the key as the value of an Authorization header
+	key         *providerKey // nil: it has no API key
 	authorities *x509.CertPool
 	isAzure     bool                   // its address is one of Azure's
 	mayBeAzure  bool                   // its credentials may be Azure's
@@ -61,7 +59,8 @@ func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, prev
 	if configured.BaseURL != b.Simulator || configured.Server != "" {
 		e.servers = configured.Servers()
 	}
-	if err := e.normalizeKey(); err != nil {
+	e.KeyHeader = http.CanonicalHeaderKey(e.KeyHeader)
+	if err := e.setKey(source.Keys[e.Name], previous); err != nil {
 		return nil, err
 	}
 	issuesKeys := b.Started.Identity.Mode == "keys"
@@ -146,56 +145,6 @@ func isAzureHost(host string) bool {
 		}
 	}
 	return false
-}
-
-// trimKey returns a provider's key without surrounding white space, and without "Bearer " if it was copied from a header.
-func trimKey(key string) string {
-	const scheme = "bearer "
-	key = strings.TrimSpace(key)
-	if len(key) > len(scheme) && strings.EqualFold(key[:len(scheme)], scheme) {
-		return strings.TrimSpace(key[len(scheme):])
-	}
-	return key
-}
-
-// normalizeKey brings the key and its header into the form that is sent.
-func (e *Endpoint) normalizeKey() error {
-	e.KeyHeader = http.CanonicalHeaderKey(e.KeyHeader)
-	if e.KeyHeader == "" || wires.IsKeyHeader(e.KeyHeader) {
-		e.Key = trimKey(e.Key)
-	} else { // This header has its own format.
-		e.Key = strings.TrimSpace(e.Key)
-	}
-	if !httpguts.ValidHeaderFieldValue(e.Key) {
-		return errors.New("the provider's API key contains a control character, such as a line break")
-	}
-	e.bearer = "Bearer " + e.Key
-	return nil
-}
-
-// AddKey adds the header with the provider's key, for this API and this path of the caller's request.
-func (e *Endpoint) AddKey(req *upstream.Outbound, w wire.Wire, path string) {
-	name := e.KeyHeader
-	if name == "" {
-		api := w.Traits()
-		name = api.KeyHeader
-		if api.AzureKeyHeader != "" && req.Host.TakesAzureKey(path) {
-			name = api.AzureKeyHeader
-		}
-	}
-	if name == "Authorization" {
-		req.AddHeader(name, e.bearer)
-	} else {
-		req.AddHeader(name, e.Key)
-	}
-}
-
-// RedactKey removes the provider's key from a text.
-func (e *Endpoint) RedactKey(text string) string {
-	if e.Key == "" {
-		return text
-	}
-	return strings.ReplaceAll(text, trimKey(e.Key), "[redacted]")
 }
 
 // NoteMistake keeps what a response has shown to be wrong with the configuration, and reports whether that is new.

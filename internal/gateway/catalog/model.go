@@ -101,13 +101,13 @@ func (m *Model) Servers() wire.ServerSet {
 
 // SendsCredentials reports whether the gateway sends its own credentials to the model's provider.
 func (m *Model) SendsCredentials() bool {
-	return m.Endpoint != nil && (m.Endpoint.Key != "" || m.Endpoint.Credentials != nil)
+	return m.Endpoint != nil && (m.Endpoint.HasKey() || m.Endpoint.Credentials != nil)
 }
 
 // SharesAccount reports whether the configuration shows that two models are at the same account of one provider.
 func (m *Model) SharesAccount(other *Model) bool {
 	a, b := m.Endpoint, other.Endpoint
-	return a.BaseURL == b.BaseURL && a.Key == b.Key && a.Auth == b.Auth && a.Project == b.Project &&
+	return a.BaseURL == b.BaseURL && a.Key() == b.Key() && a.Auth == b.Auth && a.Project == b.Project &&
 		a.Location == b.Location && maps.Equal(a.AccountHeaders, b.AccountHeaders)
 }
 

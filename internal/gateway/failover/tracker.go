@@ -287,6 +287,13 @@ func (t *Tracker) resetCounts() {
 	}
 }
 
+// ForgetFailures ends a failover of a failing model, because its cause was removed. A withdrawn model stays withdrawn.
+func (t *Tracker) ForgetFailures() {
+	if t.Cause() != order.CauseWithdrawn {
+		t.clear()
+	}
+}
+
 func (t *Tracker) clear() {
 	t.resetCounts()
 	if t.state.Swap(nil) != nil {

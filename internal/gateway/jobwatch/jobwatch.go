@@ -133,7 +133,7 @@ func IdentifyAccount(e *catalog.Endpoint) string {
 	if e == nil {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(e.BaseURL + "\n" + e.Key))
+	sum := sha256.Sum256([]byte(e.BaseURL + "\n" + e.Key()))
 	return hex.EncodeToString(sum[:2])
 }
 
@@ -163,7 +163,7 @@ func Ask(ctx context.Context, k *catalog.Catalog, j *job.Job, method, path strin
 	if traits.BetaHeader != "" && j.Beta != "" {
 		req.AddHeader(traits.BetaHeader, j.Beta)
 	}
-	if endpoint.Key != "" {
+	if endpoint.HasKey() {
 		endpoint.AddKey(req, api, path)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)

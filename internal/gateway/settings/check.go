@@ -160,9 +160,7 @@ func (k *checker) upstreams() {
 		if !slices.Contains([]string{"", "pass", "refuse"}, u.UnknownFields) {
 			k.fail(at+".unknown_fields", fmt.Sprintf("unknown value %q", u.UnknownFields), "pass", "refuse")
 		}
-		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
-			k.fail(at+".key_header", err.Error())
-		}
+		k.checkKey(at, &u)
 		k.checkAuth(at, &u)
 		k.checkProject(at, &u)
 		k.checkChatOnly(at, &u)

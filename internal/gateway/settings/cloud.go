@@ -41,7 +41,7 @@ type Auth struct {
 }
 
 // HasCredentials reports whether the gateway sends its own credentials to the upstream.
-func (u *Upstream) HasCredentials() bool { return u.Key != "" || u.Auth.Type != "" }
+func (u *Upstream) HasCredentials() bool { return u.Key != "" || u.KeyFile != "" || u.Auth.Type != "" }
 
 // UsesCloudIDs reports whether the upstream names models as Bedrock or Vertex AI do. Both also offer other APIs.
 func (u *Upstream) UsesCloudIDs() bool {
@@ -107,8 +107,8 @@ func (k *checker) checkAuth(at string, u *Upstream) {
 	case !slices.Contains(types, a.Type):
 		k.fail(at+".auth.type", fmt.Sprintf("unknown type %q", a.Type), types...)
 		return
-	case u.Key != "" || u.KeyHeader != "":
-		k.fail(at+".auth", "cannot be combined with key or key_header, because a request carries only one credential. Remove one of them")
+	case u.Key != "" || u.KeyFile != "" || u.KeyHeader != "":
+		k.fail(at+".auth", "cannot be combined with key, key_file or key_header, because a request carries only one credential. Remove one of them")
 	case u.Wire == wires.Bedrock && a.Type != AuthAWS:
 		k.fail(at+".auth.type", "Bedrock accepts only AWS credentials", AuthAWS)
 	case u.Wire == wires.Vertex && a.Type != AuthGoogle:

@@ -208,9 +208,12 @@ type Upstream struct {
 	// its end, such as `/v1`, replaces the one in the caller's path. `sim:` is the simulated
 	// provider of the same process.
 	BaseURL string `yaml:"base_url"`
-	// Your API key for the provider. If you omit it, the gateway sends no key of its own.
+	// Your API key for the provider. Without `key`, `key_file` or `auth`, the gateway sends no credentials of its own.
 	Key string `yaml:"key"`
-	// The header in which `key` is sent. `authorization` gets `Bearer KEY`, and any other header gets
+	// A file that contains only the API key, instead of `key`. The gateway uses a new key about 10 seconds after the
+	// file changes, without a reload. If the file becomes unreadable or invalid, the last key stays in use.
+	KeyFile string `yaml:"key_file"`
+	// The header in which the key is sent. `authorization` gets `Bearer KEY`, and any other header gets
 	// the bare key. The default is the header that the provider's own SDKs use.
 	KeyHeader string `yaml:"key_header"`
 	// Cloud credentials that the gateway fetches and refreshes by itself, instead of a `key`.
