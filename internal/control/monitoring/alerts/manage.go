@@ -45,8 +45,8 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 	e.note(func(p *alertProgress) { p.recordAcceptedTest(c.Cfg.Now().UTC().Round(0)) })
 	c.saveHealth()
 	change.Endpoint = c.viewEndpoint(e)
-	if base, err := url.Parse(c.Base()); err == nil && !e.IsHeartbeat() && netproxy.IsLoopback(base.Hostname()) {
-		change.Warnings = []string{"Links in alerts lead to " + c.Base() + ", which only this machine can open. Set control.url to an address that your team can reach."}
+	if warning := warnAboutLinks(c.Cfg.URL, c.Base()); warning != "" && !e.IsHeartbeat() {
+		change.Warnings = []string{warning}
 	}
 	for _, other := range c.listDestinations() {
 		if other != e && other.digest == e.digest && slicesx.Overlap(other.Events, e.Events) {
@@ -54,6 +54,22 @@ func (c *Service) createAlert(cl *core.Call, x api.NewAlertEndpoint) (change api
 		}
 	}
 	return change, nil
+}
+
+// warnAboutLinks returns a warning if the team may be unable to open links to base. configured is control.url.
+// Without that setting, base is only a guess, such as the name of a pod.
+func warnAboutLinks(configured, base string) string {
+	const advice = " Set control.url to an address that your team can reach."
+	address, err := url.Parse(base)
+	switch {
+	case base == "" || err != nil:
+		return ""
+	case netproxy.IsLoopback(address.Hostname()):
+		return "Links in alerts lead to " + base + ", which only this machine can open." + advice
+	case configured == "":
+		return "Links in alerts lead to " + base + ", which may not open on other machines." + advice
+	}
+	return ""
 }
 
 // suggestRepair says what to check after a failed test.
