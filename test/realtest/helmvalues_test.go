@@ -48,7 +48,7 @@ func TestHelmChart_Values(t *testing.T) {
 				controls:                       {`serviceAccountName: "andon-control"`, "automountServiceAccountToken: false"},
 				"ServiceAccount/andon-gateway": {"component: gateway"}, "ServiceAccount/andon-control": {"component: control"},
 			},
-			absent: texts{"output": {"ext-proc", "kind: Role", "router", "proxy_protocol", "volumeClaimTemplates", "clickhouse"}},
+			absent: texts{"output": {"ext-proc", "kind: Role", "router", "proxy_protocol", "volumeClaimTemplates", "clickhouse", "PGPASSFILE"}},
 		},
 		"the manual's cloud identity": {
 			values: pageBlock(t, "../operations/kubernetes.md", "identity"),
@@ -143,6 +143,34 @@ func TestHelmChart_Values(t *testing.T) {
 			values: `control: {config: {bus: "nats://nats:4222", token: "${SHARED_SECRET}", origin: acme.example}}`,
 			want:   texts{"ConfigMap/andon-gateway": {"bus: nats://nats:4222", "token: ${SHARED_SECRET}"}},
 			absent: texts{"output": {"bus_listen", "bus_tls"}, "ConfigMap/andon-gateway": {"origin"}},
+		},
+		"other NATS addresses for gateways": {
+			values: `{control: {config: {bus: "tls://hub:4222"}}, gateway: {config: {bus: "tls://leaf:4222"}}}`,
+			want:   texts{"ConfigMap/andon-gateway": {"bus: tls://leaf:4222"}, "ConfigMap/andon-control": {"bus: tls://hub:4222"}},
+			absent: texts{"ConfigMap/andon-gateway": {"hub"}},
+		},
+		"NATS only for gateways": {
+			values: `gateway: {config: {bus: "tls://leaf:4222"}}`,
+			want:   texts{"output": {"Set control.config.bus too"}}, fails: true,
+		},
+		"pods that are not ready": {
+			want: texts{
+				"PodDisruptionBudget/andon-control": {"unhealthyPodEvictionPolicy: AlwaysAllow"},
+				"PodDisruptionBudget/andon-gateway": {"unhealthyPodEvictionPolicy: AlwaysAllow"},
+			},
+		},
+		"the manual's address of the console": {
+			values: pageBlock(t, "../operations/kubernetes.md", "url"),
+			want:   texts{"ConfigMap/andon-control": {"url: https://andon.example.com"}},
+		},
+		"the manual's rotated secrets": {
+			values: pageBlock(t, "../operations/kubernetes.md", "rotation"),
+			want: texts{
+				controls:                  {`secretName: "andon-pgpass"`, "mountPath: /etc/andon-database,", `PGPASSFILE, value: "/etc/andon-database/pgpass"`},
+				gateways:                  {"mountPath: /etc/andon-secrets/providers,"},
+				"ConfigMap/andon-gateway": {"key_file: /etc/andon-secrets/providers/OPENAI_API_KEY"},
+			},
+			absent: texts{"output": {"subPath:"}, gateways: {"pgpass"}},
 		},
 		"control planes without TLS": {
 			values: "control: {config: {tls: {mode: off}}}",

@@ -6,6 +6,9 @@ database:
   # The Secret, and the key in it, with the PostgreSQL URL.
   secret: andon-database
   key: uri
+  # A Secret, and the key in it, with a PostgreSQL password file. Use it instead of a password in the URL if the
+  # password is rotated, because control planes then follow the Secret without a restart.
+  passfile: {secret: "", key: pgpass}
 
 # Your ClickHouse database, which keeps request records when pods are replaced. See docs/operations/clickhouse.md.
 clickhouse:
@@ -26,6 +29,7 @@ control:
   replicas: 2
   # Settings for the section "control" of andon.yaml. If bus lists your own NATS servers, gateways also get bus, token
   # and bus_client, so give them the variables and files that those settings name.
+  # Set url to the https:// address at which your team opens the console, because links in alerts lead there.
   config: {}
   # A Secret whose keys become environment variables, which config can use as ${NAME}.
   envSecret: ""
@@ -49,9 +53,11 @@ gateway:
   # Use null if an autoscaler sets the number.
   replicas: 2
   # Settings for the section "gateway" of andon.yaml. Set hooks, or models with upstreams, ext_proc or guardrail.
+  # Set bus only if gateways reach your NATS servers at other addresses than those in control.config.bus.
   config: {}
   # A Secret with your providers' API keys, which config can use as ${NAME}. Only gateways get it.
   envSecret: ""
+  # Secrets to mount at /etc/andon-secrets/NAME, such as one with the key_file of an upstream.
   secretMounts: []
   # A Secret of type kubernetes.io/tls. Without one, applications reach the gateways over plain HTTP.
   tlsSecret: ""

@@ -91,7 +91,7 @@ tls: {mode: "off"}
 {{- $root := first . }}{{ $component := last . }}
 {{- $section := include (printf "andon.%s.defaults" $component) $root | fromYaml }}
 {{- range $name, $value := (get $root.Values $component).config }}
-{{- if and (hasKey $section $name) (ne $name "tls") }}
+{{- if and (hasKey $section $name) (not (has $name (list "tls" "bus"))) }}
 {{- fail (printf "The chart sets %s.config.%s itself. Remove that value, and see values.yaml for what you can change." $component $name) }}
 {{- end }}
 {{- $_ := set $section $name $value }}
@@ -104,6 +104,9 @@ tls: {mode: "off"}
 {{- end }}
 {{- if and (eq $component "control") (eq (toString ($section.tls | default dict).mode) "off") }}
 {{- fail "Gateways and probes reach the control planes over HTTPS. Remove control.config.tls, or give it a certificate." }}
+{{- end }}
+{{- if and $root.Values.gateway.config.bus (not (include "andon.externalBus" $root)) }}
+{{- fail "gateway.config.bus names your own NATS servers, but the control planes run their own bus. Set control.config.bus too." }}
 {{- end }}
 {{- $shared := dict "data" "/var/lib/andon/data" "gateway" (pick $root.Values.gateway.config "lease" "emergency_trust") }}
 {{- if include "andon.externalBus" $root }}
@@ -151,6 +154,7 @@ securityContext:
 {{- $root := first . }}{{ $component := last . }}{{ $values := get $root.Values $component }}
 {{- $secrets := append $values.secretMounts $values.tlsSecret | compact | uniq }}
 {{- $usesClickHouse := and (eq $component "control") ($root.Values.clickhouse).url }}
+{{- $passfileSecret := and (eq $component "control") ($root.Values.database.passfile).secret }}
 {{- $account := include "andon.account" . | fromYaml }}
 {{- $labels := include "andon.selector" . | fromYaml }}
 {{- if and (eq $component "gateway") ($root.Values.router).enabled }}
@@ -177,6 +181,9 @@ spec:
     {{- if $usesClickHouse }}
     - {name: clickhouse, secret: {secretName: {{ $root.Values.clickhouse.secret | default "andon-clickhouse" | quote }}, defaultMode: 288, optional: true}}
     {{- end }}
+    {{- with $passfileSecret }}
+    - {name: passfile, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+    {{- end }}
     {{- range $i, $name := $secrets }}
     - {name: secret-{{ $i }}, secret: {secretName: {{ quote $name }}, defaultMode: 288}} # 0440
     {{- end }}
@@ -191,6 +198,9 @@ spec:
         - {name: tmp, mountPath: /tmp}
         {{- if $usesClickHouse }}
         - {name: clickhouse, mountPath: /etc/andon-clickhouse, readOnly: true}
+        {{- end }}
+        {{- if $passfileSecret }}
+        - {name: passfile, mountPath: /etc/andon-database, readOnly: true} # Kubernetes would never update a subPath.
         {{- end }}
         {{- range $i, $name := $secrets }}
         - {name: secret-{{ $i }}, mountPath: /etc/andon-secrets/{{ $name }}, readOnly: true}

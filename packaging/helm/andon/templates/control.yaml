@@ -17,6 +17,9 @@ spec:
   template: {{- include "andon.pod" $control | nindent 4 }}
             - name: ANDON_CONTROL_STORE
               valueFrom: {secretKeyRef: {name: {{ quote .Values.database.secret }}, key: {{ quote .Values.database.key }}}}
+            {{- if (.Values.database.passfile).secret }}
+            - {name: PGPASSFILE, value: "/etc/andon-database/{{ .Values.database.passfile.key | default "pgpass" }}"}
+            {{- end }}
             - name: ANDON_CONTROL_STORE_KEY
               valueFrom: {secretKeyRef: {name: {{ include "andon.secretName" . }}, key: store-key}}
             - name: ANDON_CONTROL_INITIAL_TOKEN
