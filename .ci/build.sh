@@ -8,4 +8,4 @@ if ! command -v "$GO" >/dev/null 2>&1; then
 fi
 mkdir -p bin
 [ -x bin/andon ] || echo "building andon: the first time takes a few minutes, because its dependencies are compiled"
-sh .ci/compile.sh build -v -ldflags "-s -w -X main.version=$(sh .ci/version.sh)" -o bin/ ./cmd/andon ./cmd/andon-verify
+sh .ci/compile.sh build -v -ldflags "-s -w -X andon/internal/lib/version.stamp=$(sh .ci/version.sh)" -o bin/ ./cmd/andon ./cmd/andon-verify

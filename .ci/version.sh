@@ -1,10 +1,8 @@
 #!/bin/sh
-# Prints the version of this checkout: that of the last tag vX.Y.Z, or 0.0.0, and after a dot how
-# many commits came since. Every packaging format sorts such numbers in the same way. Without the
-# history, it is "dev".
-tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' --exclude '*-*' 2>/dev/null)
-since=$(git rev-list --count "${tag:+$tag..}HEAD" 2>/dev/null) || { echo dev; exit; }
-[ -n "$tag" ] || [ "$(git rev-parse --is-shallow-repository)" = false ] || { echo dev; exit; }
-version=${tag#v}
-[ "$since" = 0 ] || version=${version:-0.0.0}.$since
-echo "$version"
+# Describes this checkout in the form that ParseStamp in internal/lib/version reads. Without a checkout it prints
+# nothing, even inside another project's repository.
+[ -e .git ] || exit 0
+commit=$(git log -1 --no-show-signature --format=%H,%ct 2>/dev/null) || exit 0
+tag=$(git describe --tags --match 'v[0-9]*' --exclude '*-*' 2>/dev/null)
+changes=$(git status --porcelain) || exit 0
+echo "$commit,$tag${changes:+,modified}"

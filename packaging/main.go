@@ -10,7 +10,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +23,7 @@ import (
 
 	"andon/internal/app/setup"
 	"andon/internal/cli"
+	"andon/internal/lib/version"
 )
 
 // platform is an operating system and a processor.
@@ -38,6 +38,8 @@ var programNames = []string{"andon", "andon-verify"}
 
 // release is what all of its files have in common.
 type release struct {
+	stamp   string // the output of .ci/version.sh
+	source  version.Build
 	version string
 	commit  string
 	date    time.Time // of the commit
@@ -55,20 +57,25 @@ func (r *release) config() string { return filepath.Join(r.parts, "andon.yaml") 
 func main() {
 	key := flag.String("key", "", "the private SSH `key` file that signs the checksums")
 	only := flag.String("only", "", "build only for these `platforms`, such as linux/amd64,darwin/arm64")
+	imageOnly := flag.Bool("image", false, "build only the files of the container image")
 	to := flag.String("o", "", "a new `folder` for the files (default: dist, which is replaced)")
 	flag.Parse()
-	if err := run(*key, *only, *to); err != nil {
+	if err := run(*key, *only, *to, *imageOnly); err != nil {
 		fmt.Fprintln(os.Stderr, "packaging:", err)
 		os.Exit(1)
 	}
 }
 
-func run(key, only, to string) error {
-	version, err := output("sh", ".ci/version.sh")
+func run(key, only, to string, imageOnly bool) error {
+	stamp, err := output("sh", ".ci/version.sh")
 	if err != nil {
 		return err
 	}
-	r := &release{version: version, dir: cmp.Or(to, "dist")}
+	source := version.ParseStamp(stamp)
+	if stamp == "" {
+		source = version.Current() // A source archive has its stamp in the code.
+	}
+	r := &release{stamp: stamp, source: source, version: source.String(), commit: source.FullCommit(), date: source.Date, dir: cmp.Or(to, "dist")}
 	r.parts = filepath.Join(r.dir, "parts")
 	chosen, err := choose(only)
 	if err != nil {
@@ -79,29 +86,19 @@ func run(key, only, to string) error {
 			return fmt.Errorf("cannot read the signing key: %w", err)
 		}
 	}
-	if version == "dev" {
-		return errors.New("cannot determine the version without the git history. Clone the repository, or run git fetch --unshallow in a shallow clone")
+	if r.date.IsZero() {
+		return errors.New("cannot determine the commit of this source. Build from a Git checkout, or from an archive that git archive wrote")
 	}
-	head, err := output("git", "log", "-1", "--format=%H %ct")
-	if err != nil {
-		return err
-	}
-	commit, seconds, _ := strings.Cut(head, " ")
-	at, err := strconv.ParseInt(seconds, 10, 64)
-	if err != nil {
-		return err
-	}
-	r.commit, r.date = commit, time.Unix(at, 0).UTC()
-	if changed, err := output("git", "status", "--porcelain"); err != nil {
-		return err
-	} else if changed != "" {
+	if source.IsModified {
 		fmt.Println("warning: The working tree has uncommitted changes, which the packages will include.")
-		r.commit += "-modified"
 	}
 	if to == "" {
 		if err := os.RemoveAll(r.dir); err != nil {
 			return err
 		}
+	}
+	if imageOnly {
+		return r.buildImages(chosen)
 	}
 	return r.build(chosen, key)
 }
@@ -173,23 +170,13 @@ func (r *release) platform(p platform) (programs []string, err error) {
 		}
 		return programs, r.archive(p, programs)
 	}
-	image := filepath.Join(r.dir, "image", "linux_"+p.arch)
-	staticFolder := filepath.Join(image, "usr/bin")
-	static, err := r.compile(p, staticFolder, "static")
+	static, err := r.buildImage(p)
 	if err != nil {
 		return nil, err
 	}
+	staticFolder := filepath.Dir(static[0])
 	linked, err := r.compile(p, parts, "")
 	if err != nil {
-		return nil, err
-	}
-	for dir, mode := range map[string]fs.FileMode{"etc/andon": 0o755, "var/lib/andon": 0o777 | fs.ModeSticky, "tmp": 0o777 | fs.ModeSticky} { // for any user
-		dir = filepath.Join(image, dir)
-		if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(dir, mode)); err != nil {
-			return nil, err
-		}
-	}
-	if err := os.Link(r.config(), filepath.Join(image, "etc/andon/andon.yaml")); err != nil {
 		return nil, err
 	}
 	for format, folder := range map[string]string{"deb": parts, "rpm": parts, "apk": staticFolder} {
@@ -206,7 +193,7 @@ func environment(p platform) []string {
 
 // compile builds the programs of a release into a folder, and returns their files.
 func (r *release) compile(p platform, folder, tags string) (files []string, err error) {
-	linkerFlags := "-s -w -X main.version=" + r.version + " -X main.commit=" + r.commit
+	linkerFlags := "-s -w -X andon/internal/lib/version.stamp=" + r.stamp
 	for _, name := range programNames {
 		file := filepath.Join(folder, name)
 		if p.os == "windows" {
@@ -268,7 +255,7 @@ func (r *release) pack(p platform, format, folder string) error {
 		return err
 	}
 	cmd := exec.Command(goTool(), "tool", "-modfile=tools/go.mod", "nfpm", "package", "--config", "packaging/nfpm.yaml", "--packager", format, "--target", r.dir)
-	cmd.Env = append(os.Environ(), "VERSION="+r.version, "ARCH="+p.arch, "PROGRAMS="+folder, "MANUAL="+r.manual(), "CONFIG="+r.config(), "SOURCE_DATE_EPOCH="+strconv.FormatInt(r.date.Unix(), 10))
+	cmd.Env = append(os.Environ(), "VERSION="+r.source.PackageVersion(format), "ARCH="+p.arch, "PROGRAMS="+folder, "MANUAL="+r.manual(), "CONFIG="+r.config(), "SOURCE_DATE_EPOCH="+strconv.FormatInt(r.date.Unix(), 10))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", format, err, out)
 	}

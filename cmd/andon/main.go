@@ -16,11 +16,8 @@ import (
 	"andon/internal/app/demo"
 	"andon/internal/cli"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/version"
 )
-
-// Builds set these with -ldflags "-X main.version=…". Without commit, that of the build
-// information is shown.
-var version, commit = "dev", ""
 
 func main() { os.Exit(run()) }
 
@@ -34,7 +31,8 @@ func run() int {
 		fmt.Fprintf(os.Stderr, "error: %v. Correct the variable, or unset it.\n", err)
 		return 2
 	}
-	app.SetVersion(version)
+	build := version.Current()
+	app.SetVersion(build.String())
 	return cli.Main(ctx, cli.Env{
 		Args:  os.Args[1:],
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
@@ -43,8 +41,8 @@ func run() int {
 		Now:         time.Now,
 		Terminal:    isatty.IsTerminal(os.Stdout.Fd()) && os.Getenv("TERM") != "dumb",
 		Interactive: isatty.IsTerminal(os.Stdin.Fd()) && isatty.IsTerminal(os.Stderr.Fd()),
-		Version:     version,
-		Commit:      commit,
+		Version:     build.String(),
+		Commit:      build.FullCommit(),
 		Daemons: cli.Daemons{
 			Serve: app.Serve, Control: app.RunControl, Gateway: app.RunGateway, Dev: app.Dev, Sim: app.RunSim, Issuer: app.RunIssuer, Witness: app.RunSimWitness, SMTP: app.RunSimSMTP, Sink: app.RunSimSink,
 			Muted: app.OpenMuted,

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"io"
-	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -168,7 +167,7 @@ func (c *command) versionCmd() *cobra.Command {
 		Use: "version", Short: "Print the version of this program", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if c.Output == "json" {
-				return c.JSON(map[string]string{"version": c.Version, "commit": c.commit()})
+				return c.JSON(map[string]string{"version": c.Version, "commit": c.Commit})
 			}
 			c.Printf("%s", term.Lines(c.version()))
 			return nil
@@ -180,24 +179,7 @@ func (c *command) versionCmd() *cobra.Command {
 
 // version is what andon --version prints.
 func (c *command) version() string {
-	return strings.TrimSpace("andon "+c.Version+" "+c.commit()) + "\n"
-}
-
-// commit returns the commit that this program was built from, if the build recorded it.
-func (c *command) commit() string {
-	if c.Commit != "" {
-		return c.Commit
-	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			return s.Value
-		}
-	}
-	return ""
+	return "andon " + c.Version + "\n"
 }
 
 func (c *command) simIssuerCmd() *cobra.Command {

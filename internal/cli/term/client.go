@@ -141,6 +141,10 @@ func sayLate(c *Command, cl *Client, late Text) func(answered <-chan struct{}) {
 
 // noServer returns the error of a command that has found no control plane.
 func noServer(c *Command) error {
+	const problem = "Andon does not know which control plane to connect to."
+	if isImage() {
+		return Usagef(inControlContainer, problem)
+	}
 	hint := Textf("Give its address with --server or ANDON_SERVER, or run this command in the folder that contains andon-data. "+
 		"To start a local instance, run: %s", StartDev.With())
 	if !takesData(c) {
@@ -148,7 +152,7 @@ func noServer(c *Command) error {
 	} else if packaged() {
 		hint = Textf("%s. For the installed package, %s", hint, asPackaged)
 	}
-	return Usagef(hint, "Andon does not know which control plane to connect to.")
+	return Usagef(hint, problem)
 }
 
 // OtherServer returns the address that --server, or else ANDON_SERVER, names, unless the Andon of the

@@ -37,7 +37,7 @@ type Env struct {
 	Terminal       bool         // stdout is a terminal: colour and refreshed views are welcome
 	Interactive    bool         // the user can answer questions
 	Version        string
-	Commit         string // that the program was built from; "" if only the build information may have it
+	Commit         string // that the program was built from; "" if it is unknown
 	Daemons        Daemons
 }
 

@@ -54,6 +54,32 @@ func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
 	}
 }
 
+func TestHints_InTheImage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	defer func() { statPath = os.Stat }()
+	statPath = func(path string) (fs.FileInfo, error) {
+		if path == packagedConfig || path == packagedData {
+			return nil, nil
+		}
+		return nil, fs.ErrNotExist
+	}
+	if err := os.WriteFile("andon.yaml", []byte("data: "+packagedData), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+	denied := &fs.PathError{Op: "open", Path: packagedData + "/operator.token", Err: fs.ErrPermission}
+	for want, hint := range map[string]string{
+		"docker exec": noServer(c).(*UsageError).Hint.Plain(),
+		"65532":       folderHint(c, denied),
+		"--data":      OrPackagedData("Use --data."),
+		"--token":     orPackagedToken(Textf("Use --token")).Plain(),
+	} {
+		if !strings.Contains(hint, want) || strings.Contains(hint, "sudo") {
+			t.Errorf("The hint must mention %s and work without sudo: %s", want, hint)
+		}
+	}
+}
+
 func TestAClosedWorkingFolderIsNoDataFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.MkdirAll("andon-data/running.json", 0o700); err != nil { // reading it fails

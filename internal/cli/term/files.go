@@ -45,7 +45,7 @@ func folderHint(c *Command, err error) string {
 	if denied && outOfReach(file.Path) {
 		return "Your user account cannot open the current folder. Use absolute paths, and name the data folder. For the installed package, add --data " + packagedData
 	}
-	if denied && partOf(packagedData, file.Path) != "" {
+	if denied && partOf(packagedData, file.Path) != "" && !isImage() {
 		return "The folder " + packagedData + " belongs to the service's user, so run this command with sudo --user=andon. If you already did, the files may belong to root. To fix that, run: sudo chown -R andon: " + packagedHome
 	}
 	conf, unknown := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
@@ -53,6 +53,9 @@ func folderHint(c *Command, err error) string {
 		return ""
 	}
 	part := partOf(conf.Data, file.Path)
+	if denied && part != "" && isImage() {
+		return asContainerUser
+	}
 	if denied && part != "" {
 		return "Run this command as the user that Andon runs as. If you already did, the files may belong to root. To fix that, run: sudo chown -R USER: " + part
 	}

@@ -16,6 +16,21 @@ const (
 // asPackaged says how a command gets at the data folder of a package.
 const asPackaged = "run this command with sudo --user=andon, and add --data " + packagedData
 
+// These hints replace those for a package in the container image, which has neither sudo nor a shell.
+const (
+	inControlContainer = "Run this command in the container of a running control plane, with docker exec or kubectl exec. " +
+		"To use another control plane, set ANDON_SERVER and ANDON_TOKEN."
+	asContainerUser = "Run this command as the user that the container runs as, which is 65532 by default. " +
+		"If you already did, the files belong to another user, so change their owner from the host."
+)
+
+// isImage reports whether this program runs in Andon's container image, which has a package's paths but no shell.
+func isImage() bool {
+	_, configErr := statPath(packagedConfig)
+	_, shellErr := statPath("/bin/sh")
+	return configErr == nil && errors.Is(shellErr, fs.ErrNotExist)
+}
+
 // packaged reports whether this machine has, or may have, the data folder of a package. Most users may
 // not look into its parent.
 func packaged() bool {
@@ -24,7 +39,7 @@ func packaged() bool {
 			return false
 		}
 	}
-	return true
+	return !isImage()
 }
 
 // OrPackagedData adds the data folder of a package and its user to a hint, if this machine has one.
