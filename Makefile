@@ -9,8 +9,8 @@ export GOFLAGS := -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-suites test-agents
-.PHONY: golden docs screenshots formatting vet lint check bench soak fuzz shots suites agents
+.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-image test-suites test-agents
+.PHONY: golden docs screenshots formatting vet lint vulncheck check bench soak fuzz shots suites agents
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -75,8 +75,8 @@ test-stress: ## the tests of make test beside a busy processor, paused at random
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" STRESS=1 \
 		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
 
-test-release: ## what a release needs besides make check: long runs, more of the race detector, stress, scenarios, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
-	@GO="$(GO)" sh .ci/parts.sh test-long "test-race PACKAGES=./internal/control/..." "test-race PACKAGES=./internal/gateway/..." \
+test-release: ## what a release needs besides make check: known vulnerabilities, long runs, more of the race detector, stress, scenarios, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
+	@GO="$(GO)" sh .ci/parts.sh vulncheck test-long "test-race PACKAGES=./internal/control/..." "test-race PACKAGES=./internal/gateway/..." \
 		test-stress test-scenarios fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
 
 USE_LATEST = $(filter-out 0,$(LATEST))
@@ -94,8 +94,11 @@ test-scenarios: ## plays random provider outages, follows Andon's advice, and ju
 	@cd test/scenarios && $(GO) test -vet=off -timeout 0 -run '^TestScenarios$$' -for "$(or $(FOR),20m)" \
 		$(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
 
-test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
+test-packages: ## installs the deb and a clone on clean roots, runs the image in a container, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
+
+test-image: ## the part of test-packages that follows the manual's commands for a container; needs root, and installs podman
+	@GO="$(GO)" sh .ci/test-image.sh
 
 test-suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
 	@sh .ci/want.sh $(NODE)
@@ -137,6 +140,9 @@ vet: ## go vet over code and tests
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
 	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
+
+vulncheck: ## govulncheck over the programs; fails if it cannot reach its database; options: VULNDB=file:///PATH PACKAGES=./ledger/...
+	@GO="$(GO)" VULNDB="$(VULNDB)" PACKAGES="$(PACKAGES)" sh .ci/vulncheck.sh
 
 check: ## what CI runs: formatting, build, test, vet, lint, test-sdks, test-slow, test-race, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the deb on a clean root, and does there what README.md shows first, as an unprivileged
-# user. The same with `make install` in a clone. Then the archive and the image's files run in
-# empty roots. Nothing of it can touch this machine's files, processes or ports.
+# user. The same with `make install` in a clone. Then the archive runs in an empty root, and the
+# image in a container. Nothing of it can touch this machine's files, processes or ports.
 set -eu
 GO=${GO:-go}
 skip() {
@@ -107,14 +107,7 @@ mkdir "$root/empty"
 tar -xzf "$tmp"/dist/andon_*_linux_"$arch".tar.gz -C "$root/empty" --strip-components=1
 chroot "$root/empty" /andon --version
 verify_in "$root/empty" /andon-verify
+echo "packages: the deb, the clone and the archive work"
 
-echo "== the image's files, by the command of the Dockerfile"
-cp -R -p "$tmp/dist/image/linux_$arch" "$root/image"
-verify_in "$root/image" /usr/bin/andon-verify
-sed -n 's/^ENTRYPOINT \|^CMD //p' packaging/Dockerfile | tr -d '[]",' | tr '\n' ' ' >"$root/command"
-inside <<'END'
-ip link set lo up
-chroot --userspec=65532:65532 /image $(cat /command) >/log 2>&1 &
-curl -sS --retry 60 --retry-delay 1 --retry-all-errors --fail http://127.0.0.1:8081/readyz 2>/dev/null || { cat /log; exit 1; }
-END
-echo "packages: all of them work"
+echo "== the image in a container"
+GO=$GO sh .ci/test-image.sh "$tmp/dist/image"

@@ -67,6 +67,7 @@ func commands(text string) (all []shown) {
 			block, other = !block, slices.Contains([]string{"```text", "```yaml", "```json", "```mermaid"}, trimmed) // not commands
 			console = trimmed == "```console"
 		case strings.HasPrefix(trimmed, "helm install andon "): // This is the name of a release.
+		case strings.HasPrefix(trimmed, "docker exec andon "): // make test-image runs these in a container.
 		case other, console && !strings.HasPrefix(trimmed, "$ "):
 		case block || strings.HasPrefix(line, "    "):
 			line = strings.TrimSuffix(line, "\n")
