@@ -72,7 +72,7 @@ func (a *App) hasJoinedExternalBus() bool { return a.joined != nil && a.joined.G
 func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
 	c := a.cfg.Control.BusClient
 	account := bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
-		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token}
+		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token, Log: a.log}
 	if a.joined != nil {
 		account.As = a.cfg.Gateway.Name
 	}

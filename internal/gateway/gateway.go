@@ -233,10 +233,10 @@ func (g *Gateway) Ready() (bool, string) {
 		return false, "shutting down"
 	}
 	if g.current.Load() == nil {
-		return false, "no valid policy received from the control plane yet"
+		return false, g.agent.ExplainWait("no valid policy received from the control plane yet")
 	}
 	if g.cfg.Ephemeral() && !g.cfg.Observes() && !g.agent.CaughtUp.Load() {
-		return false, "waiting for the current policy and its caller lists"
+		return false, g.agent.ExplainWait("waiting for the current policy and its caller lists")
 	}
 	return true, ""
 }

@@ -23,7 +23,7 @@ type natsServer struct {
 // startNATSCluster runs three servers with the manual's configuration, which also demand a client certificate. It
 // writes a private CA and a certificate to dir, and returns Andon's configuration and environment.
 func startNATSCluster(t testing.TB, dir string) (servers []*natsServer, config string, env []string) {
-	env = []string{"NATS_PASSWORD=" + natsPassword, "SHARED_SECRET=" + strings.Repeat("s", 32),
+	env = []string{"NATS_PASSWORD=" + natsPassword, "STAGING_PASSWORD=password-of-staging", "SHARED_SECRET=" + strings.Repeat("s", 32),
 		"ANDON_CONTROL_BUS_CLIENT_CERT=" + dir + "/server.crt", "ANDON_CONTROL_BUS_CLIENT_KEY=" + dir + "/server.key"}
 	program, openssl := debianProgram(t, "nats-server", "nats-server"), debianProgram(t, "openssl", "openssl")
 	issue := func(name string, more ...string) {

@@ -61,6 +61,8 @@ type Agent struct {
 	early      []earlyOrder // the orders that wait for the state that is being fetched
 	isFetching atomic.Bool  // a full state is on its way
 
+	denial atomic.Pointer[bus.Denial] // why requests have failed since the last full state arrived
+
 	envoyObserves peerFault
 	modelMissing  peerFault
 	modelLate     peerFault

@@ -81,9 +81,11 @@ func (a *Agent) fetch(ctx context.Context, b Bus, timeout time.Duration) bool {
 	defer cancel()
 	data, err := b.Request(transfer, order.SubjectSync, ask)
 	if err != nil {
+		a.noteDenial(err)
 		a.log.Warn("cannot fetch the full policy from the control plane", "error", err) // the next heartbeat tries again
 		return false
 	}
+	a.denial.Store(nil)
 	signed, behind := order.CutCheckpoint(data)
 	descent, checkpoint := order.CutDescent(behind)
 	a.witness.passes(checkpoint)

@@ -114,6 +114,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	}
 	answer, err := b.Request(ctx, order.SubjectBeat, data)
 	if err != nil {
+		a.noteDenial(err)
 		return err
 	}
 	l, err := order.OpenLease(answer, a.follower.Trust())

@@ -81,6 +81,9 @@ type Bus struct {
 	as      string // "", or the name that is appended to each subject on which it publishes
 	pending int    // limit for unread bytes of one subscription
 
+	isExternal bool // Andon does not run the servers
+	denials    denials
+
 	mu        sync.Mutex
 	reconnect []func()
 	gap       []func(error)
@@ -187,6 +190,7 @@ func (b *Bus) OnGap(f func(cause error)) {
 
 func (b *Bus) reconnected() {
 	b.dialer.since.Store(nil)
+	b.denials.forgetAll()
 	b.mu.Lock()
 	fs := b.reconnect
 	b.mu.Unlock()
@@ -196,6 +200,7 @@ func (b *Bus) reconnected() {
 }
 
 func (b *Bus) lost(err error) {
+	b.denials.record(err)
 	if errors.Is(err, nats.ErrPermissionViolation) && strings.Contains(err.Error(), "for Publish") {
 		return // nothing is lost to this client; the server of an older release refuses newer subjects
 	}
@@ -273,7 +278,8 @@ func describeDisconnect(last *error) error {
 }
 
 // Request sends a request and waits for the first response. If no one is subscribed, it
-// returns [ErrNoResponders] at once. It also fails as soon as the connection is lost.
+// returns [ErrNoResponders] at once. It also fails as soon as the connection is lost. A timeout
+// wraps a [Denial] if the server has reported one that explains it.
 func (b *Bus) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
 	answer, err := b.request(ctx, subject, data)
 	if errors.Is(err, nats.ErrNoResponders) {
@@ -310,10 +316,14 @@ func (b *Bus) request(ctx context.Context, subject string, data []byte) ([]byte,
 	came := parts{}
 	for {
 		m, err := sub.NextMsgWithContext(ctx)
+		if errors.Is(err, context.DeadlineExceeded) {
+			return nil, b.explainTimeout(subject, inbox, context.Cause(ctx))
+		}
 		if err != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
 		if answer, whole := came.add("", m); whole {
+			b.denials.noteResponse(b.spoken(subject))
 			return answer, nil
 		}
 	}

@@ -2,6 +2,7 @@ package bus
 
 import (
 	"fmt"
+	"log/slog"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ type Account struct {
 	User, Password string
 	Token          string // is sent only without Credentials and User
 	As             string // the client's name, as in [DialAs], which these servers do not verify; "": none
+
+	Log *slog.Logger // gets each subject that the servers deny; optional
 }
 
 // DialAccount is [Dial] with an account. It also fails if one of the account's files is unusable.
@@ -42,7 +45,13 @@ func DialAccount(network netx.Network, urls, name string, a Account) (*Bus, erro
 	if a.As != "" {
 		opts = append(opts, nats.CustomInboxPrefix("_INBOX."+a.As))
 	}
-	return connect(network, urls, name, a.As, "", opts...)
+	b, err := connect(network, urls, name, a.As, "", opts...)
+	if err != nil {
+		return nil, err
+	}
+	b.isExternal = true
+	b.denials.setLog(a.Log)
+	return b, nil
 }
 
 // AppendServers adds servers to a list in the form that Dial takes. It skips invalid URLs and servers
