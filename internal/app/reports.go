@@ -63,6 +63,9 @@ func (a *App) serveReports(ctx context.Context, form http.Handler) error {
 	if err != nil {
 		return err
 	}
+	if protected != nil {
+		credential.Older(protected) // Many load balancers connect to their targets with TLS 1.2.
+	}
 	l, err := listenPreferring(ctx, a.Network, a.preferredReports, c.Listen)
 	if err != nil {
 		return fmt.Errorf("cannot start the public report form: %w", err)

@@ -186,6 +186,7 @@ func (a *App) controlTLS(cc *core.Config) error {
 		believed, cc.ClientCerts = ca.With(operators), true
 	}
 	cc.TLS = credential.Server(from, tls.VerifyClientCertIfGiven, believed)
+	credential.Older(cc.TLS) // Many load balancers connect to their targets with TLS 1.2.
 	return nil
 }
 

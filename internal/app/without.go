@@ -141,8 +141,8 @@ func (a *App) standIn(why error) {
 	c := &a.cfg.Control
 	a.missing = &missing{why: why}
 	a.controlFailed.Store(true)
-	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil {
-		a.missing.tls = secure
+	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil && secure != nil {
+		a.missing.tls = credential.Older(secure)
 	}
 	a.missing.answer(a.Network, c.Listen)
 }

@@ -4,6 +4,7 @@ package app
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net/http"
@@ -186,6 +187,9 @@ func TestTheReasonIsGivenOverTLS(t *testing.T) {
 	}
 	if code, out := s.status(); code != 1 || !strings.Contains(out, "control plane failed to start") {
 		t.Errorf("%d %s", code, out)
+	}
+	if a.missing.tls.MinVersion != tls.VersionTLS12 {
+		t.Error("a load balancer that connects with TLS 1.2 does not get the reason")
 	}
 }
 
