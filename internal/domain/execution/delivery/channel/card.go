@@ -52,7 +52,7 @@ func (s *Sender) SendCard(ctx context.Context, to Target, card *Card) (status in
 	case Slack:
 		return post(ctx, s.HTTP, to.URL(), FormatSlack(card), nil, hidden, findSlackRefusal)
 	case Teams:
-		return post(ctx, s.HTTP, to.URL(), formatTeams(card), nil, hidden, findWebPage)
+		return post(ctx, s.HTTP, to.URL(), formatTeams(card), nil, hidden, findTeamsRefusal)
 	case PagerDuty:
 		return post(ctx, s.HTTP, to.URL(), formatPagerDuty(card, to.Secret), nil, append(hidden, to.Secret), findWebPage)
 	}
@@ -72,8 +72,11 @@ type webhookPayload struct {
 }
 
 // findWebPage recognizes a web page, with which a mistyped URL or a proxy's login can answer any request.
-func findWebPage(body []byte) (text string, refused bool) {
-	return readableText(body), isWebPage(body)
+func findWebPage(body []byte) *bodyRefusal {
+	if !isWebPage(body) {
+		return nil
+	}
+	return &bodyRefusal{text: readableText(body)}
 }
 
 var (

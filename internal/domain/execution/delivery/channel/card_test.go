@@ -51,3 +51,32 @@ func TestSendCard_AWebPageIsNoAcceptance(t *testing.T) {
 		}
 	}
 }
+
+func TestSendCard_TeamsReportsFailuresWithStatus200(t *testing.T) {
+	t.Parallel()
+	const failed = "Webhook message delivery failed with error: "
+	for body, want := range map[string]string{
+		"":  "delivered",
+		"1": "delivered",
+		failed + "Microsoft Teams endpoint returned HTTP error 429 with ContextId tcid=0": "retried after a rate limit",
+		failed + "Microsoft Teams endpoint returned HTTP error 502 with ContextId tcid=0": "retried",
+		failed + "Microsoft Teams endpoint returned HTTP error 413 with ContextId tcid=0": "refused",
+		failed + "Error contacting Microsoft Teams endpoint":                              "retried",
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, body) }))
+		_, err := sender().SendCard(t.Context(), Target{Kind: Teams, Address: server.URL}, &Card{Title: "A test"})
+		server.Close()
+		got := "retried"
+		switch {
+		case err == nil:
+			got = "delivered"
+		case AsFailure(err).Permanent:
+			got = "refused"
+		case AsFailure(err).Status == http.StatusTooManyRequests:
+			got = "retried after a rate limit"
+		}
+		if got != want {
+			t.Errorf("%q: the card is %s (%v)", body, got, err)
+		}
+	}
+}

@@ -101,7 +101,7 @@ type Target struct {
 type Failure struct {
 	Cause     string        // in Andon's words
 	Reply     string        // the receiver's own text, from Excerpt; it is shown to operators, and never enters the ledger
-	Status    int           // of an HTTP response; 0: there was none
+	Status    int           // of an HTTP response, or the one that its body reports; 0: there was none
 	Permanent bool          // another attempt with this message will fail as well
 	After     time.Duration // the receiver asks to wait so long
 }

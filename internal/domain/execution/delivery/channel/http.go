@@ -2,6 +2,7 @@ package channel
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -68,10 +69,10 @@ func Post(ctx context.Context, client *http.Client, address string, v any, signe
 	return post(ctx, client, address, v, signed, nil, nil)
 }
 
-// post is Post with further texts that a Reply must not repeat. findRefusal, unless it is nil, reports whether the
-// body of a 2xx response refuses the message, and with what text.
+// post is Post with further texts that a Reply must not repeat. findRefusal, unless it is nil, returns the refusal in
+// the body of a 2xx response, or nil.
 func post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden []string,
-	findRefusal func(body []byte) (text string, refused bool)) (status int, err error) {
+	findRefusal func(body []byte) *bodyRefusal) (status int, err error) {
 	payload, err := json.Marshal(v, json.Deterministic(true))
 	if err != nil {
 		return 0, Unusable("the message cannot be encoded: %v", err)
@@ -102,12 +103,12 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 		if findRefusal == nil {
 			return resp.StatusCode, nil
 		}
-		text, refused := findRefusal(body)
-		if !refused {
+		found := findRefusal(body)
+		if found == nil {
 			return resp.StatusCode, nil
 		}
 		return resp.StatusCode, &Failure{Cause: fmt.Sprintf("the endpoint returned status %d but rejected the message", resp.StatusCode),
-			Reply: Excerpt(text, hidden), Status: resp.StatusCode, Permanent: true}
+			Reply: Excerpt(found.text, hidden), Status: cmp.Or(found.status, resp.StatusCode), Permanent: !isTemporaryStatus(found.status)}
 	}
 	f := refusal(resp)
 	if resp.StatusCode >= 400 { // the body of a redirect has another address, which can be a secret too
@@ -116,13 +117,22 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 	return resp.StatusCode, f
 }
 
+// bodyRefusal is a refusal that a receiver sends with a 2xx status.
+type bodyRefusal struct {
+	text   string
+	status int // the one that the text stands for; 0: it names none, and the refusal is permanent
+}
+
+// isTemporaryStatus reports whether another attempt can help after a response with an error status.
+func isTemporaryStatus(status int) bool {
+	return status >= 500 || status == http.StatusRequestTimeout || status == http.StatusTooEarly || status == http.StatusTooManyRequests
+}
+
 func refusal(resp *http.Response) *Failure {
 	status := resp.StatusCode
-	f := &Failure{Cause: fmt.Sprintf("the endpoint returned status %d %s", status, http.StatusText(status)), Status: status, Permanent: status < 500,
+	f := &Failure{Cause: fmt.Sprintf("the endpoint returned status %d %s", status, http.StatusText(status)), Status: status, Permanent: !isTemporaryStatus(status),
 		After: RetryAfter(resp.Header, time.Now())}
 	switch {
-	case status == http.StatusRequestTimeout, status == http.StatusTooEarly, status == http.StatusTooManyRequests:
-		f.Permanent = false
 	case f.Gone():
 		f.Cause = "the endpoint returned status 410, which means that it is permanently gone"
 	case status/100 == 3:

@@ -38,17 +38,23 @@ type SMTP struct {
 	Network netx.Network // default: the operating system's
 }
 
-// maxSessions bounds the connections to the server, for urgent messages and for the others each. A session that has
-// taken longer than Timeout no longer counts.
-const maxSessions = 8
+// These limit the connections to the server. A session that has taken longer than Timeout no longer counts.
+const (
+	maxSessions         = 3               // Exchange Online refuses a fourth.
+	maxOrdinarySessions = maxSessions - 1 // One is kept for urgent messages.
+)
+
+// idHeader repeats the Message-ID, because relays such as Amazon SES replace that header.
+const idHeader = "X-Andon-Message-ID"
 
 // Mailer sends mail through one server.
 type Mailer struct {
 	SMTP
 	host, domain string
 	from         *mail.Address
-	sessions     map[bool]chan struct{} // by Message.Urgent
-	tokens       *tokenCache            // nil without OAuth
+	sessions     chan struct{} // has an element for each session
+	ordinary     chan struct{} // has an element for each session that is not urgent, or is next in line
+	tokens       *tokenCache   // nil without OAuth
 	dial         netx.DialFunc
 }
 
@@ -95,14 +101,15 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	s.Trust.ServerName = host
 	return &Mailer{SMTP: s, host: host, domain: from.Address[strings.LastIndex(from.Address, "@")+1:], from: from,
 		tokens: tokens, dial: s.Network.Dialer(net.Dialer{Timeout: Timeout}),
-		sessions: map[bool]chan struct{}{false: make(chan struct{}, maxSessions), true: make(chan struct{}, maxSessions)}}, nil
+		sessions: make(chan struct{}, maxSessions), ordinary: make(chan struct{}, maxOrdinarySessions)}, nil
 }
 
 func (s *Mailer) compose(to string, m *Message) []byte {
 	var b bytes.Buffer
+	id := "<" + m.ID + "@" + s.domain + ">"
 	for _, h := range [][2]string{
 		{"From", s.from.String()}, {"To", (&mail.Address{Address: to}).String()}, {"Subject", mime.BEncoding.Encode("utf-8", m.Subject)},
-		{"Date", m.At.Format(time.RFC1123Z)}, {"Message-ID", "<" + m.ID + "@" + s.domain + ">"}, {"References", "<" + m.Thread + "@" + s.domain + ">"},
+		{"Date", m.At.Format(time.RFC1123Z)}, {"Message-ID", id}, {idHeader, id}, {"References", "<" + m.Thread + "@" + s.domain + ">"},
 		{"Auto-Submitted", "auto-generated"}, {"MIME-Version", "1.0"}, {"Content-Type", "text/plain; charset=utf-8"}, {"Content-Transfer-Encoding", "quoted-printable"},
 	} {
 		b.WriteString(h[0] + ": " + h[1] + "\r\n")
@@ -115,7 +122,7 @@ func (s *Mailer) compose(to string, m *Message) []byte {
 }
 
 var (
-	returnedID  = regexp.MustCompile(`(?im)^(?:Original-)?Message-ID:\s*<(msg_[\w-]+)@`)
+	returnedID  = regexp.MustCompile(`(?im)^(?:Message-ID|Original-Message-ID|` + idHeader + `):\s*<(msg_[\w-]+)@`)
 	actionField = regexp.MustCompile(`(?im)^Action:\s*(\w+)`)
 	diagnostic  = regexp.MustCompile(`(?im)^Diagnostic-Code:\s*(?:smtp;)?\s*(.+)$`)
 	statusField = regexp.MustCompile(`(?im)^Status:\s*(.+)$`)

@@ -109,18 +109,18 @@ func escapeSlack(text string, limit int) string {
 }
 
 // findChatRefusal recognizes a response such as {"ok":false,"error":"channel_not_found"}.
-func findChatRefusal(body []byte) (text string, refused bool) {
+func findChatRefusal(body []byte) *bodyRefusal {
 	var reply struct {
 		OK    *bool  `json:"ok"`
 		Error string `json:"error"`
 	}
 	_ = json.Unmarshal(body, &reply) // Most chats answer with plain text, and "error" may be of another type.
-	return cmp.Or(reply.Error, string(body)), reply.OK != nil && !*reply.OK
+	if reply.OK == nil || *reply.OK {
+		return nil
+	}
+	return &bodyRefusal{text: cmp.Or(reply.Error, string(body))}
 }
 
-func findSlackRefusal(body []byte) (text string, refused bool) {
-	if isWebPage(body) {
-		return readableText(body), true
-	}
-	return findChatRefusal(body)
+func findSlackRefusal(body []byte) *bodyRefusal {
+	return cmp.Or(findWebPage(body), findChatRefusal(body))
 }

@@ -66,26 +66,39 @@ func (s *Mailer) send(ctx context.Context, to string, m *Message) error {
 
 // awaitTurn waits until a session may begin. After Timeout the session gives its turn to the next one, and goes on.
 func (s *Mailer) awaitTurn(ctx context.Context, m *Message) (done func(), err error) {
-	turns := s.sessions[m.Urgent]
-	select {
-	case turns <- struct{}{}:
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	limits := []chan struct{}{s.ordinary, s.sessions}
+	if m.Urgent {
+		limits = []chan struct{}{s.sessions}
+	}
+	for i, limit := range limits {
+		select {
+		case limit <- struct{}{}:
+		case <-ctx.Done():
+			releaseTurn(limits[:i])
+			return nil, ctx.Err()
+		}
 	}
 	released := make(chan struct{})
 	slow := time.AfterFunc(Timeout, func() {
 		defer close(released)
-		if <-turns; m.OnSlow != nil {
+		releaseTurn(limits)
+		if m.OnSlow != nil {
 			m.OnSlow()
 		}
 	})
 	return func() {
 		if slow.Stop() {
-			<-turns
+			releaseTurn(limits)
 		} else {
 			<-released // OnSlow must not run after the attempt has ended
 		}
 	}, nil
+}
+
+func releaseTurn(limits []chan struct{}) {
+	for _, limit := range limits {
+		<-limit
+	}
 }
 
 type limitedConn struct {

@@ -122,7 +122,7 @@ func TestMail_SlowServerHoldsUpNeitherOtherMailNorShutdown(t *testing.T) {
 		var slow, canceled atomic.Int32
 		m.OnSlow = func() { slow.Add(1) }
 		ctx, shutDown := context.WithCancel(t.Context())
-		for range maxSessions + 1 {
+		for range maxOrdinarySessions + 1 {
 			go func() {
 				if errors.Is(mailer.send(ctx, "desk@globex.example", m), context.Canceled) {
 					canceled.Add(1)
@@ -132,10 +132,48 @@ func TestMail_SlowServerHoldsUpNeitherOtherMailNorShutdown(t *testing.T) {
 		time.Sleep(Timeout + time.Second)
 		shutDown()
 		synctest.Wait()
-		if server.mails.Load() != maxSessions+1 || slow.Load() != maxSessions || canceled.Load() != maxSessions+1 {
+		if server.mails.Load() != maxOrdinarySessions+1 || slow.Load() != maxOrdinarySessions || canceled.Load() != maxOrdinarySessions+1 {
 			t.Errorf("%d mails, %d slow, %d canceled", server.mails.Load(), slow.Load(), canceled.Load())
 		}
 	})
+}
+
+func TestMail_ThreeAtATimeWithOneKeptForUrgentMail(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := &scriptedServer{delays: map[string]time.Duration{".": time.Second}}
+		mailer := server.mailer(t, SMTP{})
+		var sending sync.WaitGroup
+		for _, step := range []struct {
+			isUrgent bool
+			want     int32
+		}{{false, 2}, {true, 3}} {
+			m := message("first")
+			m.Urgent = step.isUrgent
+			for range 10 {
+				sending.Go(func() { mailer.send(t.Context(), "desk@globex.example", m) })
+			}
+			synctest.Wait()
+			if got := server.mails.Load(); got != step.want {
+				t.Errorf("%+v: %d sessions are open", step, got)
+			}
+		}
+		sending.Wait()
+		if got := server.mails.Load(); got != 20 {
+			t.Errorf("%d mails arrived", got)
+		}
+	})
+}
+
+func TestReadBounce_SurvivesAReplacedMessageID(t *testing.T) {
+	t.Parallel()
+	m := message("first")
+	sent := string(new(scriptedServer).mailer(t, SMTP{}).compose("desk@globex.example", m))
+	relayed := strings.Replace(sent, "\nMessage-ID: <"+m.ID+"@acme.example>", "\nMessage-ID: <0100018c-000000@email.amazonses.com>", 1)
+	id, _, err := ReadBounce("Action: failed\r\nStatus: 5.1.1\r\n\r\n" + relayed)
+	if relayed == sent || id != m.ID {
+		t.Errorf("got %q and %v for:\n%s", id, err, relayed)
+	}
 }
 
 // tokenEndpoint issues a token to the client with the right secret, and records the grants that it was given.

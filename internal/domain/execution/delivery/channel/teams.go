@@ -1,6 +1,13 @@
 package channel
 
-import "andon/internal/lib/words"
+import (
+	"bytes"
+	"net/http"
+	"regexp"
+	"strconv"
+
+	"andon/internal/lib/words"
+)
 
 // maxTeamsText is the limit of each text in bytes, which keeps a message below the 28 KB that Teams accepts.
 const maxTeamsText = 4000
@@ -57,4 +64,22 @@ func formatTeams(card *Card) teamsMessage {
 	}
 	attachment := teamsAttachment{ContentType: "application/vnd.microsoft.card.adaptive", Content: content}
 	return teamsMessage{Type: "message", Attachments: []teamsAttachment{attachment}}
+}
+
+var teamsStatus = regexp.MustCompile(`HTTP error ([45]\d\d)`)
+
+// findTeamsRefusal recognizes the text in which a connector reports a failure, although its status is 200. A failure
+// that names no status is one of the connector's own connection to Teams.
+func findTeamsRefusal(body []byte) *bodyRefusal {
+	if page := findWebPage(body); page != nil {
+		return page
+	}
+	if match := teamsStatus.FindSubmatch(body); match != nil {
+		status, _ := strconv.Atoi(string(match[1])) // The pattern matches only digits.
+		return &bodyRefusal{text: string(body), status: status}
+	}
+	if bytes.Contains(body, []byte("delivery failed")) {
+		return &bodyRefusal{text: string(body), status: http.StatusBadGateway}
+	}
+	return nil
 }
