@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-json-experiment/json"
 	"golang.org/x/oauth2"
 
 	"andon/api"
@@ -289,12 +290,30 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 // data that does not belong in a log.
 func redacted(err error) error {
 	if r, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		return errors.New("the identity provider rejected the authorization code: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)))
+		return errors.New("the identity provider rejected the request: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)) + describeEntraCode(r.Body))
 	}
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
 	}
 	return err
+}
+
+// entraNeedsSecret is Entra ID's error code for a request without the client secret that the application needs.
+const entraNeedsSecret = 7000218
+
+// describeEntraCode returns the number by which Entra ID identifies the cause of an error, or "" if a response has none.
+func describeEntraCode(body []byte) string {
+	var response struct {
+		Codes []uint32 `json:"error_codes"`
+	}
+	if json.Unmarshal(body, &response) != nil || len(response.Codes) == 0 {
+		return ""
+	}
+	text := " (AADSTS" + strconv.FormatUint(uint64(response.Codes[0]), 10) + ")"
+	if response.Codes[0] == entraNeedsSecret {
+		text += `. For device codes, turn on "Allow public client flows" in Entra ID. For browser logins, set control.oidc.client_secret`
+	}
+	return text
 }
 
 // toProgram redirects the browser to the waiting program on the same machine.

@@ -89,7 +89,8 @@ func TestEndLogIn_ChecksTheProvidersAnswer(t *testing.T) {
 		{"no code", url.Values{"code": nil}, nil, "no authorization code"},
 		{"longest code", url.Values{"code": {strings.Repeat("c", 4096)}}, nil, ""},
 		{"code too long", url.Values{"code": {strings.Repeat("c", 4097)}}, nil, "no authorization code"},
-		{"refused code", nil, object{"error": "invalid_grant", "error_description": "confidential"}, "rejected the authorization code"},
+		{"refused code", nil, object{"error": "invalid_grant", "error_description": "confidential"}, "rejected the request"},
+		{"Entra ID's code", nil, object{"error": "invalid_client", "error_description": "confidential", "error_codes": []int{7000218}}, "(AADSTS7000218). For device codes"},
 		{"no ID token", nil, object{"id_token": ""}, "has no ID token"},
 	} {
 		p := newProvider(t)
