@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/controlconfig"
+	"andon/internal/domain/execution/delivery/slackapp"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/syncx"
 )
@@ -27,6 +28,8 @@ type Service struct {
 	fleet     *fleet.Service
 	operators *operators.Service
 	rosters   rosterWatch
+
+	slackConnections slackapp.Connections
 
 	cursors      *cursors
 	health       *healthFile

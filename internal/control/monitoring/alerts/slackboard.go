@@ -48,6 +48,7 @@ type board struct {
 	troubleMu    sync.Mutex
 	disconnected error
 	unedited     error
+	others       int // connections to the app that are not Andon's
 }
 
 func (c *Service) loadBoard(e *destination) *board {
@@ -167,6 +168,12 @@ func (b *board) reportConnection(err error) {
 	b.disconnected = err
 }
 
+func (b *board) reportOthers(count int) {
+	b.troubleMu.Lock()
+	defer b.troubleMu.Unlock()
+	b.others = count
+}
+
 func (b *board) reportEdit(err error) {
 	b.troubleMu.Lock()
 	defer b.troubleMu.Unlock()
@@ -185,6 +192,9 @@ func (e *destination) describeAppTrouble() string {
 		return "cannot receive clicks, because " + e.board.disconnected.Error() + ". Andon keeps trying to connect"
 	case e.board.unedited != nil:
 		return "cannot keep its messages current, because " + e.board.unedited.Error()
+	case e.board.others > 0:
+		return "misses some clicks, because Slack also sends them to a connection that this installation does not hold. " +
+			"Stop any other program that uses the app, or give each installation its own app"
 	}
 	return ""
 }

@@ -31,7 +31,12 @@ func (c *Service) receiveClicks(ctx context.Context, e *destination) {
 			c.Guard.Do("a click in Slack", func() { c.answerClick(ctx, e, click) })
 		}
 	})
-	e.app.Listen(ctx, clicks, e.board.reportConnection)
+	e.app.Listen(ctx, slackapp.Listener{
+		Clicks:           clicks,
+		Own:              &c.slackConnections,
+		ReportConnection: e.board.reportConnection,
+		ReportOthers:     e.board.reportOthers,
+	})
 }
 
 // answerClick carries out a click, and tells the person if it has failed. The case's message shows a success.

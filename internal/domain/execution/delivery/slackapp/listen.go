@@ -44,16 +44,24 @@ func (c *Client) AttributeClick(ctx context.Context, click Click) (workspace str
 	return app.TeamID, nil
 }
 
-// Listen passes clicks on until ctx ends, and connects again whenever the connection is lost. It calls report with nil
-// when it is connected, and with the cause when it is not. If clicks is full, Slack shows the user an error.
-func (c *Client) Listen(ctx context.Context, clicks chan<- Click, report func(error)) {
+// Listener is the receiver of an app's clicks.
+type Listener struct {
+	Clicks chan<- Click // if it is full, Slack shows the user an error
+	Own    *Connections // shared by all listeners of the control plane
+
+	ReportConnection func(error)     // gets nil when the app is connected, and the cause when it is not
+	ReportOthers     func(count int) // gets the number of the app's lasting connections that are not in Own
+}
+
+// Listen passes clicks on until ctx ends, and connects again whenever the connection is lost.
+func (c *Client) Listen(ctx context.Context, l Listener) {
 	for wait := firstRetry; ; wait = min(2*wait, maxRetry) {
 		began := time.Now()
-		err := c.explain("the app token", c.listenOnce(ctx, clicks, report))
+		err := c.explain("the app token", c.listenOnce(ctx, l))
 		if ctx.Err() != nil {
 			return
 		}
-		report(err)
+		l.ReportConnection(err)
 		if time.Since(began) > maxRetry {
 			wait = firstRetry
 		}
@@ -63,9 +71,24 @@ func (c *Client) Listen(ctx context.Context, clicks chan<- Click, report func(er
 	}
 }
 
-// listenOnce serves one connection, and returns why it has ended. The library's own retries are not used, because
-// they wait for up to five minutes, and end after a refused token.
-func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report func(error)) error {
+// listenOnce serves the app's main connection, and returns why it has ended.
+func (c *Client) listenOnce(ctx context.Context, l Listener) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	return c.serveConnection(ctx, l, func(connected context.Context, total, _ int) {
+		l.ReportConnection(nil)
+		if total <= 1 {
+			l.ReportOthers(0)
+			return
+		}
+		watching.Go(func() { c.watchOthers(connected, l) })
+	})
+}
+
+// serveConnection serves one connection, and returns why it has ended. Once it is open, onHello gets a context that
+// ends with it, and the app's connections as Slack and as Andon count them. The library's own retries are not
+// used, because they wait for up to five minutes, and end after a refused token.
+func (c *Client) serveConnection(ctx context.Context, l Listener, onHello func(connected context.Context, total, own int)) error {
 	dialer := &websocket.Dialer{NetDialContext: c.policy.DialPlain, NetDialTLSContext: c.policy.DialTLS, HandshakeTimeout: channel.Timeout}
 	socket := socketmode.New(c.api, socketmode.OptionDialer(dialer), socketmode.OptionReadLimit(maxFrame))
 
@@ -74,6 +97,7 @@ func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report fun
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	running.Go(func() { end(socket.RunContext(ctx)) })
+	isOpen := false
 	for {
 		var event socketmode.Event
 		select {
@@ -81,8 +105,12 @@ func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report fun
 			return context.Cause(ctx)
 		case event = <-socket.Events:
 		}
-		if event.Type == socketmode.EventTypeHello {
-			report(nil)
+		if event.Type == socketmode.EventTypeHello && !isOpen {
+			isOpen = true
+			app := event.Request.ConnectionInfo.AppID
+			own := l.Own.add(app, 1)
+			defer l.Own.add(app, -1)
+			onHello(ctx, event.Request.NumConnections, own)
 		}
 		switch data := event.Data.(type) {
 		case *slack.ConnectionErrorEvent:
@@ -92,7 +120,7 @@ func (c *Client) listenOnce(ctx context.Context, clicks chan<- Click, report fun
 				return errors.New("it was closed")
 			}
 		case slack.InteractionCallback:
-			if offerClick(clicks, &data) {
+			if offerClick(l.Clicks, &data) {
 				_ = socket.AckCtx(ctx, event.Request.EnvelopeID, nil) // It fails only if ctx has ended.
 			}
 		}
