@@ -53,7 +53,7 @@ func (c *command) printCaseEvidence(ctx context.Context, k *api.TriageCase) {
 		c.printRecentChange(ctx, k.Evidence.Change)
 	}
 	if k.Evidence.Impact {
-		c.printOutageImpact(ctx, k.ID)
+		c.printOutageImpact(ctx, k)
 	}
 }
 
@@ -69,13 +69,16 @@ func (c *command) printRecentChange(ctx context.Context, id string) {
 }
 
 // printOutageImpact prints the errors and the affected customers of a case's outage.
-func (c *command) printOutageImpact(ctx context.Context, caseID string) {
-	impact, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetOutageImpact, caseID))
+func (c *command) printOutageImpact(ctx context.Context, k *api.TriageCase) {
+	impact, err := term.Fetch(ctx, c.Command, ops.Call(ops.GetOutageImpact, k.ID))
 	if err != nil {
 		c.PrintWarning("Cannot count the affected customers: %v", err)
 		return
 	}
 	c.Printf("\n%s during the outage and the minutes around it.\n", impact.DescribeTotals())
+	if k.Outage != nil && len(k.Outage.Models) > 1 {
+		c.Printf("These figures cover all affected models of provider %s: %s.\n", k.Outage.Provider, words.And(k.Outage.Models))
+	}
 	rows := [][]string{{"CUSTOMER", "REQUESTS", "FAILED", "FAILED OVER"}}
 	for _, customer := range impact.Customers[:min(len(impact.Customers), printedCustomers)] {
 		name := c.Cut(term.Dash(customer.Org), 40)

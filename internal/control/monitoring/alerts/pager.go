@@ -46,7 +46,7 @@ func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *q
 	if !p.told.isLive() {
 		return nil
 	}
-	if p.findAcknowledged() != nil {
+	if p.canAcknowledgePage() {
 		p.told.State = triage.ProblemAcknowledged
 		check.acknowledges = true
 		check.keys = p.told.Keys
@@ -62,6 +62,16 @@ func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *q
 		}
 	}
 	return nil
+}
+
+// canAcknowledgePage reports whether a problem's page should stop escalating now. An assessment is about the whole
+// problem, but a correction helps only its own model.
+func (p *comparison) canAcknowledgePage() bool {
+	if p.findAcknowledged() == nil {
+		return false
+	}
+	isAssessed := func(k caseProblem) bool { return p.isNewlyAcknowledged(&k) && k.Correction == "" }
+	return slices.ContainsFunc(p.cases, isAssessed) || !p.hasUnhandledModel()
 }
 
 // pagesByItself reports whether a case's episode pages without a roster. Where a roster has someone to page, its page

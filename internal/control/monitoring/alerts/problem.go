@@ -156,9 +156,12 @@ func (p *comparison) findAcknowledged() *caseProblem {
 	if p.told.State != triage.ProblemOpen {
 		return nil
 	}
-	return slicesx.FindPointer(p.cases, func(k *caseProblem) bool {
-		return k.State == triage.ProblemAcknowledged && k.ChangedEntry >= p.told.Entry
-	})
+	return slicesx.FindPointer(p.cases, p.isNewlyAcknowledged)
+}
+
+// isNewlyAcknowledged reports whether someone has taken a case since the latest alert.
+func (p *comparison) isNewlyAcknowledged(k *caseProblem) bool {
+	return k.State == triage.ProblemAcknowledged && k.ChangedEntry >= p.told.Entry
 }
 
 // findNewIncident returns a case whose incident the destination has not heard of, or nil.
@@ -239,6 +242,9 @@ func (c *Service) adoptCaseAlerts(e *destination) {
 			k.Episode-- // The alert about this episode is still due.
 		}
 		keys := keysOfCase[id]
+		if e.isPager() && len(keys) > 0 && len(p.cases) > 1 { // The page names only one model, so it follows only that case.
+			p = &comparison{id: nameCaseKey(id)}
+		}
 		isOpen := p.told.isLive() || len(keys) > 0
 		p.noteAlert(k)
 		switch {

@@ -47,9 +47,8 @@ func (c *Service) isCoveredByUpstream(e *destination, p *comparison, k *caseProb
 	if u == nil || p.told.State == "" {
 		return false
 	}
-	isHelped := slices.Contains(u.Moved, k.model) || slices.Contains(u.Rescued, k.model)
 	switch {
-	case isHelped && k.Episode == 1:
+	case p.isHelped(k):
 		return true
 	case !p.told.isLive(), k.Severity.Worse(p.told.Severity):
 		return false
@@ -74,8 +73,26 @@ func (p *comparison) hasModelLeftBehind() bool {
 	isJustServed := func(k caseProblem) bool {
 		return k.End == triage.EndServed && p.now.Sub(k.ChangedAt) < triage.SameProblemWindow
 	}
-	lacksCase := func(model string) bool { return !u.FindOutage(model).IsOpen() }
-	return slices.ContainsFunc(p.cases, isJustServed) && slices.ContainsFunc(u.Failing, lacksCase)
+	return slices.ContainsFunc(p.cases, isJustServed) && p.hasFailureWithoutCase()
+}
+
+// hasFailureWithoutCase reports whether a model of the upstream is failing with too few requests for its own case.
+func (p *comparison) hasFailureWithoutCase() bool {
+	return slices.ContainsFunc(p.upstream.Failing, func(model string) bool { return !p.upstream.FindOutage(model).IsOpen() })
+}
+
+// isHelped reports whether a failover covers the model of one of the upstream's cases, and the case has not relapsed.
+func (p *comparison) isHelped(k *caseProblem) bool {
+	return k.Episode == 1 && (slices.Contains(p.upstream.Moved, k.model) || slices.Contains(p.upstream.Rescued, k.model))
+}
+
+// hasUnhandledModel reports whether the problem includes a failing model about which nobody has done anything.
+func (p *comparison) hasUnhandledModel() bool {
+	if p.upstream == nil {
+		return false
+	}
+	isUnhandled := func(k caseProblem) bool { return k.State == triage.ProblemOpen && !k.isSilent && !p.isHelped(&k) }
+	return slices.ContainsFunc(p.cases, isUnhandled) || p.hasFailureWithoutCase()
 }
 
 // addUpstreamAdvice rewords the alert about an outage for all models of its upstream.
