@@ -4,10 +4,12 @@ package realtest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +18,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/pires/go-proxyproto"
 )
 
 // A balancedGateway is one `andon serve gateway` behind HAProxy.
@@ -156,5 +160,42 @@ func TestHAProxy(t *testing.T) {
 	stopLoad()
 	if err := <-endless; err == nil || !strings.Contains(err.Error(), `"code":"andon_shutting_down"`) {
 		t.Errorf("The stream that outlasted the drain ended with: %v", err)
+	}
+}
+
+func TestHAProxy_TellsTheGatewayThatACallerHasLeft(t *testing.T) {
+	program := debianProgram(t, "haproxy", "haproxy")
+	request, leave := context.WithCancel(t.Context())
+	defer leave()
+	noticed := make(chan struct{})
+	hold := func(_ http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			return
+		}
+		_, _ = io.Copy(io.Discard, r.Body)
+		leave()
+		<-r.Context().Done()
+		close(noticed)
+	}
+	gateway := httptest.NewUnstartedServer(http.HandlerFunc(hold))
+	gateway.Listener = &proxyproto.Listener{Listener: gateway.Listener}
+	gateway.Start()
+	t.Cleanup(gateway.Close)
+	backend := gateway.Listener.Addr().String()
+	address := freeAddress(t)
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "haproxy.cfg"), "global\n    maxconn 200\n"+pageBlock(t, "haproxy.md", "haproxy",
+		"bind :8080", "bind "+address, "10.0.1.1:8080", backend, "10.0.1.2:8080", backend))
+	startProcess(t, dir, nil, program, "-db", "-f", "haproxy.cfg").awaitReady(t, "http://"+address+"/readyz")
+
+	held, err := http.NewRequestWithContext(request, http.MethodPost, "http://"+address+"/v1/chat/completions", strings.NewReader("{}"))
+	failOn(t, err)
+	if _, err := client.Do(held); !errors.Is(err, context.Canceled) {
+		t.Fatalf("The request was not held until its caller left: %v", err)
+	}
+	select {
+	case <-noticed:
+	case <-time.After(patience):
+		t.Error("HAProxy has kept the abandoned request open at the gateway.")
 	}
 }
