@@ -33,3 +33,15 @@ func TestActionRow_StatesALimitInWords(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAddOutcomes_LeadsOnlyWithKnownResults(t *testing.T) {
+	for want, v := range map[string]*api.Correction{
+		"a failed over to b":                              {},
+		"a failed over to b. No results are known":        {OutcomesSay: "No results are known"},
+		"No request has used it yet (a failed over to b)": {OutcomesSay: "No request has used it yet", Outcomes: &api.Outcomes{}},
+	} {
+		if got := addOutcomes("a failed over to b", v); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -310,13 +310,21 @@ func (c *command) tabulateCorrections(vs []api.Correction) [][]string {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		title := c.Cut(v.Title(), 80) + stoprows.DescribeCopies(v.Held)
-		if v.OutcomesSay != "" {
-			title = v.OutcomesSay + " (" + title + ")"
-		}
+		title := addOutcomes(c.Cut(v.Title(), 80)+stoprows.DescribeCopies(v.Held), &v)
 		rows = append(rows, []string{v.ID, state, title, enforced, describeVerdict(&v), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	return rows
+}
+
+// addOutcomes adds the results of a failover to its title. They come first, unless they are unknown.
+func addOutcomes(title string, v *api.Correction) string {
+	switch {
+	case v.OutcomesSay == "":
+		return title
+	case v.Outcomes == nil:
+		return title + ". " + v.OutcomesSay
+	}
+	return v.OutcomesSay + " (" + title + ")"
 }
 
 func (c *command) gatewaysCmd() *cobra.Command {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	apiclient "andon/api/client"
@@ -126,9 +127,16 @@ func (c *Command) Reach() (*Client, error) {
 
 // sayLate returns the function that says that an answer is late. late is the hint if the control plane is down.
 func sayLate(c *Command, cl *Client, late Text) func(answered <-chan struct{}) {
+	if c.isAccepted == nil {
+		c.isAccepted = new(atomic.Bool)
+	}
+	isAccepted := c.isAccepted
 	return func(answered <-chan struct{}) {
 		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Current(), cl.From, late.Plain())
 		if cl.Healthy() {
+			if isAccepted.Load() { // The command has its response, and only a request for details is slow.
+				return
+			}
 			text = "The control plane is running, but has not responded to this command yet.\n" // the cause is not known here
 		}
 		select {
@@ -136,6 +144,13 @@ func sayLate(c *Command, cl *Client, late Text) func(answered <-chan struct{}) {
 		default:
 			fmt.Fprint(Clean(c.Stderr), text)
 		}
+	}
+}
+
+// noteAcceptance records that the control plane has accepted the command's change.
+func (c *Command) noteAcceptance() {
+	if c.isAccepted != nil {
+		c.isAccepted.Store(true)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,6 +83,7 @@ type Command struct {
 	running                    *cobra.Command      // nil until the arguments are known to be valid
 	repeatedFlags              map[Runner][]string // the result of findConnectionFlags
 	offeredStops               map[string]bool     // the commands that PrintPausedSessions has printed last
+	isAccepted                 *atomic.Bool        // set once the control plane has accepted a change; nil before sayLate
 	footer                     footer
 }
 
@@ -234,6 +236,9 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 				return
 			}
 			parts := strings.Split(f.Name, "-")
+			if IsDimension(name) && !strings.Contains(f.Name, name) && !strings.HasPrefix(name, f.Name) { // --session is not a misspelling of --version.
+				return
+			}
 			if f.Name == "remind-in" { // Its old spelling --review-in is hidden.
 				parts = append(parts, "review")
 			}

@@ -80,6 +80,7 @@ func AwaitCorrection(ctx context.Context, cl *Client, id string, deadline time.T
 // AwaitCorrections waits until every gateway enforces the current form of the corrections, and prints a line about
 // each, except with -o json. If that takes longer than wait, it returns an error with exit code 4.
 func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string, sent time.Time, wait time.Duration) error {
+	c.noteAcceptance()
 	var late, unknown error
 	var results []string // of the corrections that need no further explanation
 	idsByResult := map[string][]string{}

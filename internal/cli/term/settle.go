@@ -29,6 +29,7 @@ type Outcome struct {
 // Settle waits until every gateway enforces an accepted change, and prints the state of each. If
 // that takes longer than wait, it returns an error with exit code 4; the change stays valid.
 func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.Time, wait time.Duration, o Outcome) error {
+	c.noteAcceptance()
 	v, pending, err := AwaitCorrection(ctx, cl, id, sent.Add(wait))
 	if err != nil {
 		if c.Output != "json" {
@@ -49,6 +50,7 @@ func StandIn(w api.Warning) bool { return w.Code == "stand_in" }
 // Everywhere waits until every gateway has an accepted change, and prints those that do not. The
 // change stays valid in either case. what describes it in errors.
 func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent time.Time, wait time.Duration) (pending []string, err error) {
+	c.noteAcceptance()
 	list, err := Await(ctx, cl, ops.Call(ops.ListPoints), sent.Add(wait), effectOfPolicy)
 	if err != nil {
 		return nil, Uncertain(fmt.Errorf("%s was accepted, but Andon cannot check whether every gateway has received it: %w", what, err), "")

@@ -85,6 +85,7 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	case moved.Recent.Total() > 0:
 		v.OutcomesSay = describeSuccesses(&moved)
 	case older != "":
+		v.Outcomes = nil // Zeros would claim that no request has used it.
 		v.OutcomesSay = "No results are known"
 	case isUsed || !moved.LastAt.IsZero():
 		v.OutcomesSay = "None of its requests has finished in the last five minutes"
