@@ -10,7 +10,6 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
-	"andon/order"
 )
 
 // customersPerOutage is how many affected customers a case's page lists.
@@ -103,11 +102,11 @@ func (v *visit) readOutageImpact(caseID string) (*outageImpactView, error) {
 	if err != nil {
 		return nil, err
 	}
-	filter := url.Values{"outcome": {order.OutcomeFailed}}
+	filter := url.Values{} // Records have other outcomes for hangs and rejections.
 	if len(impact.Traffic.Models) == 1 {
 		filter.Set("model", impact.Traffic.Models[0].Model)
 	}
-	chart := newOutcomeChart("Provider errors", &impact.Traffic, []outcomeGroup{failedGroup}, nil)
+	chart := newOutcomeChart("Failed requests", &impact.Traffic, []outcomeGroup{failedGroup}, nil)
 	chart.linkToRequests(filter)
 	return &outageImpactView{OutageImpact: impact, Chart: chart, Listed: impact.Customers[:min(len(impact.Customers), customersPerOutage)]}, nil
 }

@@ -96,7 +96,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
-	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Signals: c.signals, Traffic: c.traffic, Transcripts: c.transcripts}
+	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Signals: c.signals, Transcripts: c.transcripts}
 	c.casework.DescribeEvidence = c.caseEvidence.DescribeEvidence
 	c.changes.Inbox = c.casework.Inbox
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)

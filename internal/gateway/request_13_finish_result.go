@@ -83,7 +83,10 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 func (x *exchange) decideResult(c *call) outcomes.Result {
 	o := &x.outcome
 	isMissing := o.fault == fault.NotFound || o.fault == fault.Withdrawn
+	hasWaitedLong := c.measureWait().Round(time.Second) >= outcomes.MinWait // A caller's timeout starts a moment before the gateway's clock.
 	switch {
+	case o.code == shuttingDown.code && hasWaitedLong: // The shutdown has only ended the wait.
+		return outcomes.Waiting
 	case o.isRefusal(), o.result == resultRejected, o.result == resultCut:
 		return outcomes.Refused
 	case o.isRejectedByProvider(), isMissing && x.classifyFailure(c) == signaltype.FaultRequest:
@@ -92,7 +95,7 @@ func (x *exchange) decideResult(c *call) outcomes.Result {
 		return outcomes.Failed
 	case o.result != resultClientGone, o.hasResponded() && !c.isWaiting():
 		return outcomes.Served
-	case c.measureWait().Round(time.Second) >= outcomes.MinWait: // A caller's timeout starts a moment before the gateway's clock.
+	case hasWaitedLong:
 		return outcomes.Waiting
 	}
 	return outcomes.Abandoned

@@ -164,7 +164,7 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 	more := 0
 	var active []api.Correction // of those that are printed
 	for _, v := range cs.Corrections {
-		if v.CurrentStatus.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
+		if v.CurrentStatus.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return staysRelevant(&v, &l) }) ||
 			slices.ContainsFunc(lifted, func(l api.Correction) bool { return v.ID == l.ID || v.With == l.ID }) { // in a preview, nothing is lifted yet
 			continue
 		}
@@ -196,6 +196,15 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 			c.Printf("Because of correction %s, callers of %s.\n", v.ID, text)
 		}
 	}
+}
+
+// staysRelevant reports whether a correction still matters to those who have lifted another one. A failover only decides
+// which model serves, so it matters only after a stop or a pin.
+func staysRelevant(still, lifted *api.Correction) bool {
+	if still.IsFailover() && lifted.Kind != correction.Stop && lifted.Params.Pin == "" {
+		return false
+	}
+	return covers(&still.Scope, &lifted.Scope)
 }
 
 // covers reports whether a correction in force still applies where a lifted one did: it has no

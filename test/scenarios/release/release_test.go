@@ -237,3 +237,18 @@ func TestRelease_NoCaseForARestoration(t *testing.T) {
 		s.expectCases(0)
 	})
 }
+
+func TestRelease_LiftWarnsWhileThePromptStillArrives(t *testing.T) {
+	runShop(t, func(s *shop) {
+		s.send(100, goodPrompt, "Hello")
+		id := s.sendUntilAlert(100, func() { s.send(1, badPrompt, "Hello") })
+		s.run("rollback "+id+" --yes", "c-1")
+		s.send(15, badPrompt, "Hello")
+		s.run("lift c-1 --reason fixed --preview", "still arrived")
+		s.send(75, goodPrompt, "Hello")
+		s.run("failover sim-large --to sim-small", "c-2")
+		if output := s.run("lift c-1 --reason fixed"); strings.Contains(output, "still arrived") || strings.Contains(output, "c-2") {
+			s.t.Errorf("the lift names the reverted prompt or an unrelated failover:\n%s", output)
+		}
+	})
+}

@@ -130,12 +130,19 @@ func (c *Service) warnOfFailingFallback(cor *correction.Correction) (out []api.W
 	return out
 }
 
-// WarnOfEarlyReturn warns of each lifted failover whose model may still fail. The caller must not hold mu.
+// WarnOfEarlyReturn warns of each lifted failover whose model may still fail, and of each lifted rollback whose prompt
+// still arrives. The caller must not hold mu.
 func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []api.Warning) {
 	c.View(func(s *state.State) {
 		for _, id := range lifted {
 			r := s.Correction(id)
-			if r == nil || !r.IsFailover() || s.HiddenFrom(op, id) {
+			if r == nil || s.HiddenFrom(op, id) {
+				continue
+			}
+			if r.RollsBack != "" && r.Params.Instruct != nil && c.fleet.HasActedLately(s, r) {
+				out = append(out, warn("rollback", "", "The prompt of change %s still arrived in the last minute. Without %s, it reaches the model again.", r.RollsBack, id))
+			}
+			if !r.IsFailover() {
 				continue
 			}
 			for _, model := range r.Scope.Models {

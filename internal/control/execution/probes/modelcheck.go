@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/call"
+	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/words"
 	"andon/internal/wire/fault"
@@ -62,7 +63,7 @@ func (c *Service) CheckModel(ctx context.Context, check ModelCheck) (ModelReply,
 	}
 	route, err := c.Route(ctx, checker.Gateway)
 	if err != nil {
-		return ModelReply{}, err
+		return ModelReply{}, &fleet.GatewayGoneError{Why: err.Error()}
 	}
 	run := &checkRun{Service: c, check: check, plan: checker.Plan, route: route}
 	reply, err := run.checkRoutes(ctx)
@@ -139,7 +140,9 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 		failure := "no response within " + words.Span(time.Since(began).Round(time.Second)) + " on " + form.API
 		return ModelReply{Gateway: r.route.Gateway, Status: http.StatusGatewayTimeout, Failure: failure}, nil
 	case answer.Status == 0:
-		return ModelReply{}, errors.New("gateway " + r.route.Gateway + " did not respond (" + answer.Error + ")")
+		return ModelReply{}, &fleet.GatewayGoneError{Why: "gateway " + r.route.Gateway + " did not respond (" + answer.Error + ")"}
+	case strings.Contains(answer.Body, explain.CodeShuttingDown):
+		return ModelReply{}, &fleet.GatewayGoneError{Why: "gateway " + r.route.Gateway + " shut down"}
 	case answer.FallbackFrom != "", isRefusedByCorrection(&answer):
 		return ModelReply{}, errors.New("a correction kept the test request from " + r.check.Model)
 	}

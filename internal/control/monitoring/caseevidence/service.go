@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
@@ -36,7 +35,6 @@ type Service struct {
 	Changes     *changes.Service
 	Fleet       *fleet.Service
 	Signals     *signallog.Service
-	Traffic     *traffic.Service
 	Transcripts *transcripts.Service
 }
 
@@ -137,5 +135,5 @@ func (c *Service) getOutageImpact(cl *core.Call) (api.OutageImpact, error) {
 	if found.outage == nil {
 		return api.OutageImpact{}, api.NewProblem("not_found", "Case "+id+" is not about the latest outage of a model, so it has no impact to count.")
 	}
-	return c.Traffic.MeasureOutage(cl.R.Context(), found.outage)
+	return c.measureOutage(cl.R.Context(), found.outage)
 }

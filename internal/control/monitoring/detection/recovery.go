@@ -86,9 +86,17 @@ func (j *recoveryJob) followFailover(ctx context.Context, id string) {
 			return
 		}
 		pause := time.Second
-		if err != nil {
+		switch {
+		case fleet.IsInterruption(err, progress):
+			progress.Successes = 0
+			progress.Interruption = err.Error()
+		case err != nil:
 			progress = outage.Progress{Obstacle: err.Error()}
-		} else {
+		default:
+			if !progress.HasTried() { // Any obstacle is gone, and a check can take minutes.
+				progress = outage.Progress{}
+				j.publishProgress(id, &progress)
+			}
 			var tokens int64
 			progress, tokens = j.checkModels(ctx, models, progress)
 			pause = interval * time.Duration(budget.spendTokens(tokens))
@@ -128,6 +136,9 @@ func (j *recoveryJob) checkModels(ctx context.Context, models []string, before o
 		reply, err := j.CheckModel(ctx, fleet.ModelCheck{Model: model, IsRecovery: true})
 		tokens += reply.Tokens
 		switch {
+		case fleet.IsGatewayGone(err): // What is known about the provider still holds.
+			before.Interruption = err.Error()
+			return before, tokens
 		case err != nil: // A rate limit may refuse some checks, which says nothing about the provider.
 			return outage.Progress{Successes: before.Successes, Obstacle: err.Error()}, tokens
 		case reply.Result == plain.Rejected: // LastStatus takes back an earlier report that the model is back.

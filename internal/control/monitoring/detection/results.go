@@ -1,16 +1,12 @@
 package detection
 
 import (
-	"cmp"
 	"context"
-	"github.com/go-json-experiment/json"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/outage"
-	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/lib/store"
 	"andon/order"
@@ -76,9 +72,7 @@ func (j *outageJob) countRequests(records []signallog.Record) error {
 		if slices.Contains(r.Subject.Orgs, order.EvalOrg) { // Andon's own requests are not those of callers.
 			continue
 		}
-		var data map[string]string
-		_ = json.Unmarshal(r.Data, &data) // The signal log has written it.
-		row := readRow(r, data)
+		row, data := r.ReadRow()
 		_, isConfigured := configured[row.Entry] // Callers can invent other names without limit.
 		switch {
 		case r.Type == signaltype.TrafficCalls && isConfigured:
@@ -90,34 +84,6 @@ func (j *outageJob) countRequests(records []signallog.Record) error {
 		}
 	}
 	return nil
-}
-
-// legacyResults has the result for each outcome that a gateway of release 0.5 or earlier reports.
-var legacyResults = map[string]outcomes.Result{
-	"served":   outcomes.Served,
-	"fallback": outcomes.Served,
-	"failed":   outcomes.Failed,
-	"broken":   outcomes.Abandoned,
-	"refused":  outcomes.Refused,
-	"limited":  outcomes.Refused,
-	"cut":      outcomes.Refused,
-}
-
-// readRow reads a gateway's signal, which names at most one model and one caller.
-func readRow(r *signallog.Record, data map[string]string) sums.Row {
-	row := sums.Row{
-		At:     r.ObservedAt,
-		Count:  r.Count,
-		Entry:  cmp.Or(data["entry"], strings.Join(r.Subject.Models, "")),
-		Caller: sums.Caller{Org: strings.Join(r.Subject.Orgs, ""), Key: strings.Join(r.Subject.Keys, "")},
-		Spend:  float64(r.Amounts[signaltype.Spend]) / signaltype.Unit,
-	}
-	row.Facts, row.Timing = outcomes.Decode(data)
-	if row.Result == "" {
-		row.Result = legacyResults[data["outcome"]]
-		row.IsLegacy = true
-	}
-	return row
 }
 
 // countFailure counts the attempts in a signal upstream.failing, if they say anything about the provider.

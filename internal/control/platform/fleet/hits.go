@@ -139,3 +139,9 @@ func markPartial(s *state.State, r *state.Record, h *api.Hits) {
 		}
 	}
 }
+
+// HasActedLately reports whether a correction has acted on a request in the last minute. The caller holds mu.
+func (c *Service) HasActedLately(s *state.State, r *state.Record) bool {
+	hits := c.viewHits(s, r)
+	return hits != nil && c.Cfg.Now().Sub(hits.Last) < time.Minute
+}

@@ -32,11 +32,24 @@ type Checker struct {
 	Plan     CheckPlan
 }
 
+// GatewayGoneError means that no gateway was there to send or to finish a ModelCheck, as during a restart.
+type GatewayGoneError struct {
+	Why string // a clause
+}
+
+func (e *GatewayGoneError) Error() string { return e.Why }
+
+// IsGatewayGone reports whether an error is a GatewayGoneError.
+func IsGatewayGone(err error) bool {
+	var gone *GatewayGoneError
+	return errors.As(err, &gone)
+}
+
 // FindChecker returns the gateway that sends a check. Its error is a clause that says why none may be sent. It names no
 // correction, because the reader may not be allowed to see that. The caller holds mu.
 func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error) {
 	var found Checker
-	obstacle := errors.New("no connected gateway serves " + check.Model)
+	var obstacle error = &GatewayGoneError{Why: "no connected gateway serves " + check.Model}
 	for _, p := range c.Live() {
 		model := slicesx.FindPointer(p.names, func(m *order.ModelNames) bool { return m.Name == check.Model })
 		if model == nil {

@@ -249,14 +249,14 @@ func (c *Service) suggestSettings(s *state.State, v *api.Outage, figures outage.
 	if len(missing) == 0 {
 		return nil
 	}
-	names := strings.Join(missing, " and ")
 	if v.Cause == order.CauseWithdrawn { // The settings come too late for this model.
-		return []api.Step{{Says: "to fail over automatically next time, set " + names + " on your models before they are withdrawn"}}
+		return []api.Step{{Says: "to fail over automatically next time, set " + words.And(missing) + " on your models before they are withdrawn"}}
 	}
+	settings := outage.DescribeSettings(missing, v.Provider)
 	if c.isProviderDown(s, v.Model, figures) && c.sharesProviderWithFallback(v.Model) {
-		return []api.Step{{Says: "to fail over automatically, choose a fallback at another provider, and set " + names + " on the model"}}
+		return []api.Step{{Says: "to fail over automatically, choose a fallback at another provider, and set " + settings}}
 	}
-	return []api.Step{{Says: "to fail over automatically, set " + names + " on the model"}}
+	return []api.Step{{Says: "to fail over automatically, set " + settings}}
 }
 
 // listFailoverSettings returns what the gateways that could fail over say about a model. A gateway in observe mode

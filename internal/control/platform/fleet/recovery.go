@@ -54,16 +54,23 @@ func (c *Service) readProgress(failover *state.Record) outage.Progress {
 	return outage.Progress{}
 }
 
+// IsInterruption reports whether an error of FindChecker only means that the gateway which has sent checks is away.
+func IsInterruption(err error, progress outage.Progress) bool {
+	return IsGatewayGone(err) && progress.HasTried()
+}
+
 // ExplainUntestable returns a clause that says why Andon cannot test whether a model is back, or "" if it knows of no
 // such reason.
 func (c *Service) ExplainUntestable(s *state.State, model string) string {
-	if _, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true}); err != nil {
+	var progress outage.Progress
+	if failover := c.FindStop(s, nil, model); failover != nil {
+		progress = c.readProgress(failover)
+	}
+	if _, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true}); err != nil && !IsInterruption(err, progress) {
 		return err.Error()
 	}
-	if failover := c.FindStop(s, nil, model); failover != nil {
-		if progress := c.readProgress(failover); progress.IsRejected {
-			return progress.Obstacle
-		}
+	if progress.IsRejected {
+		return progress.Obstacle
 	}
 	return ""
 }
@@ -79,7 +86,9 @@ func describeReturn(v *api.Outage, found outage.Recovery) {
 func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.Record) {
 	progress := c.readProgress(failover)
 	checker, err := c.FindChecker(s, ModelCheck{Model: v.Model, IsRecovery: true})
-	if err != nil {
+	if IsInterruption(err, progress) {
+		progress.Interruption = err.Error()
+	} else if err != nil {
 		progress.Obstacle = err.Error()
 	}
 	says := c.describeDiversion(s, v.Model, failover)
@@ -91,6 +100,8 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 	case progress.Obstacle != "":
 		says += ". Andon cannot test provider " + v.Provider + ", because " + progress.Obstacle
 		v.Step = suggestStages(failover)
+	case progress.Interruption != "":
+		says += ". Andon repeats its last test request, because " + progress.Interruption
 	case progress.LastStatus != 0:
 		says += ". The last test request got " + progress.Failure
 	case progress.Successes > 0:

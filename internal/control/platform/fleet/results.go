@@ -20,6 +20,9 @@ import (
 func (c *Service) ListWaiting() (rows []sums.Row) {
 	for _, p := range c.Live() {
 		for _, w := range p.waiting {
+			if w.Org == order.EvalOrg { // Andon's own requests are not those of callers.
+				continue
+			}
 			row := sums.Row{At: p.Seen, Count: w.Count, Entry: w.Model, Caller: sums.Caller{Org: w.Org, Key: w.Key}}
 			row.Result = outcomes.Waiting
 			row.Streamed = w.Streamed

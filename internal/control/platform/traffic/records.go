@@ -23,7 +23,7 @@ const (
 	// waits for has no budget, so it reads no files.
 	defaultBudgetMS = 1000
 
-	// evidenceBudgetMS is for the figures of changes and outages, for which a case's page waits less than a second.
+	// evidenceBudgetMS is for the figures of changes, for which a case's page waits less than a second.
 	evidenceBudgetMS = 200
 
 	answerTime   = time.Second     // for a gateway's answer, after its budget is used up

@@ -319,12 +319,27 @@ func (h *History) hasFailedForOneCallerOnly(from, until time.Time) bool {
 }
 
 func (h *History) hasServedSinceLastFailure(now time.Time) bool {
-	return h.servedSince >= MinSuccesses || h.servedSince > 0 && now.Sub(h.lastFailure) >= quietRecovery
+	return showsRecovery(h.servedSince, now.Sub(h.lastFailure))
 }
 
-// HasRecovered reports whether the model serves requests again, after an outage that began at start.
-func (h *History) HasRecovered(start, now time.Time) bool {
+// showsRecovery reports whether some successes are enough, in a period without failures.
+func showsRecovery(served int64, period time.Duration) bool {
+	return served >= MinSuccesses || served > 0 && period >= quietRecovery
+}
+
+// HasRecovered reports whether the model serves requests again, after an outage that began at start. lastHang is when
+// a request last became a hang. The history may lack that failure, for example if the request's gateway was killed.
+// Only requests that were served afterward show a recovery.
+func (h *History) HasRecovered(start, lastHang, now time.Time) bool {
 	from := timex.Later(now.Add(-recoveryWindow), start.Add(time.Second))
 	recent := sum(h.between(from, now))
-	return h.hasServedSinceLastFailure(now) || recent.served >= minRequests && 10*recent.failed <= recent.served
+	if recent.served >= minRequests && 10*recent.failed <= recent.served && !h.lastSuccess.Before(lastHang.Add(-ReportPeriod)) {
+		return true
+	}
+	lastFailure := timex.Later(start, lastHang)
+	if !lastFailure.After(h.lastFailure) {
+		return h.hasServedSinceLastFailure(now)
+	}
+	served := sum(h.between(lastFailure.Add(time.Second), now)).served
+	return showsRecovery(served, now.Sub(lastFailure))
 }

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -146,12 +148,29 @@ func (f Figures) ListMissingSettings(reports []order.ModelNames) (missing []stri
 			missing = append(missing, "on_withdrawn")
 		}
 	case f.Error == ErrorHang:
-		missing = append(missing, "answer_within")
+		missing = append(missing, upstreamSetting)
 	case f.Error == "timeout": // answer_within needs only a fallback.
 	case slices.ContainsFunc(reports, func(m order.ModelNames) bool { return !m.FailsOverIfFailing }):
 		missing = append(missing, "on_failing")
 	}
 	return missing
+}
+
+// upstreamSetting is the only result of ListMissingSettings that belongs to the upstream, and not to the model.
+const upstreamSetting = "answer_within"
+
+// DescribeSettings says where some results of ListMissingSettings belong, such as "fallback on the model, and
+// answer_within on the upstream primary".
+func DescribeSettings(missing []string, upstream string) string {
+	var parts []string
+	ofModel := slicesx.Filter(missing, func(name string) bool { return name != upstreamSetting })
+	if len(ofModel) > 0 {
+		parts = append(parts, words.And(ofModel)+" on the model")
+	}
+	if len(ofModel) < len(missing) {
+		parts = append(parts, upstreamSetting+" on the upstream "+upstream)
+	}
+	return strings.Join(parts, ", and ")
 }
 
 // errorsWithoutFailover are rate limits and mistakes in the configuration. Only older gateways report "402".

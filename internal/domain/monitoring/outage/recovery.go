@@ -70,6 +70,13 @@ type Progress struct {
 	Failure    string // what that check got, such as "status 503"
 	Obstacle   string // why the last check says nothing about the provider, as a clause
 
+	// Interruption says as a clause why a gateway has not finished the last check. Unlike an Obstacle, it only causes
+	// another attempt.
+	Interruption string
+
 	IsRejected bool          // The obstacle is that the provider rejects the check itself.
 	Pause      time.Duration // until the next check
 }
+
+// HasTried reports whether the last attempt found a gateway that may send checks.
+func (p Progress) HasTried() bool { return p.Pause > 0 }

@@ -22,13 +22,17 @@ type Counts struct {
 // Total returns the number of requests.
 func (c Counts) Total() int64 { return c.Served + c.Failed + c.Refused }
 
+func isFailure(result outcomes.Result) bool {
+	return result == outcomes.Failed || result == outcomes.Rejected || result == outcomes.Waiting
+}
+
 func (c *Counts) add(result outcomes.Result, count int64) {
-	switch result {
-	case outcomes.Served:
+	switch {
+	case result == outcomes.Served:
 		c.Served += count
-	case outcomes.Failed, outcomes.Rejected, outcomes.Waiting:
+	case isFailure(result):
 		c.Failed += count
-	case outcomes.Refused:
+	case result == outcomes.Refused:
 		c.Refused += count
 	}
 }

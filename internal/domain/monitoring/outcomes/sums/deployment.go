@@ -1,7 +1,6 @@
 package sums
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -18,6 +17,9 @@ type deployment struct {
 	profile   Profile
 	responses map[string][]response // by route, the oldest first
 	rejection *commonError          // nil unless a route has one now
+
+	// lastHang is when a waiting request last became a hang. It stays if that request ends without a report of its failure.
+	lastHang time.Time
 
 	askedAt  time.Time     // of the last request that named it
 	lastMove outcomes.Move // of the last request that came from another model
@@ -45,6 +47,7 @@ func (s *Sums) openLocked(entry string) *deployment {
 
 func (d *deployment) advance(now, complete time.Time) {
 	d.history.Forget(now)
+	d.lastHang = timex.Earlier(d.lastHang, now)
 	d.counts.forget(now)
 	d.profile.Routes = slices.DeleteFunc(d.profile.Routes, func(u RouteUse) bool { return now.Sub(u.UsedAt) > profileFor })
 	for api, responses := range d.responses {
@@ -150,7 +153,7 @@ func (s *Sums) ReadActivity(entry string, start time.Time) Activity {
 	activity := Activity{
 		LastRequest:  history.LastRequest(),
 		LastFailure:  history.LastFailure(),
-		HasRecovered: d.rejection == nil && history.HasRecovered(start, s.now),
+		HasRecovered: d.rejection == nil && history.HasRecovered(start, d.lastHang, s.now),
 	}
 	if d.askedAt.Before(start) && d.movedAt.After(start) {
 		activity.FallbackFor = d.lastMove.From
@@ -160,7 +163,7 @@ func (s *Sums) ReadActivity(entry string, start time.Time) Activity {
 
 // noteOriginLocked notes which deployment the callers have asked for, and which one has taken its place.
 func (s *Sums) noteOriginLocked(r *Row) {
-	asked := s.openLocked(cmp.Or(r.Move.From, r.Entry))
+	asked := s.openLocked(r.FindAskedEntry())
 	asked.askedAt = timex.Later(asked.askedAt, r.At)
 	if r.Move.To != "" {
 		fallback := s.openLocked(r.Move.To)

@@ -119,13 +119,20 @@ func (p *Profile) findPatience(isStreamed bool) (patience time.Duration, isKnown
 	return max(outcomes.MinWait, hangFactor*usual), true
 }
 
-// addHangTo adds requests without content to a history, if they have waited far longer than usual.
-func (p *Profile) addHangTo(h *outage.History, r *Row) {
+// findHang returns the failure of requests without content, or false unless they have waited far longer than usual.
+func (p *Profile) findHang(r *Row) (outage.Failure, bool) {
 	patience, isKnown := p.findPatience(r.Streamed)
 	if !isKnown || r.Wait < patience {
-		return
+		return outage.Failure{}, false
 	}
-	h.AddFailure(outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang, IsSilent: true})
+	return outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang, IsSilent: true}, true
+}
+
+// addHangTo adds requests without content to a history, if they hang.
+func (p *Profile) addHangTo(h *outage.History, r *Row) {
+	if hang, isHang := p.findHang(r); isHang {
+		h.AddFailure(hang)
+	}
 }
 
 // FindPatience returns the wait from which an unstreamed request to a deployment counts as left waiting. It reports

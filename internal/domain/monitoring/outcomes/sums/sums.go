@@ -11,11 +11,13 @@ package sums
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
+	"andon/internal/lib/timex"
 )
 
 // Caller is who has sent a request.
@@ -41,6 +43,12 @@ type Row struct {
 	IsLegacy bool // An older gateway has reported it, so it has no facts but the result.
 }
 
+// HasFailed reports whether the provider has failed or rejected the requests, or has left them waiting.
+func (r *Row) HasFailed() bool { return isFailure(r.Result) }
+
+// FindAskedEntry returns the entry that the callers have asked for.
+func (r *Row) FindAskedEntry() string { return cmp.Or(r.Move.From, r.Entry) }
+
 // Sums is safe for concurrent use. The zero value is empty.
 type Sums struct {
 	mu          sync.Mutex
@@ -51,6 +59,7 @@ type Sums struct {
 	moves       map[Mover]*movedRequests
 	unlisted    map[string]*Unlisted
 	waiting     []Row
+	hanging     []Row // the part of waiting that has waited far longer than usual
 }
 
 // AddToTotal counts requests for a name that is no deployment.
@@ -107,6 +116,7 @@ func (s *Sums) Advance(now, complete time.Time, waiting []Row) {
 	s.now = now
 	s.complete = complete
 	s.waiting = waiting
+	s.noteHangsLocked()
 	s.total.forget(now)
 	for entry, d := range s.deployments {
 		d.advance(now, complete)
@@ -118,9 +128,32 @@ func (s *Sums) Advance(now, complete time.Time, waiting []Row) {
 	maps.DeleteFunc(s.unlisted, func(_ string, u *Unlisted) bool { return now.Sub(u.LastAt) > unlistedFor })
 }
 
-// CountRecent returns the results of all requests in the last Recent.
+// noteHangsLocked finds the waiting requests that hang.
+func (s *Sums) noteHangsLocked() {
+	s.hanging = nil
+	for _, row := range s.waiting {
+		d := s.findLocked(row.Entry)
+		if hang, isHang := d.profile.findHang(&row); isHang {
+			d.lastHang = timex.Later(d.lastHang, hang.At.Add(hang.NoticedAfter))
+			s.hanging = append(s.hanging, row)
+		}
+	}
+}
+
+// ListHanging returns the requests that still wait for content, and have done so far longer than usual.
+func (s *Sums) ListHanging() []Row {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.hanging)
+}
+
+// CountRecent returns the results of all requests in the last Recent. Those that hang now count as failed.
 func (s *Sums) CountRecent() Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.total.sum()
+	counts := s.total.sum()
+	for i := range s.hanging {
+		counts.Failed += s.hanging[i].Count
+	}
+	return counts
 }

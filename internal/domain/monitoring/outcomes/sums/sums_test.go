@@ -133,3 +133,20 @@ func TestHang_OfABusyModelNeedsNoFurtherRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestReadActivity_VanishedHangsAreNoRecovery(t *testing.T) {
+	t.Parallel()
+	var s Sums
+	s.Add(makeRow(0, "acme", outcomes.Served, 15), false)
+	s.Add(makeRow(20, "acme", outcomes.Served, 15), true) // The outage began at second 10, and was partial at first.
+	hasHang(&s, 70, 40*time.Second)
+	s.Advance(at(75), at(75), nil) // Their gateway was killed.
+	if s.ReadActivity("big", at(10)).HasRecovered {
+		t.Error("successes before the hang show a recovery")
+	}
+	s.Add(makeRow(80, "acme", outcomes.Served, outage.MinSuccesses), true)
+	s.Advance(at(90), at(90), nil)
+	if !s.ReadActivity("big", at(10)).HasRecovered {
+		t.Error("successes after the hang show no recovery")
+	}
+}
