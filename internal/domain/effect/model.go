@@ -52,6 +52,9 @@ type Model struct {
 	Channels  []Channel           // Those of the gateways' endpoints; empty for only a proxy. See ListChannels.
 	Sources   []order.ModelSource // What it asks of which server. See Catalog.Link.
 	Upstreams map[string]string   // The provider of each version, if some versions have their own.
+
+	// SentVersions has the BaseVersion of each version whose upstream_model has another name. Only gateways know them.
+	SentVersions map[string]string
 }
 
 // Describe makes q a request to this model.
@@ -66,7 +69,9 @@ func (m *Model) Describe(q *correction.Request) {
 // AtVersion returns the model as callers get it who ask for one of its versions by name.
 func (m Model) AtVersion(version string) Model {
 	if version != m.Version {
-		m.Version, m.BaseVersion, m.Upstream = version, "", cmp.Or(m.Upstreams[version], m.Upstream)
+		m.Version = version
+		m.BaseVersion = m.SentVersions[version]
+		m.Upstream = cmp.Or(m.Upstreams[version], m.Upstream)
 		m.Former = m.Former.AtVersion(version)
 	}
 	return m

@@ -213,6 +213,7 @@ func (k *Catalog) evaluateModels() {
 		m.baseVersion = settled.BaseVersion
 		m.isTuned = settled.Tuned
 		m.former = settled.Former
+		k.addSentVersions(m)
 	}
 }
 

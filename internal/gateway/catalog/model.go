@@ -48,6 +48,9 @@ type Model struct {
 	sources      []order.ModelSource    // what it asks of which server, for each version
 	failover     *modelFailover         // nil: it does not fail over
 
+	sentVersion  string            // the version that UpstreamModel may stand for, if that is not Version
+	sentVersions map[string]string // sentVersion, for each configured version
+
 	inheritedCurrent string // the current version of the entry in same_as, if Versions has inherited it
 }
 
@@ -128,7 +131,7 @@ func (m *Model) Facts() effect.Model {
 		Version:     m.Version,
 		Base:        m.CountsAs,
 		Derivative:  m.Derivative,
-		BaseVersion: m.baseVersion,
+		BaseVersion: cmp.Or(m.baseVersion, m.sentVersion),
 		Tuned:       m.isTuned,
 		Former:      m.former,
 		Fallback:    m.Fallback,
@@ -249,6 +252,10 @@ func (m *Model) atVersion(version, name string) *Model {
 	v.Version = version
 	v.UpstreamModel = name
 	v.baseVersion = ""
+	v.sentVersion = ""
+	if name != version {
+		v.sentVersion = m.sentVersions[version]
+	}
 	v.former = m.former.AtVersion(version)
 	v.lookUpPrice()
 	return &v

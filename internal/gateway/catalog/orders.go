@@ -79,8 +79,13 @@ func (k *Catalog) WidenStops(s *order.State) *order.State {
 		return s
 	}
 	widened := *s
-	widened.Corrections = slicesx.Map(s.Corrections, k.Evaluated.WidenStop)
+	widened.Corrections = slicesx.Map(s.Corrections, k.widenStop)
 	return &widened
+}
+
+// widenStop returns a stop that also has the other names of its models and versions at this gateway.
+func (k *Catalog) widenStop(c *correction.Correction) *correction.Correction {
+	return k.Evaluated.WidenStop(k.coverUnlabeled(c))
 }
 
 // ResolveEmergency returns an emergency order with the models that its names stand for at this gateway. The control
@@ -91,7 +96,7 @@ func (k *Catalog) ResolveEmergency(e order.Emergency) order.Emergency {
 		c := &e.Corrections[i]
 		k.sellers.names.NameModels(c, k.listMeanings, k.listAliases)
 		k.addVersionNames(&c.Scope)
-		*c = *k.Evaluated.WidenStop(c)
+		*c = *k.widenStop(c)
 	}
 	return e
 }

@@ -33,9 +33,9 @@ func (k *Catalog) checkModels(before *Catalog, policy *correction.Policy) (fault
 		return []correction.FieldError{{Field: "models", Detail: err.Error()}}
 	}
 	for _, s := range successions {
-		remaining := index.ListCertain(s.to.Facts())
+		remaining := index.ListCertain(s.to.describeLabel()) // A wrong label is refused, although the correction would hold.
 		position := slices.IndexFunc(k.Models, func(m *Model) bool { return m.Name == s.to.Name })
-		for _, id := range index.ListPossible(s.from.Facts()) {
+		for _, id := range index.ListPossible(s.from.describeLabel()) {
 			if slices.Contains(remaining, id) {
 				continue
 			}

@@ -142,8 +142,10 @@ func (m *Model) describeEntry() order.ModelNames {
 	return entry
 }
 
-// DescribeMisconfigured returns the mistakes that providers have shown in their configuration, or "".
+// DescribeMisconfigured returns the mistakes that providers have shown in their configuration, or else a version with
+// the wrong upstream_model. It returns "" if there is neither.
 func (k *Catalog) DescribeMisconfigured() string {
+	const advice = ". Correct the configuration, then run: andon config reload"
 	var names, mistakes []string
 	for _, u := range k.Settings.Upstreams {
 		if mistake := k.Endpoints[u.Name].mistake.Load(); mistake != nil {
@@ -152,9 +154,12 @@ func (k *Catalog) DescribeMisconfigured() string {
 		}
 	}
 	if len(mistakes) == 0 {
+		if mislabeled := k.describeMislabeled(); mislabeled != "" {
+			return mislabeled + advice
+		}
 		return ""
 	}
-	text := strings.Join(mistakes, "; ") + ". Correct the configuration, then run: andon config reload"
+	text := strings.Join(mistakes, "; ") + advice
 	if len(mistakes) == 1 {
 		return text
 	}

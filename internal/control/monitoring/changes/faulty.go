@@ -62,12 +62,16 @@ func describeFaultyResponse(s *state.State, e *fleet.Exposure) incident.SignalSp
 		marking = ofFile
 	}
 	seen := e.Sighting
+	advice := "Stop the version that gateways ask for, or pin the model to a version that the provider does not change."
+	if e.IsMislabeled() {
+		advice = "The provider has served what it was asked for. Stop the faulty version, correct upstream_model, and reload the configuration."
+	}
 	return incident.SignalSpec{
 		Type:     signaltype.ModelFaultyVersion,
 		Source:   "provider",
 		Severity: incident.Sev2,
 		Title:    words.Clip("Model "+seen.Model+" responds with the faulty version "+e.Version, incident.MaxName-len("…")),
-		Text:     view.Says + "\nStop the version that gateways ask for, or pin the model to a version that the provider does not change.",
+		Text:     view.Says + "\n" + advice,
 		Subject:  incident.Subject{Models: []string{seen.Model}},
 		Dedup:    fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendln(nil, seen.Model, seen.Version, seen.Name, seen.MovedAt.Unix()))),
 		Marking:  marking,

@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
+	"andon/order"
 )
 
 // This file decides which faulty versions callers can get. All its functions need the core's lock.
@@ -23,6 +24,8 @@ type Exposure struct {
 	Offer    effect.Offer
 	IsExempt bool             // Only callers with an exception or on an allowlist get it.
 	Sighting *change.Sighting // It is set if the provider responds with it to requests for another version.
+
+	Gateways []string // that ask for the faulty version under another label, so that the provider is not at fault
 
 	IsRequestable bool // Ordinary callers can ask for it, whichever way Offer describes.
 }
@@ -97,10 +100,34 @@ func (c *Service) listFaultyResponses(s *state.State, ending []string, since tim
 			continue // Whoever asks for a faulty version, as an eval does, is meant to get it.
 		}
 		for _, fault := range faults {
-			found = append(found, Exposure{Fault: fault, Version: cmp.Or(fault.Version, seen.Name), Sighting: new(seen)})
+			e := Exposure{Fault: fault, Version: cmp.Or(fault.Version, seen.Name), Sighting: new(seen)}
+			if e.IsMislabeled() {
+				e.Gateways = c.listRequesters(e.Sighting)
+			}
+			found = append(found, e)
 		}
 	}
 	return found
+}
+
+// IsMislabeled reports whether a gateway's upstream_model asks for the faulty version, while its entry names another.
+func (e *Exposure) IsMislabeled() bool {
+	seen := e.Sighting
+	return seen != nil && seen.Requested == seen.Name && seen.Requested != seen.Model
+}
+
+// listRequesters returns the gateways whose latest reports include a sighting, sorted.
+func (c *Service) listRequesters(seen *change.Sighting) (names []string) {
+	isSame := func(report order.ServedVersion) bool {
+		return report.Model == seen.Model && report.Configured == seen.Version && report.Requested == seen.Requested
+	}
+	for name, p := range c.Points {
+		if slices.ContainsFunc(p.Served, isSame) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // ListFaultsOfName returns the faults of the version that a response of an entry has named.

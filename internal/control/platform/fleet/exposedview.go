@@ -99,6 +99,9 @@ func (e *Exposure) describeRoute() string {
 	case api.ExposedByException:
 		return "Exempt callers of " + asked + " can get " + faulty
 	case api.ExposedByProvider:
+		if e.IsMislabeled() {
+			return e.describeMislabeled()
+		}
 		return "Upstream " + e.Sighting.Upstream + " answers requests for " + cmp.Or(e.Sighting.Version, e.Sighting.Model) + " with " + faulty
 	case api.ExposedByFallback:
 		return "Requests for " + asked + " fall back to " + faulty
@@ -112,6 +115,17 @@ func (e *Exposure) describeRoute() string {
 		return "Callers of " + asked + " get " + faulty
 	}
 	return "Callers of " + asked + " can still request " + faulty
+}
+
+// describeMislabeled is describeRoute for gateways that ask for the faulty version themselves.
+func (e *Exposure) describeMislabeled() string {
+	where := "a gateway"
+	if len(e.Gateways) == 1 {
+		where = "gateway " + e.Gateways[0]
+	} else if len(e.Gateways) > 1 {
+		where = "gateways " + words.AndFew(e.Gateways, maxNamedModels)
+	}
+	return "On " + where + ", the upstream_model of " + cmp.Or(e.Sighting.Version, e.Sighting.Model) + " is " + e.Sighting.Requested
 }
 
 // suggestStop returns the stop that ends the exposure. It names the incident, so that it gets the incident's marking.
