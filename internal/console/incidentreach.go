@@ -14,7 +14,8 @@ import (
 // listLookBackSteps returns the steps that lead to the customers from before the incident.
 func (d *incidentData) listLookBackSteps() (steps incidentSteps) {
 	for _, step := range d.OtherSteps {
-		if !step.Action.Is(words.ListCustomers) {
+		listsRecords := step.Action.Is(words.ListRequests) && step.Action.Has("answered") // No page has that table.
+		if !step.Action.Is(words.ListCustomers) && !listsRecords {
 			continue
 		}
 		query := url.Values{}

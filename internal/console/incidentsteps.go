@@ -148,7 +148,8 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 		steps = append(steps, progress)
 	} else {
 		restore := link(words.Restore, ops.StartRestoration.Spec)
-		add(restore, contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
+		restored := !restricts || resolved && d.hasLifted() // A resolved incident may keep some corrections on purpose.
+		add(restore, contained && corrected && restored, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
 	add(link(words.CloseIncident, ops.CloseIncident.Spec), false, true, !resolved || closed)

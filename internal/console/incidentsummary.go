@@ -173,6 +173,9 @@ func (d *incidentData) measureContainment() incidentFigure {
 		}
 		if c := account.MeasureContainment(d.FirstSignal, d.OpenedAt, t.Last().Value); c != nil {
 			f.Value = words.Span(c.Took)
+			if c.Took < time.Second { // The recorded times are cut to seconds.
+				f.Value = "< 1 s"
+			}
 			f.Note = "From " + c.Origin
 		}
 	}

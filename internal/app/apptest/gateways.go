@@ -67,10 +67,16 @@ func (in *Installation) ReplaceGateway(name string) string {
 // RollOut replaces every gateway, one at a time, with a gateway that reads this andon.yaml.
 func (in *Installation) RollOut(config string) {
 	in.t.Helper()
-	in.failOnError(os.WriteFile(in.configFile, []byte(config), 0o600))
+	in.WriteConfig(config)
 	for _, name := range in.ListGateways() {
 		in.ReplaceGateway(name)
 	}
+}
+
+// WriteConfig changes the configuration of the gateways that start from now on.
+func (in *Installation) WriteConfig(config string) {
+	in.t.Helper()
+	in.failOnError(os.WriteFile(in.configFile, []byte(config), 0o600))
 }
 
 // findGateway returns the index of a running gateway, and fails the test if none has this name.

@@ -28,6 +28,7 @@ Totals are kept by hour for two days and by day after that, so the period can be
 	cmd.Flags().StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		request := ops.Call(ops.GetCustomerUsage).With("model", model).With("org", org)
+		asked := map[string]time.Time{}
 		for _, flag := range []struct{ name, text string }{{"since", since}, {"until", until}} {
 			if flag.text == "" {
 				continue
@@ -36,16 +37,38 @@ Totals are kept by hour for two days and by day after that, so the period can be
 			if err != nil {
 				return err
 			}
+			asked[flag.name] = at
 			request = request.With(flag.name, at.UTC().Format(time.RFC3339Nano))
 		}
-		return term.Run(c.Command, cmd, request, c.printCustomerUsage)
+		return term.Run(c.Command, cmd, request, func(v *api.CustomerUsage) error {
+			return c.printCustomerUsage(v, asked["since"], asked["until"])
+		})
 	}
 	return cmd
 }
 
+// formatUsageTime returns a time to the second, because many requests fit into a minute.
+func formatUsageTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+
+// describeCountedPeriod says which period was counted, and how it differs from the requested one. since and until are
+// zero if the operator left them out.
+func describeCountedPeriod(v *api.CustomerUsage, since, until time.Time) string {
+	text := "The period is from " + formatUsageTime(v.Since) + " to " + formatUsageTime(v.Until) + "."
+	var excess []string
+	if v.Since.Before(since) {
+		excess = append(excess, "starts "+words.Span(since.Sub(v.Since))+" earlier")
+	}
+	if !until.IsZero() && v.Until.After(until) {
+		excess = append(excess, "ends "+words.Span(v.Until.Sub(until))+" later")
+	}
+	if len(excess) == 0 {
+		return text
+	}
+	return text + "\nThat period " + strings.Join(excess, " and ") + " than you asked for, because totals are kept by hour or by day."
+}
+
 // printCustomerUsage prints every customer, and then the period and its gaps.
-func (c *command) printCustomerUsage(v *api.CustomerUsage) error {
-	const layout = "2006-01-02 15:04 UTC"
+func (c *command) printCustomerUsage(v *api.CustomerUsage, since, until time.Time) error {
 	rows := [][]string{{"ORG", "API KEYS", "REQUESTS", "SERVED", "VERSIONS"}}
 	for _, t := range v.Customers {
 		keys := cmp.Or(t.Key, words.Number(int64(t.Keys)))
@@ -56,9 +79,9 @@ func (c *command) printCustomerUsage(v *api.CustomerUsage) error {
 	} else {
 		term.Table(c.Stdout, rows)
 	}
-	c.Printf("The period is from %s to %s.\n", v.Since.UTC().Format(layout), v.Until.UTC().Format(layout))
+	c.Printf("%s\n", describeCountedPeriod(v, since, until))
 	if !v.CompleteSince.IsZero() {
-		c.Printf("The totals are complete only since %s.\n", v.CompleteSince.UTC().Format(layout))
+		c.Printf("The totals are complete only since %s.\n", formatUsageTime(v.CompleteSince))
 	}
 	for i, gap := range v.Missing { // Unlike a search, the table keeps what these gateways reported earlier.
 		if i == mostMissing {

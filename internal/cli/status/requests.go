@@ -77,6 +77,7 @@ func (c *command) listRequests(cmd *cobra.Command, args []string, o *requestsOpt
 			l.Callers = l.Callers[:min(len(l.Callers), o.limit)]
 		}
 		c.printRequestList(l, who, o)
+		c.printFallbacks(cmd.Context(), request, l, o)
 		if len(l.Requests) == 0 && who == cmd.Name() {
 			c.PrintHint("Andon looked for a caller named %q. If you meant the command, see %s", who, term.ActionOf(cmd, "--help"))
 		}

@@ -38,32 +38,68 @@ func (c *Service) AddReach(cl *core.Call, v *api.Incident) {
 		return
 	}
 	var models []string
+	var stops []correction.Scope
 	c.View(func(s *state.State) {
 		list := reachList{Service: c, s: s, reader: cl.Op, enforced: map[string]bool{}}
 		for _, r := range c.listModelStops(s, v.ID) {
 			list.addStop(r)
 			models = slicesx.AppendUnique(models, r.Scope.Models...)
+			stops = append(stops, r.Scope)
 		}
 		v.Reach = list.sort()
 	})
-	if v.ClosedAt.IsZero() && v.Status != incident.StatusResolved && cl.Op.MayCall(ops.GetCustomerUsage.Spec) == nil {
-		for _, model := range models[:min(len(models), maxLookBacks)] {
-			v.OtherSteps = append(v.OtherSteps, newLookBackStep(v, model))
-		}
+	if !v.ClosedAt.IsZero() || v.Status == incident.StatusResolved || cl.Op.MayCall(ops.GetCustomerUsage.Spec) != nil {
+		return
+	}
+	var stored *Period
+	if c.Deliveries != nil && cl.Op.MayCall(ops.ListRequests.Spec) == nil {
+		stored = new(c.FindStoredPeriod())
+	}
+	for _, model := range models[:min(len(models), maxLookBacks)] {
+		v.OtherSteps = append(v.OtherSteps, newLookBackStep(v, model, findStoppedVersion(stops, model), stored))
 	}
 }
 
-// newLookBackStep returns the step that lists who used a model before an incident was noticed.
-func newLookBackStep(v *api.Incident, model string) api.Step {
+// findStoppedVersion returns the only version of a model that some stops cover, or "" if they cover more than one.
+func findStoppedVersion(stops []correction.Scope, model string) string {
+	var versions []string
+	for _, scope := range stops {
+		if !slices.Contains(scope.Models, model) {
+			continue
+		}
+		if len(scope.Versions) == 0 {
+			return ""
+		}
+		versions = slicesx.AppendUnique(versions, scope.Versions...)
+	}
+	if len(versions) != 1 {
+		return ""
+	}
+	return versions[0]
+}
+
+// newLookBackStep returns the step that lists who used a model before an incident was noticed. It prefers the request
+// records, which are exact, to the totals by hour. stored is the period that ClickHouse keeps, or nil.
+func newLookBackStep(v *api.Incident, model, version string, stored *Period) api.Step {
 	noticed, event := v.OpenedAt, "the incident was created"
 	if !v.FirstSignal.IsZero() && v.FirstSignal.Before(noticed) {
 		noticed, event = v.FirstSignal, "the first signal"
 	}
 	until := noticed.UTC().Truncate(time.Second).Add(time.Second)
 	since := until.Add(-LookBackPeriod)
+	used := model
+	action := words.ListCustomers.New().Flag("model", model)
+	if stored != nil && !stored.Since.After(since) {
+		action = words.ListRequests.New().Flag("model", model)
+		if version != "" {
+			used = version
+			action = action.Flag("version", version)
+		}
+		action = action.Switch("answered").Switch("callers")
+	}
 	return api.Step{
-		Says:   "look back at who used " + model + " in the 30 days before " + event,
-		Action: words.ListCustomers.New().Flag("model", model).Flag("since", since.Format(time.RFC3339)).Flag("until", until.Format(time.RFC3339)),
+		Says:   "look back at who used " + used + " in the 30 days before " + event,
+		Action: action.Flag("since", since.Format(time.RFC3339)).Flag("until", until.Format(time.RFC3339)),
 	}
 }
 

@@ -3,6 +3,7 @@ package evaluations
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ import (
 // served returns a model as the gateways serve it. It fails unless all that serve it agree on its version.
 func (c *Service) served(model string) (m order.ModelNames, err error) {
 	var by *fleet.Point
+	gatewaysOf := map[string][]string{} // by their current version
 	for _, p := range c.fleet.Live() {
 		i := slices.IndexFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model })
 		if i < 0 {
@@ -36,9 +38,7 @@ func (c *Service) served(model string) (m order.ModelNames, err error) {
 		if n.Current == "" && n.Wire == "" && len(p.Versions[model]) > 0 { // an earlier release lists it first
 			n.Current = p.Versions[model][0]
 		}
-		if by != nil && n.Current != m.Current {
-			return order.ModelNames{}, errors.New("gateways serve different versions of " + model)
-		}
+		gatewaysOf[n.Current] = append(gatewaysOf[n.Current], p.Gateway)
 		if by == nil || cmp.Or(cmp.Compare(n.Wire, m.Wire), cmp.Compare(by.Gateway, p.Gateway)) > 0 { // always the same one, and one that names the wire
 			m, by = n, p
 		}
@@ -46,7 +46,21 @@ func (c *Service) served(model string) (m order.ModelNames, err error) {
 	if by == nil {
 		return m, errors.New("no connected gateway serves " + model)
 	}
+	if len(gatewaysOf) > 1 {
+		return order.ModelNames{}, errors.New("gateways serve different versions of " + model + " (" + describeVersions(gatewaysOf) + ")")
+	}
 	return m, nil
+}
+
+// describeVersions says which gateways serve each version.
+func describeVersions(gatewaysOf map[string][]string) string {
+	const maxNamed = 3
+	var parts []string
+	for _, version := range slices.Sorted(maps.Keys(gatewaysOf)) {
+		gateways := slices.Sorted(slices.Values(gatewaysOf[version]))
+		parts = append(parts, cmp.Or(version, "an unnamed version")+" on "+words.AndFew(gateways, maxNamed))
+	}
+	return strings.Join(parts, "; ")
 }
 
 // has reports whether a gateway can call a version of a model.

@@ -66,7 +66,9 @@ func (c *Service) warnOfFaultyVersions(s *state.State, op *state.Operator, r *re
 	models := modelsOf(s, r.Corrections)
 	for _, exposed := range c.fleet.ListExposed(s, op, r.Corrections) {
 		isUnasked := exposed.Route == api.ExposedByDefault || exposed.Route == api.ExposedByPin || exposed.Route == api.ExposedByProvider
-		if isUnasked && r.Live() && slices.ContainsFunc(c.findHolds(s, r), recovery.Unmet.IsEval) { // The restoration waits instead.
+		// During a rollout, only some gateways serve it by default. It is kept stopped once none of them does.
+		isCurrent := exposed.Version != "" && c.newKeepPlanner(s, r).isCurrent(recovery.ModelVersion{Model: exposed.Model, Version: exposed.Version})
+		if (isUnasked || isCurrent) && r.Live() && slices.ContainsFunc(c.findHolds(s, r), recovery.Unmet.IsEval) { // The restoration waits instead.
 			continue
 		}
 		if overlap(models, []string{exposed.Model}) && !isListed(kept, exposed.Model, exposed.Version) {
