@@ -4,13 +4,12 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
-	"slices"
 	"strconv"
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/markdown"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 )
 
 const (
@@ -28,26 +27,19 @@ func formatEntries(entries []uint64) string {
 	return text
 }
 
-var markdownEscapes = strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, " _", ` \_`, "&", "&amp;", "<", "&lt;")
-
-// escapeMarkdown returns a text as one line without markup.
-func escapeMarkdown(text string) string {
-	text = strings.Join(strings.FieldsFunc(strings.Join(strings.Fields(text), " "), words.Misleads), "")
-	return markdownEscapes.Replace(" " + text)[1:]
-}
-
 func renderMarkdown(r *api.ReadinessReport) []byte {
 	var b bytes.Buffer
 	writeText := func(heading, title string, paragraphs ...string) {
-		b.WriteString(heading + " " + escapeMarkdown(title) + "\n")
+		b.WriteString(heading + " " + markdown.Escape(title) + "\n")
 		for _, text := range paragraphs {
-			b.WriteString("\n" + escapeMarkdown(text) + "\n")
+			b.WriteString("\n" + markdown.Escape(text) + "\n")
 		}
 	}
 	writeText("#", r.Title, r.Preface...)
 	for _, s := range r.Sections {
 		writeRow := func(cells []string, entries string) {
-			if cells = slicesx.Map(cells, escapeMarkdown); s.Cited {
+			cells = slicesx.Map(cells, markdown.Escape)
+			if s.Cited {
 				cells = append(cells, entries)
 			}
 			b.WriteString("| " + strings.Join(cells, " | ") + " |\n")
@@ -56,7 +48,11 @@ func renderMarkdown(r *api.ReadinessReport) []byte {
 		if len(s.Rows) > 0 {
 			b.WriteString("\n")
 			writeRow(s.Columns, entriesColumn)
-			writeRow(slices.Repeat([]string{"---"}, len(s.Columns)), "---")
+			columns := len(s.Columns)
+			if s.Cited {
+				columns++
+			}
+			b.WriteString("|" + strings.Repeat(" --- |", columns) + "\n")
 		}
 		for _, row := range s.Rows {
 			writeRow(row.Cells, formatEntries(row.Entries))

@@ -3,13 +3,13 @@ package filing
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"andon/api"
+	"andon/internal/lib/markdown"
 	"andon/internal/lib/mention"
 	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
@@ -171,15 +171,15 @@ func (d *Draft) renderDocument(fields []api.FilingField, set redact.Set, marks [
 		Fields:   map[string]string{},
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "# %s\n\n", words.Join(": ", strings.Join(marks, ", "), escapeMarkdown(doc.Title)))
+	fmt.Fprintf(&text, "# %s\n\n", words.Join(": ", strings.Join(marks, ", "), markdown.EscapeForPasting(doc.Title)))
 	for _, row := range [][2]string{{"To", doc.To}, {"Date", doc.Date}, {"Report", words.Capital(doc.Report)}, {"Basis", doc.Source}, {"Corrects", set.Apply(d.describeAmended())}} {
 		if row[1] != "" {
-			fmt.Fprintf(&text, "- %s: %s\n", row[0], escapeMarkdown(row[1]))
+			fmt.Fprintf(&text, "- %s: %s\n", row[0], markdown.EscapeForPasting(row[1]))
 		}
 	}
 	for i, field := range fields {
 		doc.Fields[field.Name] = cmp.Or(set.Apply(field.Text, field.Name, d.Fields[i].Fill), notYetKnown)
-		fmt.Fprintf(&text, "\n## %s\n\n%s\n", escapeMarkdown(set.Apply(field.Label)), escapeMarkdown(doc.Fields[field.Name]))
+		fmt.Fprintf(&text, "\n## %s\n\n%s\n", markdown.EscapeForPasting(set.Apply(field.Label)), markdown.EscapeForPasting(doc.Fields[field.Name]))
 	}
 	return Document{doc, text.String()}
 }
@@ -194,30 +194,6 @@ func (d *Draft) describeAmended() string {
 		text += ", your reference " + d.Amended.Reference
 	}
 	return text
-}
-
-var (
-	inlineMarkup = strings.NewReplacer(`\`, `\\`, "<", `\<`, "`", "\\`", "*", `\*`, "](", `]\(`, "]:", `]\:`, "\n", "  \n")
-	blockMarkup  = regexp.MustCompile(`^[ \t>+0-9.)-]*?(#|=|~|-+\s*$)`)
-)
-
-// escapeMarkdown keeps a text from becoming a heading, a link, an image or HTML. It escapes little else, because
-// people paste the result into forms.
-func escapeMarkdown(text string) string {
-	text = inlineMarkup.Replace(strings.Map(func(r rune) rune {
-		if r != '\n' && words.Misleads(r) {
-			return ' '
-		}
-		return r
-	}, text))
-	var escaped strings.Builder
-	for line := range strings.Lines(text) {
-		if at := blockMarkup.FindStringSubmatchIndex(line); at != nil {
-			line = line[:at[2]] + `\` + line[at[2]:]
-		}
-		escaped.WriteString(line)
-	}
-	return escaped.String()
 }
 
 // CheckLimits returns an error that names each field which keeps the content from being finalized.

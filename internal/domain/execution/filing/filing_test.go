@@ -2,7 +2,6 @@ package filing
 
 import (
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -207,21 +206,6 @@ func TestDocument_RedactsBeforeItEscapes(t *testing.T) {
 	}
 	if err := fmt.Sprint(d.CheckLimits(c)); !strings.Contains(err, "at most 5") || !strings.Contains(err, "at least 80") {
 		t.Error(err)
-	}
-}
-
-// The bytes that are allocated stand for the time, which depends on the machine's load.
-func TestEscapeMarkdown_CopiesInLinearTime(t *testing.T) {
-	const lines = 20_000
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	got := escapeMarkdown(strings.Repeat("#\n", lines))
-	runtime.ReadMemStats(&after)
-	if got != strings.Repeat("\\#  \n", lines) {
-		t.Errorf("the headings are not escaped: %.40q", got)
-	}
-	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 10_000*lines {
-		t.Errorf("escaping %d lines allocated %d bytes", lines, allocated)
 	}
 }
 

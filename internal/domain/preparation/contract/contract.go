@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/markdown"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -41,10 +42,10 @@ type promise struct {
 
 // Write returns the terms in Markdown. appealURL is the address of the form for appeals, or "".
 func Write(policy *api.CorrectionPolicy, appealURL string) (string, error) {
-	d := draft{Provider: escape(policy.Org), Version: policy.TermsVersion, AppealURL: formatLink(appealURL)}
+	d := draft{Provider: markdown.Escape(policy.Org), Version: policy.TermsVersion, AppealURL: formatLink(appealURL)}
 	kinds := policy.Kinds
 	if yours := policy.Yours; yours != nil {
-		d.Customer = escape(yours.Org)
+		d.Customer = markdown.Escape(yours.Org)
 		if len(yours.Kinds) > 0 {
 			kinds = yours.Kinds
 		}
@@ -88,7 +89,7 @@ func describeMeasures(kinds []api.PolicyKind) []measure {
 	for _, kind := range kinds {
 		m := wordings[cmp.Or(kind.Level, kind.Kind)]
 		m.Permission = describePermission(kind)
-		m.Section = escape(kind.Section)
+		m.Section = markdown.Escape(kind.Section)
 		if correction.Kind(kind.Kind) == correction.Stop {
 			stops = append(stops, m)
 		} else {
@@ -111,9 +112,9 @@ func describePermission(kind api.PolicyKind) string {
 }
 
 func describePromise(system api.PolicyDependant) promise {
-	p := promise{Models: escape(words.And(system.Models)), Fallback: escape(system.Fallback), MovesFirst: system.HoldDown}
+	p := promise{Models: markdown.Escape(words.And(system.Models)), Fallback: markdown.Escape(system.Fallback), MovesFirst: system.HoldDown}
 	if system.Differs != "" {
-		p.Differences = strings.TrimSuffix(escape(system.Differs), ".")
+		p.Differences = strings.TrimSuffix(markdown.Escape(system.Differs), ".")
 	}
 	if system.Notice > 0 {
 		p.Notice = spellDuration(system.Notice)
@@ -136,25 +137,10 @@ func spellDuration(duration correction.Duration) string {
 	return words.Plural(int64(d.Round(time.Second)/time.Second), "second")
 }
 
-// markup escapes what Markdown reads as formatting, HTML or a link in the middle of a line.
-var markup = strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "~", `\~`, "[", `\[`, "]", `\]`, "|", `\|`, "$", `\$`,
-	"&", "&amp;", "<", "&lt;", ">", "&gt;", "://", `\://`, "www.", `www\.`, "@", `\@`)
-
-// escape returns a text as one line without markup. The template never starts a line with it.
-func escape(text string) string {
-	visible := strings.Map(func(r rune) rune {
-		if words.Misleads(r) {
-			return ' '
-		}
-		return r
-	}, text)
-	return markup.Replace(strings.Join(strings.Fields(visible), " "))
-}
-
 // formatLink returns an address from the configuration as a Markdown link; "" stays "".
 func formatLink(address string) string {
 	if address == "" || strings.ContainsAny(address, "<> \t\r\n") {
-		return escape(address)
+		return markdown.Escape(address)
 	}
 	return "<" + address + ">"
 }

@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/markdown"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -59,14 +60,7 @@ func Command(id, item string) string {
 func IsTime(item string) bool { return strings.HasSuffix(item, "_at") }
 
 // Plain returns a text as one line, without characters that mislead a screen.
-func Plain(text string) string {
-	return strings.Join(strings.Fields(strings.Map(func(r rune) rune {
-		if words.Misleads(r) {
-			return ' '
-		}
-		return r
-	}, text)), " ")
-}
+func Plain(text string) string { return markdown.Flatten(text) }
 
 // Time formats a time as all formats show it.
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") }

@@ -7,27 +7,10 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/markdown"
 	"andon/internal/lib/mention"
 	"andon/internal/lib/words"
 )
-
-// escape makes a line of text literal in CommonMark and in GitHub's dialect. That also keeps
-// addresses from becoming links, and names from becoming mentions.
-func escape(text string) string {
-	var b strings.Builder
-	runes := []rune(Plain(text))
-	leading := true // a list's marker could still follow
-	for i, r := range runes {
-		joins := i+1 < len(runes) && runes[i+1] != ' ' // as in www.example.com and https://
-		if strings.ContainsRune("\\`*_[]<>&|~#$@!", r) || leading && strings.ContainsRune("-+=.)", r) || joins && r == ':' && runes[i+1] == '/' ||
-			joins && r == '.' && strings.EqualFold(string(runes[max(0, i-3):i]), "www") {
-			b.WriteByte('\\')
-		}
-		leading = leading && r >= '0' && r <= '9'
-		b.WriteRune(r)
-	}
-	return b.String()
-}
 
 // Export is a postmortem that is laid out to be passed on.
 type Export struct {
@@ -110,9 +93,9 @@ func (x *Export) HideUsers(users []string) {
 // Markdown returns the export in CommonMark.
 func (x *Export) Markdown() []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# Postmortem: %s\n", escape(x.Title))
+	fmt.Fprintf(&b, "# Postmortem: %s\n", markdown.Escape(x.Title))
 	for _, line := range x.Head {
-		fmt.Fprintf(&b, "\n%s\n", escape(line))
+		fmt.Fprintf(&b, "\n%s\n", markdown.Escape(line))
 	}
 	for _, s := range x.Sections {
 		fmt.Fprintf(&b, "\n## %s\n\n", s.Title)
@@ -120,7 +103,7 @@ func (x *Export) Markdown() []byte {
 			if b.WriteString("- "); !l.At.IsZero() {
 				fmt.Fprintf(&b, "`%s` ", Time(l.At))
 			}
-			if b.WriteString(escape(l.Text)); len(l.Entries) > 0 {
+			if b.WriteString(markdown.Escape(l.Text)); len(l.Entries) > 0 {
 				fmt.Fprintf(&b, " `%s`", Refs(l.Entries))
 			}
 			b.WriteByte('\n')
