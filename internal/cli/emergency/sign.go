@@ -15,7 +15,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/restrict"
 	"andon/internal/cli/term"
-	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/newparams"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -297,11 +297,9 @@ func parseCorrection(data []byte) (correction.Correction, error) {
 		return one, term.Usagef(term.Textf("To find the ID for --key-id, run: %s", words.ListKeys.With()),
 			"The emergency order would expose the secret of an API key. Use the key's ID, such as k-1, instead.")
 	}
-	if err := one.Params.MovePrefixes(); err != nil {
+	if err := newparams.Complete(&one.Params); err != nil {
 		return one, fieldProblem(err)
 	}
-	ready.Complete(&one.Params)
-	one.Params.Filter = one.Params.Filter.SingleBlanks()
 	return one, nil
 }
 

@@ -18,7 +18,6 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -49,10 +48,6 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 	if err := op.MayCall(ops.CreateCorrection.Spec); err != nil {
 		return made, err
 	}
-	if err := cor.Params.MovePrefixes(); err != nil {
-		return made, err
-	}
-	ready.Complete(&cor.Params)
 	if err := c.preview.Validate(&cor); err != nil {
 		return made, err
 	}

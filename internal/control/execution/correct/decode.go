@@ -13,7 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/newparams"
 )
 
 // correctionRequest is the body of a request that applies or previews a correction.
@@ -53,10 +53,9 @@ func decodeCorrection(cl *core.Call, now time.Time) (correctionRequest, error) {
 	if err != nil {
 		return request, err
 	}
-	if err := request.correction.Params.MovePrefixes(); err != nil {
+	if err := newparams.Complete(&request.correction.Params); err != nil {
 		return request, err
 	}
-	ready.Complete(&request.correction.Params)
 	if err := cl.Pseudonymizer.Apply(&request.correction); err != nil {
 		return request, err
 	}

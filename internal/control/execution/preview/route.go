@@ -10,7 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/newparams"
 )
 
 // Validate makes the slow checks of a correction. It runs before the command, which holds a
@@ -34,9 +34,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	}
 	cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
 	cor.ReviewBy = core.ReviewDate(&cor, now)
-	ready.Complete(&cor.Params)
-	cor.Params.Filter = cor.Params.Filter.SingleBlanks()
-	if err := cor.Params.MovePrefixes(); err != nil {
+	if err := newparams.Complete(&cor.Params); err != nil {
 		return cor, err
 	}
 	c.sessions.Reach(&cor)

@@ -9,7 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/newparams"
 	"andon/internal/lib/field"
 )
 
@@ -58,8 +58,7 @@ func Check(x *api.NewLegalOrder, now time.Time) error {
 	if x.Kind = cmp.Or(x.Kind, correction.Access); x.Kind == correction.Access {
 		x.Params.Mode = cmp.Or(x.Params.Mode, "block")
 	}
-	ready.Complete(&x.Params)
-	return x.Params.MovePrefixes()
+	return newparams.Complete(&x.Params)
 }
 
 // reviewAfter is when operators look again at a correction whose order has no end.
