@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mattn/go-isatty"
+	"golang.org/x/term"
 
 	"andon/internal/app"
 	"andon/internal/app/demo"
@@ -39,8 +39,8 @@ func run() int {
 		Lookup:      os.LookupEnv,
 		Environ:     os.Environ(),
 		Now:         time.Now,
-		Terminal:    isatty.IsTerminal(os.Stdout.Fd()) && os.Getenv("TERM") != "dumb",
-		Interactive: isatty.IsTerminal(os.Stdin.Fd()) && isatty.IsTerminal(os.Stderr.Fd()),
+		Terminal:    term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("TERM") != "dumb",
+		Interactive: term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd())),
 		Version:     build.String(),
 		Commit:      build.FullCommit(),
 		Daemons: cli.Daemons{

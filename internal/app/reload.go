@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/mattn/go-isatty"
+	"golang.org/x/term"
 
 	"andon/internal/app/config"
 	"andon/internal/app/running"
@@ -101,7 +101,7 @@ func absolute(file string) string {
 // hangups returns the SIGHUP signals that ask for a reload. ended is called instead if a signal
 // means that the terminal of the process was closed.
 func hangups(ctx context.Context, ended func()) <-chan os.Signal {
-	onTerminal := isatty.IsTerminal(os.Stderr.Fd())
+	onTerminal := term.IsTerminal(int(os.Stderr.Fd()))
 	got, out := make(chan os.Signal, 1), make(chan os.Signal)
 	signal.Notify(got, syscall.SIGHUP)
 	go func() {
@@ -111,7 +111,7 @@ func hangups(ctx context.Context, ended func()) <-chan os.Signal {
 			case <-ctx.Done():
 				return
 			case s := <-got:
-				if onTerminal && !isatty.IsTerminal(os.Stderr.Fd()) {
+				if onTerminal && !term.IsTerminal(int(os.Stderr.Fd())) {
 					ended()
 					return
 				}

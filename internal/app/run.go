@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mattn/go-isatty"
+	"golang.org/x/term"
 
 	"andon/internal/app/config"
 	"andon/internal/lib/keyfile"
@@ -81,7 +81,7 @@ func (a *App) Drain(ctx context.Context) {
 func logger(level slog.Level) *slog.Logger {
 	o := &slog.HandlerOptions{Level: level}
 	log := slog.New(slog.NewJSONHandler(os.Stderr, o))
-	if isatty.IsTerminal(os.Stderr.Fd()) {
+	if term.IsTerminal(int(os.Stderr.Fd())) {
 		log = slog.New(slog.NewTextHandler(os.Stderr, o))
 	}
 	keyfile.Log.Store(log)
