@@ -67,8 +67,8 @@ func (p *Params) checkReady(direct bool) *FieldError {
 
 func usesReady(c *Correction) bool { return c.Params.Ready != nil }
 
-// withoutReady leaves the sets' patterns, which the filter has among its regular expressions. This is the only
-// substitute that can be less strict than its original. Package effect therefore reports it as a gap.
+// withoutReady leaves the sets' patterns, which the filter has among its regular expressions. That can be less
+// strict than the original, so package effect reports it as a gap.
 func withoutReady(c *Correction) string {
 	c.Params.Ready = nil
 	return ""

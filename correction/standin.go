@@ -14,8 +14,8 @@ import (
 // A gateway refuses an order with a JSON member that it does not know, and an earlier release
 // may interpret a known member differently. So a correction lists the features that it needs
 // (Correction.Needs). A gateway that lacks one of them gets a stand-in: another correction with
-// the same id that refuses everything that the original refuses, and maybe more. The exceptions are withoutReady and
-// withoutDeploymentFailover.
+// the same id that refuses everything that the original refuses, and maybe more. Three can be less strict: withoutReady,
+// withoutDeploymentFailover, and withoutCause, whose plain stop drops the restrictions that a failover keeps.
 //
 // meaning is one such feature. To give corrections a new meaning, add an entry to meanings, or to
 // the row of a new field, and a case to the test that runs a gateway of an earlier release.
