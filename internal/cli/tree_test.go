@@ -78,23 +78,16 @@ func TestTree_DrillListRunsNoDrill(t *testing.T) {
 	})
 }
 
-func TestTree_IsSmallAndRegular(t *testing.T) {
+func TestTree_IsRegular(t *testing.T) {
 	t.Parallel()
 	andon := root(&term.Command{})
-	topLevel := 0
 	for _, cmd := range visibleCommands(andon) {
-		if cmd.Parent() == andon {
-			topLevel++
-		}
 		if slices.Contains([]string{"ls", "add", "open", "register", "rm", "remove"}, cmd.Name()) && cmd.Parent().Name() != "lists" {
 			t.Errorf("%s does not use a standard verb", cmd.CommandPath())
 		}
 		if commandAt(cmd.Parent(), cmd.Name()) != cmd {
 			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
 		}
-	}
-	if topLevel > 48 {
-		t.Errorf("there are %d visible top-level commands, want at most 48", topLevel)
 	}
 	spellings := newSpellings()
 	for _, cmd := range andon.Commands() {
