@@ -20,7 +20,7 @@ func manual(t *testing.T) map[string]string {
 	t.Helper()
 	names := []string{
 		"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "internal/README.md", "internal/wire/README.md",
-		"test/bench/README.md", "test/bench/soak/README.md", "test/realtest/README.md",
+		"test/README.md", "test/bench/README.md", "test/bench/soak/README.md", "test/realtest/README.md",
 	}
 	err := filepath.WalkDir(filepath.Join(root, "docs"), func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(name, ".md") {

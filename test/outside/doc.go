@@ -31,5 +31,5 @@
 // A new feature adds a row to one of the tables actions, scopeShapes, apis, billedOptions, endpoints, deployments,
 // historyEvents, fleetEvents and stories.
 //
-// The tests have the build tag slow. CONTRIBUTING.md explains how to run them.
+// The tests have the build tag slow. test/README.md explains how to run them.
 package outside

@@ -1,5 +1,5 @@
 // Package publicdata finds the public data sets that tests read, such as recorded responses of providers and the
-// schemas of standards. They are not in the repository. CONTRIBUTING.md says where each one comes from.
+// schemas of standards. They are not in the repository. test/README.md says where each one comes from.
 package publicdata
 
 import (
@@ -21,7 +21,7 @@ const Variable = "PUBLIC_DATA_DIR"
 const defaultFolder = "../shared/data"
 
 // errMissing ends a sentence that begins with the name of a data set.
-var errMissing = errors.New("is missing; see CONTRIBUTING.md")
+var errMissing = errors.New("is missing; see test/README.md")
 
 // Path returns the path of a data set, or of something in it, such as "arena-hard/questions.jsonl". It skips the test
 // if the data set is missing. It does not look inside the data set, so an incomplete one fails the test that reads it.

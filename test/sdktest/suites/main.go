@@ -7,7 +7,7 @@
 // The suites are compiled where the module cache has them, at the versions of
 // go.mod, and only their tests that call an API are run. The mock is the npm
 // package of package-lock.json, installed here. The documents are public
-// data sets (see CONTRIBUTING.md). Everything listens on loopback and ends with the program.
+// data sets (see test/README.md). Everything listens on loopback and ends with the program.
 package main
 
 import (
