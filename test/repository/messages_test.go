@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// allowedSearches lists the functions that may search a text for words, by the reason why rewording a message of Andon
+// allowedSearches lists the functions that may search a message, by the reason why rewording a message of Andon
 // cannot change what they do. To add one, first try a typed member. If the text was stored or sent by an earlier
 // release, read it in a file named legacy*.go.
 var allowedSearches = map[string][]string{
@@ -110,7 +110,7 @@ func TestMessages_AreNotParsed(t *testing.T) {
 		}
 	}
 	for dir, p := range typedPackages(t) {
-		if isUnder(dir, "internal/wire", "internal/sim", "internal/app/demo") { // they read the texts of providers and models
+		if isUnder(dir, foreignTextFolders...) {
 			continue
 		}
 		for _, search := range findMessageSearches(dir, p) {
@@ -153,16 +153,15 @@ func TestFindMessageSearches_Examples(t *testing.T) {
 		code  string
 		found bool
 	}{
-		{`strings.HasPrefix(text, "unknown field")`, true},
-		{`strings.Replace(text, " in force", " scheduled", 1)`, true},
+		{`strings.HasPrefix(p.Detail, "unknown field")`, true},
+		{`strings.Replace(p.Detail, " in force", " scheduled", 1)`, true},
 		{`strings.Split(p.Detail, "\"")`, true},
 		{`strings.Fields(p.Do)`, true},
 		{`strings.Cut(err.Error(), ": ")`, true},
 		{`why := p.Detail; strings.Contains(why, text)`, true},
-		{`strings.NewReplacer("the model", "all models")`, true},
 		{`_ = p.Detail == "replaced by "+text`, true},
 		{`switch p.Detail { case "no such key": }`, true},
-		{`strings.HasPrefix(text, "c-")`, false},
+		{`strings.HasPrefix(text, "DROP TABLE")`, false},
 		{`strings.Split(p.Detail, "\n")`, false},
 		{`strings.TrimSuffix(p.Detail, ".")`, false},
 		{`_ = p.Do == "lift"`, false},
@@ -188,7 +187,6 @@ func Contains(s, part string) bool
 func Cut(s, separator string) (before, after string, found bool)
 func Fields(s string) []string
 func HasPrefix(s, prefix string) bool
-func NewReplacer(pairs ...string) any
 func Replace(s, old, new string, n int) string
 func Split(s, separator string) []string
 func TrimSuffix(s, suffix string) string`

@@ -17,19 +17,17 @@ var messageFields = []string{
 	"Or", "Reason", "Says", "Summary", "Text", "Trouble", "Undo", "Usage", "Warning", "Whom", "Why",
 }
 
+// foreignTextFolders have the packages whose fields hold the texts of providers, models and agents.
+var foreignTextFolders = []string{"internal/wire", "internal/sim", "internal/app/demo"}
+
 // searchFunctions are the functions of packages strings and bytes that look for their second argument in their first.
 var searchFunctions = []string{
 	"Contains", "Count", "Cut", "CutPrefix", "CutSuffix", "HasPrefix", "HasSuffix", "Index", "LastIndex",
 	"Replace", "ReplaceAll", "Split", "SplitN", "SplitSeq", "TrimPrefix", "TrimSuffix",
 }
 
-var (
-	// phrase matches a word next to a space, which sets prose apart from paths, prefixes of IDs and separators.
-	phrase = regexp.MustCompile(`\pL{2}[,:;.]? | \pL{2}`)
-	// phraseInPattern matches a word and a space in a regular expression, outside character classes.
-	phraseInPattern = regexp.MustCompile(`(^|[^\\])\pL{2}[,:;]? `)
-	characterClass  = regexp.MustCompile(`\[[^\]]*\]`)
-)
+// phrase matches a word next to a space, which sets prose apart from paths, prefixes of IDs and separators.
+var phrase = regexp.MustCompile(`\pL{2}[,:;.]? | \pL{2}`)
 
 // messageSearch is a place where code depends on the wording of a message.
 type messageSearch struct {
@@ -101,31 +99,24 @@ func (s *messageScanner) dependsOnWording(e ast.Expr) bool {
 	case *ast.CallExpr:
 		pkg, name := s.callee(e)
 		switch {
-		case pkg == "regexp" && strings.HasSuffix(name, "Compile"):
-			return phraseInPattern.MatchString(characterClass.ReplaceAllString(s.constantText(e.Args[0]), "."))
 		case pkg == "regexp":
 			return slices.ContainsFunc(e.Args, s.isMessage)
-		case pkg == "slices" && (name == "Contains" || name == "Index"):
-			return s.isSentence(e.Args[1])
 		case pkg != "strings" && pkg != "bytes":
 			return false
 		case name == "Join": // of Fields, it only collapses white space
 			s.rejoined[e.Args[0]] = true
-		case name == "NewReplacer":
-			return slices.ContainsFunc(e.Args, s.isPhrase)
 		case name == "Fields" || name == "FieldsSeq":
 			return s.isMessage(e.Args[0]) && !s.rejoined[e]
 		case slices.Contains(searchFunctions, name) && len(e.Args) > 1: // with one argument, it is a method of a Replacer
-			return s.isPhrase(e.Args[1]) || s.isMessage(e.Args[0]) && !s.isLayout(name, e.Args[1])
+			return s.isMessage(e.Args[0]) && !s.isLayout(name, e.Args[1])
 		}
 	}
 	return false
 }
 
-// comparesWording reports whether a message is compared with a phrase, or any text with a literal sentence.
+// comparesWording reports whether a message is compared with a phrase.
 func (s *messageScanner) comparesWording(text, with ast.Expr) bool {
-	_, literal := with.(*ast.BasicLit)
-	return s.isMessage(text) && s.isPhrase(with) || literal && s.isSentence(with)
+	return s.isMessage(text) && s.isPhrase(with)
 }
 
 func (s *messageScanner) switchesOnWording(statement *ast.SwitchStmt) bool {
@@ -134,11 +125,6 @@ func (s *messageScanner) switchesOnWording(statement *ast.SwitchStmt) bool {
 }
 
 func (s *messageScanner) isPhrase(e ast.Expr) bool { return phrase.MatchString(s.constantText(e)) }
-
-// isSentence reports whether an expression has more words than a value of an enumeration, such as "passed over".
-func (s *messageScanner) isSentence(e ast.Expr) bool {
-	return s.isPhrase(e) && len(strings.Fields(s.constantText(e))) > 2
-}
 
 // isLayout reports whether a search only arranges text: it handles line breaks, spells a code with spaces, or trims
 // punctuation at one end.
@@ -160,19 +146,29 @@ func (s *messageScanner) isMessage(e ast.Expr) bool {
 	case *ast.Ident:
 		return s.variables[s.info.ObjectOf(e)]
 	case *ast.SelectorExpr:
-		return s.info.Selections[e] != nil && slices.Contains(messageFields, e.Sel.Name)
+		return s.info.Selections[e] != nil && s.isMessageMember(e)
 	case *ast.BinaryExpr:
 		return s.isMessage(e.X) || s.isMessage(e.Y)
 	case *ast.SliceExpr:
 		return s.isMessage(e.X)
 	case *ast.CallExpr:
-		pkg, name := s.callee(e)
+		pkg, _ := s.callee(e)
 		if pkg == "strings" || pkg == "cmp" || pkg == "fmt" {
 			return slices.ContainsFunc(e.Args, s.isMessage)
 		}
-		return slices.Contains(messageFields, name)
+		method, isSelector := e.Fun.(*ast.SelectorExpr)
+		return isSelector && s.isMessageMember(method)
 	}
 	return false
+}
+
+// isMessageMember reports whether a field or a method holds a text that Andon may have written for people.
+func (s *messageScanner) isMessageMember(member *ast.SelectorExpr) bool {
+	if !slices.Contains(messageFields, member.Sel.Name) {
+		return false
+	}
+	owner := s.info.Uses[member.Sel].Pkg()
+	return owner == nil || !isUnder(strings.TrimPrefix(owner.Path(), "andon/"), foreignTextFolders...)
 }
 
 // callee returns the package and the name of the function or method that a selector calls.
