@@ -6,7 +6,7 @@ import "time"
 // early are left out.
 type Outcomes struct {
 	Served  int64 `json:"served"`
-	Failed  int64 `json:"failed"`  // the provider failed or rejected them, or left them waiting until their callers gave up
+	Failed  int64 `json:"failed"`  // the provider failed or rejected them, or left them waiting
 	Refused int64 `json:"refused"` // by Andon
 }
 
