@@ -32,15 +32,15 @@ const (
 type passwordFile struct {
 	path                       string
 	host, port, database, user string // as the lines of the file name them
+	mayBeBare                  bool   // The file may contain only a password, instead of the lines of a .pgpass file.
 	log                        *slog.Logger
 
-	mu        sync.Mutex
-	mayBeBare bool   // The file may contain only a password, instead of the lines of a .pgpass file.
-	latest    string // the last password that was found in the file
-	accepted  string // the last password that the server has accepted
-	refused   string // latest, if the server has refused it more recently than accepted
-	reported  string // the last password whose refusal was logged
-	trouble   string // why the last reading has failed
+	mu       sync.Mutex
+	latest   string // the last password that was found in the file
+	accepted string // the last password that the server has accepted
+	refused  string // latest, if the server has refused it more recently than accepted
+	reported string // the last password whose refusal was logged
+	trouble  string // why the last reading has failed
 }
 
 // findPasswordFile returns the file that has conn's password or may get one later. It returns nil if the driver has
@@ -94,10 +94,8 @@ func (f *passwordFile) readLocked() (string, error) {
 		return "", fmt.Errorf("%s is empty", f.path)
 	}
 	lines, _ := pgpassfile.ParsePassfile(bytes.NewReader(data)) // A line that is too long ends the list.
-	if len(lines.Entries) > 0 {
-		f.mayBeBare = false // From now on, a line with too few fields is half-written.
-	}
-	if f.mayBeBare && !bytes.ContainsAny(data, "\x00\r\n") {
+	isBare := len(lines.Entries) == 0 && !bytes.ContainsAny(data, "\x00\r\n")
+	if f.mayBeBare && isBare { // If it is a half-written line instead, the server refuses it.
 		return string(data), nil
 	}
 	password := lines.FindPassword(f.host, f.port, f.database, f.user)

@@ -66,7 +66,7 @@ func TestPasswordFile_FollowsARotation(t *testing.T) {
 	expect(t, reconnectAndWrite(), nil)
 	expect(t, db.Snapshot(t.Context(), func(ledger.Store, store.Store) error { return nil }), nil)
 
-	for _, content := range []string{"", "", "*:*:*", "*:*:*:" + user + ":secr"} {
+	for _, content := range []string{"", "", "other:*:*:*:x", "*:*:*", "*:*:*:" + user + ":secr"} {
 		mountSecret(t, dir, content)
 		expect(t, reconnectAndWrite(), nil)
 	}
@@ -84,6 +84,10 @@ func TestPasswordFile_FollowsARotation(t *testing.T) {
 		t.Errorf("the error lacks advice, or shows a password: %v", err)
 	}
 	setFile("secret-4")
+	expect(t, reconnectAndWrite(), nil)
+
+	setServer("secret-5")
+	mountSecret(t, dir, "secret-5\n") // The file changes its format.
 	expect(t, reconnectAndWrite(), nil)
 
 	db.Close()
