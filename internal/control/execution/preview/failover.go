@@ -140,7 +140,7 @@ func (c *Service) WarnOfEarlyReturn(op *state.Operator, lifted []string) (out []
 				continue
 			}
 			if r.RollsBack != "" && r.Params.Instruct != nil && c.fleet.HasActedLately(s, r) {
-				out = append(out, warn("rollback", "", "The prompt of change %s still arrived in the last minute. Without %s, it reaches the model again.", r.RollsBack, id))
+				out = append(out, warn("restriction_dropped", "", "The prompt of change %s still arrived in the last minute. Without %s, it reaches the model again.", r.RollsBack, id))
 			}
 			if !r.IsFailover() {
 				continue
