@@ -59,6 +59,7 @@ sim:
 
 	upstreams = `  #   base_url: the provider's API URL. For Azure, use https://RESOURCE.openai.azure.com, and
   #             set each model's upstream_model to its deployment name
+  #   key_file: a file with the API key, instead of key; you can change it while Andon runs
   #   answer_within: the timeout for the start of a response, such as 10m
   upstreams:
 `
