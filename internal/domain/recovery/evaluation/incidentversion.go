@@ -6,11 +6,6 @@ import (
 	"andon/correction"
 )
 
-// IsIncidentVersionStop reports whether a correction is a stop that names the version that caused the eval's incident.
-func (c *Case) IsIncidentVersionStop(stop *correction.Correction) bool {
-	return c.stopsVersions(stop) && slices.Contains(stop.Scope.Versions, c.IncidentVersion)
-}
-
 // IsReplacedVersionStop reports whether the eval has passed, and a correction stops only other versions of its model
 // than the fix. Such a stop is meant to outlast the restoration.
 func (c *Case) IsReplacedVersionStop(stop *correction.Correction) bool {
