@@ -85,7 +85,7 @@ func TestReadinessReport(t *testing.T) {
 			in.says(cited, kind)
 		}
 		full, public := in.printed("plan", "report"), in.printed("plan", "report", "--public")
-		in.says(full, `acme &lt;b>\|`, "declared 2026-01-02", "Not confirmed", "no claim of legal compliance",
+		in.says(full, `acme \<b\>\|`, "declared 2026-01-02", "Not confirmed", "no claim of legal compliance",
 			"the surface writing, but no gateway or API key serves it")
 		for _, name := range names {
 			if in.says(full, name); strings.Contains(public, name) {

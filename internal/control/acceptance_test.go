@@ -69,7 +69,7 @@ func TestTerms_Draft(t *testing.T) {
 		})
 		policy := w.readTermsAs(w.secretOf(`{"org":"globex"}`))
 		for _, want := range []string{"not legal advice", "and globex (the", "Permitted with advance notice of at least", "is sim-small.", "## 5. Appeal",
-			`| 7 \| &lt;b&gt;x&lt;/b&gt; \[y\](https\://z.example) |`} {
+			`| 7 \| \<b\>x\</b\> \[y\](https\://z.example) |`} {
 			if !strings.Contains(policy.Draft, want) {
 				t.Errorf("the draft lacks %q:\n%s", want, policy.Draft)
 			}
