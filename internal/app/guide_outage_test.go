@@ -44,7 +44,7 @@ func TestGuide_SurviveAProviderOutage(t *testing.T) {
 		page:        "docs/guides/survive-a-provider-outage.md",
 		maxCommands: 4,
 		varying:     regexp.MustCompile(`[\d,]+ of [\d,]+ requests|[\d,]+ \(last:|\d+ test requests`), // counts of requests and hits
-		present:     strings.NewReplacer("every 200ms", "every 15s").Replace,                          // the default of recovery_checks
+		present:     strings.NewReplacer("200ms between", "15s between").Replace,                      // the default of recovery_checks
 		before:      map[string]func(){"andon failover": stopSending},                                 // The result would mention a running request.
 		prepare: func(command string) string {
 			if hasFailedOver && command == "andon status" {

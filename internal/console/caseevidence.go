@@ -10,6 +10,7 @@ import (
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
+	"andon/order"
 )
 
 // customersPerOutage is how many affected customers a case's page lists.
@@ -70,6 +71,11 @@ type outageImpactView struct {
 	*api.OutageImpact
 	Chart  *timeChart
 	Listed []api.OutageCustomer
+}
+
+// Models returns the models whose requests the impact counts.
+func (i *outageImpactView) Models() []string {
+	return slicesx.Map(i.Traffic.Models, func(m order.ModelTraffic) string { return m.Model })
 }
 
 // readCaseEvidence reads the evidence of a case. It does not wait long for figures, because the page is also needed

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/words"
@@ -49,6 +50,8 @@ func (s *site) more() template.FuncMap {
 		"first":    first,
 		"isMarked": isMarked,
 		"follows":  func(p api.Point) bool { return follows(&p) },
+
+		"describeOutcomes": change.DescribeOutcomes,
 
 		"apiURL":   linkToAPI,
 		"link":     linkToRecord,

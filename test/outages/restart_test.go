@@ -96,3 +96,39 @@ func TestImpact_CountsTimeoutsAndRejectionsOfTheFallback(t *testing.T) {
 		w.expectPatterns(w.run("cases show t-1"), `acme +14 +11 +1`)
 	})
 }
+
+func TestImpact_CountsRequestsThatAShutdownEndedEarly(t *testing.T) {
+	play(t, twoRegions, func(t *testing.T, w *world) {
+		w.east.Fail("big", sim.Overloaded)
+		w.expect(503, 24, chat("big"))
+		w.east.Recover("big")
+		w.east.Hang("big")
+		finish := w.begin(1, chat("big"))
+		w.RemoveGateway(w.ListGateways()[0])
+		if got := finish(); got[503] != 1 {
+			t.Fatalf("the statuses are %v, but the shutdown should have ended the request", got)
+		}
+		awaitReports()
+		w.expectImpact(25, 25)
+		w.expectPatterns(w.run("status --all"), "25 requests, 25 errors")
+	})
+}
+
+func TestImpact_SpansEveryRelapse(t *testing.T) {
+	play(t, twoRegions, func(t *testing.T, w *world) {
+		for round := range int64(3) {
+			w.east.Fail("big", sim.Overloaded)
+			w.expect(503, 24, chat("big"))
+			w.readOutage("big", api.OutageFailing)
+			w.expectImpact(24*(round+1), 24+54*round)
+			w.east.Recover("big")
+			time.Sleep(time.Minute)
+			w.expect(200, 30, chat("big"))
+			if round == 0 {
+				time.Sleep(5 * time.Minute) // The first outage must lie outside the margin around the next.
+			}
+		}
+		w.RestartControl()
+		w.expectImpact(72, 162)
+	})
+}

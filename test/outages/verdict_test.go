@@ -138,3 +138,26 @@ func TestFailover_OfAFallbackMovesItsRequestsOn(t *testing.T) {
 		w.expectOutcomes("c-2", api.Outcomes{Served: 4}, false)
 	})
 }
+
+func TestContainment_SkipsAFailoverThatDidNotHelp(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		w.east.Fail("big", sim.Overloaded)
+		w.expect(503, 24, chat("big", temperature))
+		w.run("incidents create --case t-1")
+		w.run("failover big --incident i-1")
+		w.expect(400, 12, chat("big", temperature))
+		replaced := time.Now().Truncate(time.Second)
+		w.follow(w.expectOutcomes("c-1", api.Outcomes{Failed: 12}, true).Action)
+		w.expect(200, 12, chat("big", temperature))
+		w.run("incidents status i-1 contained")
+		var contained time.Time
+		for _, recorded := range fetch(w, ops.Call(ops.GetIncident, "i-1")).Times {
+			if recorded.Name == "contained_at" {
+				contained = recorded.Last().Value
+			}
+		}
+		if contained.Sub(replaced).Abs() > time.Second {
+			t.Errorf("contained at %s, but the second failover began at %s:\n%s", contained, replaced, w.run("incidents show i-1"))
+		}
+	})
+}

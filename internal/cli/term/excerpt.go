@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/words"
 )
 
@@ -44,10 +45,6 @@ func (c *Command) PrintOutcomes(v *api.ChangeDetail) {
 	if v.Before == nil || v.After == nil {
 		return
 	}
-	note := ""
-	if v.OutcomesPartial {
-		note = ", in a partial count"
-	}
-	Row(c, "Before", v.Before.Describe()+note)
-	Row(c, "After", v.After.Describe()+note)
+	Row(c, "Before", change.DescribeOutcomes(v.Before, v.OutcomesPartial))
+	Row(c, "After", change.DescribeOutcomes(v.After, v.OutcomesPartial))
 }

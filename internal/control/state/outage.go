@@ -16,7 +16,8 @@ import (
 var outageEvents = []declared{
 	&Event[outage.Began]{Type: outage.TypeBegan, Text: outage.Began.Describe,
 		Fold: func(s *State, _ ledger.Entry, b outage.Began, _ *order.Order) (func(), error) {
-			return func() { s.Outages = copyWith(s.Outages, b.Model, outage.Record{Began: b}) }, nil
+			record := outage.NewRecord(b, s.Outages[b.Model])
+			return func() { s.Outages = copyWith(s.Outages, b.Model, record) }, nil
 		},
 		Alert: func(_ *State, _ ledger.Entry, b outage.Began) []Alert {
 			if !b.Resumes {

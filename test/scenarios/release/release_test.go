@@ -252,3 +252,17 @@ func TestRelease_LiftWarnsWhileThePromptStillArrives(t *testing.T) {
 		}
 	})
 }
+
+func TestRelease_CountsAreUnknownAfterAllDisksAreLost(t *testing.T) {
+	runShop(t, func(s *shop) {
+		s.Provider.SetVersion("sim-large", "v1")
+		s.send(100, goodPrompt, "Hello")
+		s.Provider.SetVersion("sim-large", "v2")
+		id := s.sendUntilAlert(100, func() { s.send(1, goodPrompt, "sim: decline=0.5 only=sim-large") })
+		s.RollOut(apptest.DefaultConfig)
+		output := s.run("changes show "+id, "An unknown number of requests")
+		if strings.Count(output, "Unknown, because request records are missing") != 2 {
+			s.t.Error("the rows Before and After do not say that their counts are unknown")
+		}
+	})
+}

@@ -259,7 +259,7 @@ func (c *Service) draftRequested(t *topic, b *api.NewNotice, old *notice.Notice)
 		d, err := c.draftReplacement(t, *b, old)
 		return []*draft{d}, err
 	}
-	to, err := t.resolve(b.To, b.Org)
+	to, err := c.resolveRecipients(t, b.To, b.Org)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package notices
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 	"andon/plan"
 )
 
@@ -19,9 +21,9 @@ type addressees struct {
 	public  bool
 }
 
-// resolve returns whom names mean. Without names these are all who were told, except outside audiences.
+// resolveRecipients returns whom names mean. Without names these are all who were told, except outside audiences.
 // org is the customer of the email addresses among the names, or "".
-func (t *topic) resolve(names []string, org string) (to addressees, err error) {
+func (c *Service) resolveRecipients(t *topic, names []string, org string) (to addressees, err error) {
 	var parties []thread.Party
 	for _, name := range names {
 		named, err := t.resolveName(name, org)
@@ -39,7 +41,7 @@ func (t *topic) resolve(names []string, org string) (to addressees, err error) {
 	}
 	to.parties = t.placeInThreads(parties)
 	if len(to.parties) == 0 && !to.public {
-		return to, t.explainNoRecipients()
+		return to, c.explainNoRecipients(t)
 	}
 	return to, nil
 }
@@ -92,13 +94,21 @@ func (t *topic) placeInThreads(parties []thread.Party) (placed []thread.Party) {
 	return placed
 }
 
-func (t *topic) explainNoRecipients() error {
+// findOrgWithoutContact returns a customer that a topic's corrections name or affect and that has no contact, or "".
+func (c *Service) findOrgWithoutContact(t *topic) string {
+	orgs := t.namedOrgs
+	if untold := c.records.untold(t.dir, thread.IDs(t.Restrictions), nil); untold != nil {
+		orgs = slices.Concat(orgs, untold.Names)
+	}
+	return slicesx.Find(orgs, func(org string) bool {
+		return org != "" && !order.ReservedOrg(org) && len(t.dir.listContactsOf(org)) == 0
+	})
+}
+
+func (c *Service) explainNoRecipients(t *topic) error {
 	p := api.NewProblem("invalid_field", "The notice has no recipients. Name an email address, a contact, or an audience that has contacts.")
 	p.Field = "to"
-	org := "NAME"
-	if len(t.namedOrgs) > 0 {
-		org = t.namedOrgs[0]
-	}
+	org := cmp.Or(c.findOrgWithoutContact(t), "NAME")
 	p.Hint = "The customers audience includes only contacts whose organization is affected. To add one: " +
 		words.Command("callers", "contacts", "create", "--org", org, "--email", "ADDRESS")
 	if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return r.Unapplied && !r.Ended }) {

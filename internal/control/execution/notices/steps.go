@@ -94,7 +94,7 @@ func (c *Service) writeStep(ctx context.Context, r *playbook.Run, step *playbook
 			return nil // the answer of the gateways causes another round
 		}
 	}
-	all, err := t.resolve(step.Notice.To, "")
+	all, err := c.resolveRecipients(t, step.Notice.To, "")
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type subject struct {
 	excerpt string   // as in api.CaseEvidence
 	reports []string // the IDs of gateways' signals about tool calls, whose copies are in the ledger
 	change  string
-	outage  *api.Outage
+	outage  *api.Outage // Its Since is the start of the case's first outage, so that it spans every relapse.
 }
 
 // findSubject returns what a case is about. The caller holds no lock.
@@ -63,6 +63,9 @@ func (c *Service) findSubject(op *state.Operator, caseID string) (subject, error
 			return subject{}, api.NewProblem("not_found", incident.DescribeMissing("case", caseID))
 		}
 		found := subject{outage: c.Fleet.ViewOutageOfCase(s, op, caseID)}
+		if found.outage != nil {
+			found.outage.Since = s.FindOutageOfCase(caseID).FirstFrom
+		}
 		var about incident.Subject
 		for _, id := range k.Signals {
 			signal := s.Book().Signal(id)

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -173,10 +174,25 @@ func endExercise(s *state.State, in *incident.Incident, owners map[string]string
 // sinceContained records when the incident was contained, which may have been long before
 // an operator says so.
 func (c *Service) sinceContained(s *state.State, _ *state.Operator, in *incident.Incident, x *incident.StatusChange) error {
-	if f := factsOf(s, in, c.EarliestNow()); x.ContainedAt.IsZero() {
-		x.ContainedAt = f.Since(in)
+	if x.ContainedAt.IsZero() {
+		x.ContainedAt = findContainedAt(s, in, c.EarliestNow())
 	}
 	return nil
+}
+
+// findContainedAt returns since when an incident has been contained, or zero. A failover whose fallback fails, or was
+// failing when the failover ended, counts only if nothing else does.
+func findContainedAt(s *state.State, in *incident.Incident, now time.Time) time.Time {
+	all := factsOf(s, in, now)
+	helpful := all
+	helpful.Corrections = slicesx.Filter(all.Corrections, func(h incident.Held) bool { return !hasFailingFallback(s, h.ID) })
+	return cmp.Or(helpful.Since(in), all.Since(in))
+}
+
+// hasFailingFallback reports whether the last that is known of a correction is that its fallback fails.
+func hasFailingFallback(s *state.State, id string) bool {
+	isAlerting := s.Alert.FailingFallbacks[id] // The alert is recorded sooner than the verdict.
+	return isAlerting || slices.Contains(s.Assessments.Of(id).Last().Doubts, api.DoubtFallbackFailing)
 }
 
 func checkRole(s *state.State, _ *state.Operator, in *incident.Incident, x *incident.RoleChange) error {

@@ -57,7 +57,7 @@ func (p *failoverPlanner) readRequest(request api.FailoverPlanRequest) (err erro
 		return api.BadField("upstream", "No model has an upstream named "+words.QuoteInput(request.Upstream)+".", p.listUpstreams()...)
 	}
 	for _, name := range request.Models {
-		model, err := p.findEntry("models", name)
+		model, err := p.findEntry("models", name, nil)
 		if err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (p *failoverPlanner) readRequest(request api.FailoverPlanRequest) (err erro
 		p.models = all
 	}
 	if request.To != "" {
-		p.to, err = p.findEntry("to", request.To)
+		p.to, err = p.findEntry("to", request.To, p.models)
 	}
 	return err
 }
@@ -85,15 +85,15 @@ func (c *Service) listUpstreams() (names []string) {
 	return slicesx.SortUnique(names)
 }
 
-// findEntry returns the model that a name or an alias in a field refers to.
-func (p *failoverPlanner) findEntry(field, name string) (string, error) {
+// findEntry returns the model that a name or an alias in a field refers to. Its error does not suggest the unfit models.
+func (p *failoverPlanner) findEntry(field, name string, unfit []string) (string, error) {
 	names := p.ModelNamesLocked()
 	found, isKnown, err := names.find(name)
 	switch {
 	case err != nil:
 		return "", err
 	case !isKnown:
-		return "", names.Unknown(field, name)
+		return "", names.reportUnknown(field, name, unfit, nil)
 	case found.Version != "":
 		return "", api.BadField(field, words.QuoteInput(name)+" is a version of "+found.Model+". Use the model's name.", found.Model)
 	}

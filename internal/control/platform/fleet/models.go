@@ -302,11 +302,22 @@ func differ(all []meaning) string {
 
 // Unknown returns the problem for a name that is not a model's.
 func (n *ModelNames) Unknown(field, name string, also ...string) *api.Problem {
+	return n.reportUnknown(field, name, nil, also)
+}
+
+// reportUnknown is Unknown for a field that cannot have some models, as a fallback cannot be the model that it replaces.
+// It suggests none of their names.
+func (n *ModelNames) reportUnknown(field, name string, unfit, also []string) *api.Problem {
+	unfit = slicesx.Map(unfit, n.ModelMeant)
+	isFit := func(other string) bool { return !slices.Contains(unfit, n.ModelMeant(other)) }
+	models := slicesx.Filter(slices.Sorted(maps.Keys(n.Models)), isFit)
+	aliases := slicesx.Filter(slices.Sorted(maps.Keys(n.means)), isFit)
 	p := api.NewProblem("unknown_model", "No gateway serves a model named "+strconv.Quote(api.Short(name))+".")
-	if meant := correction.Nearest(name, slices.Concat(slices.Sorted(maps.Keys(n.Models)), slices.Sorted(maps.Keys(n.means)))); meant != "" {
+	if meant := correction.Nearest(name, slices.Concat(models, aliases)); meant != "" {
 		p.Detail += " Did you mean " + strconv.Quote(meant) + "?"
 	}
-	p.Field, p.Allowed = field, slices.Concat(slices.Sorted(maps.Keys(n.Models)), also)
+	p.Field = field
+	p.Allowed = slices.Concat(models, also)
 	if len(n.others) > 0 && !strings.HasPrefix(field, "fallback") {
 		p.Hint = "Requests for this name are served as " + n.others[0] + ". To match them, use model=" + n.others[0] + " and version=" + api.Short(name) + "."
 	}
@@ -338,6 +349,8 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 		}
 		if !ok && field != "fallback" && c.isAbsentModel(name) {
 			m = correction.ModelName{Model: name}
+		} else if !ok && field == "fallback" && cor.IsFailover() {
+			return names.reportUnknown(field, name, cor.Scope.Models, also)
 		} else if !ok {
 			return names.Unknown(field, name, also...)
 		}

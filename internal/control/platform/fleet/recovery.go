@@ -92,8 +92,9 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 		progress.Obstacle = err.Error()
 	}
 	says := c.describeDiversion(s, v.Model, failover)
+	pause := correction.Duration(max(checker.Interval, progress.Pause)) // It begins only when a test has ended.
 	v.Step = &api.Step{
-		Says:   "Andon tests provider " + v.Provider + " every " + correction.Duration(max(checker.Interval, progress.Pause)).String() + ", and alerts you when it is back",
+		Says:   "Andon tests provider " + v.Provider + " with " + pause.String() + " between tests, and alerts you when it is back",
 		Action: words.ListRequests.New().Flag("model", v.Model),
 	}
 	switch {

@@ -121,8 +121,22 @@ func CompareSetups(before, after Setup, where string, now time.Time) (records []
 const UpperBoundNote = "This is an upper bound. It includes requests whose prompt or version Andon cannot identify, " +
 	"for example because the prompt has varying parts."
 
+// DescribeOutcomes says how the requests on one side of a change ended. isPartial says that records are missing.
+func DescribeOutcomes(side *api.ChangeOutcomes, isPartial bool) string {
+	switch {
+	case !isPartial:
+		return side.Describe()
+	case side.Requests == 0:
+		return "Unknown, because request records are missing"
+	}
+	return side.Describe() + ", in a partial count"
+}
+
 // DescribeReach says who got a change, such as "74 requests from 37 users of 2 customers".
 func DescribeReach(r *api.ChangeReach) string {
+	if r.Requests == 0 && len(r.Missing) > 0 {
+		return "An unknown number of requests, because records are missing"
+	}
 	text := words.Plural(r.Requests, "request")
 	before := " from "
 	if r.Truncated {

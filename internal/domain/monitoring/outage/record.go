@@ -45,8 +45,18 @@ type Record struct {
 	Began
 	EndedAt   time.Time // zero while it lasts
 	Recovered bool
+	FirstFrom time.Time // when the first outage of its case began, which is earlier than Figures.From after a relapse
 
 	FallbackFails bool // see FallbackJudged
+}
+
+// NewRecord returns the record of an outage that begins. previous is the model's last one, if any.
+func NewRecord(b Began, previous Record) Record {
+	record := Record{Began: b, FirstFrom: b.Figures.From}
+	if b.Resumes {
+		record.FirstFrom = previous.FirstFrom
+	}
+	return record
 }
 
 // IsOpen reports whether there is an outage that has not ended. The zero Record is none.

@@ -113,6 +113,8 @@ func (p *Problem) Describe(name string) string {
 		return "Handled by " + name + ", who applied " + p.Correction
 	case p.End == EndAssessed, p.End == EndClosed:
 		return ""
+	case p.End == EndServed: // Nobody needs to be paged, but the outage goes on.
+		return "Mitigated, because " + p.DescribeEnd()
 	case p.State == ProblemOver:
 		return "Over, because " + p.DescribeEnd()
 	case p.State == ProblemAcknowledged && p.Correction != "":

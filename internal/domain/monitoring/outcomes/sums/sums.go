@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/timex"
@@ -43,8 +44,11 @@ type Row struct {
 	IsLegacy bool // An older gateway has reported it, so it has no facts but the result.
 }
 
-// HasFailed reports whether the provider has failed or rejected the requests, or has left them waiting.
-func (r *Row) HasFailed() bool { return isFailure(r.Result) }
+// HasFailed reports whether the requests ended with an error that no operator has intended: the provider has failed or
+// rejected them or has left them waiting, or a gateway's shutdown has ended them.
+func (r *Row) HasFailed() bool {
+	return isFailure(r.Result) || r.Result == outcomes.Refused && r.Error.Code == explain.CodeShuttingDown
+}
 
 // FindAskedEntry returns the entry that the callers have asked for.
 func (r *Row) FindAskedEntry() string { return cmp.Or(r.Move.From, r.Entry) }
@@ -66,17 +70,26 @@ type Sums struct {
 func (s *Sums) AddToTotal(r Row) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.total.add(&r)
+	s.addToTotalLocked(r)
 	if r.Result == outcomes.Refused && r.Error.Code == outcomes.CodeUnlisted {
 		s.addUnlistedLocked(&r)
 	}
+}
+
+// addToTotalLocked counts requests for the whole installation. Only there is a shutdown a failure, because it says
+// nothing about a deployment.
+func (s *Sums) addToTotalLocked(r Row) {
+	if r.HasFailed() {
+		r.Result = outcomes.Failed
+	}
+	s.total.add(&r)
 }
 
 // Add counts requests of a deployment that have ended. During an outage, their waits do not count as usual ones.
 func (s *Sums) Add(r Row, hasOutage bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.total.add(&r)
+	s.addToTotalLocked(r)
 	if r.Route.API == "" && !r.IsLegacy {
 		return
 	}
