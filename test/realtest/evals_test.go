@@ -15,9 +15,10 @@ import (
 )
 
 // Both versions are the same weights. The fixed one runs with a grammar that only lets it write digits, commas and
-// spaces, so it cannot name the city.
+// spaces, so it cannot name the city. The grammar ends each response before max_tokens, because a response that is
+// cut off does not count as a pass.
 func TestLlamaCpp_EvalWith59Runs(t *testing.T) {
-	fixed := startLlama(t, "--alias", "smol-2", "--grammar", `root ::= [0-9, ]{40}`)
+	fixed := startLlama(t, "--alias", "smol-2", "--grammar", `root ::= [0-9, ]{30}`)
 	faulty := startLlama(t, "--alias", "smol-1", "--temp", "0")
 	secondServer := fmt.Sprintf("    - {name: previous, wire: openai, server: llama.cpp, base_url: 'http://%s/v1'}\n", faulty)
 	config := pageBlock(t, "self-hosted.md", "llama.cpp", "127.0.0.1:8000", fixed, "  models:\n", secondServer+"  models:\n")
