@@ -61,10 +61,10 @@ func (n *node) serveHealth(w http.ResponseWriter, r *http.Request) {
 	json.MarshalWrite(w, api.Health{Status: "ok", Revision: n.revision.Load(), Standby: true})
 }
 
-// findOutage returns why a stop that is sent to this node reaches no leader. A leader reports its own problems.
+// findOutage returns why a stop that is sent to this node cannot be written, or reaches no leader.
 func (n *node) findOutage(ctx context.Context) alerts.Outage {
 	if n.router.Leads() {
-		return alerts.Outage{}
+		return n.findRefusedWrites()
 	}
 	if _, err := n.pingLeader(ctx); err == nil || n.router.Leads() {
 		return alerts.Outage{}
@@ -82,6 +82,19 @@ func (n *node) findOutage(ctx context.Context) alerts.Outage {
 		Began: name + " cannot reach a leader, so stops and other commands that are sent to it fail. Check control.advertise and the network, and try another control plane." + adviceEmergency,
 		Ended: name + " accepts commands again.",
 	}
+}
+
+// findRefusedWrites returns an outage while this node leads and cannot write to the ledger.
+func (n *node) findRefusedWrites() alerts.Outage {
+	l := n.leading.Load()
+	if l == nil { // An interim term has no control plane yet.
+		return alerts.Outage{}
+	}
+	storage := l.control.Storage()
+	if storage.Writable {
+		return alerts.Outage{}
+	}
+	return alerts.UnwritableOutage(storage.Problem)
 }
 
 // findStartFailure returns an outage while the gateway runs without the control plane of its process.

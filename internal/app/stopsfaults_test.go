@@ -92,6 +92,22 @@ func TestCluster_OutageIsReported(t *testing.T) {
 		link.Restore()
 		p.start().eventually("the alert ends", pages.got("over alarm:no_database"))
 	})
+	t.Run("the database refuses writes, and then the term ends", func(t *testing.T) {
+		t.Parallel()
+		database := pgtest.URL(t)
+		p := newPlane(t, database)
+		pages := p.addAlarmInbox()
+		p.start().awaitHealth(200)
+		pgtest.Exec(t, database, `ALTER TABLE andon_entry ADD CONSTRAINT refuse CHECK (false) NOT VALID;
+			ALTER TABLE andon_file ADD CONSTRAINT refuse CHECK (false) NOT VALID`)
+		if status := p.request("POST", "/api/v1/keys", `{"org":"acme"}`, nil); status < 500 {
+			t.Fatalf("a command got the status %d", status)
+		}
+		p.eventually("the team is alerted", pages.got("alarm:cannot_write"))
+		p.stop()
+		pgtest.Exec(t, database, "ALTER TABLE andon_entry DROP CONSTRAINT refuse; ALTER TABLE andon_file DROP CONSTRAINT refuse")
+		p.start().eventually("the alert ends", pages.got("over alarm:cannot_write"))
+	})
 	t.Run("the standby cannot reach the leader", func(t *testing.T) {
 		t.Parallel()
 		database := pgtest.URL(t)

@@ -52,7 +52,8 @@ func (c *Service) watchStorage(ctx context.Context, e *destination) {
 			continue
 		}
 		s, now := c.Storage(), c.Cfg.Now().UTC().Round(0)
-		unwritable.update(!s.Writable, s.Problem, now)
+		isOnlyControlPlane := c.Cfg.Term == 0 // See UnwritableOutage for the others.
+		unwritable.update(!s.Writable && isOnlyControlPlane, s.Problem, now)
 		enough := uint64(core.LowDiskSpace)
 		if lowSpace.open {
 			enough += spaceMargin
@@ -70,6 +71,12 @@ func (c *Service) watchStorage(ctx context.Context, e *destination) {
 			wait = min(2*wait, maxStorageRetry)
 		}
 	}
+}
+
+// UnwritableOutage is the outage of a leader that cannot write to PostgreSQL. An OutageWatch has to report it, because
+// the term often ends first, and the database cannot tell the next leader that the alert is open.
+func UnwritableOutage(problem string) Outage {
+	return Outage{Key: keyUnwritable, Began: problem, Ended: "The control plane accepts commands again."}
 }
 
 // rememberOpenAlerts stores whether the endpoint has an alert that must be ended after a restart.
