@@ -29,6 +29,7 @@ func (c *Config) Warnings() []error {
 				k.fail(fmt.Sprintf("%s.versions[%d].version", at, j), fmt.Sprintf("%q is already the current version of %s. List only its other versions here", v.Version, m.Name))
 			}
 		}
+		k.warnOfMislabeledVersions(m, at)
 	}
 	k.warnOfSellers()
 	k.warnOfMissingPrices()
@@ -43,6 +44,20 @@ func (c *Config) Warnings() []error {
 	k.warnOfCluster()
 	k.warnOfRequests()
 	return append(k.errs, c.strays...)
+}
+
+// warnOfMislabeledVersions warns of each version of a model whose upstream_model is the name of another of its versions.
+func (k *checker) warnOfMislabeledVersions(m *settings.Model, at string) {
+	check := func(at, version, upstreamModel string) {
+		if m.IsMislabeled(version, upstreamModel) {
+			k.fail(at+".upstream_model", fmt.Sprintf("version %s asks the provider for %s, which is another version of %s, "+
+				"so the corrections on both apply to it. Correct version or upstream_model", version, upstreamModel, m.Name))
+		}
+	}
+	check(at, m.Version, m.UpstreamModel)
+	for i, v := range m.Versions {
+		check(fmt.Sprintf("%s.versions[%d]", at, i), v.Version, v.UpstreamModel)
+	}
 }
 
 // warnOfGuardCategories warns about each category that its detector's guard model does not have.

@@ -49,6 +49,33 @@ func TestWarningsNameThePlace(t *testing.T) {
 	}
 }
 
+func TestWarnings_NameAMislabeledVersion(t *testing.T) {
+	const file = `gateway:
+  upstreams: [{name: o, wire: openai, base_url: "https://o.example"}]
+  models:
+    - {name: big, upstream: o, version: big-4, upstream_model: big-2, versions: [{version: big-2}]}
+    - {name: mid, upstream: o, version: mid-4, upstream_model: mid-4, versions: [{version: mid-2, upstream_model: mid-4}]}
+    - {name: mini, upstream: o, version: mini-4, upstream_model: blue, versions: [{version: mini-2, upstream_model: green}]}
+`
+	c, err := Load(Options{File: write(t, file), Lookup: env()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{
+		"gateway.models[0].upstream_model: version big-4 asks the provider for big-2",
+		"gateway.models[1].versions[0].upstream_model: version mid-2 asks the provider for mid-4",
+	}
+	got := c.Warnings()
+	if len(got) != len(want) {
+		t.Fatalf("%v", errors.Join(got...))
+	}
+	for i := range want {
+		if !wordstest.Contains(got[i].Error(), want[i]) {
+			t.Errorf("%s\nwant %s", got[i], want[i])
+		}
+	}
+}
+
 // TestAVariableInAnotherFormIsRefused checks that a variable written in a wrong form is an
 // error that shows the right form.
 func TestAVariableInAnotherFormIsRefused(t *testing.T) {

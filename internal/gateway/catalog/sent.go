@@ -90,7 +90,7 @@ func (k *Catalog) coverUnlabeled(cor *correction.Correction) *correction.Correct
 func (k *Catalog) describeMislabeled() string {
 	for _, m := range k.Models {
 		for _, v := range m.ListConfigured() {
-			if v.Version != "" && v.sentVersion == v.UpstreamModel && m.HasVersion(v.sentVersion) {
+			if v.sentVersion == v.UpstreamModel && m.IsMislabeled(v.Version, v.UpstreamModel) {
 				return fmt.Sprintf("version %s of %s has the upstream_model %s, which is another of its versions, so the corrections on both apply",
 					v.Version, m.Name, v.sentVersion)
 			}

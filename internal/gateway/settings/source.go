@@ -45,6 +45,15 @@ func (g *Gateway) Sources(m *Model) (sources []order.ModelSource) {
 	return sources
 }
 
+// IsMislabeled reports whether one of the entry's versions has another of them as its upstream_model.
+func (m *Model) IsMislabeled(version, upstreamModel string) bool {
+	if version == "" || upstreamModel == "" || upstreamModel == version || upstreamModel == m.Name {
+		return false
+	}
+	isListed := slices.ContainsFunc(m.Versions, func(v Version) bool { return v.Version == upstreamModel })
+	return isListed || upstreamModel == m.Version
+}
+
 // SameModel reports whether callers of two entries get the same model from the same server.
 func (g *Gateway) SameModel(a, b *Model) bool {
 	ofB := g.Sources(b)

@@ -267,7 +267,11 @@ func (p *planner) listNeighbors(wire string, s subject) iter.Seq2[string, iter.S
 			offer(d.neighborLabel, near...)
 		}
 		if len(scope.Versions) > 0 {
-			offer("another version", onModels(s, p.otherTargets)...)
+			mislabeled, others := p.splitOtherVersions()
+			for _, t := range mislabeled {
+				offer("version "+t.version+", whose upstream_model wrongly names a restricted version", onModels(s, []target{t})...)
+			}
+			offer("another version", onModels(s, others)...)
 		} else {
 			offer("another model", onModels(s, p.otherTargets)...)
 		}
@@ -287,6 +291,19 @@ func (p *planner) listNeighbors(wire string, s subject) iter.Seq2[string, iter.S
 			}
 		}
 	}
+}
+
+// splitOtherVersions separates the targets outside the scope that ask their provider for a version inside it. Gateways
+// restrict them too, and the operator has to learn that the configuration is at fault, not the correction.
+func (p *planner) splitOtherVersions() (mislabeled, others []target) {
+	for _, t := range p.otherTargets {
+		if slices.ContainsFunc(p.targets, t.sendsSameAs) {
+			mislabeled = append(mislabeled, t)
+		} else {
+			others = append(others, t)
+		}
+	}
+	return mislabeled, others
 }
 
 // These are the results of measureMasking. A higher value hides more of what the probed correction does.

@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/probe/call"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -81,6 +82,21 @@ func listTargets(g *Gateway, s *correction.Scope) (all []target) {
 		}
 	}
 	return slices.Concat(all, versions, unlisted)
+}
+
+// sendsSameAs reports whether two versions of one entry ask the same server for the same name.
+func (t *target) sendsSameAs(other target) bool {
+	return t.entry == other.entry && slicesx.Overlap(t.listSources(), other.listSources())
+}
+
+// listSources returns the IDs of the target's sources. Older gateways report none.
+func (t *target) listSources() (ids []string) {
+	for _, source := range t.entry.Sources {
+		if cmp.Or(source.Version, t.entry.Current) == t.version {
+			ids = append(ids, source.ID)
+		}
+	}
+	return ids
 }
 
 // describeModel sets the fields of q that say which model it asks for.
