@@ -10,7 +10,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -417,9 +416,9 @@ func TestRenewal(t *testing.T) {
 		if status, _ := renew(nil, nil); status != 403 {
 			t.Errorf("without a certificate: %d", status)
 		}
-		other, err := credential.LoadOrCreateCA(filepath.Join(t.TempDir(), "other"), "other", time.Now)
+		other, err := credential.OpenAuthorities(new(store.Memory), new(store.Memory), "other", time.Now)
 		must(t, err)
-		_, forged, err := other.Issue(credential.Identity{Role: credential.RoleGateway, Name: "gw-2", ID: "cr-1"}, key.Public(), nil)
+		_, forged, err := other.Current().Issue(credential.Identity{Role: credential.RoleGateway, Name: "gw-2", ID: "cr-1"}, key.Public(), nil)
 		must(t, err)
 		if status, _ := renew(forged, key); status != 0 {
 			t.Errorf("a certificate of another authority: %d", status)

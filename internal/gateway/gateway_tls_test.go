@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -15,16 +14,18 @@ import (
 
 	creds "andon/internal/lib/credential"
 
+	"andon/internal/lib/store"
 	"andon/internal/lib/testx/bubble"
 )
 
 // protected configures TLS for a gateway's listener, and returns a client for it.
 func protected(t testing.TB) (change func(*Config), client func(two bool) *http.Client) {
 	t.Helper()
-	ca, err := creds.LoadOrCreateCA(filepath.Join(t.TempDir(), "ca"), "test", time.Now)
+	authorities, err := creds.OpenAuthorities(new(store.Memory), new(store.Memory), "test", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
+	ca := authorities.Current()
 	from, err := creds.NewIssued(ca, creds.Identity{Role: creds.RoleGateway, Name: "gw-1"}, []string{"127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)

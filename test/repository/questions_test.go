@@ -13,7 +13,6 @@ const askingFile = "internal/control/platform/fleet/question.go"
 // askingMethods are the methods of the bus that wait for replies.
 var askingMethods = []string{
 	"andon/internal/lib/bus.Bus.Gather",
-	"andon/internal/lib/bus.Bus.GatherWanted",
 	"andon/internal/lib/bus.Bus.Request",
 }
 

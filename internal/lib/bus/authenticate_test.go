@@ -207,7 +207,7 @@ func TestAnswersCarryTheNameOfWhoAnswers(t *testing.T) {
 		}
 		subscribe(t, b, "x.ask", func(m bus.Msg) { m.Respond([]byte("from " + name)) })
 	}
-	got, err := g.control.Gather(ctx(t), "x.ask", nil, 2)
+	got, err := g.control.Gather(ctx(t), "x.ask", nil, 2, wantAll)
 	if err != nil || len(got) != 2 {
 		t.Fatalf("%v %v", got, err)
 	}
@@ -465,7 +465,7 @@ func TestNobodyCrowdsOutOthers(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	answers, err := g.control.Gather(ctx, "x.ask", nil, 2)
+	answers, err := g.control.Gather(ctx, "x.ask", nil, 2, wantAll)
 	if err != nil || len(answers) != 2 || answers[0].From == answers[1].From {
 		t.Errorf("%v, %v", answers, err)
 	}
@@ -505,7 +505,7 @@ func TestTheSharedTokenHearsNoAnswers(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if answers, err := g.control.Gather(ctx, "x.ask", nil, 1); err != nil || len(answers) != 1 {
+	if answers, err := g.control.Gather(ctx, "x.ask", nil, 1, wantAll); err != nil || len(answers) != 1 {
 		t.Fatal(answers, err)
 	}
 	if _, err := b.Request(ctx, "x.beat", nil); err != nil {

@@ -332,13 +332,8 @@ func (b *Bus) request(ctx context.Context, subject string, data []byte) ([]byte,
 // Gather sends a request and collects up to max responses until ctx ends; the end of ctx is
 // not an error. max must be at least 1. If no one is subscribed, it returns no responses and
 // no error. Of clients that connected with a name only the first response counts, so that one
-// client cannot displace the others.
-func (b *Bus) Gather(ctx context.Context, subject string, data []byte, max int) ([]Answer, error) {
-	return b.GatherWanted(ctx, subject, data, max, func(Answer) bool { return true })
-}
-
-// GatherWanted is like Gather, but ignores the responses for which isWanted returns false.
-func (b *Bus) GatherWanted(ctx context.Context, subject string, data []byte, max int, isWanted func(Answer) bool) ([]Answer, error) {
+// client cannot displace the others. It ignores the responses for which isWanted returns false.
+func (b *Bus) Gather(ctx context.Context, subject string, data []byte, max int, isWanted func(Answer) bool) ([]Answer, error) {
 	inbox := b.nc.NewInbox()
 	came := make(chan *nats.Msg, min(max, 1<<14)+1<<10) // responses beyond its size are lost, like any message; responses can come in parts
 	for _, s := range []string{inbox, inbox + ".*"} {   // the second is for clients that connected with a name

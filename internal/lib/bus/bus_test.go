@@ -152,16 +152,18 @@ func TestRequestEndsWithItsContext(t *testing.T) {
 	})
 }
 
+func wantAll(bus.Answer) bool { return true }
+
 func TestGather(t *testing.T) {
 	each(t, func(t *testing.T, w world) {
 		a := w.connect(t, "a")
-		if got, err := a.Gather(ctx(t), "andon.explain", nil, 1); err != nil || len(got) != 0 {
+		if got, err := a.Gather(ctx(t), "andon.explain", nil, 1, wantAll); err != nil || len(got) != 0 {
 			t.Fatalf("without a subscriber: %q, %v", got, err)
 		}
 		for i := range 3 {
 			subscribe(t, w.connect(t, "gw"), "andon.explain", func(m bus.Msg) { m.Respond(fmt.Append(nil, i)) })
 		}
-		got, err := a.Gather(ctx(t), "andon.explain", nil, 3)
+		got, err := a.Gather(ctx(t), "andon.explain", nil, 3, wantAll)
 		if err != nil || len(got) != 3 {
 			t.Fatalf("%q, %v", got, err)
 		}
@@ -169,7 +171,7 @@ func TestGather(t *testing.T) {
 		// far.
 		for d := 200 * time.Millisecond; ; d *= 2 {
 			c, cancel := context.WithTimeout(t.Context(), d)
-			got, err = a.Gather(c, "andon.explain", nil, 4)
+			got, err = a.Gather(c, "andon.explain", nil, 4, wantAll)
 			cancel()
 			if err == nil && len(got) == 3 {
 				break

@@ -49,7 +49,7 @@ func TestLargeAnswersThroughAServerWithItsDefaults(t *testing.T) {
 			t.Fatalf("%d bytes, %v", len(got), err)
 		}
 	}
-	all, err := a.Gather(ctx(t), "andon.all", nil, 3)
+	all, err := a.Gather(ctx(t), "andon.all", nil, 3, wantAll)
 	if err != nil || len(all) != 3 {
 		t.Fatalf("%d answers, %v", len(all), err)
 	}

@@ -2,7 +2,6 @@ package clickhouse
 
 import (
 	"encoding/binary"
-	"math"
 )
 
 // Encoder writes rows in the RowBinary format: each column in order, without separators. The zero value is empty.
@@ -54,9 +53,6 @@ func (e *Encoder) AddBool(value bool) {
 	}
 }
 
-// AddFloat64 writes a Float64.
-func (e *Encoder) AddFloat64(value float64) { e.AddUint64(math.Float64bits(value)) }
-
 // AddUint8 writes a UInt8.
 func (e *Encoder) AddUint8(value uint8) { e.data = append(e.data, value) }
 
@@ -68,15 +64,6 @@ func (e *Encoder) AddUint32(value uint32) { e.data = binary.LittleEndian.AppendU
 
 // AddUint64 writes a UInt64.
 func (e *Encoder) AddUint64(value uint64) { e.data = binary.LittleEndian.AppendUint64(e.data, value) }
-
-// AddInt8 writes an Int8.
-func (e *Encoder) AddInt8(value int8) { e.AddUint8(uint8(value)) }
-
-// AddInt16 writes an Int16.
-func (e *Encoder) AddInt16(value int16) { e.AddUint16(uint16(value)) }
-
-// AddInt32 writes an Int32.
-func (e *Encoder) AddInt32(value int32) { e.AddUint32(uint32(value)) }
 
 // AddInt64 writes an Int64.
 func (e *Encoder) AddInt64(value int64) { e.AddUint64(uint64(value)) }

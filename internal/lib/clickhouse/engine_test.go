@@ -46,6 +46,15 @@ func selectTexts(t *testing.T, client *clickhouse.Client, query clickhouse.Query
 	return texts
 }
 
+// newTextTable returns a table with the one column "value".
+func newTextTable(name string, values []string) clickhouse.Table {
+	var rows clickhouse.Encoder
+	for _, value := range values {
+		rows.AddText(value)
+	}
+	return clickhouse.Table{Name: name, Structure: "value String", Rows: rows.Bytes()}
+}
+
 func TestEngine_HostileTextStaysText(t *testing.T) {
 	t.Parallel()
 	client := clickhousetest.Connect(t, clickhousetest.New(t).URL)
@@ -58,7 +67,7 @@ func TestEngine_HostileTextStaysText(t *testing.T) {
 	}
 	for _, query := range []clickhouse.Query{
 		{SQL: "SELECT arrayJoin({texts:Array(String)})", Params: clickhouse.Params{"texts": texts}},
-		{SQL: "SELECT value FROM texts WHERE value NOT IN excluded", Tables: []clickhouse.Table{clickhouse.StringTable("texts", texts), clickhouse.StringTable("excluded", nil)}},
+		{SQL: "SELECT value FROM texts WHERE value NOT IN excluded", Tables: []clickhouse.Table{newTextTable("texts", texts), newTextTable("excluded", nil)}},
 	} {
 		if got := selectTexts(t, client, query); !slices.Equal(got, texts) {
 			t.Errorf("%s returned %q", query.SQL, got)
@@ -98,14 +107,13 @@ func TestEngine_InsertWithLostResponse(t *testing.T) {
 	t.Parallel()
 	db := clickhousetest.New(t)
 	client := clickhousetest.Connect(t, db.URL)
-	clickhousetest.Exec(t, client, `CREATE TABLE t (a Int8, b Int16, c Int32, d Int64, e Float64, f Bool, g FixedString(2),
+	clickhousetest.Exec(t, client, `CREATE TABLE t (a UInt8, b UInt16, c UInt32, d Int64, f Bool, g FixedString(2),
 		h LowCardinality(String), i Array(String)) ENGINE = MergeTree ORDER BY a`)
 	var rows clickhouse.Encoder
-	rows.AddInt8(-1)
-	rows.AddInt16(-2)
-	rows.AddInt32(-3)
+	rows.AddUint8(1)
+	rows.AddUint16(2)
+	rows.AddUint32(3)
 	rows.AddInt64(-4)
-	rows.AddFloat64(0.5)
 	rows.AddBool(true)
 	rows.AddFixed([]byte("de"))
 	rows.AddBytes([]byte("acme"))
@@ -116,11 +124,12 @@ func TestEngine_InsertWithLostResponse(t *testing.T) {
 		t.Fatalf("the insert returned %v", err)
 	}
 	var got []any
-	err = client.Select(t.Context(), clickhouse.Query{SQL: "SELECT * FROM t WHERE a + b + c + d + e = -9.5"}, func(row *clickhouse.Row) error {
-		got = append(got, row.Int8(), row.Int16(), row.Int32(), row.Int64(), row.Float64(), row.Bool(), string(row.Fixed(2)), row.Text(), row.Texts())
+	err = client.Select(t.Context(), clickhouse.Query{SQL: "SELECT *, toInt32(d), d / 8 FROM t WHERE a + b + c + d = 2"}, func(row *clickhouse.Row) error {
+		got = append(got, row.Uint8(), row.Uint16(), row.Uint32(), row.Int64(), row.Bool(), string(row.Fixed(2)), row.Text(), row.Texts())
+		got = append(got, row.Int32(), row.Float64())
 		return nil
 	})
-	want := []any{int8(-1), int16(-2), int32(-3), int64(-4), 0.5, true, "de", "acme", listHostileTexts()}
+	want := []any{uint8(1), uint16(2), uint32(3), int64(-4), true, "de", "acme", listHostileTexts(), int32(-4), -0.5}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %#v, %v", got, err)
 	}

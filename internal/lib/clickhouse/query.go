@@ -42,15 +42,6 @@ type Table struct {
 	Rows      []byte // in RowBinary
 }
 
-// StringTable returns a table with the one column "value", for a condition such as "id IN name".
-func StringTable(name string, values []string) Table {
-	var rows Encoder
-	for _, value := range values {
-		rows.AddText(value)
-	}
-	return Table{Name: name, Structure: "value String", Rows: rows.Bytes()}
-}
-
 // buildRequest returns the HTTP request of a statement. The body has the rows or the tables, or else the SQL.
 func (q Query) buildRequest(ctx context.Context, target address, options url.Values, rows io.Reader) (*http.Request, error) {
 	options.Set("database", target.database)

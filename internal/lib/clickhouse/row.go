@@ -130,12 +130,6 @@ func (r *Row) Uint32() uint32 { return binary.LittleEndian.Uint32(r.Fixed(4)) }
 // Uint64 reads a UInt64.
 func (r *Row) Uint64() uint64 { return binary.LittleEndian.Uint64(r.Fixed(8)) }
 
-// Int8 reads an Int8.
-func (r *Row) Int8() int8 { return int8(r.Uint8()) }
-
-// Int16 reads an Int16.
-func (r *Row) Int16() int16 { return int16(r.Uint16()) }
-
 // Int32 reads an Int32.
 func (r *Row) Int32() int32 { return int32(r.Uint32()) }
 

@@ -17,7 +17,6 @@ import (
 	"math/big"
 	"net"
 	"net/url"
-	"path/filepath"
 	"time"
 
 	"andon/internal/lib/keyfile"
@@ -39,22 +38,9 @@ type CA struct {
 	now  func() time.Time
 }
 
-// LoadOrCreateCA reads the authority from file, or creates one for the installation called
-// name. The file is durable and readable only by its owner; a file that others can read is an
-// error. If two callers create one at once, both get the same. The certificate is also written
-// to a file that ends in .crt, for clients.
-func LoadOrCreateCA(file, name string, now func() time.Time) (*CA, error) {
-	files, base := store.Dir(filepath.Dir(file)), filepath.Base(file)
-	ca, err := loadOrCreate(files, base, name, now)
-	if err == nil {
-		err = ca.ended(file)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return ca, store.WriteIfChanged(files, base+".crt", ca.PEM())
-}
-
+// loadOrCreate reads the authority from a file, or creates one for the installation called name. The file is durable
+// and readable only by its owner, and a file that others can read is an error. If two callers create one at once, both
+// get the same.
 func loadOrCreate(files store.Store, file, name string, now func() time.Time) (*CA, error) {
 	ca, err := loadCA(files, file, now)
 	if errors.Is(err, store.ErrNotFound) {

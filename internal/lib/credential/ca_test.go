@@ -8,7 +8,6 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -25,7 +24,7 @@ func issueLeaf(t testing.TB, ca *CA, id Identity, hosts ...string) (*x509.Certif
 	return leaf, text
 }
 
-func TestLoadOrCreateCA_NeedsOneKeyWithItsCertificate(t *testing.T) {
+func TestOpenAuthorities_NeedsOneKeyWithItsCertificate(t *testing.T) {
 	t.Parallel()
 	ca := newCA(t, nil)
 	key, err := encodeKey(ca.key)
@@ -44,7 +43,9 @@ func TestLoadOrCreateCA_NeedsOneKeyWithItsCertificate(t *testing.T) {
 		{"not an authority", slices.Concat(leafKey, certPEM(leaf.Raw)), incomplete},
 		{"damaged certificate", slices.Concat(key, certPEM([]byte("damaged"))), "cannot be parsed"},
 	} {
-		_, err := LoadOrCreateCA(writeTempFile(t, tc.content), "acme", time.Now)
+		dir := t.TempDir()
+		mustSucceed(t, store.Dir(dir).Write(currentFile, tc.content))
+		_, err := openCA(dir, time.Now)
 		expectError(t, tc.name, err, tc.want)
 	}
 }
@@ -52,14 +53,10 @@ func TestLoadOrCreateCA_NeedsOneKeyWithItsCertificate(t *testing.T) {
 func TestExpiredAuthorityIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	file := filepath.Join(dir, currentFile)
-	_, err := LoadOrCreateCA(file, "acme", time.Now)
+	_, err := openCA(dir, time.Now)
 	mustSucceed(t, err)
-	later := func() time.Time { return time.Now().Add(caLife + time.Hour) }
-	_, err = LoadOrCreateCA(file, "acme", later)
-	expectError(t, "one authority", err, "expired on")
-	_, err = OpenAuthorities(store.Dir(dir), new(store.Memory), "acme", later)
-	expectError(t, "all authorities", err, "expired on")
+	_, err = openCA(dir, func() time.Time { return time.Now().Add(caLife + time.Hour) })
+	expectError(t, "an expired authority", err, "expired on")
 }
 
 func TestIssue_OnlyACredentialAuthenticatesAClient(t *testing.T) {

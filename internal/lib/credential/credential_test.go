@@ -15,14 +15,24 @@ import (
 	"pgregory.net/rapid"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
+
+// openCA returns the current authority of a data folder.
+func openCA(dir string, now func() time.Time) (*CA, error) {
+	all, err := OpenAuthorities(store.Dir(dir), new(store.Memory), "acme", now)
+	if err != nil {
+		return nil, err
+	}
+	return all.Current(), nil
+}
 
 func newCA(t *testing.T, now func() time.Time) *CA {
 	t.Helper()
 	if now == nil {
 		now = time.Now
 	}
-	ca, err := LoadOrCreateCA(filepath.Join(t.TempDir(), "ca"), "test", now)
+	ca, err := openCA(t.TempDir(), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,12 +40,13 @@ func newCA(t *testing.T, now func() time.Time) *CA {
 }
 
 func TestTheAuthorityIsMadeOnce(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "ca")
+	dir := t.TempDir()
+	file := filepath.Join(dir, currentFile)
 	prints := make([]string, 16)
 	var wg sync.WaitGroup
 	for i := range prints {
 		wg.Go(func() {
-			ca, err := LoadOrCreateCA(file, "test", time.Now)
+			ca, err := openCA(dir, time.Now)
 			if err != nil {
 				t.Error(err)
 				return
@@ -66,7 +77,7 @@ func TestTheAuthorityIsMadeOnce(t *testing.T) {
 	if err := os.Chmod(file, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LoadOrCreateCA(file, "test", time.Now); err == nil || !strings.Contains(err.Error(), "chmod 600") {
+	if _, err := openCA(dir, time.Now); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Errorf("a key that others can read was taken: %v", err)
 	}
 	for _, damage := range []string{"", "nonsense", string(public)} {
@@ -74,7 +85,7 @@ func TestTheAuthorityIsMadeOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		os.Chmod(file, 0o600)
-		if _, err := LoadOrCreateCA(file, "test", time.Now); err == nil {
+		if _, err := openCA(dir, time.Now); err == nil {
 			t.Errorf("a damaged authority was taken, or replaced: %q", damage)
 		}
 	}

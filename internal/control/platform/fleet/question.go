@@ -153,7 +153,7 @@ func (c *Service) gatherReplies(ctx context.Context, q *Question, data []byte, g
 		subject = order.Named(subject, q.To)
 	}
 	replies := map[string][]byte{}
-	_, err := c.Cfg.Bus.GatherWanted(ctx, subject, data, len(gateways), func(a bus.Answer) bool {
+	_, err := c.Cfg.Bus.Gather(ctx, subject, data, len(gateways), func(a bus.Answer) bool {
 		gateway := q.To
 		if gateway == "" {
 			claimed, _ := claimedBy(a.Data) // A reply that cannot be parsed becomes a gap later.
