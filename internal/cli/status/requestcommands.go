@@ -99,6 +99,7 @@ For a public report, the search starts from the request that the reporter named.
 	o := addRequestFlags(cmd, "since org by common common-text text-file incident make-list reason limit")
 	cmd.Flags().Lookup("since").Usage += " (default: 7d)"
 	cmd.Flags().Lookup("org").Usage = "only callers of this organization"
+	cmd.Flags().Lookup("limit").DefValue = "100" // Without the flag, a search uses the control plane's limit.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.like.Like.Like != "" || o.like.textFile != "" {
 			return c.listRequests(cmd, args, o)
