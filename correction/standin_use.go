@@ -34,8 +34,8 @@ func (c *Correction) IsNegligible() bool {
 // similar ones: wide, superscript, circled and invisible characters. A use case that has one
 // could be any.
 const likeASCII = `[\p{Cf}\x{80}-\x{a0}\x{aa}\x{b2}-\x{ba}\x{df}\x{132}\x{133}\x{17f}\x{1c7}-\x{1cc}\x{1f1}-\x{1f3}\x{2b0}-\x{2ff}\x{34f}\x{37e}\x{115f}\x{1160}\x{1680}` +
-	`\x{17b4}\x{17b5}\x{180b}-\x{180f}\x{1d00}-\x{1dbf}\x{1e9e}\x{1fef}\x{2000}-\x{2c7d}\x{3000}\x{3164}\x{3200}-\x{33ff}\x{a7f2}-\x{a7f4}\x{fb00}-\x{fb29}` +
-	`\x{fe00}-\x{fe6f}\x{ff01}-\x{ff5e}\x{ffa0}\x{fff0}-\x{ffff}\x{107a5}\x{1d400}-\x{1d7ff}\x{1f100}-\x{1f1ff}\x{1fbf0}-\x{1fbf9}\x{e0000}-\x{e0fff}]`
+	`\x{17b4}\x{17b5}\x{180b}-\x{180f}\x{1d00}-\x{1dbf}\x{1e9e}\x{1fef}\x{2000}-\x{2c7d}\x{3000}\x{3164}\x{3200}-\x{33ff}\x{a7f1}-\x{a7f4}\x{fb00}-\x{fb29}` +
+	`\x{fe00}-\x{fe6f}\x{ff01}-\x{ff5e}\x{ffa0}\x{fff0}-\x{ffff}\x{107a5}\x{1ccd6}-\x{1ccf9}\x{1d400}-\x{1d7ff}\x{1f100}-\x{1f1ff}\x{1fbf0}-\x{1fbf9}\x{e0000}-\x{e0fff}]`
 
 // withoutUses matches use cases by expressions that cover all spellings with the same FoldUse.
 func withoutUses(c *Correction) (beyond string) {
