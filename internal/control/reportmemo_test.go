@@ -109,7 +109,7 @@ func TestMemo_ReportsStayTheSameAsWithoutIt(t *testing.T) {
 			w.clock.advance(time.Minute)
 			path, body := pickLateChange(random, records, n)
 			if status := w.do("POST", apiRoot+path, body, nil).StatusCode; status >= 500 {
-				t.Fatalf("%s: status %d", path, status)
+				t.Fatalf("%s: status %d\n%s", path, status, w.logs)
 			}
 		}
 	})

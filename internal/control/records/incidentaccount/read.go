@@ -31,11 +31,17 @@ var outsider = incident.Reader{ID: "anyone"}
 // Read returns the account of an incident and of those that were merged with it. It is empty if there is no such
 // incident. op is nil if Andon itself reads.
 func Read(s *state.State, gateways *fleet.Service, op *state.Operator, incidentID string) account.Account {
-	a := account.Account{Now: gateways.EarliestNow()}
 	root := s.Book().Root(incidentID)
 	if root == nil {
-		return a
+		return account.Account{Now: gateways.EarliestNow()}
 	}
+	return ReadFrom(s, gateways, op, root)
+}
+
+// ReadFrom is Read for an incident and those that were merged into it. If it was merged into another one itself, the
+// corrections of that one are left out.
+func ReadFrom(s *state.State, gateways *fleet.Service, op *state.Operator, root *incident.Incident) account.Account {
+	a := account.Account{Now: gateways.EarliestNow()}
 	parts := listParts(s, op, root)
 	a.Models = ListModels(s, op, root, a.Now)
 	a.Finding = findFinding(s, op, parts)

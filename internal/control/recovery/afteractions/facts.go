@@ -188,7 +188,7 @@ func (g *gatherer) addIncident() {
 	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
 	g.opening = in.Entries[0]
-	g.Account = incidentaccount.Read(g.s, g.fleet, g.op, in.ID)
+	g.Account = incidentaccount.ReadFrom(g.s, g.fleet, g.op, in)
 	g.Models = g.Account.Models
 	if in.Status == incident.StatusClosed {
 		g.Closed = in.ClosedAt
