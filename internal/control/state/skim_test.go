@@ -20,7 +20,7 @@ func TestSkim_AgreesWithTheWholeState(t *testing.T) {
 	t.Parallel()
 	logs := readReleasedLedgers(t, "released-ledgers-f3384aa4.jsonl.gz")
 	if !testing.Short() {
-		logs = append(logs, readReleasedLedgers(t, "released-ledgers.jsonl.gz")...)
+		logs = append(logs, readReleasedLedgers(t, "released-ledgers-4d5ee7b.jsonl.gz")...)
 	}
 	for _, log := range append(logs, newBlockLog("acme", 41)) {
 		whole, issued := New(), []time.Time{{}}
