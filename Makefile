@@ -90,8 +90,8 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 	@GO="$(GO)" ANDON_REAL_LATEST="$(USE_LATEST)" PACKAGES=./test/realtest BUILD_FLAGS="-tags real" \
 		sh .ci/test.sh -count=1 -timeout 150m $(if $(REAL_TESTS),-run "$(REAL_TESTS)")
 
-test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
-	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 60m
+test-long: ## all tests with all their rounds, and with new random inputs; can take over an hour on two cores
+	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 120m
 
 # Without a package argument, go test prints each scenario's result at once.
 test-scenarios: ## plays random provider outages, follows Andon's advice, and judges what callers get; options: FOR=20m SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row)
