@@ -8,9 +8,9 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
-# Go's library is part of the program. A release is therefore scanned, tested and built with the toolchain in go.mod,
-# even where Go is set to use only the installed one.
-dist test-release test-packages test-image vulncheck: export GOTOOLCHAIN ?= $(shell sed -n 's/^toolchain //p' go.mod)
+# Go's library is part of the program, so a release is scanned, tested and built with this version, which Go downloads.
+RELEASE_GO := go1.27.3
+dist test-release test-packages test-image vulncheck: export GOTOOLCHAIN ?= $(RELEASE_GO)
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-image test-suites test-agents
