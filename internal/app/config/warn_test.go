@@ -8,6 +8,20 @@ import (
 	"andon/internal/lib/words/wordstest"
 )
 
+// expectWarningsInOrder checks that a configuration has exactly these warnings.
+func expectWarningsInOrder(t *testing.T, c *Config, want []string) {
+	t.Helper()
+	got := c.Warnings()
+	if len(got) != len(want) {
+		t.Fatalf("%v", errors.Join(got...))
+	}
+	for i := range want {
+		if !wordstest.Contains(got[i].Error(), want[i]) {
+			t.Errorf("%s\nwant %s", got[i], want[i])
+		}
+	}
+}
+
 // TestWarningsNameThePlace checks warnings about mistakes that still work, with their places.
 func TestWarningsNameThePlace(t *testing.T) {
 	const file = `gateway:
@@ -38,15 +52,7 @@ func TestWarningsNameThePlace(t *testing.T) {
 		"gateway.models[3].fallback: the fallback mini supports only the openai API...refused while any is stopped",
 		"environment ANDON_GATEWAY_LISTNE: ...does not recognize...\"ANDON_GATEWAY_LISTEN\"?",
 	}
-	got := c.Warnings()
-	if len(got) != len(want) {
-		t.Fatalf("%v", errors.Join(got...))
-	}
-	for i := range want {
-		if !wordstest.Contains(got[i].Error(), want[i]) {
-			t.Errorf("%s\nwant %s", got[i], want[i])
-		}
-	}
+	expectWarningsInOrder(t, c, want)
 }
 
 func TestWarnings_NameAMislabeledVersion(t *testing.T) {
@@ -65,15 +71,7 @@ func TestWarnings_NameAMislabeledVersion(t *testing.T) {
 		"gateway.models[0].upstream_model: version big-4 asks the provider for big-2",
 		"gateway.models[1].versions[0].upstream_model: version mid-2 asks the provider for mid-4",
 	}
-	got := c.Warnings()
-	if len(got) != len(want) {
-		t.Fatalf("%v", errors.Join(got...))
-	}
-	for i := range want {
-		if !wordstest.Contains(got[i].Error(), want[i]) {
-			t.Errorf("%s\nwant %s", got[i], want[i])
-		}
-	}
+	expectWarningsInOrder(t, c, want)
 }
 
 // TestAVariableInAnotherFormIsRefused checks that a variable written in a wrong form is an
