@@ -42,7 +42,7 @@ func protected(t testing.TB) (change func(*Config), client func(two bool) *http.
 
 func openTLS(t testing.TB, c *http.Client, g *Gateway, path, body string) *stream {
 	t.Helper()
-	req := must(http.NewRequest("POST", "https://"+g.Addr()+path, strings.NewReader(body)))
+	req := must(http.NewRequestWithContext(t.Context(), "POST", "https://"+g.Addr()+path, strings.NewReader(body)))
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Authorization", "Bearer "+secret)
 	resp, err := c.Do(req)

@@ -348,7 +348,9 @@ func openStream(t testing.TB, g *Gateway, path, body string) *stream {
 	return readStream(t, resp)
 }
 
-// readStream reads the events of an answer as they arrive.
+// readStream reads the events of an answer as they arrive. If the stream can outlast the test, its request needs the
+// test's context or a connection that is not reused. Otherwise, closing the body makes Go drain it, which waits for a
+// mutex that the reader holds, and so stops virtual time.
 func readStream(t testing.TB, resp *http.Response) *stream {
 	testx.Cleanup(t, func() { resp.Body.Close() })
 	s := &stream{resp: resp, events: make(chan string, 10000)}
