@@ -5,12 +5,11 @@ FUZZTIME ?= 20s
 PREFIX  ?= /usr/local
 
 # Every target compiles as a release does, so all of them share the build cache.
-export GOFLAGS := -trimpath $(shell $(GO) env GOFLAGS 2>/dev/null)
+export GOFLAGS := -trimpath $(shell GOTOOLCHAIN=local $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
-# Go's library is part of the program, so a release is scanned, tested and built with this version, which Go downloads.
-RELEASE_GO := go1.27.3
-dist test-release test-packages test-image vulncheck: export GOTOOLCHAIN ?= $(RELEASE_GO)
+# Go's library is part of the program, so every target uses the version that go.mod names. Go downloads it if necessary.
+export GOTOOLCHAIN ?= $(shell sed -n 's/^toolchain //p' go.mod)
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-image test-suites test-agents

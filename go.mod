@@ -2,6 +2,8 @@ module andon
 
 go 1.26.0
 
+toolchain go1.27.3
+
 require (
 	cel.dev/cel-go v0.33.2
 	filippo.io/mldsa v1.0.0

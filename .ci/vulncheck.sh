@@ -33,7 +33,7 @@ case $? in
 	echo "vulncheck: passed"
 	;;
 3)
-	echo "vulncheck: FAILED. Upgrade the modules above, or RELEASE_GO in the Makefile, to a fixed version." >&2
+	echo "vulncheck: FAILED. Upgrade the modules above, or the toolchain in go.mod, to a fixed version." >&2
 	exit 1
 	;;
 *)
