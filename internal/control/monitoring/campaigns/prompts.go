@@ -151,10 +151,13 @@ func (g *generations[V]) get(prompt uint64) (V, bool) {
 	return value, ok
 }
 
-// put sets a prompt's value, and drops the older generation if the current one is full.
+// put sets a prompt's value. If the current generation is full, it first drops the older one and reuses its memory.
 func (g *generations[V]) put(prompt uint64, value V) {
-	if g.current == nil || len(g.current) >= g.limit {
-		g.previous = g.current
+	if len(g.current) >= g.limit {
+		g.previous, g.current = g.current, g.previous
+		clear(g.current)
+	}
+	if g.current == nil {
 		g.current = map[uint64]V{}
 	}
 	delete(g.previous, prompt)
