@@ -22,7 +22,9 @@ const (
 
 	ledgerFile   = "ledger"
 	ledgerLog    = "ledger's write-ahead log"
+	usageLog     = "usage table's write-ahead log"
 	signalLog    = "signal log"
+	callerFiles  = "callers for campaigns"
 	records      = "state cache, evidence and bundles"
 	baselineFile = "baselines"
 	otherFiles   = "other files"
@@ -110,7 +112,7 @@ func (f *fleet) sample(ctx context.Context, began time.Time, loads []*load) ([]r
 
 func (f *fleet) measures(p *process) []string {
 	if p == f.control {
-		return []string{heap, resident, goroutines, descriptors, ledgerFile, ledgerLog, signalLog, records, otherFiles}
+		return []string{heap, resident, goroutines, descriptors, ledgerFile, ledgerLog, usageLog, signalLog, callerFiles, records, otherFiles}
 	}
 	return []string{heap, resident, goroutines, descriptors, baselineFile, otherFiles}
 }
@@ -148,8 +150,12 @@ func partOf(name string) string {
 		return ledgerFile
 	case name == "ledger.db-wal":
 		return ledgerLog
+	case name == "usage.db-wal":
+		return usageLog
 	case strings.HasPrefix(name, "signals/"):
 		return signalLog
+	case strings.HasPrefix(name, "campaigns/callers-"):
+		return callerFiles
 	case slices.Contains([]string{"cache", "evidence", "peers"}, strings.Split(name, "/")[0]):
 		return records
 	case strings.HasPrefix(filepath.Base(name), "baselines-"):
@@ -165,6 +171,13 @@ const (
 	heapOfUser    = 350
 	tableStep     = 5e6 // their maps double
 	baselineBytes = 182 // on disk, written once an hour
+)
+
+// What a control plane stores about each caller, to find campaigns. It writes a file only every ten minutes, so the
+// files still grow after the warm-up.
+const (
+	mostCallers = 400_000
+	callerBytes = 32
 )
 
 // heapOfRecent is what a control plane keeps only in memory, in bytes for each entry that this load writes: the
@@ -202,8 +215,10 @@ func (s *samples) ruleFor(process, measure string, from int, state float64) rule
 		return rule{amount: mb, each: ratio(s.of[named(process, measure)][half:], s.of[entries][half:], from-half), per: s.of[entries], unit: "entry"}
 	case signalLog:
 		return asInWarmUp(calls, "call")
-	case ledgerLog:
+	case ledgerLog, usageLog:
 		return rule{bound: 8 * mb}
+	case callerFiles: // One of the files exists twice while it is written.
+		return rule{bound: mostCallers*callerBytes + mb}
 	case baselineFile: // the old file and the new one, while it is written
 		return rule{bound: 2 * mostUsers * baselineBytes}
 	}

@@ -34,6 +34,10 @@ type Options struct {
 	Envoy   bool          // also install and use a real Envoy; the current folder must be the repository's root
 }
 
+// DefaultWarmUp is long enough to fill the largest bounded tables on two cores. Those are the 400,000 callers and the
+// 400,000 prompts among which the control plane looks for campaigns.
+const DefaultWarmUp = 20 * time.Minute
+
 const (
 	samplePace = 10 * time.Second
 	shortest   = 3 * time.Minute

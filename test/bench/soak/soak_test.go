@@ -16,8 +16,8 @@ import (
 	"testing/iotest"
 )
 
-// An hour has a sample every ten seconds, and its warm-up ends at sample 60.
-const hour, warm = 361, 60
+// An hour has a sample every ten seconds, and its warm-up ends at the sample warm.
+const hour, warm = 361, int(DefaultWarmUp / samplePace)
 
 // overHour returns a series whose value at each minute is given by at.
 func overHour(at func(minute float64) float64) []float64 {
@@ -65,6 +65,8 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 		"entries of the same size":        {"control", ledgerFile, 0, func(m float64) float64 { return 45_000 + 600*entriesAt(m) }, true},
 		"entries that get larger":         {"control", ledgerFile, 0, func(m float64) float64 { return (600 + 4*m) * entriesAt(m) }, false},
 		"a log that is never written out": {"control", ledgerLog, 0, func(m float64) float64 { return mb * m }, false},
+		"callers up to their limit":       {"control", callerFiles, 0, func(m float64) float64 { return callerBytes * min(15_000*m, mostCallers) }, true},
+		"callers without a limit":         {"control", callerFiles, 0, func(m float64) float64 { return callerBytes * 15_000 * m }, false},
 		"baselines at the full hour":      {"gw-1", baselineFile, 0, func(m float64) float64 { return when(m > 30, mostUsers*baselineBytes) }, true},
 		"files that are never removed":    {"gw-1", otherFiles, 0, func(m float64) float64 { return 3*mb + 50_000*m }, false},
 	} {

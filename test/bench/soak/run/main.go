@@ -18,7 +18,7 @@ func main() {
 	flag.StringVar(&o.Program, "program", "bin/andon", "the `file` of the program to run")
 	flag.StringVar(&o.Out, "out", "bin/soak", "the `folder` for samples, chart, table, logs and profiles")
 	flag.DurationVar(&o.For, "for", time.Hour, "how long the load lasts")
-	flag.DurationVar(&o.WarmUp, "warm-up", 10*time.Minute, "how long from the start growth is not judged")
+	flag.DurationVar(&o.WarmUp, "warm-up", soak.DefaultWarmUp, "how long from the start growth is not judged")
 	flag.Parse()
 	if flag.NArg() > 0 || o.For <= 0 || o.WarmUp <= 0 {
 		flag.Usage()
