@@ -47,14 +47,17 @@ func (r *register) noteCaller(from sender, first int64) int64 {
 	return first
 }
 
-// dropLeastActive makes room in a full shard.
+// dropLeastActive makes room in a full shard. It copies the other callers to a new map, because a nearly full map
+// doubles in size if entries are deleted and added all the time.
 func (sh *shard) dropLeastActive() {
 	ids := slices.SortedFunc(maps.Keys(sh.callers), func(a, b uint64) int {
 		return cmp.Compare(sh.callers[a].last, sh.callers[b].last)
 	})
-	for _, id := range ids[:len(ids)/10] {
-		delete(sh.callers, id)
+	kept := make(map[uint64]activity, maxShardCallers)
+	for _, id := range ids[len(ids)/10:] {
+		kept[id] = sh.callers[id]
 	}
+	sh.callers = kept
 }
 
 // deleteInactive deletes the callers who were last seen before a time.
