@@ -43,7 +43,7 @@ control:
   actuatorRules: []
   # "Memory and disk" in docs/operations/gateways.md says when to request more.
   resources:
-    requests: {cpu: 250m, memory: 384Mi}
+    requests: {cpu: 250m, memory: 512Mi}
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
