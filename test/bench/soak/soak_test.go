@@ -8,7 +8,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -48,7 +47,7 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 	}{
 		"noise":                           {"gw-1", heap, 0, func(float64) float64 { return 60*mb + 4*mb*random.Float64() }, true},
 		"growth in the warm-up":           {"gw-1", heap, 0, func(m float64) float64 { return 6 * mb * min(m, 10) }, true},
-		"a cache that is emptied":         {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + 5*mb*math.Mod(m, 4) }, true},
+		"a cache that is emptied":         {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + 5*mb*float64(int(m)%4) }, true},
 		"a stall at the end":              {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + when(m > 55, 90*mb) }, true},
 		"8 bytes for each call":           {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + 8*15_000*m }, false},
 		"a leak below noise":              {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + 4*mb*random.Float64() + 0.15*mb*m }, false},
