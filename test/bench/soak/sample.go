@@ -180,6 +180,13 @@ const (
 	callerBytes = 32
 )
 
+// The signal log folds its totals of traffic when they are ten minutes old, one whole file at a time. So after the
+// warm-up, it may grow at only a share of its earlier rate.
+const (
+	signalFileBytes = 16 << 20
+	foldedShare     = 0.1
+)
+
 // heapOfRecent is what a control plane keeps only in memory, in bytes for each entry that this load writes: the
 // verdicts and counts of the last 10,000 ended corrections, and a day's dedup keys of signals. A restart loses it.
 const heapOfRecent = 70
@@ -214,7 +221,10 @@ func (s *samples) ruleFor(process, measure string, from int, state float64) rule
 		half := from / 2
 		return rule{amount: mb, each: ratio(s.of[named(process, measure)][half:], s.of[entries][half:], from-half), per: s.of[entries], unit: "entry"}
 	case signalLog:
-		return asInWarmUp(calls, "call")
+		folded := asInWarmUp(calls, "call")
+		folded.amount = signalFileBytes
+		folded.each *= foldedShare
+		return folded
 	case ledgerLog, usageLog:
 		return rule{bound: 8 * mb}
 	case callerFiles: // One of the files exists twice while it is written.

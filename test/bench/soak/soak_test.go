@@ -68,6 +68,8 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 		"callers up to their limit":       {"control", callerFiles, 0, func(m float64) float64 { return callerBytes * min(15_000*m, mostCallers) }, true},
 		"callers without a limit":         {"control", callerFiles, 0, func(m float64) float64 { return callerBytes * 15_000 * m }, false},
 		"baselines at the full hour":      {"gw-1", baselineFile, 0, func(m float64) float64 { return when(m > 30, mostUsers*baselineBytes) }, true},
+		"signals that are folded":         {"control", signalLog, 0, func(m float64) float64 { return 8*mb*min(m, 20) + 0.5*mb*m }, true},
+		"signals that are never folded":   {"control", signalLog, 0, func(m float64) float64 { return 8 * mb * m }, false},
 		"files that are never removed":    {"gw-1", otherFiles, 0, func(m float64) float64 { return 3*mb + 50_000*m }, false},
 	} {
 		if c.usersAMinute == 0 {
@@ -76,10 +78,22 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 		values := overHour(c.at)
 		s := &samples{of: map[string][]float64{
 			named(c.process, c.measure): values, entries: overHour(entriesAt), users: overHour(func(m float64) float64 { return c.usersAMinute * m }),
+			calls: overHour(func(m float64) float64 { return 36_000 * m }),
 		}}
 		rule := s.ruleFor(c.process, c.measure, warm, state)
 		if f := rule.judge(values, warm); f.holds != c.holds {
 			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
+func TestACacheThatGrowsInStepsIsNoLeakWhereverTheWarmUpEnds(t *testing.T) {
+	s := &samples{of: map[string][]float64{users: overHour(func(float64) float64 { return mostUsers })}}
+	values := overHour(func(m float64) float64 { return 60e6 + 5e6*float64(int(m)%4) })
+	for from := warm / 2; from <= warm; from++ {
+		rule := s.ruleFor("gw-1", heap, from, 0)
+		if f := rule.judge(values, from); !f.holds {
+			t.Errorf("The warm-up ends at sample %d, and the cache counts as a leak: %+v", from, f)
 		}
 	}
 }

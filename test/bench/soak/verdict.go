@@ -23,14 +23,14 @@ type rule struct {
 
 // finding is what a rule says about a series.
 type finding struct {
-	early, late float64 // lower quartiles of the first and the last third after the warm-up
+	early, late float64 // low levels of the first and the last third after the warm-up
 	expected    float64 // rise of the state that has to grow
 	noise       float64 // further rise that is accepted
 	holds       bool
 }
 
 // judge applies the rule to the values from index from on, of which there are at least three.
-// Work in progress and stalls of the machine only ever add to a value, so it compares lower quartiles.
+// Work in progress and stalls of the machine only ever add to a value, so it compares low levels.
 func (r *rule) judge(values []float64, from int) finding {
 	var f finding
 	f.early, f.late = ends(values[from:])
@@ -66,10 +66,10 @@ func (r *rule) says() string {
 	return fmt.Sprintf("%.0f B for each %s", r.each, r.unit)
 }
 
-// ends returns the lower quartiles of the first and the last third.
+// ends returns the low levels of the first and the last third.
 func ends(values []float64) (early, late float64) {
 	parts := thirds(values)
-	return quartile(parts[0]), quartile(parts[2])
+	return lowLevel(parts[0]), lowLevel(parts[2])
 }
 
 func thirds(values []float64) [3][]float64 {
@@ -77,7 +77,17 @@ func thirds(values []float64) [3][]float64 {
 	return [3][]float64{values[:n], values[n : len(values)-n], values[len(values)-n:]}
 }
 
-func quartile(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/4] }
+// lowLevel returns the mean of the lowest quarter of the values. A quartile would not do: if the values move in steps,
+// a single sample can shift it by a whole step.
+func lowLevel(values []float64) float64 {
+	count := max(len(values)/4, 1)
+	lowest := slices.Sorted(slices.Values(values))[:count]
+	var sum float64
+	for _, value := range lowest {
+		sum += value
+	}
+	return sum / float64(count)
+}
 
 // ratio returns how much values rose for each one of per, from the first sample to the one at index to.
 func ratio(values, per []float64, to int) float64 {
