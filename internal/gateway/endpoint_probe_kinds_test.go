@@ -196,6 +196,31 @@ func TestProbesFindPlantedFaults(t *testing.T) {
 	})
 }
 
+// A stage passes only if its probes succeed, so they must not fail because a cap treats batches in its own way.
+func TestProbesConfirmAStageThatRestoresBatchesUnderACap(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		const text = `{"reason":"r","kind":"capability","params":{"disable":["batch"]},"scope":{"orgs":["acme"]}}`
+		p := newProbedGateway(t, "keys")
+		for _, metric := range []string{"requests", "input_tokens", "output_tokens", "total_tokens", "tool_calls", "distinct_users", "concurrent"} {
+			stage := forAll("1")
+			stage.Cap = &correction.Cap{Metric: metric, Limit: 1}
+			if metric != "concurrent" {
+				stage.Cap.Window = correction.Duration(time.Hour)
+			}
+			restored := p.giveBack(text, stage)
+			if states, said := p.verdict(restored); states[verdict.Effective] != 3 || len(states) > 1 {
+				t.Errorf("With a cap on %s, the stage is not effective on all three APIs: %s", metric, said)
+			}
+			p.giveBack(text)
+			if states, said := p.verdict(restored); len(states) == 1 && states[verdict.Effective] > 0 {
+				t.Errorf("With a cap on %s, a gateway without the stage passes: %s", metric, said)
+			}
+			p.lift(1, "c-0")
+		}
+	})
+}
+
 // probeStages gives a correction back to a half and then to all. The gateway has the same stage as the probes,
 // or another one. n selects a cap.
 func (p *probedGateway) probeStages(text string, n int) {

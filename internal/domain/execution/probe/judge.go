@@ -3,6 +3,7 @@ package probe
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/wire"
 	"andon/internal/wire/hook"
 	"andon/internal/wire/sample"
 )
@@ -28,7 +30,8 @@ type Want struct {
 	Unproven bool `json:"unproven,omitzero"`
 	// Arrives is a text that the response to a neighbor must contain.
 	Arrives string `json:"arrives,omitempty"`
-	// Counted means that the neighbor has its own bucket in the rate limit, which may shorten its response.
+	// Counted means that the neighbor has its own bucket in the rate limit, which may shorten its response. It may
+	// also refuse a batch, which counts with all that it could use, and cannot be counted if its file is unknown.
 	Counted bool `json:"counted,omitzero"`
 	// Keeps has the values of a neighbor that is within a clamp. The provider must not receive lower ones.
 	Keeps map[string]float64 `json:"keeps,omitempty"`
@@ -211,6 +214,8 @@ func (w *Want) judgeUnserved(a *call.Answer) Outcome {
 // judgeNeighbor returns the outcome of a request that the correction must not affect.
 func (w *Want) judgeNeighbor(path string, a *call.Answer) Outcome {
 	switch {
+	case w.Returned && w.Counted && isBatch(path) && w.wasRefusedAlone(a) && a.Status == http.StatusTooManyRequests:
+		return Outcome{State: verdict.Effective, Text: "refused only by the stage's rate limit"}
 	case w.wasRefusedAlone(a):
 		return Outcome{State: verdict.TooWide, Text: w.describeRefusal(a)}
 	case !wasServed(a):
@@ -231,6 +236,12 @@ func (w *Want) judgeNeighbor(path string, a *call.Answer) Outcome {
 		return Outcome{Text: "changed by another correction"}
 	}
 	return Outcome{State: verdict.TooWide, Text: "the response was changed"}
+}
+
+// isBatch reports whether a request to the path creates a batch.
+func isBatch(path string) bool {
+	_, route, ok := sample.MatchRoute(path)
+	return ok && route.Op == wire.OpBatch
 }
 
 // judgeKeptValues checks that a clamp has not lowered the values in w.Keeps.

@@ -169,6 +169,13 @@ func (p *planner) buildRestoredChecks(wire string, t *trial) []Check {
 	if clause.Cap == nil || shadow || p.hook != "" { // A hook's check counts toward no limit.
 		return []Check{{wire, "access restored", []call.Call{served}, want}}
 	}
+	if isBatch(served.Path) {
+		if p.correction.Kind == correction.Rate { // Its refusal would look like that of the stage's limit.
+			return nil
+		}
+		want.Counted = true
+		return []Check{{wire, "access restored", []call.Call{served}, want}}
+	}
 	if clause.Cap.Metric == "output_tokens" || clause.Cap.Metric == "total_tokens" { // The limit may shorten the response.
 		want.Counted = true
 		want.Arrives = ""
