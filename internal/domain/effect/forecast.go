@@ -139,7 +139,7 @@ func (s *Snapshot) ByOrg() func(org string) *Snapshot {
 }
 
 // plainRequest is the request that forecasts decide. Its values match the rules that modelRule returns.
-var plainRequest = correction.Request{Generates: true, Users: []string{"caller"}, UseCases: []string{"use"}}
+var plainRequest = correction.Request{Generates: true, Org: "org", Users: []string{"caller"}, UseCases: []string{"use"}}
 
 // forecastBuilder collects the rules of a forecast's policy.
 type forecastBuilder struct {
@@ -242,6 +242,9 @@ func modelRule(c *correction.Correction, models correction.Scope, except *correc
 		rule.Params.UseCase = plainRequest.UseCases[0]
 	default:
 		rule.Params.Mode = "block"
+	}
+	if len(c.Scope.Orgs) > 0 && OffersFallback(c) { // A fallback for certain organizations wins over others.
+		rule.Scope.Orgs = []string{plainRequest.Org}
 	}
 	rule.Scope = repaired(rule.Scope)
 	return rule

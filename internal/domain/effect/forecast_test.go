@@ -94,6 +94,15 @@ func TestForecast_AnActiveCorrectionKeepsWhatItReplaces(t *testing.T) {
 	checkEqual(t, "fallbacks", s.ForecastRefused(s.Active[1].Correction).Total().ServedBy, []string{"small"})
 }
 
+func TestForecast_PrefersTheFallbackOfAnOrganizationAsAGatewayDoes(t *testing.T) {
+	t.Parallel()
+	s := newSnapshot(t, testModels, stop+onBig+`,"fallback":"claude"`, stop+onBigAcme+toSmall)
+	for org, want := range map[string]string{"acme": "small", "globex": "claude"} {
+		requests := testModels.Requests(correction.Scope{Orgs: []string{org}})
+		checkEqual(t, org, s.Forecast(requests, nil).Impact(testModels.Model("big")).ServedBy, []string{want})
+	}
+}
+
 func TestForecast_Versions(t *testing.T) {
 	t.Parallel()
 	forecast := newSnapshot(t, testModels).ForecastRefused(parsed(t, "c-1", stop+`{"versions":["big-9","small-1"]}`))

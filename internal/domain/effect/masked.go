@@ -24,9 +24,6 @@ func (c Catalog) Masks(other, masked *correction.Correction) bool {
 	return !slices.ContainsFunc(masked.Scope.Models, func(name string) bool { return findWinner(policy, c.Model(name)) != other.ID })
 }
 
-// sharedOrg stands for the organization of a caller to whom both corrections apply.
-const sharedOrg = "org"
-
 // newRivalRule reduces a pin or a failover to what decides its precedence. A failover's fallback becomes its own ID,
 // so that a verdict shows which failover has chosen the fallback.
 func newRivalRule(c *correction.Correction) correction.Correction {
@@ -34,17 +31,12 @@ func newRivalRule(c *correction.Correction) correction.Correction {
 	if c.IsFailover() {
 		rule.Fallback = c.ID
 	}
-	if len(c.Scope.Orgs) > 0 {
-		rule.Scope.All = false
-		rule.Scope.Orgs = []string{sharedOrg}
-	}
 	return rule
 }
 
 // findWinner returns the ID of the rule that decides where a request to a model goes, or "" if pins conflict.
 func findWinner(rivals *correction.Policy, m Model) string {
 	t := Trial{Request: plainRequest}
-	t.Request.Org = sharedOrg
 	t.decide(&World{Policy: rivals}, &m)
 	if len(t.Verdict.Pins) == 0 {
 		return t.Verdict.Fallback("")
