@@ -93,6 +93,19 @@ func TestFold_OtherLettersDoNotMatch(t *testing.T) {
 	}
 }
 
+func TestFold_MarksAfterAMatchDoNotReportItAgain(t *testing.T) {
+	t.Parallel()
+	for _, marks := range []string{"\u0301\u0323", "\u0301\u0302\u0323", "\u0344", "\u200B\u0341", "\u1175\u0301\u0323"} {
+		for _, spec := range literalAndRegexp("iraq", true) {
+			for _, size := range []int{1, 100} {
+				if got := covered(t, mustSet(t, spec), "iraq"+marks+" and", size); got != "iraq" {
+					t.Errorf("%+v before %+q, chunks of %d: covers %+q", spec, marks, size, got)
+				}
+			}
+		}
+	}
+}
+
 func TestFold_ClassesMatchDecomposedText(t *testing.T) {
 	t.Parallel()
 	for expr, said := range map[string]string{

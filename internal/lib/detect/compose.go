@@ -121,6 +121,9 @@ func (s *regexpScan) stepComposed() {
 	if bytes.Equal(c.composed, c.text) && !s.prog.fold.isTypographic(c.r) {
 		return
 	}
+	if s.matchEnd > c.from {
+		s.repeatedBefore = c.settled
+	}
 	waiting := s.waiting
 	c.written = append(c.written[:0], s.now...)
 	s.now, s.prev, s.waiting = append(s.now[:0], c.threads...), c.prev, false
@@ -132,6 +135,7 @@ func (s *regexpScan) stepComposed() {
 		}
 		s.pos = c.end
 	}
+	s.repeatedBefore = 0
 	s.now, s.waiting = append(s.now, c.written...), s.waiting || waiting
 	slices.SortStableFunc(s.now, func(a, b thread) int { return cmp.Compare(a.start, b.start) })
 	if len(s.now) > 0 {

@@ -34,6 +34,11 @@ type regexpScan struct {
 	last    stepped
 	cluster *cluster // nil until a text needs it
 	encoded [utf8.UTFMax]byte
+
+	// An occurrence that ends within a cluster is found again whenever the cluster is read again. Its text may have been
+	// released by then, so it must not count twice.
+	matchEnd       int64 // the end of the latest occurrence
+	repeatedBefore int64 // occurrences that start before this offset are such repetitions
 }
 
 type thread struct {
@@ -45,6 +50,7 @@ func (s *regexpScan) reset(set *Set) {
 	s.prog, s.checked, s.candidates = set.prog, set.rules != nil, s.candidates[:0]
 	s.carry, s.pos, s.end, s.prev, s.run = carry{}, 0, 0, edge, 0
 	s.found.reset()
+	s.matchEnd = 0
 	s.stepsLeft = math.MaxInt64
 	s.closeCluster()
 	s.now, s.next, s.waiting = s.now[:0], s.next[:0], false
@@ -200,6 +206,10 @@ func (s *regexpScan) add(pc uint32, start int64, ops syntax.EmptyOp, known bool)
 		case opRune:
 			s.next = append(s.next, thread{pc, start})
 		case opMatch:
+			if start < s.repeatedBefore {
+				continue
+			}
+			s.matchEnd = s.end
 			if m := (Match{start, s.end, int(i.arg)}); s.checked {
 				s.candidates = append(s.candidates, m)
 			} else {
