@@ -32,6 +32,9 @@ var pythonClients = []struct{ name, refused, cut string }{
 	{"langchain gemini", "ServerError", "APIError"},
 }
 
+// pythonInstallTimeout leaves room for a slow disk that the compiler uses at the same time.
+const pythonInstallTimeout = 10 * time.Minute
+
 var venv struct {
 	once    sync.Once
 	missing string
@@ -67,7 +70,7 @@ func installPython(dir, interpreter string) (missing string) {
 	if have, err := os.ReadFile(stamp); err == nil && bytes.Equal(have, mark) {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), pythonInstallTimeout)
 	defer cancel()
 	if out, err := exec.CommandContext(ctx, system, "-m", "venv", "--clear", filepath.Join(dir, ".venv")).CombinedOutput(); err != nil {
 		return fmt.Sprintf("python3 -m venv failed (Debian: apt-get install python3-venv): %v\n%s", err, out)
@@ -75,6 +78,9 @@ func installPython(dir, interpreter string) (missing string) {
 	pip := exec.CommandContext(ctx, interpreter, "-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--only-binary", ":all:", "-r", "requirements.txt")
 	pip.Dir = dir
 	if out, err := pip.CombinedOutput(); err != nil {
+		if ctx.Err() != nil {
+			return fmt.Sprintf("pip install in sdktest/python did not finish within %v; run make test-sdks when the machine is idle\n%s", pythonInstallTimeout, out)
+		}
 		return fmt.Sprintf("pip install in sdktest/python failed, which needs a package index: %v\n%s", err, out)
 	}
 	if err := os.WriteFile(stamp, mark, 0o600); err != nil {

@@ -11,6 +11,9 @@ import (
 	"time"
 )
 
+// installTimeout leaves room for a slow disk that the compiler uses at the same time.
+const installTimeout = 10 * time.Minute
+
 // Install puts the packages of package-lock.json in dir into node_modules, once for each state
 // of the lock file. Their install scripts do not run. An error says what this machine lacks.
 func Install(ctx context.Context, dir string) error {
@@ -22,11 +25,14 @@ func Install(ctx context.Context, dir string) error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return errors.New("npm is not installed; install Node.js 20 or newer (Debian: apt-get install nodejs npm)")
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return fmt.Errorf("npm ci in %s ran out of time; run the test again when the machine is idle: %w\n%s", dir, err, out)
+		}
 		return fmt.Errorf("npm ci in %s failed, which needs a package registry: %w\n%s", dir, err, out)
 	}
 	return nil
