@@ -65,6 +65,10 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 	switch facts.Result {
 	case outcomes.Failed, outcomes.Rejected, outcomes.Refused:
 		facts.Error = x.describeError(c, x.outcome.status)
+	case outcomes.Waiting:
+		if x.outcome.code == shuttingDown.code { // Only the control plane knows whether this wait was unusual.
+			facts.Error = x.describeError(c, x.outcome.status)
+		}
 	}
 	if !x.countsAsMoved(c, facts.Result) {
 		return facts

@@ -27,8 +27,9 @@ var (
 var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
 
 // sample has the seeds that make test plays. Seed 7 invites an embedding model as the fallback for chats, seed 11 has
-// a hang, and the fallback of seed 32 rejects every request.
-var sample = []uint64{1, 2, 3, 4, 5, 7, 11, 14, 20, 22, 32}
+// a hang, and the fallback of seed 32 rejects every request. Seed 344118442 replaces a gateway while requests wait at
+// a slow fallback.
+var sample = []uint64{1, 2, 3, 4, 5, 7, 11, 14, 20, 22, 32, 344118442}
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()

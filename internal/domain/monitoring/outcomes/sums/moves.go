@@ -144,16 +144,21 @@ func (s *Sums) listMovedLocked(by Mover) []Row {
 		if !slices.Contains(listMovers(r.Move), by) {
 			continue
 		}
-		patience, isKnown := s.findLocked(r.Entry).profile.findPatience(r.Streamed)
-		if !isKnown {
-			patience = unknownPatience
-		}
+		patience := s.choosePatienceLocked(&r)
 		if r.Wait >= patience {
 			r.At = r.At.Add(patience - r.Wait) // Requests that were served since then are later ones.
 			rows = insertByTime(rows, r, maxMovedRows, findRowTime)
 		}
 	}
 	return rows
+}
+
+// choosePatienceLocked returns the wait from which a row's deployment is to blame, although the caller has not left.
+func (s *Sums) choosePatienceLocked(r *Row) time.Duration {
+	if patience, isKnown := s.findLocked(r.Entry).profile.findPatience(r.Streamed); isKnown {
+		return patience
+	}
+	return unknownPatience
 }
 
 // takeLatest returns the rows of the latest requests by which a failover is judged, the newest first.

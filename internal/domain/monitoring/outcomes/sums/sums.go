@@ -93,6 +93,7 @@ func (s *Sums) Add(r Row, hasOutage bool) {
 	if r.Route.API == "" && !r.IsLegacy {
 		return
 	}
+	s.assignShutdownLocked(&r)
 	s.addMovedLocked(&r)
 	d := s.openLocked(r.Entry)
 	d.counts.add(&r)
@@ -112,6 +113,21 @@ func (s *Sums) Add(r Row, hasOutage bool) {
 	if r.Move.From != "" && r.Result == outcomes.Served {
 		s.openLocked(r.Move.From).profile.noteUse(&r)
 	}
+}
+
+// assignShutdownLocked decides who has failed the requests whose wait a gateway's shutdown has ended. If they had
+// waited far longer than usual, it was the deployment. Otherwise it was Andon, and they say nothing about a fallback,
+// which may be a slow reasoning model.
+func (s *Sums) assignShutdownLocked(r *Row) {
+	if r.Result != outcomes.Waiting || r.Error.Code != explain.CodeShuttingDown {
+		return
+	}
+	if r.Wait >= s.choosePatienceLocked(r) {
+		r.Error = outcomes.Error{}
+		return
+	}
+	r.Result = outcomes.Refused
+	r.Move = outcomes.Move{}
 }
 
 // AddFailure counts attempts that a deployment has failed, whether or not a fallback has then served their callers.

@@ -1,12 +1,14 @@
 package sums
 
 import (
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 	"unicode"
 
+	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
 )
@@ -96,6 +98,40 @@ func TestJudgeMoved_ExcusesOnlyOneCallerWhileOthersAreServed(t *testing.T) {
 		s.Advance(at(3600), at(3600), nil) // An hour without requests proves nothing.
 		if got := s.JudgeMoved(ByFailover("c-1"), start).IsFailing; got != want {
 			t.Errorf("%s: failing is %t, want %t", requests, got, want)
+		}
+	}
+}
+
+func TestJudgeMoved_BlamesAShutdownOnTheFallbackOnlyAfterAnUnusualWait(t *testing.T) {
+	t.Parallel()
+	shutdown := outcomes.Error{Status: http.StatusServiceUnavailable, Code: explain.CodeShuttingDown}
+	for _, test := range []struct {
+		name      string
+		wait      time.Duration
+		cause     outcomes.Error
+		isFailing bool
+	}{
+		{"a shutdown after a usual wait", 179 * time.Second, shutdown, false},
+		{"a shutdown after three times the usual wait", 180 * time.Second, shutdown, true},
+		{"callers who give up", 40 * time.Second, outcomes.Error{}, true},
+	} {
+		var s Sums
+		served := makeRow(0, "acme", outcomes.Served, 1)
+		served.Wait = time.Minute
+		s.Add(served, false)
+		for _, org := range []string{"acme", "globex"} {
+			row := makeRow(200, org, outcomes.Waiting, 10)
+			row.Wait = test.wait
+			row.Error = test.cause
+			row.Move = outcomes.Move{From: "first", To: "big", By: "c-1"}
+			s.Add(row, false)
+		}
+		s.Advance(at(201), at(201), nil)
+		if got := s.JudgeMoved(ByFailover("c-1"), start).IsFailing; got != test.isFailing {
+			t.Errorf("%s: failing is %t, want %t", test.name, got, test.isFailing)
+		}
+		if got := s.CountRecent().Failed; got != 20 {
+			t.Errorf("%s: the installation counts %d errors, want 20", test.name, got)
 		}
 	}
 }
