@@ -207,11 +207,26 @@ type knownDifference struct {
 	explanation string
 	// expect returns what Andon should count, and false if the reason does not concern the case.
 	expect func(c *priceCase) (float64, bool)
+	// isTemporary says that the difference exists only in some tables, or only until a date.
+	isTemporary bool
 }
 
 func (e tableEntry) readRate(key string) float64 {
 	rate, _ := e[key].(float64)
 	return rate
+}
+
+// findScheduledRise returns the factor by which a rate will rise according to the entry's schedule, or 1.
+func (e tableEntry) findScheduledRise(key string) float64 {
+	factor := 1.0
+	changes, _ := e["scheduled_pricing"].([]any)
+	for _, change := range changes {
+		prices, _ := change.(map[string]any)
+		if e.has(key) {
+			factor = max(factor, tableEntry(prices).readRate(key)/e.readRate(key))
+		}
+	}
+	return factor
 }
 
 var knownDifferences = []knownDifference{
@@ -267,6 +282,16 @@ var knownDifferences = []knownDifference{
 			return cost, c.kind.name == "image output" && c.entry.has("output_cost_per_video_token")
 		},
 	},
+	{
+		explanation: "Not LiteLLM's mistake: Andon counts a scheduled rise of a price before its date, because a gateway keeps " +
+			"a table for months.",
+		expect: func(c *priceCase) (float64, bool) {
+			tier, _, _ := strings.Cut(c.kind.name, " ")
+			rise := max(c.entry.findScheduledRise("input_cost_per_token"), c.entry.findScheduledRise("input_cost_per_token_"+tier))
+			return c.liteLLM * rise, rise > 1
+		},
+		isTemporary: true,
+	},
 }
 
 func judgeCosts(t *testing.T, cases []*priceCase) {
@@ -304,7 +329,7 @@ func judgeCosts(t *testing.T, cases []*priceCase) {
 	}
 	for i, d := range knownDifferences {
 		t.Logf("%d requests differ: %s", explained[i], d.explanation)
-		if explained[i] == 0 && !usesLatest {
+		if explained[i] == 0 && !usesLatest && !d.isTemporary {
 			t.Errorf("This explanation no longer applies to any request, so remove it: %s", d.explanation)
 		}
 	}
