@@ -31,6 +31,13 @@ func (h *History) OmitOneCallersFailovers(from, until time.Time, findWorking fun
 	return &rest
 }
 
+// HasServedAnyoneBut reports whether the model has served another caller than the named one in a period.
+func (h *History) HasServedAnyoneBut(caller string, from, until time.Time) bool {
+	var only distinct
+	only.add(caller)
+	return h.hasServedOthers(only, from, until)
+}
+
 // hasServedOthers reports whether the model has served anyone but the given caller in a period.
 func (h *History) hasServedOthers(caller distinct, from, until time.Time) bool {
 	caller.merge(sum(h.between(from.Add(-ReportPeriod), until)).servedCallers)

@@ -133,8 +133,25 @@ func (s *Sums) judgeMovedLocked(by Mover, since time.Time) Moved {
 			result.Error = r.Error
 		}
 	}
-	result.IsFailing = result.Latest.Total() >= minMoved && 2*result.Latest.Served <= result.Latest.Total()
+	hasMostlyFailed := result.Latest.Total() >= minMoved && 2*result.Latest.Served <= result.Latest.Total()
+	result.IsFailing = hasMostlyFailed && !s.awaitsOtherCallersLocked(rows, since)
 	return result
+}
+
+// awaitsOtherCallersLocked reports whether all results so far are one caller's, while a slow fallback may still be
+// working on the requests of others. Errors arrive at once, so one caller's mistakes would otherwise be all that a new
+// failover to a reasoning model has to show. There must be at least one row.
+func (s *Sums) awaitsOtherCallersLocked(rows []Row, since time.Time) bool {
+	last := &rows[len(rows)-1]
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.Caller != last.Caller }) {
+		return false
+	}
+	patience, _ := s.findLocked(last.Move.To).profile.findPatience(false)
+	isSlow := patience > outcomes.MinWait
+	if !isSlow || s.now.Sub(since) >= patience {
+		return false
+	}
+	return s.findLocked(last.Move.From).history.HasServedAnyoneBut(last.Caller.String(), since.Add(-Recent), s.now)
 }
 
 // listMovedLocked returns a copy of the latest rows, with the requests that the fallback is leaving waiting now.

@@ -136,6 +136,43 @@ func TestJudgeMoved_BlamesAShutdownOnTheFallbackOnlyAfterAnUnusualWait(t *testin
 	}
 }
 
+func TestJudgeMoved_WaitsForOtherCallersAtASlowFallback(t *testing.T) {
+	t.Parallel()
+	const movedAt = 60
+	for _, test := range []struct {
+		name       string
+		usualWait  time.Duration // at the fallback
+		servedOrg  string        // by the first model, before the failover
+		failedOrgs []string
+		elapsed    int // seconds since the failover
+		isFailing  bool
+	}{
+		{"other callers may still get their responses", time.Minute, "globex", []string{"acme"}, 179, false},
+		{"their responses are overdue", time.Minute, "globex", []string{"acme"}, 180, true},
+		{"the fallback is quick", time.Second, "globex", []string{"acme"}, 10, true},
+		{"nobody else uses the model", time.Minute, "acme", []string{"acme"}, 10, true},
+		{"another caller fails too", time.Minute, "globex", []string{"acme", "globex"}, 10, true},
+	} {
+		var s Sums
+		s.Add(makeRow(0, test.servedOrg, outcomes.Served, 1), false)
+		served := makeRow(0, "initech", outcomes.Served, 1)
+		served.Entry = "thinker"
+		served.Wait = test.usualWait
+		s.Add(served, false)
+		for _, org := range test.failedOrgs {
+			row := makeRow(movedAt+5, org, outcomes.Rejected, 10)
+			row.Entry = "thinker"
+			row.Move = outcomes.Move{From: "big", To: "thinker", By: "c-1"}
+			s.Add(row, false)
+		}
+		now := at(movedAt + test.elapsed)
+		s.Advance(now, now, nil)
+		if got := s.JudgeMoved(ByFailover("c-1"), at(movedAt)).IsFailing; got != test.isFailing {
+			t.Errorf("%s: failing is %t, want %t", test.name, got, test.isFailing)
+		}
+	}
+}
+
 func TestUnlisted_InventedNamesDoNotDisplaceARealOne(t *testing.T) {
 	t.Parallel()
 	var s Sums
