@@ -12,12 +12,19 @@ import (
 // patience is how long a round of a load, a sample or the set-up may take.
 const patience = 2 * time.Minute
 
+// mostLeftOut is the share of its rounds that a steady load may leave out.
+const mostLeftOut = 0.05
+
 // load is one kind of work that is begun at a fixed rate.
 type load struct {
 	name     string
 	every    time.Duration
 	together int // the most rounds that run at once; one that is due beyond that is left out
 	round    func(ctx context.Context, n int) error
+
+	// isSteady says that the rules for growth rely on this load's rate. At a lower rate, bounded tables fill only after
+	// the warm-up. At a changing rate, the signal log follows the changes. Both would look like leaks.
+	isSteady bool
 
 	mu           sync.Mutex
 	done, failed int   // rounds
@@ -27,7 +34,7 @@ type load struct {
 
 func (f *fleet) loads() []*load {
 	loads := []*load{
-		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: 4, round: f.plainCalls},
+		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: 4, round: f.plainCalls, isSteady: true},
 		{name: fmt.Sprint(refusedEach, " refused calls"), every: 100 * time.Millisecond, together: 4, round: f.refusedCalls},
 		{name: "call under a limit", every: 250 * time.Millisecond, together: 4, round: f.limitedCall},
 		{name: "stream read to its end", every: 500 * time.Millisecond, together: 8, round: f.wholeStream},
@@ -110,6 +117,18 @@ func (l *load) counts() (done, failed int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.done, l.failed
+}
+
+// checkRate returns an error if a steady load has left out too many of the rounds that were due in a run.
+func (l *load) checkRate(took time.Duration) error {
+	done, failed := l.counts()
+	begun := done + failed
+	due := int(took / l.every)
+	if !l.isSteady || float64(due-begun) <= mostLeftOut*float64(due) {
+		return nil
+	}
+	return fmt.Errorf("growth cannot be judged, because only %d of %d rounds of %q were sent; "+
+		"repeat the test on two idle cores, and if that does not help, look for a slowdown in Andon", begun, due, l.name)
 }
 
 // verdict says why a load that has ended did not really happen; nil if it did. judged has the number of

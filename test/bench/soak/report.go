@@ -20,8 +20,10 @@ func (r *run) report(ended error) error {
 		return errors.Join(failures...)
 	}
 	judged := ended == nil && r.from > 0 && r.o.For-r.o.WarmUp >= shortest
-	if judged && s.len()-r.from < 6 {
-		judged, failures = false, append(failures, errors.New("too few samples were taken after the warm-up"))
+	if judged {
+		obstacle := r.checkGrowthCanBeJudged()
+		failures = append(failures, obstacle)
+		judged = obstacle == nil
 	}
 	var t strings.Builder
 	took := s.last(seconds)
@@ -31,7 +33,7 @@ func (r *run) report(ended error) error {
 	if judged {
 		failures = append(failures, r.growthTable(&t)...)
 	} else {
-		fmt.Fprintf(&t, "Growth was not judged: that takes a complete run with at least %s after the warm-up.\n", shortest)
+		fmt.Fprintf(&t, "Growth was not judged: that takes a complete run at the full request rate, with at least %s after the warm-up.\n", shortest)
 	}
 	failed := errors.Join(failures...)
 	if failed == nil {
@@ -46,6 +48,19 @@ func (r *run) report(ended error) error {
 		return errors.Join(fmt.Errorf("failed; samples, chart, logs and profiles are in %s", r.o.Out), err)
 	}
 	return err
+}
+
+// checkGrowthCanBeJudged returns an error if the samples of a complete run cannot tell a leak from ordinary growth.
+func (r *run) checkGrowthCanBeJudged() error {
+	if r.samples.len()-r.from < 6 {
+		return errors.New("too few samples were taken after the warm-up")
+	}
+	for _, l := range r.loads {
+		if err := l.checkRate(r.o.For); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *run) loadTable(t *strings.Builder, judged bool) (failures []error) {

@@ -2,8 +2,8 @@
 // memory, goroutines, file descriptors and disk stay flat. README.md states the load and the rules.
 //
 // They are processes of the real program, on loopback. Each load checks the effect of what it does, so a
-// run cannot pass by doing nothing. No rule is about speed: on a busy machine rounds are left out, and
-// what has to grow is judged by the work that was done.
+// run cannot pass by doing nothing. On a busy machine rounds are left out, and what has to grow is judged by the work
+// that was done. If too many ordinary requests are left out, the run fails without a verdict on growth.
 package soak
 
 import (

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 )
 
 // An hour has a sample every ten seconds, and its warm-up ends at the sample warm.
@@ -131,6 +132,27 @@ func TestALoadHasToHappen(t *testing.T) {
 		}
 		if err := l.verdict(c.judged); (err == nil) != c.passes {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestGrowthIsJudgedOnlyAtTheFullRequestRate(t *testing.T) {
+	for _, test := range []struct {
+		name     string
+		share    float64 // of the rounds that were due
+		isJudged bool
+	}{
+		{"an idle machine", 1, true},
+		{"a short stall", 0.96, true},
+		{"a busy machine", 0.9, false},
+	} {
+		r := &run{fleet: fleet{o: &Options{For: time.Hour}}, from: warm}
+		r.samples.of = map[string][]float64{seconds: make([]float64, hour)}
+		r.loads = r.fleet.loads()
+		ordinaryRequests := r.loads[0]
+		ordinaryRequests.done = int(test.share * float64(time.Hour/ordinaryRequests.every))
+		if err := r.checkGrowthCanBeJudged(); (err == nil) != test.isJudged {
+			t.Errorf("%s: the error is %v, want judged=%t", test.name, err, test.isJudged)
 		}
 	}
 }
