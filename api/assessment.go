@@ -7,7 +7,7 @@ type Verdict string
 
 // The verdicts.
 const (
-	VerdictPending  Verdict = "pending"  // Gateways or probes have not answered yet, within the usual time.
+	VerdictPending  Verdict = "pending"  // Gateways, probes or a slow fallback have not answered yet, within the usual time.
 	VerdictVerified Verdict = "verified" // Probes or real requests show the effect on every endpoint, and there is no doubt.
 	VerdictDoubtful Verdict = "doubtful" // There is at least one doubt.
 	VerdictFailed   Verdict = "failed"   // A probe or a usage source has shown that the correction does not hold.

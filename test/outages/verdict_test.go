@@ -78,6 +78,36 @@ func TestVerdict_IgnoresWhatIsNotTheFallbacksFault(t *testing.T) {
 	})
 }
 
+func TestVerdict_IsPendingWhileASlowFallbackHasOnlyFailedOneCaller(t *testing.T) {
+	play(t, withThinker, func(t *testing.T, w *world) {
+		expectVerdict := func(want api.Verdict) {
+			t.Helper()
+			if got := fetch(w, ops.Call(ops.GetCorrection, "c-1")).Assessment.Verdict; got != want {
+				t.Fatalf("the verdict is %s, want %s:\n%s", got, want, w.run("corrections show c-1"))
+			}
+		}
+		w.west.SetTraits(sim.NoTemperatureModel, sim.Traits{RejectsTemperature: true, ThinksFor: time.Minute})
+		w.expect(200, 6, chat("thinker"))
+		w.expect(200, 6, chat("big"))
+		w.run("failover big")
+		awaitReports()
+		expectVerdict(api.VerdictVerified)
+
+		mistake := chat("big", temperature)
+		mistake.onlyKey = w.keys[0]
+		w.expect(400, 12, mistake)
+		expectVerdict(api.VerdictPending)
+		if status := w.run("status"); !strings.Contains(status, "Only one caller's requests have failed") {
+			t.Errorf("the status does not say why the verdict is pending:\n%s", status)
+		}
+
+		ordinary := chat("big")
+		ordinary.onlyKey = w.keys[1]
+		w.expect(200, 3, ordinary)
+		expectVerdict(api.VerdictVerified)
+	})
+}
+
 func TestVerdict_FallbackIsStoppedLater(t *testing.T) {
 	play(t, withThinker, func(t *testing.T, w *world) {
 		w.run("failover big")

@@ -85,6 +85,8 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	case moved.IsFailing:
 		v.OutcomesSay = fmt.Sprintf("%d of the latest %d requests succeeded on %s",
 			moved.Latest.Served, moved.Latest.Total(), moved.Fallback)
+	case moved.IsUndecided:
+		v.OutcomesSay = "Only one caller's requests have failed on " + moved.Fallback + ", and no other caller has a result yet"
 	case moved.Recent.Total() > 0:
 		v.OutcomesSay = describeSuccesses(&moved)
 	case older != "":
@@ -106,12 +108,16 @@ func describeSuccesses(moved *sums.Moved) string {
 	return fmt.Sprintf("%s of %s %s succeeded on %s", words.Number(moved.Recent.Served), words.Number(total), words.Metric(total, "requests"), moved.Fallback)
 }
 
-// addFallbackDoubt adds a doubt if the fallback of a failover does not serve its requests. The caller holds mu.
+// addFallbackDoubt adds a doubt if the fallback of a failover does not serve its requests. The verdict is pending while
+// that is undecided. The caller holds mu.
 func (c *Service) addFallbackDoubt(s *state.State, found *Findings, r *state.Record) {
 	if !r.IsFailover() || !r.Status(c.EarliestNow()).Enforced() {
 		return
 	}
 	moved := c.judgeFailover(r)
+	if moved.IsUndecided {
+		found.MarkPending()
+	}
 	if !moved.IsFailing {
 		return
 	}

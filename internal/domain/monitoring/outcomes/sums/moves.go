@@ -92,6 +92,9 @@ type Moved struct {
 	Latest    Counts // of the requests that decide IsFailing, including those that still wait
 	IsFailing bool
 
+	// IsUndecided replaces IsFailing while a slow fallback has failed one caller and may still serve the others.
+	IsUndecided bool
+
 	Fallback string // to which the latest request was sent
 	LastAt   time.Time
 
@@ -134,7 +137,8 @@ func (s *Sums) judgeMovedLocked(by Mover, since time.Time) Moved {
 		}
 	}
 	hasMostlyFailed := result.Latest.Total() >= minMoved && 2*result.Latest.Served <= result.Latest.Total()
-	result.IsFailing = hasMostlyFailed && !s.awaitsOtherCallersLocked(rows, since)
+	result.IsUndecided = hasMostlyFailed && s.awaitsOtherCallersLocked(rows, since)
+	result.IsFailing = hasMostlyFailed && !result.IsUndecided
 	return result
 }
 
