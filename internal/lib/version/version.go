@@ -13,8 +13,9 @@ import (
 	"time"
 )
 
-// Number is the number of the release. A test keeps the Helm chart equal to it.
-const Number = "0.6.0"
+// Number is the number of the next release, until that is tagged and recorded in package releases. Raise it then.
+// A test keeps the Helm chart equal to it.
+const Number = "0.7.0"
 
 const (
 	releaseTag        = "v" + Number

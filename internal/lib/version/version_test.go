@@ -8,6 +8,10 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+
+	"golang.org/x/mod/semver"
+
+	"andon/internal/lib/releases"
 )
 
 const (
@@ -29,6 +33,15 @@ func TestNumber_IsThatOfTheChart(t *testing.T) {
 	for _, line := range []string{"version: " + Number, `appVersion: "` + Number + `"`} {
 		if !strings.Contains(chart, "\n"+line+"\n") {
 			t.Errorf("Chart.yaml lacks the line %s", line)
+		}
+	}
+}
+
+// With a recorded release's number, later builds would claim to be that release, and their packages would sort before it.
+func TestNumber_IsAboveEveryRecordedRelease(t *testing.T) {
+	for _, release := range releases.All {
+		if semver.Compare(releaseTag, "v"+release.Name) <= 0 {
+			t.Errorf("Release %s is recorded, but Number is %s. Raise Number and the chart's version.", release.Name, Number)
 		}
 	}
 }
@@ -107,7 +120,7 @@ func TestBuild_PackageVersions(t *testing.T) {
 		{",1798970402," + releaseTag, "", ""},
 		{",1798970403," + releaseTag + "-1-g1a2b3c4", "+git20270103100003.1a2b3c4d5", "_p20270103100003"},
 	}
-	debs := []string{"0.0.0.3600"}
+	debs := []string{"0.0.0.3600", "0.6.0"}
 	for _, c := range ascending {
 		build := ParseStamp(commit + c.stamp)
 		for format, suffix := range map[string]string{"deb": c.debAndRPM, "rpm": c.debAndRPM, "apk": c.apk} {
