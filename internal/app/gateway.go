@@ -84,7 +84,6 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	gc := &gateway.Config{Gateway: a.withLinks(*c), Data: a.cfg.Layout().Gateway(c.Name),
 		SharedSecret: a.cfg.Control.Token, Pseudonyms: a.pseudonyms, Trust: trust, Network: a.Network, Logger: a.log}
 	gc.Balanced = a.cfg.Given("gateway.shutdown_delay")
-	gc.EarlyKeepAlives = a.cfg.Given("gateway.keep_alive")
 	if a.awaitsControl() && a.ca == nil {
 		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.
 		if _, err := os.Stat(a.cfg.Layout().CA()); err == nil {

@@ -25,8 +25,8 @@ func TestEarlyKeepAlives_NeedAnExplicitSetting(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.EarlyKeepAlives != want {
-			t.Errorf("with %q, EarlyKeepAlives is %v", text, got.EarlyKeepAlives)
+		if got.EarlyKeepAlive != want {
+			t.Errorf("with %q, EarlyKeepAlive is %v", text, got.EarlyKeepAlive)
 		}
 	}
 }

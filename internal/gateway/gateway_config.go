@@ -33,8 +33,6 @@ type Config struct {
 	ExtProcTLS *tls.Config // of the listener for Envoy; nil: plaintext
 	Balanced   bool        // Drain assumes a load balancer, even if none has checked /readyz
 
-	EarlyKeepAlives bool // streams also get keep-alives before the provider's headers and content
-
 	Network netx.Network // for all listeners and connections; by default the operating system's
 
 	Simulator string // The address of the simulated provider, which has no routes of self-hosted servers. It may be empty.

@@ -55,7 +55,7 @@ func (x *exchange) canStreamEarly(c *call) bool {
 // beginProviderKeepAlives sends keep-alives from now until the response begins, through all further rounds, if the
 // configuration asks for that.
 func (x *exchange) beginProviderKeepAlives(c *call) {
-	if x.g.cfg.EarlyKeepAlives && x.generates() && x.canStreamEarly(c) && !x.hasEarlyKeepAlives() {
+	if x.g.cfg.EarlyKeepAlive && x.generates() && x.canStreamEarly(c) && !x.hasEarlyKeepAlives() {
 		s := x.openEarlyStream()
 		s.awaitsProvider = true
 		s.swapKeepAlive(wires.KeepAlive(x.wr, x.rt, nil))

@@ -42,7 +42,7 @@ func startDelayedModel(p *plane, t *testing.T, opening string, reply cannedReply
 	})
 	return startScriptedModel(t, p, func(c *Config) {
 		c.KeepAlive = time.Second
-		c.EarlyKeepAlives = true
+		c.EarlyKeepAlive = true
 		c.Upstreams[0].BaseURL = server.URL + "/large"
 		c.Upstreams[1].BaseURL = server.URL + "/small"
 		c.Models[0] = settings.Model{Name: "sim-large", Upstream: "large"}
@@ -121,7 +121,7 @@ func TestEarlyKeepAlives_OtherResponsesKeepTheirStatus(t *testing.T) {
 		members string
 		change  func(*Config)
 	}{
-		"the default setting": {withStream, func(c *Config) { c.EarlyKeepAlives = false }},
+		"the default setting": {withStream, func(c *Config) { c.EarlyKeepAlive = false }},
 		"no keep-alives":      {withStream, func(c *Config) { c.KeepAlive = 0 }},
 		"before the first":    {withStream, func(c *Config) { c.KeepAlive = 2 * providerDelay }},
 		"observe mode":        {withStream, func(c *Config) { c.Mode = settings.Observe }},

@@ -41,6 +41,7 @@ func (c *Config) Warnings() []error {
 	if g.Passthrough != "" && g.Mode != settings.Observe {
 		k.fail("gateway.passthrough", "this setting applies only in observe mode, so this gateway refuses unknown models and routes. Remove the setting")
 	}
+	k.warnOfEarlyKeepAlive()
 	k.warnOfCluster()
 	k.warnOfRequests()
 	return append(k.errs, c.strays...)

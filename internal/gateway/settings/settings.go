@@ -44,9 +44,12 @@ type Gateway struct {
 	// timeout of your load balancer.
 	IdleTimeout time.Duration `yaml:"idle_timeout"`
 	// How long a response that the provider has started may stay silent before the gateway sends keep-alive
-	// bytes, which clients ignore. Use 100ms to 1h, or 0 to send none. If you set it, streams also get keep-alives
-	// before the provider responds. Later errors then arrive as events, which SDKs do not retry.
+	// bytes, which clients ignore. Use 100ms to 1h, or 0 to send none.
 	KeepAlive time.Duration `yaml:"keep_alive"`
+	// Whether streams also get keep-alives before the provider responds. Later errors then arrive as events with
+	// status 200, which SDKs do not retry. If you leave it out but set `keep_alive` above 0, it is `true`, and Andon
+	// warns you. A change needs a restart.
+	EarlyKeepAlive bool `yaml:"early_keep_alive"`
 	// How long the gateway still accepts connections after SIGTERM while `/readyz` fails, 0 to 1h. Unless you
 	// set it, a gateway that no load balancer has been checking exits as soon as no request runs.
 	ShutdownDelay time.Duration `yaml:"shutdown_delay"`
