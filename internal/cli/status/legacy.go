@@ -37,10 +37,19 @@ func readLegacyAssessment(v *api.Correction) *api.Assessment {
 	return &api.Assessment{Verdict: api.VerdictVerified}
 }
 
+// findLegacyProblems runs the control plane's own checks, for when the control plane does not say what they found.
+// Without them, the output would suggest that nothing is wrong. This is the only place where the CLI finds problems.
+func findLegacyProblems(gateways []api.Point, corrections []api.Correction) []api.WaitingItem {
+	return problem.FindInFleet(gateways, corrections)
+}
+
 // addLegacyProblems adds the problems that control planes up to release 0.5 do not list, and the topics of their
-// chores. A later control plane has listed them already.
+// chores.
 func addLegacyProblems(v *status) {
-	missing := slices.DeleteFunc(problem.FindInFleet(v.Points, v.Corrections), func(found api.WaitingItem) bool {
+	if v.Recent != nil { // Only control planes since release 0.6 send this field, and their list is complete.
+		return
+	}
+	missing := slices.DeleteFunc(findLegacyProblems(v.Points, v.Corrections), func(found api.WaitingItem) bool {
 		return slices.ContainsFunc(v.Waiting, func(listed api.WaitingItem) bool { return listed.Kind == found.Kind })
 	})
 	beforeChores := slicesx.Count(v.Waiting, func(t api.WaitingItem) bool { return !t.Chore })

@@ -185,13 +185,6 @@ func (c *command) printSentences(w io.Writer, sentences []string) {
 	}
 }
 
-// warnOfProblems prints problems below a table, for the commands that have no list of what needs attention.
-func (c *command) warnOfProblems(w io.Writer, items []api.WaitingItem) {
-	for _, item := range items {
-		c.Fprintf(w, "%s %s\n", term.Warning, term.Prose(term.Tidy(item.Says)))
-	}
-}
-
 // isReconnecting reports whether a gateway has not reported to this control plane yet, but may still have a lease from
 // the previous one. What it enforces is then unknown.
 func isReconnecting(p api.Point) bool { return p.State == "sent" && p.LastSeen.IsZero() }
@@ -272,7 +265,7 @@ func (c *command) printCorrectionTable(w io.Writer, vs []api.Correction) {
 // printCorrections prints corrections with their warnings and doubts.
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	c.printCorrectionTable(w, vs)
-	c.warnOfProblems(w, problem.FindIneffectiveExceptions(vs))
+	c.warnOfExceptions(w, vs)
 	c.printDoubts(w, vs)
 }
 
@@ -334,7 +327,9 @@ func (c *command) gatewaysCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.ListPoints), func(ps *api.PointList) error {
 				term.Table(c.Stdout, c.tabulateGateways(ps.Points, ps.Revision))
-				c.warnOfProblems(c.Stdout, problem.FindUnrecordedOrders(ps.Points))
+				if err := c.warnOfEmergencyOrders(cmd.Context(), ps.Points); err != nil {
+					return err
+				}
 				c.printSentences(c.Stdout, describeRecording(ps.Points))
 				c.suggestDeletingStale(ps.Points)
 				return nil

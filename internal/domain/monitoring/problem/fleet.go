@@ -21,8 +21,8 @@ const RenewalAdvice = "To use the current rules, create the filter again with --
 // to release 0.5 do not list these.
 func FindInFleet(gateways []api.Point, corrections []api.Correction) []api.WaitingItem {
 	return slices.Concat(
-		FindUnrecordedOrders(gateways),
-		FindIneffectiveExceptions(corrections),
+		findUnrecordedOrders(gateways),
+		findIneffectiveExceptions(corrections),
 		findMissingHooks(gateways),
 		findOlderRules(gateways, corrections),
 		findUncheckedCalls(gateways),
@@ -30,9 +30,9 @@ func FindInFleet(gateways []api.Point, corrections []api.Correction) []api.Waiti
 	)
 }
 
-// FindUnrecordedOrders returns the emergency orders that gateways obey, and that the control plane has not taken over.
+// findUnrecordedOrders returns the emergency orders that gateways obey, and that the control plane has not taken over.
 // They are in no list of corrections, and nobody can lift them.
-func FindUnrecordedOrders(gateways []api.Point) (items []api.WaitingItem) {
+func findUnrecordedOrders(gateways []api.Point) (items []api.WaitingItem) {
 	holders := map[string][]*api.Point{}
 	for i := range gateways {
 		for _, id := range gateways[i].Emergencies {
@@ -80,8 +80,8 @@ func describeUnrecordedOrder(id string, holders []*api.Point) string {
 	return strings.Join(sentences, ". ")
 }
 
-// FindIneffectiveExceptions returns an item for each exception that exempts nobody.
-func FindIneffectiveExceptions(corrections []api.Correction) (items []api.WaitingItem) {
+// findIneffectiveExceptions returns an item for each exception that exempts nobody.
+func findIneffectiveExceptions(corrections []api.Correction) (items []api.WaitingItem) {
 	for i := range corrections {
 		v := &corrections[i]
 		for _, text := range v.Unspared() {

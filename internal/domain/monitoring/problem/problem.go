@@ -47,6 +47,8 @@ type Kind struct {
 	Topic    string // names its problems in the line of chores; by default, the noun's plural
 	Icon     string // the console's icon
 
+	InWatch bool // whether andon status --watch prints it below its tables of gateways and corrections
+
 	List      *words.Action          // the command that lists its problems, or nil
 	Page      string                 // the console's page that lists them, or ""
 	link      func(id string) string // returns the page of one problem; nil if there is none

@@ -64,10 +64,12 @@ var (
 	Emergency = declare(Kind{
 		Name: "emergency", Rank: RankDegraded, Noun: "unrecorded emergency order", Icon: "alert",
 		List: words.ListGateways.With(), Page: "/gateways",
+		InWatch: true,
 	})
 	Hooks = declare(Kind{
 		Name: "hooks", Rank: RankChore, Noun: "agent hook problem", Topic: "agent hooks", Icon: "agent",
 		List: words.ListGateways.With(), Page: "/gateways",
+		InWatch: true,
 	})
 )
 
@@ -90,10 +92,12 @@ var (
 	UncheckedCalls = declare(Kind{
 		Name: "unchecked-calls", Rank: RankDegraded, Noun: "detection gap", Icon: "agent",
 		List: words.ListAgents.With(), Page: "/agents",
+		InWatch: true,
 	})
 	SpreadSessions = declare(Kind{
 		Name: "spread-sessions", Rank: RankOther, Noun: "routing problem", Icon: "agent",
 		List: words.ListGateways.With(), Page: "/gateways",
+		InWatch: true,
 	})
 	Incident = declare(Kind{
 		Name: "incident", Rank: RankOther, Noun: "open incident", Icon: "alert",
@@ -162,10 +166,12 @@ var (
 	Exception = declare(Kind{
 		Name: "exception", Rank: RankOther, Noun: "ineffective exception", Icon: "shield",
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.ExceptFromCorrection.Spec,
+		InWatch: true,
 	})
 	OlderRules = declare(Kind{
 		Name: "older-rules", Rank: RankChore, Noun: "outdated filter", Icon: "shield",
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.CreateCorrection.Spec,
+		InWatch: true,
 	})
 	Restoration = declare(Kind{
 		Name: "restoration", Rank: RankDegraded, Noun: "stalled restoration", Icon: "undo",
