@@ -110,6 +110,7 @@ func (c *Config) lines(v reflect.Value, prefix string, indent int, out []line) [
 		switch {
 		case f.Kind() == reflect.Struct && f.IsZero() && isActuatorSetting(path): // a driver that is not used
 		case strings.Contains(path, ".price.") && f.IsZero() && tag != "input_per_m" && tag != "output_per_m": // Most rates are rarely set.
+		case tag == "key_file" && f.IsZero() && !c.Given(path): // In a file, an empty path is an error.
 		case f.Kind() == reflect.Struct:
 			out = append(out, line{indent: indent, key: tag})
 			out = c.lines(f, path, indent+1, out)

@@ -73,7 +73,7 @@ func (k *checker) checkHooks() {
 	switch {
 	case anthropic.On() && strings.TrimSpace(anthropic.Org) == "":
 		k.fail("hooks.anthropic.org", "is required for hooks.anthropic.secrets. Set it to the name that corrections should use for your organization")
-	case !anthropic.On() && (anthropic.Org != "" || anthropic.Secrets != nil):
+	case !anthropic.On() && anthropic.Org != "":
 		k.fail("hooks.anthropic.secrets", "is required for hooks.anthropic. List the signing secret from Anthropic's settings, which begins with whsec_")
 	case order.ReservedOrg(anthropic.Org):
 		k.fail("hooks.anthropic.org", "this name is reserved for the gateway's own test requests. Choose another name")
