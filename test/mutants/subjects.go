@@ -88,7 +88,7 @@ var subjects = []subject{
 		"internal/gateway/stage/*.go",
 		"internal/gateway/request_09_restoration.go",
 		"recovery/stage/*.go",
-	}, []string{app, control, gateway}},
+	}, []string{app, control, gateway, "internal/control/recovery/integration"}},
 	{"credentials", []string{
 		"internal/control/platform/operators/*.go",
 		"internal/control/platform/trust/*.go",
