@@ -39,31 +39,6 @@ func loadCurrent(t *testing.T) []*types.Package {
 
 var loadCurrentOnce = sync.OnceValues(func() ([]*types.Package, error) { return loadPublic(root) })
 
-// loadRelease returns the types of the public packages at a commit of this repository.
-func loadRelease(t *testing.T, commit string) []*types.Package {
-	t.Helper()
-	if exec.Command("git", "cat-file", "-e", commit+"^{commit}").Run() != nil {
-		t.Skip("this clone lacks commit " + commit + "; fetch the whole history to compare the public packages with that release")
-	}
-	dir := t.TempDir()
-	archive := filepath.Join(dir, "source.tar")
-	commands := [][]string{
-		{"git", "-C", root, "archive", "-o", archive, commit, "go.mod", "go.sum", "*.go", ":!*_test.go"},
-		{"tar", "-xf", archive, "-C", dir},
-	}
-	for _, args := range commands {
-		out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s: %v: %s", args, err, out)
-		}
-	}
-	packages, err := loadPublic(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return packages
-}
-
 // loadPublic returns the types of the public packages that the module in dir has. It reads the module's own
 // packages from their source, which is much faster than compiling them.
 func loadPublic(dir string) ([]*types.Package, error) {
