@@ -11,7 +11,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
@@ -250,15 +250,15 @@ func TestGatewaysInTrouble(t *testing.T) {
 			t.Errorf("%q", got)
 		}
 		w.c.Update(func(*state.State) {
-			w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
-			w.c.fleet.Points["gw-2"] = &fleet.Point{Gateway: "gw-2", Known: true, Diverged: true}
+			w.c.registry.Points["gw-1"].Twins = w.clock.Now()
+			w.c.registry.Add(&registry.Point{Gateway: "gw-2", Known: true, Diverged: true})
 		})
 		if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got, []string{"refused gw-1", "ahead gw-2", "twins gw-1"}) {
 			t.Fatal(got)
 		}
 		r.wait(t, 3)
 		w.c.Update(func(*state.State) {
-			w.c.fleet.Points["gw-1"].Refused, w.c.fleet.Points["gw-1"].Err = 0, ""
+			w.c.registry.Points["gw-1"].Refused, w.c.registry.Points["gw-1"].Err = 0, ""
 		})
 		w.clock.advance(5 * time.Minute)
 		if got := said(entry.TypeGatewaySettled); len(got) != 0 {
@@ -269,9 +269,9 @@ func TestGatewaysInTrouble(t *testing.T) {
 			t.Fatal(got)
 		}
 		w.c.Update(func(*state.State) {
-			w.c.fleet.Points["gw-1"].Twins = w.clock.Now()
+			w.c.registry.Points["gw-1"].Twins = w.clock.Now()
 		})
-		if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "none_left gw-1", "twins gw-1"}) {
+		if got := said(entry.TypeGatewayAlarmed); !slices.Equal(got[3:], []string{"silent gw-1,gw-2", "none_left gw-1,gw-2", "twins gw-1"}) {
 			t.Fatal(got)
 		}
 		w.restart() // all entries can be replayed

@@ -36,6 +36,8 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
+	"andon/internal/control/platform/savedcounts"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/preparation/drills"
@@ -65,74 +67,72 @@ func assemble(cfg core.Config) (*Control, error) {
 	c := &Control{Core: k}
 	c.operators = operators.New(k)
 	c.audit = audit.New(k)
-	c.fleet = fleet.New(k, c.audit)
+	c.registry = registry.New(k)
+	c.fleet = fleet.New(k, c.audit, c.registry)
 	c.fleet.LoadHits()
-	c.requestStore = requeststore.New(k, c.fleet)
-	c.signals = signallog.New(k, c.fleet)
-	c.usage = usage.New(k, c.fleet, c.signals)
-	c.traffic = traffic.New(k, c.fleet, c.requestStore)
-	c.fleet.FindStored = c.traffic.FindStored
-	c.namedlist = namedlist.New(k, c.fleet, c.traffic)
-	c.trust = trust.New(k, c.fleet, c.operators)
-	c.fleet.OrderKey = c.trust.OrderKey
+	c.savedCounts = savedcounts.New(k, c.registry)
+	c.requestStore = requeststore.New(k, c.registry)
+	c.signals = signallog.New(k, c.registry)
+	c.usage = usage.New(k, c.registry, c.signals)
+	c.traffic = traffic.New(k, c.fleet, c.registry, c.requestStore)
+	c.namedlist = namedlist.New(k, c.fleet, c.registry, c.traffic)
+	c.trust = trust.New(k, c.fleet, c.registry, c.operators)
 	c.sessions = sessions.New(k)
 	c.sessions.Traffic = c.traffic
-	c.sessions.ListDisconnected = c.fleet.ListDisconnected
-	c.sessions.ListRecording = c.fleet.ListRecording
-	c.transcripts = transcripts.New(k, c.fleet, c.sessions)
-	c.monitors = monitors.New(k, c.fleet)
-	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions, c.usage, c.requestStore)
-	c.callers = callers.New(k, c.fleet, c.preview)
-	c.holds = holds.New(k, c.fleet)
+	c.sessions.ListDisconnected = c.registry.ListDisconnected
+	c.sessions.ListRecording = c.registry.ListRecording
+	c.transcripts = transcripts.New(k, c.registry, c.sessions)
+	c.monitors = monitors.New(k, c.registry)
+	c.preview = preview.New(k, c.fleet, c.registry, c.namedlist, c.sessions, c.usage, c.requestStore)
+	c.callers = callers.New(k, c.fleet, c.registry, c.preview)
+	c.holds = holds.New(k, c.registry)
 	c.holds.Reach = c.sessions.Reach
-	c.fleet.FindHolds = c.holds.ListOfRequest
-	c.correct = correct.New(k, c.callers, c.fleet, c.holds, c.namedlist, c.preview)
+	c.correct = correct.New(k, c.callers, c.fleet, c.registry, c.holds, c.namedlist, c.preview)
 	c.correct.WarnOfEarlierSpend = c.traffic.WarnOfEarlierSpend
-	c.changes = changes.New(k, c.fleet, c.signals, c.traffic)
-	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
+	c.changes = changes.New(k, c.fleet, c.registry, c.signals, c.traffic)
+	c.related = related.New(k, c.fleet, c.registry, c.traffic, c.namedlist, c.signals)
 	c.related.RequestStore = c.requestStore
 	c.correct.FindPrompt = c.related.FindPrompt
-	c.actuators = actuators.New(k, c.correct, c.fleet)
-	c.readiness = readiness.New(k, c.fleet, c.trust)
-	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
+	c.actuators = actuators.New(k, c.correct, c.fleet, c.registry)
+	c.readiness = readiness.New(k, c.fleet, c.registry, c.trust)
+	c.casework = casework.New(k, c.fleet, c.registry, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
-	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Signals: c.signals, Transcripts: c.transcripts}
+	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Registry: c.registry, Signals: c.signals, Transcripts: c.transcripts}
 	c.casework.DescribeEvidence = c.caseEvidence.DescribeEvidence
 	c.changes.Inbox = c.casework.Inbox
-	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
-	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
-	c.appeals = appeals.New(k, c.fleet, c.namedlist)
+	c.intake = intake.New(k, c.casework, c.registry, c.operators)
+	c.reports = reports.New(k, c.registry, c.casework.Inbox)
+	c.appeals = appeals.New(k, c.fleet, c.registry, c.namedlist)
 	c.statusPages = statuspages.New(k, c.callers, c.fleet, c.preview)
 	c.measures = measures.New(k, c.fleet, c.traffic)
-	c.probes = probes.New(k, c.fleet, c.namedlist, c.preview)
-	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
-	c.evaluations = evaluations.New(k, c.correct, c.fleet, c.probes, c.casework, c.transcripts)
+	c.probes = probes.New(k, c.fleet, c.registry, c.namedlist, c.preview)
+	c.drills = drills.New(k, c.fleet, c.registry, c.probes, c.preview, c.casework.Inbox)
+	c.evaluations = evaluations.New(k, c.correct, c.fleet, c.registry, c.probes, c.casework, c.transcripts)
 	c.casework.AuthorizeDownload = c.evaluations.AuthorizeDownload
-	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
-	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
-	c.detection = detection.New(k, c.fleet, c.sessions, c.signals, c.triggers, c.casework.Inbox)
-	c.fleet.TakeSnapshot = preview.Snapshot
+	c.runs = runs.New(k, c.correct, c.fleet, c.registry, c.preview, c.trust)
+	c.triggers = triggers.New(k, c.registry, c.runs, c.signals)
+	c.detection = detection.New(k, c.fleet, c.registry, c.sessions, c.signals, c.triggers, c.casework.Inbox)
 	c.detection.CheckModel = c.probes.CheckModel
-	c.sources = sources.New(k, c.fleet, c.casework.Inbox)
-	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
-	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
-	c.evidence = evidence.New(k, c.fleet, c.trust, c.transcripts)
+	c.sources = sources.New(k, c.fleet, c.registry, c.casework.Inbox)
+	c.decide = decide.New(k, c.correct, c.fleet, c.registry, c.preview, c.runs)
+	c.sealing = sealing.New(k, c.registry, c.preview, c.trust)
+	c.evidence = evidence.New(k, c.fleet, c.registry, c.trust, c.transcripts)
 	c.transcripts.OpenSnapshot = c.evidence.OpenTranscripts
 	c.retention = retention.New(k, c.casework, c.evidence, c.requestStore)
-	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
-	c.reviews = afteractions.New(k, c.casework, c.fleet, c.traffic, c.usage)
-	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
+	c.reconcile = reconcile.New(k, c.audit, c.casework, c.correct, c.registry, c.namedlist, c.retention, c.trust)
+	c.reviews = afteractions.New(k, c.casework, c.fleet, c.registry, c.traffic, c.usage)
+	c.approvals = approvals.New(k, c.correct, c.fleet, c.registry, c.namedlist, c.preview, c.retention)
 	c.filings = filings.New(k, c.fleet, c.evidence, c.reviews)
 	c.approvals.AddDocument = c.filings.AddDocument
-	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
+	c.restorations = restorations.New(k, c.fleet, c.registry, c.correct, c.signals, c.approvals)
 	c.peers = peers.New(k, c.correct, c.casework.Inbox)
 	c.approvals.AddBundle = c.peers.AddBundle
 	c.restorations.Eval = c.evaluations.Gate
 	c.restorations.ReadJudge = c.evaluations.ReadJudge
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current
-	c.alerts = alerts.New(k, c.fleet, c.operators)
-	c.notices = notices.New(k, c.alerts, c.fleet, c.preview)
+	c.alerts = alerts.New(k, c.fleet, c.registry, c.operators)
+	c.notices = notices.New(k, c.alerts, c.fleet, c.registry, c.preview)
 	c.alerts.SummarizeCase = func(id string) (triage.Summary, bool) {
 		c.triggers.AwaitFiring(id)
 		return c.casework.SummarizeCase(id)
@@ -148,5 +148,28 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.intake.AwaitTriggers = c.triggers.Sync
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
+	if err := c.connectFleet(); err != nil {
+		return nil, err
+	}
 	return c, nil
+}
+
+// connectFleet gives package fleet what it needs from the services above it.
+func (c *Control) connectFleet() error {
+	return c.fleet.Connect(fleet.Dependencies{
+		Probes:               c.probes,
+		UsageSources:         c.sources,
+		Results:              c.detection.Results(),
+		SharedJobs:           c.callers.SharedJobs(),
+		OrderKey:             c.trust.OrderKey,
+		TakeSnapshot:         preview.Snapshot,
+		ReadStages:           c.restorations.ReadStages,
+		ListUnwatchedStages:  c.restorations.ListUnwatchedStages,
+		ListLostCounts:       c.savedCounts.ListLostCounts,
+		CountDisplaced:       c.related.CountDisplaced,
+		FindLastStopped:      c.detection.FindLastStopped,
+		ReadRecoveryProgress: c.detection.ReadRecoveryProgress,
+		FindHolds:            c.holds.ListOfRequest,
+		FindStored:           c.traffic.FindStored,
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
@@ -44,7 +45,7 @@ func TestCommandReachesGatewaysAndIsMeasured(t *testing.T) {
 			t.Fatalf("%s", jsonText(v))
 		}
 		p := v.Effect.Points[0]
-		if p.Name != "gw-1" || p.State != fleet.PointSynced || p.Revision != 1 || p.Cut != 2 || p.AcceptedAt.IsZero() || p.EnforcingAt.Before(p.AcceptedAt) {
+		if p.Name != "gw-1" || p.State != registry.PointSynced || p.Revision != 1 || p.Cut != 2 || p.AcceptedAt.IsZero() || p.EnforcingAt.Before(p.AcceptedAt) {
 			t.Fatalf("%+v", p)
 		}
 		if strings.Contains(e.data, `"revision":0`) || !strings.Contains(e.data, `"corrections":["c-1"]`) || !strings.Contains(e.data, `"time_to_effect_ms"`) {
@@ -74,7 +75,7 @@ func TestLostAcknowledgementIsHealedByTheBeat(t *testing.T) {
 		g := w.gate("gw-1", false)
 		w.create(stopLarge)
 		g.next()
-		if v := w.get("c-1"); v.TimeToEffect != nil || v.Effect.Enforcing != 0 || v.Effect.Points[0].State != fleet.PointSent {
+		if v := w.get("c-1"); v.TimeToEffect != nil || v.Effect.Enforcing != 0 || v.Effect.Points[0].State != registry.PointSent {
 			t.Fatalf("%s", jsonText(v))
 		}
 		g.beat()

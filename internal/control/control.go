@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
-	"andon/internal/control/platform/savedcounts"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/reconcile"
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
@@ -96,7 +95,6 @@ func New(cfg core.Config) (*Control, error) {
 
 // connect joins the services to the core, which runs their commands.
 func (c *Control) connect() {
-	c.savedCounts = savedcounts.New(c.Core, c.fleet)
 	c.modules = c.allModules()
 	for _, m := range c.modules {
 		if m.Clock != nil {
@@ -132,14 +130,7 @@ func (c *Control) connect() {
 // listed until they reconnect or are removed, and missing measurements of effects continue.
 func (c *Control) recall(s *state.State) {
 	c.trust.SignLastLocked(s)
-	for name, d := range s.Points {
-		// Its lease may have been issued just before the last process ended.
-		c.fleet.Points[name] = &fleet.Point{Gateway: name, PointBody: *d, Known: true, Lease: c.Started.Add(c.Cfg.Lease + fleet.LeaseSlack)}
-		if fleet.Revoked(c.Core, s, name) {
-			c.fleet.NoLeaseAfter(name, s.Join.Credentials[name].Revoked)
-		}
-	}
-	c.fleet.Arrange()
+	c.registry.Recall(s)
 	for _, id := range slices.Sorted(maps.Keys(s.Summary.Unmeasured)) {
 		c.fleet.Track(s.Correction(id), true)
 	}
@@ -197,7 +188,7 @@ func (c *Control) Start(ctx context.Context) error {
 // state, and hope reports whether it may still get there.
 func (c *Control) Synced(point string) (synced, hope bool, why string) {
 	c.View(func(s *state.State) {
-		p := c.fleet.Points[point]
+		p := c.registry.Points[point]
 		if p == nil || p.Seen.IsZero() {
 			hope = true
 			why = "the gateway has not connected to the control plane"
@@ -205,8 +196,8 @@ func (c *Control) Synced(point string) (synced, hope bool, why string) {
 		}
 		now := c.Cfg.Now()
 		pointState := p.State(now, s.Revision)
-		synced = pointState == fleet.PointSynced
-		hope = pointState != fleet.PointRefused
+		synced = pointState == registry.PointSynced
+		hope = pointState != registry.PointRefused
 		why = fmt.Sprintf("%s, revision %d of %d", pointState, p.Revision, s.Revision)
 		if text := p.Trouble(now); text != "" {
 			why += ": " + text

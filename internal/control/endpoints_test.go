@@ -58,7 +58,7 @@ func TestGaps_AnEndpointIsProvenOnlyByARequestThere(t *testing.T) {
 			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"big"}, Endpoints: []order.Endpoint{proxy, onlyGuardrail},
 				Hits: map[string]order.Hits{id: {Calls: 1, Endpoints: []string{endpoint}}}})
 			w.c.View(func(s *state.State) {
-				if got := w.c.fleet.ListUnprovenEndpoints(s, w.c.fleet.Points["gw-1"], s.Correction(id)); !slices.Equal(got, want) {
+				if got := w.c.fleet.ListUnprovenEndpoints(s, w.c.registry.Points["gw-1"], s.Correction(id)); !slices.Equal(got, want) {
 					t.Errorf("after a request at the %s, the unproven endpoints are %v, want %v", endpoint, got, want)
 				}
 			})

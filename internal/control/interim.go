@@ -204,7 +204,7 @@ func (in *Interim) continueFrom(q order.SyncRequest) {
 // onHeartbeat notes what a gateway enforces, and sends it what it has missed.
 func (in *Interim) onHeartbeat(m bus.Msg) {
 	defer m.Decline()
-	b, ok := in.fleet.ReadHeartbeat(m)
+	b, ok := in.registry.ReadHeartbeat(m)
 	if !ok {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/testx/bubble"
 )
 
@@ -42,7 +42,7 @@ func TestAGatewayThatJoinedAfterTheBackupIsMissed(t *testing.T) {
 		}
 
 		later := joined(lost, "gw-3")
-		if got := listedAfter(later); len(got) != 1 || got[0].State != fleet.PointStale || got[0].Credential != "unknown" || !strings.Contains(got[0].Error, "andon gateways join-tokens create --gateway gw-3") {
+		if got := listedAfter(later); len(got) != 1 || got[0].State != registry.PointStale || got[0].Credential != "unknown" || !strings.Contains(got[0].Error, "andon gateways join-tokens create --gateway gw-3") {
 			t.Fatalf("%+v", got)
 		}
 		stop := restored.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)

@@ -62,13 +62,13 @@ func TestReadiness_ChangedModelMakesTheReviewDue(t *testing.T) {
 						t.Fatalf("in the overview: %v; finding: %+v", listed, f)
 					}
 				}
-				w.c.fleet.Configure(tc.then)
+				w.c.registry.Configure(tc.then)
 				if v := w.applyPlan(p, 0); v.Blocking == 0 {
 					t.Error("the answer does not say that the example is not ready")
 				}
 				check("")
 				w.restart()
-				w.c.fleet.Configure(tc.now)
+				w.c.registry.Configure(tc.now)
 				check(tc.changed)
 				if tc.changed != "" {
 					w.applyPlan(p, 1) // the same plan becomes a new version

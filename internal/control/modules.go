@@ -16,7 +16,7 @@ import (
 
 // allModules returns the modules of all packages of the control plane.
 func (c *Control) allModules() []core.Module {
-	legalOrders := legalorders.New(c.Core, c.correct, c.fleet, c.preview)
+	legalOrders := legalorders.New(c.Core, c.correct, c.fleet, c.registry, c.preview)
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
@@ -37,7 +37,7 @@ func (c *Control) allModules() []core.Module {
 		c.holds.Module(),
 		c.correct.Module(),
 		c.readiness.Module(),
-		oversight.New(c.Core, c.fleet, c.readiness, c.measures, c.reviews, c.filings, legalOrders).Module(),
+		oversight.New(c.Core, c.fleet, c.registry, c.readiness, c.measures, c.reviews, c.filings, legalOrders).Module(),
 		c.casework.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),
@@ -58,7 +58,7 @@ func (c *Control) allModules() []core.Module {
 		c.sealing.Module(),
 		c.transcripts.Module(),
 		c.caseEvidence.Module(),
-		rollback.New(c.Core, c.changes, c.correct, c.fleet, c.probes, c.transcripts).Module(),
+		rollback.New(c.Core, c.changes, c.correct, c.fleet, c.registry, c.probes, c.transcripts).Module(),
 		c.evidence.Module(),
 		c.retention.Module(),
 		c.reconcile.Module(),

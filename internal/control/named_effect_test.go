@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
@@ -59,7 +59,7 @@ func TestEffectWaitsForTheList(t *testing.T) {
 			s := g.state()
 			g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: s.Revision, Head: s.Head, Models: []string{"sim-large", "sim-small"}, Version: "test", Lists: h})
 			got := w.get(one.ID)
-			if p := got.Effect.Points[0]; p.State != state || (state == fleet.PointSent) != (p.Error != "") || (state == fleet.PointSynced) != (got.TimeToEffect != nil) {
+			if p := got.Effect.Points[0]; p.State != state || (state == registry.PointSent) != (p.Error != "") || (state == registry.PointSynced) != (got.TimeToEffect != nil) {
 				t.Errorf("%+v %v", p, got.TimeToEffect)
 			}
 			l, err := w.c.namedlist.ListView("banned")
@@ -69,13 +69,13 @@ func TestEffectWaitsForTheList(t *testing.T) {
 			}
 			return got
 		}
-		says(nil, fleet.PointSent, namedlist.ListUnknown)
-		got := says(map[string]order.ListHeld{"banned": {Loading: v.Digest, Percent: 40}}, fleet.PointSent, namedlist.ListLoading)
+		says(nil, registry.PointSent, namedlist.ListUnknown)
+		got := says(map[string]order.ListHeld{"banned": {Loading: v.Digest, Percent: 40}}, registry.PointSent, namedlist.ListLoading)
 		if e := got.Effect.Points[0].Error; !strings.Contains(e, "banned") || !strings.Contains(e, "40%") {
 			t.Error(e)
 		}
-		says(map[string]order.ListHeld{"banned": {Digest: v.Digest}}, fleet.PointSynced, namedlist.ListHeld)
-		says(map[string]order.ListHeld{"banned": {Lost: true, Loading: v.Digest}}, fleet.PointSynced, namedlist.ListLost)
-		says(map[string]order.ListHeld{"banned": {Digest: order.Hash{1}, Loading: v.Digest, Percent: 3}}, fleet.PointSynced, namedlist.ListOld)
+		says(map[string]order.ListHeld{"banned": {Digest: v.Digest}}, registry.PointSynced, namedlist.ListHeld)
+		says(map[string]order.ListHeld{"banned": {Lost: true, Loading: v.Digest}}, registry.PointSynced, namedlist.ListLost)
+		says(map[string]order.ListHeld{"banned": {Digest: order.Hash{1}, Loading: v.Digest, Percent: 3}}, registry.PointSynced, namedlist.ListOld)
 	})
 }

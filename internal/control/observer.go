@@ -3,7 +3,7 @@ package control
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 )
 
@@ -41,7 +41,7 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	points := map[string]int{fleet.PointSynced: 0, fleet.PointSent: 0, fleet.PointStale: 0, fleet.PointRefused: 0}
+	points := map[string]int{registry.PointSynced: 0, registry.PointSent: 0, registry.PointStale: 0, registry.PointRefused: 0}
 	early := c.EarliestNow()
 	var revision uint64
 	var entries uint64
@@ -55,7 +55,7 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 			corrections[r.StateAt(early)]++
 		}
 		now := c.Cfg.Now()
-		for _, p := range c.fleet.Points {
+		for _, p := range c.registry.Points {
 			points[p.State(now, revision)]++
 			if new(c.fleet.Abilities(s, p)).Limited() {
 				limited++

@@ -77,8 +77,7 @@ func TestOutage_FromFailureToRecovery(t *testing.T) {
 		w.ok(201, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"outage"}`, nil)
 		w.expectOutageCase("t-1", api.OutageStopped, "andon restore c-1 --preview")
 		testx.WaitFor(t, "the stop is noticed", func() bool {
-			stoppedAt := w.c.fleet.StoppedAt.Load()
-			return stoppedAt != nil && len(*stoppedAt) > 0
+			return !w.c.detection.FindLastStopped("sim-large").IsZero()
 		})
 		w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"it is back"}`, nil)
 		w.expectOutageCase("t-1", api.OutageRestoring, "andon requests list --model sim-large")

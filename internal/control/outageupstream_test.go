@@ -14,7 +14,7 @@ func TestSlackApp_OneClickFailsOverAnUpstream(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newSlackWorld(t)
-		w.c.fleet.Configure([]api.Model{
+		w.c.registry.Configure([]api.Model{
 			{Name: "large", Wire: "openai", Upstream: "primary"},
 			{Name: "small", Wire: "openai", Upstream: "primary"},
 			{Name: "text-embed", Wire: "openai", Upstream: "primary"},

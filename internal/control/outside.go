@@ -40,7 +40,7 @@ func (c *Control) ReplaceToken(name string) (token string, err error) {
 
 // Configure replaces the models that the configuration names, and their names at the providers.
 func (c *Control) Configure(models []api.Model, upstreamNames map[string][]string) {
-	c.fleet.Configure(models)
+	c.registry.Configure(models)
 	c.Update(func(*state.State) {
 		c.Cfg.UpstreamNames = upstreamNames
 	})

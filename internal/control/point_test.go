@@ -11,7 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/testx/bubble"
 	"andon/ledger"
 	"andon/order"
@@ -57,7 +57,7 @@ func TestPointStates(t *testing.T) {
 			return strings.Contains(e.data, `"gw-a"`) && strings.Contains(e.data, `"synced"`) && strings.Contains(e.data, `"revision":1`)
 		})
 		ps := w.points()
-		if ps["gw-a"].State != fleet.PointSynced || ps["gw-b"].State != fleet.PointSent || ps["gw-b"].Revision != 0 || ps["gw-b"].Version != "test" {
+		if ps["gw-a"].State != registry.PointSynced || ps["gw-b"].State != registry.PointSent || ps["gw-b"].Revision != 0 || ps["gw-b"].Version != "test" {
 			t.Fatalf("%+v", ps)
 		}
 		if got := ps["gw-a"].Lease.Sub(w.clock.Now()); got != 16*time.Second {
@@ -67,12 +67,12 @@ func TestPointStates(t *testing.T) {
 		// One gateway goes silent. It is only stale after its lease has certainly expired.
 		w.clock.advance(15 * time.Second)
 		a.beat()
-		if st := w.points()["gw-b"].State; st != fleet.PointSent {
+		if st := w.points()["gw-b"].State; st != registry.PointSent {
 			t.Error("stale too early:", st)
 		}
 		w.clock.advance(time.Second)
 		until(t, events, "point", func(e sse) bool { return strings.Contains(e.data, `"gw-b"`) && strings.Contains(e.data, `"stale"`) })
-		if st := w.points()["gw-b"].State; st != fleet.PointStale {
+		if st := w.points()["gw-b"].State; st != registry.PointStale {
 			t.Error(st)
 		}
 		// Now the effect is complete: a enforces the correction, and b's lease has certainly
@@ -84,11 +84,11 @@ func TestPointStates(t *testing.T) {
 		// It stays listed, also after a restart, until an operator removes it.
 		until(t, events, entry.TypeMeasured, nil)
 		w.restart()
-		if ps := w.points(); len(ps) != 2 || ps["gw-b"].State != fleet.PointSent || !ps["gw-b"].LastSeen.IsZero() {
+		if ps := w.points(); len(ps) != 2 || ps["gw-b"].State != registry.PointSent || !ps["gw-b"].LastSeen.IsZero() {
 			t.Fatalf("%+v", ps)
 		}
 		w.clock.advance(16 * time.Second)
-		if ps := w.points(); len(ps) != 2 || ps["gw-b"].State != fleet.PointStale {
+		if ps := w.points(); len(ps) != 2 || ps["gw-b"].State != registry.PointStale {
 			t.Fatalf("%+v", ps)
 		}
 		w.ok(204, "DELETE", "/points/gw-b", "", nil)
@@ -131,7 +131,7 @@ func TestRefusedByAGateway(t *testing.T) {
 		g.send(order.Ack{Revision: 1, Phase: order.PhaseRefused, Error: "self-test failed"})
 		until(t, events, "ack", nil)
 		v := w.get("c-1")
-		if v.Effect.Refused != 1 || v.Effect.Points[0].State != fleet.PointRefused || v.Effect.Points[0].Error != "self-test failed" || v.TimeToEffect != nil {
+		if v.Effect.Refused != 1 || v.Effect.Points[0].State != registry.PointRefused || v.Effect.Points[0].Error != "self-test failed" || v.TimeToEffect != nil {
 			t.Fatalf("%s", jsonText(v))
 		}
 		g.send(order.Ack{Revision: 1, Phase: order.PhaseEnforcing})
@@ -158,12 +158,12 @@ func TestAGatewayAheadOfControlRaisesAnAlarm(t *testing.T) {
 			t.Fatalf("%+v", l)
 		}
 		p := w.points()["gw-1"]
-		if p.State != fleet.PointRefused || !p.Foreign || !strings.Contains(p.Error, "ahead") || !strings.Contains(w.logs.String(), "ALARM") {
+		if p.State != registry.PointRefused || !p.Foreign || !strings.Contains(p.Error, "ahead") || !strings.Contains(w.logs.String(), "ALARM") {
 			t.Fatalf("%+v", p)
 		}
 		// The same revision with another history is refused, too.
 		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-2", Nonce: "x", Revision: 1, Head: order.Hash{7}})
-		if p := w.points()["gw-1"]; p.State != fleet.PointRefused {
+		if p := w.points()["gw-1"]; p.State != registry.PointRefused {
 			t.Fatalf("%+v", p)
 		}
 		if v := w.get("c-1"); v.Effect.Refused != 1 || v.Effect.Enforcing != 0 {
@@ -181,16 +181,16 @@ func TestTwoGatewaysOfOneName(t *testing.T) {
 			g.beatWith(order.Beat{Gateway: "gw-1", Boot: boot, Nonce: "n", Revision: g.revision(), Head: g.state().Head})
 		}
 		beat("boot-2")
-		if p := w.points()["gw-1"]; p.State != fleet.PointSynced {
+		if p := w.points()["gw-1"]; p.State != registry.PointSynced {
 			t.Fatalf("a restart is no fault: %+v", p)
 		}
 		beat("boot-1")
-		if p := w.points()["gw-1"]; p.State != fleet.PointRefused || !strings.Contains(p.Error, "two processes") {
+		if p := w.points()["gw-1"]; p.State != registry.PointRefused || !strings.Contains(p.Error, "two processes") {
 			t.Fatalf("%+v", p)
 		}
-		w.clock.advance(fleet.DuplicatesRemembered)
+		w.clock.advance(registry.DuplicatesRemembered)
 		beat("boot-3") // only one process is left
-		if p := w.points()["gw-1"]; p.State != fleet.PointSynced || p.Error != "" {
+		if p := w.points()["gw-1"]; p.State != registry.PointSynced || p.Error != "" {
 			t.Fatalf("%+v", p)
 		}
 	})
@@ -207,7 +207,7 @@ func TestABeatOvertakenByAnAcknowledgement(t *testing.T) {
 		w.create(stopLarge)
 		until(t, events, "ack", func(e sse) bool { return strings.Contains(e.data, order.PhaseEnforcing) })
 		g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n"})
-		if p := w.points()["gw-1"]; p.State != fleet.PointSynced || p.Revision != 1 || strings.Contains(w.logs.String(), "ALARM") {
+		if p := w.points()["gw-1"]; p.State != registry.PointSynced || p.Revision != 1 || strings.Contains(w.logs.String(), "ALARM") {
 			t.Fatalf("%+v", p)
 		}
 	})
@@ -297,7 +297,7 @@ func TestMessagesThatMakeNoSense(t *testing.T) {
 		ack, _ := json.Marshal(order.Ack{Gateway: "gw-1", Revision: 99, Phase: order.PhaseEnforcing})
 		must(t, g.bus.Publish(order.SubjectAck, ack))
 		g.beat()
-		if ps := w.points(); len(ps) != 1 || ps["gw-1"].State != fleet.PointSynced {
+		if ps := w.points(); len(ps) != 1 || ps["gw-1"].State != registry.PointSynced {
 			t.Fatalf("%+v", ps)
 		}
 	})

@@ -22,8 +22,8 @@ import (
 func (w *world) newReportReader() func(*state.Operator) string {
 	c := w.c
 	metrics := measures.New(c.Core, c.fleet, c.traffic)
-	orders := legalorders.New(c.Core, c.correct, c.fleet, c.preview)
-	reports := oversight.New(c.Core, c.fleet, c.readiness, metrics, c.reviews, c.filings, orders)
+	orders := legalorders.New(c.Core, c.correct, c.fleet, c.registry, c.preview)
+	reports := oversight.New(c.Core, c.fleet, c.registry, c.readiness, metrics, c.reviews, c.filings, orders)
 	return func(op *state.Operator) string {
 		response := httptest.NewRecorder()
 		for _, route := range []core.Route{reports.Module().Routes[0], metrics.Module().Routes[0]} {

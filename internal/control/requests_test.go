@@ -91,7 +91,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 		w.gate("gw-mute", true).recorder(noRequests, noTraffic)
 		w.ok(200, "GET", "/requests?since="+url.QueryEscape(at.Add(-90*time.Minute).Format(time.RFC3339)), "", &l)
 		w.c.Update(func(*state.State) {
-			w.c.fleet.Points["gw-mute"].Lease = time.Time{} // it is not waited for again
+			w.c.registry.Points["gw-mute"].Lease = time.Time{} // it is not waited for again
 		})
 		var missing []string
 		for _, m := range l.Missing {

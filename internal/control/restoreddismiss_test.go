@@ -63,7 +63,7 @@ func TestRestoreWarning_CanBeDismissed(t *testing.T) {
 
 		// Corrections that turn up afterward bring the warning back.
 		w.c.Update(func(*state.State) {
-			w.c.fleet.Points["gw-1"].Forgotten = []string{"c-9"}
+			w.c.registry.Points["gw-1"].Forgotten = []string{"c-9"}
 		})
 		if !isWarned() {
 			t.Error("the dismissal hides a gateway's newer corrections")

@@ -120,7 +120,7 @@ func TestARevokedGatewayIsNotAwaited(t *testing.T) {
 		j.start()
 		j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
 		j.c.Update(func(*state.State) {
-			j.c.fleet.Points["gw-2"].Lease = time.Time{} // it has gone away again
+			j.c.registry.Points["gw-2"].Lease = time.Time{} // it has gone away again
 		})
 		var before, after api.RecoveredList
 		j.ok(200, "GET", "/recovered", "", &before)

@@ -10,7 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
@@ -99,7 +99,7 @@ func TestARevokedGatewayIsNotAwaitedAfterAStart(t *testing.T) {
 		stale := func() bool {
 			var l api.PointList
 			j.ok(200, "GET", "/points", "", &l)
-			return l.Points[0].State == fleet.PointStale
+			return l.Points[0].State == registry.PointStale
 		}
 		if j.restart(); stale() {
 			t.Error("it is stale while its last lease can still be valid")

@@ -143,7 +143,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 		c.fail(w, r, p)
 		return
 	}
-	cl := &core.Call{W: w, R: r, IsBatch: rt.Batch, KeyOf: c.audit.KeyOf, Pseudonymizer: c.fleet.Pseudonymizer()}
+	cl := &core.Call{W: w, R: r, IsBatch: rt.Batch, KeyOf: c.audit.KeyOf, Pseudonymizer: c.registry.Pseudonymizer()}
 	if !rt.Open {
 		var err error
 		if !operators.IsSlackClick(r.Context()) { // A click has no connection of its own.

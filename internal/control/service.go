@@ -52,6 +52,7 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/savedcounts"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/platform/trust"
@@ -87,6 +88,7 @@ type Control struct {
 	evidence     *evidence.Service
 	transcripts  *transcripts.Service
 	caseEvidence *caseevidence.Service
+	registry     *registry.Service
 	fleet        *fleet.Service
 	traffic      *traffic.Service
 	changes      *changes.Service

@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/testx/bubble"
 	"andon/order"
 )
@@ -56,7 +56,7 @@ func TestACommandWaitsForTheGateways(t *testing.T) {
 			}
 		}
 		// The wait is bounded. After it, the answer says that the command is not enforced yet.
-		if a := <-post("/corrections?wait=50ms", ""); a.took < 50*time.Millisecond || a.Effect.Enforcing != 0 || a.Effect.Points[0].State != fleet.PointSent {
+		if a := <-post("/corrections?wait=50ms", ""); a.took < 50*time.Millisecond || a.Effect.Enforcing != 0 || a.Effect.Points[0].State != registry.PointSent {
 			t.Errorf("%v %s", a.took, jsonText(a.Effect))
 		}
 		<-g.orders

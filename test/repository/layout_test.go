@@ -44,6 +44,29 @@ func TestImports_FollowTheRulesBetweenGroups(t *testing.T) {
 	}
 }
 
+// lowServices has the services that most others depend on, with the only services that each may import.
+var lowServices = map[string][]string{
+	"internal/control/platform/registry": nil,
+	"internal/control/platform/fleet":    {"internal/control/platform/registry", "internal/control/platform/audit"},
+}
+
+func TestImports_RegistryAndFleetStayBelowTheFeatures(t *testing.T) {
+	t.Parallel()
+	for dir, allowed := range lowServices {
+		files := packages(t)[dir]
+		if len(files) == 0 {
+			t.Errorf("%s has no files; correct lowServices", dir)
+		}
+		for _, path := range imports(files) {
+			imported := strings.TrimPrefix(path, "andon/")
+			isService := isUnder(imported, "internal/control") && !isUnder(imported, "internal/control/core", "internal/control/entry", "internal/control/state")
+			if isService && !slices.Contains(allowed, imported) {
+				t.Errorf("%s must not import %s. Put the new code in a package above it. If a verdict needs the fact, add it to fleet.Dependencies.", dir, imported)
+			}
+		}
+	}
+}
+
 func imports(files []*ast.File) []string {
 	var paths []string
 	for _, f := range files {

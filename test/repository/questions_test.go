@@ -8,7 +8,7 @@ import (
 )
 
 // askingFile is the only file of the control plane that may wait for replies on the bus.
-const askingFile = "internal/control/platform/fleet/question.go"
+const askingFile = "internal/control/platform/registry/question.go"
 
 // askingMethods are the methods of the bus that wait for replies.
 var askingMethods = []string{
@@ -31,7 +31,7 @@ func TestQuestions_OnlyOneFunctionAsksGateways(t *testing.T) {
 			if path.Join(dir, filepath.Base(position.Filename)) == askingFile {
 				allowed++
 			} else {
-				t.Errorf("%s: use fleet.Ask, which also returns what the answers lack", position)
+				t.Errorf("%s: use registry.Ask, which also returns what the answers lack", position)
 			}
 		}
 	}

@@ -101,7 +101,7 @@ type Config struct {
 	Rekeyed   *ledger.RekeyedBody // set if LedgerKey has changed; written to the ledger once
 	LedgerKey string              // the ledger's public key, for verifiers; optional, but without it gateways cosign nothing
 
-	Pseudonyms Pseudonyms // of the installation; optional. Gateways may have others: ask fleet.Service.Pseudonyms
+	Pseudonyms Pseudonyms // of the installation; optional. Gateways may have others: ask registry.Service.Pseudonyms
 
 	PseudonymizeUsers bool // user IDs in commands are replaced by pseudonyms; see Pseudonymizer
 

@@ -131,7 +131,7 @@ func (c *Service) command(ctx context.Context, op *state.Operator, t *target, de
 	if err := cmp.Or(op.MayCall(operation.Spec), api.ReasonGiven(b.Reason)); err != nil {
 		return err
 	}
-	models, stopID := c.fleet.Catalog(), ""
+	models, stopID := c.registry.Catalog(), ""
 	err := c.Act(ctx, op, func(s *state.State) (w core.Wanted, err error) {
 		r := s.Actuators.Records[t.Name]
 		command := actuator.Commanded{Name: t.Name, Desired: desired, Reason: b.Reason}

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/actuator/driver"
@@ -22,14 +23,15 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	correct *correct.Service
-	fleet   *fleet.Service
-	targets []*target
+	correct  *correct.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	targets  []*target
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service) *Service {
-	service := &Service{Core: c, correct: correct, fleet: fleet}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service) *Service {
+	service := &Service{Core: c, correct: correct, fleet: fleet, registry: registry}
 	for _, s := range c.Cfg.Actuators {
 		service.targets = append(service.targets, &target{Settings: s, core: c, driver: driver.New(c.Cfg.Network, &s), commanded: make(chan struct{}, 1)})
 	}

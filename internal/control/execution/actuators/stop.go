@@ -57,7 +57,7 @@ func (c *Service) describeStop(stop *correction.Correction) string {
 }
 
 func (c *Service) describeRefusal(model string, err error) api.UnstoppedModel {
-	_, served, _ := c.fleet.ModelNames().Find(model) // An ambiguous name is served too.
+	_, served, _ := c.registry.ModelNames().Find(model) // An ambiguous name is served too.
 	return api.UnstoppedModel{Model: model, Served: served, Detail: api.AsProblem(err).Detail}
 }
 
@@ -66,7 +66,7 @@ func (c *Service) describeRefusal(model string, err error) api.UnstoppedModel {
 func (c *Service) listUnstopped(r *actuator.Record, running []string) (unstopped []api.UnstoppedModel) {
 	for _, model := range running {
 		refused := slices.IndexFunc(r.Unstopped, func(m api.UnstoppedModel) bool { return m.Model == model })
-		_, err := c.fleet.NameModels(new(newStop(model)))
+		_, err := c.registry.NameModels(new(newStop(model)))
 		switch {
 		case err != nil:
 			unstopped = append(unstopped, c.describeRefusal(model, err))

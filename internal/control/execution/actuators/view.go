@@ -69,7 +69,7 @@ func viewRecord(s *state.State, name string, op *state.Operator) api.Actuator {
 
 // viewTarget adds the last observation, if that still counts. The caller holds no lock.
 func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	var r actuator.Record
 	var v api.Actuator
 	var running []string

@@ -134,7 +134,7 @@ func (c *Service) giveApproval(cl *core.Call, b api.Approve) (api.PendingAct, er
 		}
 		loosened = loosens(p)
 	})
-	c.fleet.Probes.Before(cl.R.Context(), loosened...)
+	c.fleet.Probes().Before(cl.R.Context(), loosened...)
 	if err := checkReason(b.Reason); err != nil {
 		return api.PendingAct{}, err
 	}

@@ -12,7 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
 )
@@ -35,7 +35,7 @@ func (c *Service) outcome(s *state.State, p *state.PendingAct, v *api.PendingAct
 	if v.Effect != nil {
 		return
 	}
-	e := c.fleet.EffectOf(s, p.Revision, now, func(*fleet.Point, *api.PointEffect) {})
+	e := c.fleet.EffectOf(s, p.Revision, now, func(*registry.Point, *api.PointEffect) {})
 	v.Effect = &e
 }
 

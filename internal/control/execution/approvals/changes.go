@@ -64,7 +64,7 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 			if v.Do == core.DoesRestoration || v.Do == evaluation.Act {
 				shown = listMainCorrections(s, ids)
 			}
-			v.Results = correct.Results(c.fleet.ModelNames(), k, s, shown, c.EarliestNow())
+			v.Results = correct.Results(c.registry.ModelNames(), k, s, shown, c.EarliestNow())
 			return nil, nil
 		})
 		return err
@@ -120,7 +120,7 @@ func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.O
 			out = []api.ActChange{{What: api.ChangeNone, Then: gone}}
 			return nil, nil
 		}
-		out, begun = c.correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
+		out, begun = c.correct.Changes(c.registry.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
 		out = append(out, correct.StricterForms(append(correct.StandInWarnings(c.fleet, s, drafts), c.listWarnings(p.Do, p.Subject)...))...)
 		return nil, nil
 	})

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/retention"
 	"andon/internal/control/state"
 )
@@ -25,6 +26,7 @@ type Service struct {
 
 	correct   *correct.Service
 	fleet     *fleet.Service
+	registry  *registry.Service
 	namedlist *namedlist.Service
 	preview   *preview.Service
 	retention *retention.Service
@@ -37,8 +39,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, namedlist *namedlist.Service, preview *preview.Service, retention *retention.Service) *Service {
-	return &Service{Core: c, correct: correct, fleet: fleet, namedlist: namedlist, preview: preview, retention: retention}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, namedlist *namedlist.Service, preview *preview.Service, retention *retention.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, registry: registry, namedlist: namedlist, preview: preview, retention: retention}
 }
 
 // Module returns the package's routes and clock.

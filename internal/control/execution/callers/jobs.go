@@ -12,7 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/timex"
@@ -62,14 +62,14 @@ func (c *Service) listWorks(cl *core.Call) (api.WorkList, error) {
 		}
 		ask.Limit = n
 	}
-	ask.Model = c.fleet.ModelNames().ModelMeant(ask.Model)
+	ask.Model = c.registry.ModelNames().ModelMeant(ask.Model)
 	return c.findJobs(cl.R.Context(), &ask)
 }
 
 // askForJobs asks gateways for what they do not share: stored responses, or all jobs if they are older. only is as in
-// fleet.Question.
-func (c *Service) askForJobs(ctx context.Context, ask *order.WorksAsk, only []string) (fleet.Answers[order.WorksAnswer], error) {
-	return fleet.Ask[order.WorksAnswer](ctx, c.fleet, fleet.Question{Subject: order.SubjectWorks, Body: ask, Within: worksTime, Only: only}, nil)
+// registry.Question.
+func (c *Service) askForJobs(ctx context.Context, ask *order.WorksAsk, only []string) (registry.Answers[order.WorksAnswer], error) {
+	return registry.Ask[order.WorksAnswer](ctx, c.registry, registry.Question{Subject: order.SubjectWorks, Body: ask, Within: worksTime, Only: only}, nil)
 }
 
 // collectOlderJobs asks each older gateway once for its running jobs, which it may have started before the control

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/bus"
@@ -30,8 +30,8 @@ const (
 // only when its jobs are stored.
 type jobSharer struct {
 	*core.Core
-	fleet *fleet.Service
-	book  *sharedjob.Book
+	registry *registry.Service
+	book     *sharedjob.Book
 
 	publishing sync.Mutex
 	published  uint64 // a position in the book
@@ -44,21 +44,23 @@ type jobSharer struct {
 }
 
 // openJobSharer reads the stored jobs.
-func openJobSharer(c *core.Core, gateways *fleet.Service) *jobSharer {
+func openJobSharer(c *core.Core, registry *registry.Service) *jobSharer {
 	var data []byte
 	var err error
 	if c.Cfg.Store != nil {
 		data, err = c.Cfg.Store.Read(jobsFileName)
 	}
-	s := &jobSharer{Core: c, fleet: gateways, book: sharedjob.DecodeBook(data, c.Cfg.Now())}
+	s := &jobSharer{Core: c, registry: registry, book: sharedjob.DecodeBook(data, c.Cfg.Now())}
 	if err != nil && !errors.Is(err, store.ErrNotFound) && !c.NoteUnread(err) {
 		c.Log.Error("cannot read the stored background jobs, so only those that a gateway still knows can be canceled", "error", err)
 		s.book.NoteDamage(c.Cfg.Now())
 	}
 	_, s.published = s.book.Position()
-	gateways.SharedJobs = s.book
 	return s
 }
+
+// SharedJobs returns the background jobs of all gateways.
+func (c *Service) SharedJobs() *sharedjob.Book { return c.jobs.book }
 
 // answerGateway records a gateway's report, and answers with the changes that it lacks.
 func (c *jobSharer) answerGateway(m bus.Msg) {
@@ -116,7 +118,7 @@ func (c *jobSharer) publish(data []byte) {
 // listGateways returns the connected gateways.
 func (c *jobSharer) listGateways() (connected sharedjob.Fleet) {
 	c.View(func(*state.State) {
-		for _, p := range c.fleet.Live() {
+		for _, p := range c.registry.Live() {
 			if slices.Contains(p.Features, order.FeatureSharedJobs) {
 				connected.Sharing = append(connected.Sharing, p.Gateway)
 			} else {

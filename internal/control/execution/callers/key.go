@@ -15,8 +15,8 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/ops"
 	"andon/order"
@@ -165,7 +165,7 @@ func (c *Service) showKey(id string) api.Key {
 	return core.Read(c.Core, func(s *state.State) api.Key {
 		k := s.Keys[id]
 		v := namedlist.ViewKey(k)
-		effect := c.fleet.EffectOf(s, k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
+		effect := c.fleet.EffectOf(s, k.Revision, c.Cfg.Now(), func(*registry.Point, *api.PointEffect) {})
 		v.Effect = &effect
 		return v
 	})

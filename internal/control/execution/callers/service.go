@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/syncx"
 	"andon/order"
@@ -16,9 +17,10 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	preview *preview.Service
-	jobs    *jobSharer
+	fleet    *fleet.Service
+	registry *registry.Service
+	preview  *preview.Service
+	jobs     *jobSharer
 
 	creations   syncx.LongMutex // the queue of commands that create API keys
 	revocations syncx.LongMutex // the queue of commands that revoke them
@@ -27,8 +29,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, fleet: fleet, preview: preview, jobs: openJobSharer(c, fleet)}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, preview: preview, jobs: openJobSharer(c, registry)}
 }
 
 // Module returns the package's routes, actions and message handlers.

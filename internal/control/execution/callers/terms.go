@@ -14,7 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/contract"
@@ -47,7 +47,7 @@ func findOwnStop(s *state.State, stops, orgs []string) string {
 // HoldWarnings describes what happens to dependent systems on the hold-down list. by has
 // the ids of the stops that give them their fallback, once they exist; unheld means that
 // they get none. Call it only inside View. It lets commands run between the forecasts.
-func HoldWarnings(c *core.Core, names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
+func HoldWarnings(c *core.Core, names *registry.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
 	for _, h := range preview.ForecastHoldDown(names.Catalog, s, cor) {
 		c.YieldReadLock()
@@ -142,7 +142,7 @@ func (c *Service) listDependants(cl *core.Call) (api.DependantList, error) {
 }
 
 func (c *Service) dependants() (out []api.PlannedDependant) {
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	return core.Read(c.Core, func(s *state.State) (out []api.PlannedDependant) {
 		now := c.EarliestNow()
 		p := core.Planned(s)
@@ -197,7 +197,7 @@ func reaches(s *state.State, cor *correction.Correction, org string) bool {
 
 // addOnFallback adds the corrections that refuse a dependent system's requests to its fallback. The system is
 // not on its fallback if its requests get there and are refused, or are refused on the way.
-func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.State, now time.Time) {
+func addOnFallback(v *api.PlannedDependant, names *registry.ModelNames, s *state.State, now time.Time) {
 	models := names.Catalog
 	snapshot := preview.Snapshot(models, s, now)
 	toFallback := models.Requests(correction.Scope{Orgs: v.Orgs, Models: []string{v.Fallback}})

@@ -49,7 +49,7 @@ func (c *Service) modelsServing(version string, corrections []string) (models []
 			return r != nil && (len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model))
 		}
 		var all []string
-		for model, versions := range c.fleet.CurrentVersions() {
+		for model, versions := range c.registry.CurrentVersions() {
 			if !slices.ContainsFunc(corrections, func(id string) bool { return covers(id, model) }) {
 				continue
 			}

@@ -80,7 +80,7 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 		return api.Correction{}, err
 	}
 	id := made.ID
-	named, err := c.fleet.NameModels(&cor)
+	named, err := c.registry.NameModels(&cor)
 	if err != nil {
 		c.Log.Debug("a model in a newly accepted correction is no longer known", "correction", id, "error", err)
 	}
@@ -235,7 +235,7 @@ func (c *Service) readModels(q core.Query) (models []string, err error) {
 			return nil, core.BadQuery("model", "The parameter model takes one name. Repeat it for each model.")
 		}
 		if name != "" {
-			models = append(models, name, c.fleet.ModelNames().ModelMeant(name))
+			models = append(models, name, c.registry.ModelNames().ModelMeant(name))
 		}
 	}
 	return models, nil

@@ -40,7 +40,7 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 	if err != nil || CheckIncident(s, op, &cor) != nil {
 		return nil // the command will return the error
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	rule := core.Ask(s, core.Question(s, authority.Tighten, &cor, how.Share))
 	for _, r := range recent {
 		is := preview.WithDependants(s, r, now)
@@ -127,7 +127,7 @@ func foldedText(s correction.Scope) string {
 // duplicateWarnings names the first other correction in force that does what a new one does. id is ""
 // if that does not exist yet. The caller must not hold mu.
 func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.Warning {
-	models, now := c.fleet.Catalog(), c.EarliestNow()
+	models, now := c.registry.Catalog(), c.EarliestNow()
 	return core.Read(c.Core, func(s *state.State) []api.Warning {
 		made := s.Correction(id)
 		if made != nil {

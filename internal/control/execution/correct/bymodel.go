@@ -23,8 +23,8 @@ func (c *Service) modelRoutes() []core.Route {
 func (c *Service) listRestrictedModels(cl *core.Call) (api.RestrictedModels, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 10)
-	models := c.fleet.Models()
-	catalog := c.fleet.Catalog()
+	models := c.registry.Models()
+	catalog := c.registry.Catalog()
 	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
 	c.Update(func(s *state.State) { // a view may complete a measurement
 		early := c.EarliestNow()

@@ -38,7 +38,7 @@ func (c *Service) liftCorrection(cl *core.Call, x api.LiftCorrections) (api.Corr
 	if err != nil {
 		return api.Correction{}, err
 	}
-	c.fleet.Probes.Before(ctx, x.Also...)
+	c.fleet.Probes().Before(ctx, x.Also...)
 	lift := LiftWhat{ID: id, Also: x.Also, Reason: x.Reason, Announce: announce, Release: release, OverrideCriteria: x.OverrideCriteria}
 	if err := c.LiftAll(ctx, cl.Op, lift, glass); err != nil {
 		return api.Correction{}, err
@@ -112,6 +112,6 @@ func (c *Service) prepareLoosening(cl *core.Call, id string) (ctx context.Contex
 	if err != nil {
 		return nil, false, err
 	}
-	c.fleet.Probes.Before(ctx, id)
+	c.fleet.Probes().Before(ctx, id)
 	return ctx, glass, nil
 }

@@ -205,7 +205,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 		}
 		ask.Except = more
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		var drafts []core.Draft
 		r := s.Correction(id)

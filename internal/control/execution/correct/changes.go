@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/actuator"
@@ -27,7 +28,7 @@ import (
 
 // Changes describes the entries of a command, before and after. n are the names of models. The caller runs a
 // command, and does not hold the core's lock.
-func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
+func (c *Service) Changes(n *registry.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
 	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k, now}
 	unmet := func(id string) []string {
 		holding := describeUnmet(s, op, FindUnmet(s, c.lockingEvalGate, []string{id}, ""))
@@ -119,7 +120,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 
 // Results describes what has become of the corrections of a command that was carried out: what those in
 // force do, and what still restricts the callers of lifted ones.
-func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
+func Results(n *registry.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
 	after, lists := inForceAfter(s, nil, now), listReader{n, s, k, now}
 	for _, id := range ids {
 		r := s.Correction(id)

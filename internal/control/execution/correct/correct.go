@@ -53,7 +53,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 	}
 	if !how.unhad {
 		named := cor
-		if _, err := c.fleet.NameModels(&named); err != nil {
+		if _, err := c.registry.NameModels(&named); err != nil {
 			return made, err
 		}
 		if err := c.preview.CheckVersion(&named); err != nil {
@@ -204,7 +204,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	}
 	next.Needs = c.fleet.NeedsOf(s, &next)
 	if next.UsesPseudonyms() {
-		next.PseudonymKey = cmp.Or(next.PseudonymKey, c.fleet.PseudonymKey())
+		next.PseudonymKey = cmp.Or(next.PseudonymKey, c.registry.PseudonymKey())
 	}
 	if err := c.checkUndoing(s, op, &next, how.Undoes); err != nil {
 		return "", nil, err

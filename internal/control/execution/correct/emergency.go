@@ -54,7 +54,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	contentID := original.ContentID()
 	e.Corrections = correction.WithoutOlder(e.Corrections)
 	for i := range e.Corrections {
-		if !c.fleet.ModelsHeld(&e.Corrections[i]) {
+		if !c.registry.ModelsHeld(&e.Corrections[i]) {
 			return e.ID, errors.New("the emergency order names a model that is not known yet, because some gateways have not reported since the control plane started")
 		}
 	}

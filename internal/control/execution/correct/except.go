@@ -142,7 +142,7 @@ func (c *Service) draftExcept(s *state.State, b exceptWhat, now time.Time) ([]co
 	if b.FromScope {
 		return c.draftFromScope(s, r, &b, now)
 	}
-	reason, names := liftReason(s, b.ID, b.Reason), c.fleet.ModelNames()
+	reason, names := liftReason(s, b.ID, b.Reason), c.registry.ModelNames()
 	var out []core.Draft
 	for _, one := range append(MadeWith(s, r, c.EarliestNow()), r) {
 		if one != r && effect.ExceptsAll(&one.Correction, b.Except) { // a dependent system with a stop of its own

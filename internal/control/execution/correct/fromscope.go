@@ -41,7 +41,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 			p.Hint = "To block the user, run: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
 			return nil, p
 		}
-		key := c.fleet.Pseudonyms()
+		key := c.registry.Pseudonyms()
 		user := func(text string) string {
 			if key == nil {
 				return correction.FoldUser(text)

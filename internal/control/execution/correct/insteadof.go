@@ -72,7 +72,7 @@ func (c *Service) loosensLimit(old *state.Record, made *entry.CreatedBody, now t
 	next.Params = old.Params
 	lapses := made.Ratification != nil && made.Ratification.Then == authority.Lapse
 	return raised || lapses || old.Incident != "" && next.Incident != old.Incident ||
-		!effect.DoesAlready(c.fleet.Catalog(), next, old.Correction, now)
+		!effect.DoesAlready(c.registry.Catalog(), next, old.Correction, now)
 }
 
 // completeSpendLimit sets the derived fields of a new spend limit. insteadOf is the limit that it replaces, or "".
@@ -95,7 +95,7 @@ func (c *Service) completeSpendLimit(s *state.State, next *correction.Correction
 		return api.BadField("instead_of", "Only a spend limit can replace another spend limit. Apply the new correction, and then lift "+old.ID+".")
 	case next.StartsAt.After(now):
 		return api.BadField("instead_of", "A limit that replaces another must start at once. Remove its start time.")
-	case !effect.DoesAlready(c.fleet.Catalog(), *counted(&old.Correction), *counted(next), now):
+	case !effect.DoesAlready(c.registry.Catalog(), *counted(&old.Correction), *counted(next), now):
 		return api.BadField("instead_of", "To keep the amount already spent, the new limit needs the same scope, per and window as "+old.ID+".")
 	}
 	next.Counter = cmp.Or(old.Counter, old.ID)

@@ -280,7 +280,7 @@ func (c *Service) listLevelWarnings(s *state.State, id, level string) (warnings 
 	}
 	var dependants []string
 	for _, own := range MadeWith(s, r, c.EarliestNow()) {
-		if len(preview.ListModelsWithoutFallback(c.fleet.ModelNamesLocked().Catalog, &raised, &own.Correction)) > 0 {
+		if len(preview.ListModelsWithoutFallback(c.registry.ModelNamesLocked().Catalog, &raised, &own.Correction)) > 0 {
 			dependants = append(dependants, own.ID)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
@@ -19,7 +19,7 @@ const mostLookedUp = 10
 
 // listReader finds the callers that one correction names on the lists of others.
 type listReader struct {
-	names   *fleet.ModelNames
+	names   *registry.ModelNames
 	s       *state.State
 	lookups *namedlist.Lookups
 	now     time.Time

@@ -56,7 +56,7 @@ func (c *Service) Prepare(ctx context.Context, op *state.Operator, cor correctio
 		v.Warnings = p.Warnings
 		c.View(func(s *state.State) {
 			v.Terms = core.TermsAgainst(s, &cor)
-			v.HoldDown = preview.ForecastHoldDown(c.fleet.ModelNamesLocked().Catalog, s, &cor)
+			v.HoldDown = preview.ForecastHoldDown(c.registry.ModelNamesLocked().Catalog, s, &cor)
 		})
 	}
 	return p, nil

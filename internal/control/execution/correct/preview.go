@@ -45,7 +45,7 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 		v.ListSize = s.MeasureList(&prepared.Correction)
 		v.Context = s.FindContext(&prepared.Correction)
 	})
-	v.Named, err = c.fleet.NameModels(&asked)
+	v.Named, err = c.registry.NameModels(&asked)
 	if err != nil {
 		return api.Preview{}, err
 	}

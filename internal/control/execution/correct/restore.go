@@ -326,7 +326,7 @@ func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restore
 		return v, nil
 	}
 	if len(planned.Reinstate) == 0 { // what restricts again does not wait
-		c.fleet.Probes.Before(cl.R.Context(), planned.Corrections()...)
+		c.fleet.Probes().Before(cl.R.Context(), planned.Corrections()...)
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		b := show(s, c.EarliestNow())
@@ -337,7 +337,7 @@ func (c *Service) revertCorrections(cl *core.Call, ask api.Restore) (api.Restore
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
 			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("There is nothing to revert, because no correction has changed since revision %d.", b.Revision)+left)
 		}
-		undone := ListUndoneByRevert(c.fleet.Catalog(), s, &b, c.EarliestNow())
+		undone := ListUndoneByRevert(c.registry.Catalog(), s, &b, c.EarliestNow())
 		if len(undone) > 0 {
 			left = "; this overrides " + entry.Few(undone) + "." + left
 		}

@@ -23,7 +23,7 @@ import (
 // That needs only the approvals of a failover, because the callers stay away from the model. If they could return
 // sooner, the operator must be allowed to lift the earlier failover alone.
 func (c *Service) replaceFailovers(s *state.State, op *state.Operator, asked *correction.Correction, made *entry.CreatedBody) error {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	now := c.EarliestNow()
 	for _, old := range preview.ListEarlierFailovers(models, s, asked, now) {
 		if s.HiddenFrom(op, old.ID) {
@@ -82,7 +82,7 @@ func (c *Service) requireLift(s *state.State, op *state.Operator, old *state.Rec
 // findIncidentOfEarlierFailover returns the incident of a failover that a new one replaces, if the operator can add
 // corrections to it. Otherwise it returns "".
 func (c *Service) findIncidentOfEarlierFailover(s *state.State, op *state.Operator, next *correction.Correction) string {
-	for _, old := range preview.ListEarlierFailovers(c.fleet.Catalog(), s, next, c.EarliestNow()) {
+	for _, old := range preview.ListEarlierFailovers(c.registry.Catalog(), s, next, c.EarliestNow()) {
 		if old.Incident != "" && CheckIncident(s, op, new(old.Correction)) == nil {
 			return old.Incident
 		}

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -22,11 +23,12 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	callers *callers.Service
-	fleet   *fleet.Service
-	holds   *holds.Service
-	lists   *namedlist.Service
-	preview *preview.Service
+	callers  *callers.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	holds    *holds.Service
+	lists    *namedlist.Service
+	preview  *preview.Service
 
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.
@@ -46,8 +48,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, holds *holds.Service, lists *namedlist.Service, preview *preview.Service) *Service {
-	s := &Service{Core: c, callers: callers, fleet: fleet, holds: holds, lists: lists, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, registry *registry.Service, holds *holds.Service, lists *namedlist.Service, preview *preview.Service) *Service {
+	s := &Service{Core: c, callers: callers, fleet: fleet, registry: registry, holds: holds, lists: lists, preview: preview}
 	holds.CreateStop = s.createStopWith
 	return s
 }

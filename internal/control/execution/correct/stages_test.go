@@ -9,7 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	stages "andon/recovery/stage"
@@ -51,7 +51,7 @@ func TestALiftDoesNotSpeakOfStages(t *testing.T) {
 	r.Correction = correction.Correction{ID: "c-1", Kind: correction.Access, Scope: correction.Scope{Orgs: []string{"globex"}}, Returned: []correction.Clause{{Scope: correction.Scope{All: true}}}}
 	s := state.New()
 	s.Insert(r)
-	got := correct.Results(new(fleet.ModelNames), nil, s, []string{"c-1"}, time.Now())
+	got := correct.Results(new(registry.ModelNames), nil, s, []string{"c-1"}, time.Now())
 	if len(got) != 1 || !strings.HasSuffix(got[0].Then, "org globex") {
 		t.Errorf("%+v", got)
 	}

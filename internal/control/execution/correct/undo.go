@@ -82,7 +82,7 @@ func findApprovable(err error) *undoError {
 // checkUndoing returns an error unless the operator could lift each correction that next undoes. approved has the
 // corrections for which the command's own approval request provides the approvals.
 func (c *Service) checkUndoing(s *state.State, op *state.Operator, next *correction.Correction, approved []string) error {
-	undone := ListUndone(c.fleet.Catalog(), s, c.EarliestNow(), *next)
+	undone := ListUndone(c.registry.Catalog(), s, c.EarliestNow(), *next)
 	explain := func(id string) string {
 		return "The pin to version " + next.Params.Pin + " counts as a lift of correction " + id + ", which keeps that version from some of the same callers. "
 	}
@@ -146,7 +146,7 @@ func describeUndone(s *state.State, ids []string) string {
 
 // describeUndoing tells approvers what a new correction does to those that it undoes. unmet lists what speaks against a lift.
 func (c *Service) describeUndoing(s *state.State, made *entry.CreatedBody, unmet func(id string) []string) (changes []api.ActChange) {
-	for _, id := range ListUndone(c.fleet.Catalog(), s, c.EarliestNow(), made.Correction) {
+	for _, id := range ListUndone(c.registry.Catalog(), s, c.EarliestNow(), made.Correction) {
 		change := api.ActChange{What: api.ChangeChanges, Subject: id, Now: s.Title(&s.Correction(id).Correction), Unmet: unmet(id)}
 		change.Then = "callers who also match the new pin no longer get this version"
 		if slices.Contains(made.Replaces, id) {

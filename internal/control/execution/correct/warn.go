@@ -22,8 +22,8 @@ type applied struct {
 // warnings returns all warnings about a correction, before or after it was applied. v is its impact; with
 // nil, gateways are asked if that is needed. op may be nil, see Prepare. The caller must not hold mu.
 func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview, as applied) []api.Warning {
-	out := append(c.preview.Warnings(cor), c.fleet.WarnOfAbsentModels(cor.Scope.Models)...)
-	names := c.fleet.ModelNames()
+	out := append(c.preview.Warnings(cor), c.registry.WarnOfAbsentModels(cor.Scope.Models)...)
+	names := c.registry.ModelNames()
 	c.View(func(s *state.State) {
 		out = append(out, callers.HoldWarnings(c.Core, names, s, cor, as.held, as.unheld, c.EarliestNow())...)
 		out = append(out, s.Leaks.Warnings(cor.Scope.Models)...)

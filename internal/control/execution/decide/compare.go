@@ -61,7 +61,7 @@ func (c *Service) fallbackWords(cor *correction.Correction) string {
 	case len(cor.Scope.Models) == 0:
 		return "each model's configured fallback"
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	var out []string
 	for i, m := range cor.Scope.Models {
 		if i == 3 {
@@ -179,7 +179,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		}
 	}
 	c.View(func(s *state.State) {
-		seen.undone = listUndone(c.fleet.ModelNamesLocked().Catalog, s, o, seen.cors, seen.back, c.EarliestNow())
+		seen.undone = listUndone(c.registry.ModelNamesLocked().Catalog, s, o, seen.cors, seen.back, c.EarliestNow())
 		v.Takes = takes(s, m.d, o, &seen)
 	})
 	return v
@@ -216,7 +216,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 			}
 		}
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	return core.Read(c.Core, func(s *state.State) incident.Effect {
 		if t := fleet.ViewMeasured(s.Effects[e.Class]); t != nil && !lift {
 			e.Speed = &incident.Speed{P50: t.P50, P99: t.P99, Count: t.Count}

@@ -296,7 +296,7 @@ func (c *Service) wantedChoice(s *state.State, op *state.Operator, id string, o 
 		w.Back = &back
 	}
 	pins := c.listCheckedPins(s, &d.DecisionOpened, o, c.Cfg.Now().UTC().Round(0))
-	w.Undoes = listUndone(c.fleet.Catalog(), s, o, pins, w.Back, c.EarliestNow())
+	w.Undoes = listUndone(c.registry.Catalog(), s, o, pins, w.Back, c.EarliestNow())
 	says, reason := "decide "+id+": "+o.Title, w.Made.Rationale
 	if restricted(s, d) { // more operators can see approvals than this decision
 		says, reason = "decide "+id, "see "+id

@@ -258,7 +258,7 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 	if err := runs.RefuseFaults(faults); err != nil {
 		return underField(err, "playbook.")
 	}
-	o.Playbook.Vars, err = c.fleet.Pseudonymizer().ApplyToPlaybook(filled, o.Playbook.Vars)
+	o.Playbook.Vars, err = c.registry.Pseudonymizer().ApplyToPlaybook(filled, o.Playbook.Vars)
 	if err != nil {
 		return err
 	}

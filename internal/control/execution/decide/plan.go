@@ -35,7 +35,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 		if err := runs.RefuseFaults(faults); err != nil {
 			return nil, nil, err
 		}
-		given, err := c.fleet.Pseudonymizer().ApplyToPlaybook(filled, given)
+		given, err := c.registry.Pseudonymizer().ApplyToPlaybook(filled, given)
 		if err != nil {
 			return nil, nil, err
 		}

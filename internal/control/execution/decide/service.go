@@ -11,20 +11,22 @@ import (
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	correct *correct.Service
-	fleet   *fleet.Service
-	preview *preview.Service
-	runs    *runs.Service
+	correct  *correct.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	preview  *preview.Service
+	runs     *runs.Service
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *preview.Service, runs *runs.Service) *Service {
-	return &Service{Core: c, correct: correct, fleet: fleet, preview: preview, runs: runs}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, preview *preview.Service, runs *runs.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, registry: registry, preview: preview, runs: runs}
 }
 
 // Module returns the package's routes and actions.

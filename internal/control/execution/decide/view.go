@@ -85,7 +85,7 @@ func notSaid(d *incident.Decision, is func(other, chosen int) bool) string {
 
 // showDecision returns a decision as it is now.
 func (c *Service) showDecision(cl *core.Call, id string) (api.DecisionRecord, error) {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	return core.ReadPair(c.Core, func(s *state.State) (api.DecisionRecord, error) {
 		d, err := seenDecision(s, cl.Op, id)
 		if err != nil {

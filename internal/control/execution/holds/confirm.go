@@ -129,7 +129,7 @@ func (c *Service) deliverReleases(ctx context.Context) {
 				continue
 			}
 			releases = append(releases, *release)
-			if h.older && !c.isSilent(&h) && c.fleet.IsHandling(h.Gateway, h.RequestID) {
+			if h.older && !c.isSilent(&h) && c.registry.IsHandling(h.Gateway, h.RequestID) {
 				h.Outcome = outcomeOf(release)
 				atOlder = append(atOlder, h)
 			}
@@ -159,7 +159,7 @@ func (c *Service) giveUpLostHolds() {
 	}
 	c.View(func(s *state.State) {
 		for _, h := range c.listUnended(s) {
-			if c.isSilent(&h) && (now.After(h.period.Until) || !c.fleet.IsHandling(h.Gateway, h.RequestID)) {
+			if c.isSilent(&h) && (now.After(h.period.Until) || !c.registry.IsHandling(h.Gateway, h.RequestID)) {
 				h.Outcome = order.HoldUnknown
 				h.inferred = true
 				c.reports.noteEnded(h)

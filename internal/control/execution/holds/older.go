@@ -29,7 +29,7 @@ var looseningEntries = []string{entry.TypeLifted, entry.TypeExpired, entry.TypeS
 
 // isOlderGateway is called with the state's lock.
 func (c *Service) isOlderGateway(name string) bool {
-	p := c.fleet.Points[name]
+	p := c.registry.Points[name]
 	return p != nil && !slices.Contains(p.Features, order.FeatureConfirmedHolds)
 }
 
@@ -87,7 +87,7 @@ func (c *Service) confirmAtOlderGateways(ctx context.Context, holds []heldReques
 	if len(holds) == 0 {
 		return
 	}
-	answered := c.fleet.Ping(ctx, pingTime, holds[0].RequestID)
+	answered := c.registry.Ping(ctx, pingTime, holds[0].RequestID)
 	for _, h := range holds {
 		if answered[h.Gateway] {
 			h.inferred = true

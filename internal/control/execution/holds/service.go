@@ -21,7 +21,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -36,17 +36,17 @@ type Service struct {
 	// Reach sets the sessions that a correction reaches. It may be nil.
 	Reach func(*correction.Correction)
 
-	steps   pauseSteps
-	audited auditedReads
-	fleet   *fleet.Service
-	reports *reports
-	wake    chan struct{} // starts the next round early
-	since   time.Time     // from when this control plane can have received reports
+	steps    pauseSteps
+	audited  auditedReads
+	registry *registry.Service
+	reports  *reports
+	wake     chan struct{} // starts the next round early
+	since    time.Time     // from when this control plane can have received reports
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service {
-	return &Service{Core: c, fleet: fleet, reports: newReports(), wake: make(chan struct{}, 1), since: c.Cfg.Now()}
+func New(c *core.Core, registry *registry.Service) *Service {
+	return &Service{Core: c, registry: registry, reports: newReports(), wake: make(chan struct{}, 1), since: c.Cfg.Now()}
 }
 
 // Module returns the package's routes, message handler and job.

@@ -19,7 +19,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/holds"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/guard"
@@ -35,7 +35,7 @@ type holdDesk struct {
 	*holds.Service
 	State    *state.State // the one that the Core was given
 	t        *testing.T
-	gateways *fleet.Service
+	gateways *registry.Service
 	admin    *state.Operator
 	entries  []ledger.Entry
 }
@@ -62,9 +62,9 @@ func newHoldDesk(t *testing.T) *holdDesk {
 	k.Guard = guard.New(k.Log)
 	k.Metrics, err = core.NewMetrics(nil)
 	d.must(err)
-	d.gateways = fleet.New(k, nil)
-	d.gateways.Points["new"] = &fleet.Point{PointBody: entry.PointBody{Features: []string{order.FeatureConfirmedHolds}}}
-	d.gateways.Points["old"] = &fleet.Point{}
+	d.gateways = registry.New(k)
+	d.gateways.Add(&registry.Point{Gateway: "new", PointBody: entry.PointBody{Features: []string{order.FeatureConfirmedHolds}}})
+	d.gateways.Add(&registry.Point{Gateway: "old"})
 	d.Service = holds.New(k, d.gateways)
 	k.Hooks = core.Hooks{
 		StillMay: func(context.Context, *state.State, string) error { return nil },
@@ -176,7 +176,7 @@ func (d *holdDesk) play(gateway, story string) {
 			d.RejectBeforeLoosening(d.State, []ledger.Entry{core.Draft{Kind: entry.TypeListPut, Body: body}.Entry()})
 		case "remove-gateway":
 			d.Update(func(*state.State) {
-				delete(d.gateways.Points, gateway)
+				d.gateways.Remove(gateway)
 			})
 		default:
 			duration, err := time.ParseDuration(step)

@@ -110,7 +110,7 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 		return "", err
 	}
 	cor := o.Correction(x, c.Cfg.Now().UTC().Round(0))
-	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.fleet.Catalog()
+	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.registry.Catalog()
 	entries, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		v, err := c.applying(s, id)
 		if err != nil {

@@ -72,7 +72,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 			m.AddFailures(c.fleet.AssessHistory(s, s.Correction(id)))
 			m.AddPastDoubts(s.Assessments.Of(id))
 		})
-		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
+		m.Fallbacks = c.registry.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {
 			b.Entries = append(b.Entries, v.History[0].Entry)
 		}

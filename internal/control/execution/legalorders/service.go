@@ -15,20 +15,22 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/execution/legalorder"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	correct *correct.Service
-	fleet   *fleet.Service
-	preview *preview.Service
+	correct  *correct.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	preview  *preview.Service
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, correct: correct, fleet: fleet, preview: preview}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, registry: registry, preview: preview}
 }
 
 // Module returns the package's routes and its job.

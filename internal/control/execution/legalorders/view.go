@@ -88,7 +88,7 @@ func (c *Service) compared(s *state.State, o *legalorder.Order, models effect.Ca
 }
 
 func (c *Service) list() []api.LegalOrder {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	return core.Read(c.Core, func(s *state.State) []api.LegalOrder {
 		out := []api.LegalOrder{}
 		for _, o := range slices.Backward(s.LegalOrders.All()) {
@@ -108,7 +108,7 @@ func (c *Service) getLegalOrder(cl *core.Call) (api.LegalOrder, error) {
 
 // lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
 func (c *Service) lookAt(id string) (recorded legalorder.Recorded, view api.LegalOrder, err error) {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	err = core.Read(c.Core, func(s *state.State) error {
 		o, err := find(s, id)
 		if err != nil {

@@ -400,7 +400,7 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 		b.PseudonymKey = old.Body.PseudonymKey
 	}
 	if b.List.Pseudonyms && b.PseudonymKey == "" {
-		b.PseudonymKey = c.fleet.PseudonymKey()
+		b.PseudonymKey = c.registry.PseudonymKey()
 	}
 	id := ""
 	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, at time.Time) (drafts []core.Draft, err error) {

@@ -12,7 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/slicesx"
@@ -50,10 +50,10 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 		return nil
 	}
 	key := core.Read(c.Core, func(*state.State) core.Pseudonyms {
-		return c.fleet.Pseudonyms()
+		return c.registry.Pseudonyms()
 	})
 	names := map[string][]string{}
-	question := fleet.Question{Subject: order.SubjectName, Within: nameWait, Needs: fleet.KnowsRelated}
+	question := registry.Question{Subject: order.SubjectName, Within: nameWait, Needs: registry.KnowsRelated}
 	for _, e := range entries {
 		user := correction.FoldUser(e)
 		if key != nil && !correction.IsPseudonym(user) {
@@ -63,7 +63,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 			continue
 		}
 		question.Body = order.NameAsk{User: user}
-		answers, _ := fleet.Ask(ctx, c.fleet, question, func(_ string, a *order.Name) fleet.Extent { // on error the name stays unknown
+		answers, _ := registry.Ask(ctx, c.registry, question, func(_ string, a *order.Name) registry.Extent { // on error the name stays unknown
 			for _, name := range append([]string{a.Name}, a.Spellings...) {
 				// A name that is another user's, or another user's pseudonym, must not take that one off the list.
 				own := !correction.IsPseudonym(name) && (key == nil || key.Of(correction.FoldUser(name)) == user)
@@ -71,7 +71,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 					names[e] = append(names[e], name)
 				}
 			}
-			return fleet.Extent{}
+			return registry.Extent{}
 		})
 		for _, gap := range answers.Gaps {
 			question.Skip = append(question.Skip, gap.Gateway)
@@ -226,7 +226,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 		return removal{}, err
 	}
 	key := core.Read(c.Core, func(*state.State) core.Pseudonyms {
-		return c.fleet.Pseudonyms()
+		return c.registry.Pseudonyms()
 	})
 	r, seen, absent := removal{entries: slices.Clone(x.Entries)}, map[string]bool{}, 0
 	var unsure []string // of which the list may have another form

@@ -118,7 +118,7 @@ func (c *Service) appealOf(s *state.State, l *state.ListRecord, entry string) *a
 	}
 	if l.Dimension == "users" {
 		entry = correction.FoldUser(entry)
-		if key := c.fleet.Pseudonyms(); key != nil && !correction.IsPseudonym(entry) {
+		if key := c.registry.Pseudonyms(); key != nil && !correction.IsPseudonym(entry) {
 			entry = key.Of(entry)
 		}
 	}

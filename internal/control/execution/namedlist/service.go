@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
@@ -16,9 +17,10 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	traffic *traffic.Service
-	Store   *contents
+	fleet    *fleet.Service
+	registry *registry.Service
+	traffic  *traffic.Service
+	Store    *contents
 
 	prepared prepared
 	names    askedNames
@@ -27,8 +29,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(store.Sub(c.Cfg.Store, "lists")), names: askedNames{by: map[string]changedNames{}},
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, traffic: traffic, Store: newStore(store.Sub(c.Cfg.Store, "lists")), names: askedNames{by: map[string]changedNames{}},
 		keyChecks: map[string]keyCheck{}}
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/ops"
 	"andon/order"
@@ -36,7 +36,7 @@ const (
 	ListUnknown = "unknown" // it has not reported yet
 )
 
-func viewPoint(p *fleet.Point, l *state.ListRecord, now time.Time) api.ListPoint {
+func viewPoint(p *registry.Point, l *state.ListRecord, now time.Time) api.ListPoint {
 	h, told := p.Lists[l.Name]
 	v := api.ListPoint{Name: p.Gateway, Percent: h.Percent, Digest: h.Digest, Stale: !now.Before(p.Lease), Error: api.Short(h.Error)}
 	switch {
@@ -61,7 +61,7 @@ func (c *Service) viewList(l *state.ListRecord, naming []string, now time.Time) 
 	if err := c.Store.Lost(l.Digest); err != nil {
 		v.Lost = "The stored content of this list cannot be read. Load the list again from its file."
 	}
-	for _, p := range c.fleet.Points {
+	for _, p := range c.registry.Points {
 		v.Points = append(v.Points, viewPoint(p, l, now))
 	}
 	slices.SortFunc(v.Points, func(a, b api.ListPoint) int { return strings.Compare(a.Name, b.Name) })

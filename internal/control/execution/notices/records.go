@@ -12,7 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
@@ -91,7 +91,7 @@ func (c *Service) runRecords(ctx context.Context) {
 	}
 	core.Every(ctx, 4*pace, func(ctx context.Context) {
 		var due []*record
-		disconnected := c.fleet.ListDisconnected()
+		disconnected := c.registry.ListDisconnected()
 		hasReturned := func(gateway string) bool { return !slices.Contains(disconnected, gateway) }
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
@@ -122,7 +122,7 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 	all.mu.Unlock()
 	cor = *cor.Keeping(func(*correction.Clause) bool { return false }) // those whom a stage serves were affected, too
 	cor.Mode, cor.StartsAt = "", time.Time{}
-	unasked := c.fleet.ListDisconnected()
+	unasked := c.registry.ListDisconnected()
 	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -196,7 +196,7 @@ func (c *Service) describeAudienceGap(kind, audience string, corrections []strin
 	if audience != notice.Customers || kind == notice.Last || len(corrections) == 0 { // The last notice goes to those who were told.
 		return ""
 	}
-	disconnected := c.fleet.ListDisconnected()
+	disconnected := c.registry.ListDisconnected()
 	var gaps []api.MissingRecord
 	c.records.mu.Lock()
 	for _, id := range corrections {
@@ -207,7 +207,7 @@ func (c *Service) describeAudienceGap(kind, audience string, corrections []strin
 	}
 	c.records.mu.Unlock()
 	var others []string
-	for _, gap := range fleet.MergeGaps(gaps) {
+	for _, gap := range registry.MergeGaps(gaps) {
 		if !slices.Contains(disconnected, gap.Gateway) {
 			others = append(others, gap.Gateway)
 		}

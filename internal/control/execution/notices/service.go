@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/delivery/channel"
@@ -36,13 +37,14 @@ type Service struct {
 	PageURL   func(incident, org string) string
 	AppealURL func() string
 
-	alerts  *alerts.Service
-	fleet   *fleet.Service
-	preview *preview.Service
-	outbox  *delivery.Outbox               // nil: notices are not configured
-	sender  atomic.Pointer[channel.Sender] // replaced when the mail server changes
-	plans   directories
-	records records
+	alerts   *alerts.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	preview  *preview.Service
+	outbox   *delivery.Outbox               // nil: notices are not configured
+	sender   atomic.Pointer[channel.Sender] // replaced when the mail server changes
+	plans    directories
+	records  records
 
 	noticesDrafted progress
 	partnersAsked  progress
@@ -61,8 +63,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, alerts *alerts.Service, fleet *fleet.Service, preview *preview.Service) *Service {
-	service := &Service{Core: c, alerts: alerts, fleet: fleet, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
+func New(c *core.Core, alerts *alerts.Service, fleet *fleet.Service, registry *registry.Service, preview *preview.Service) *Service {
+	service := &Service{Core: c, alerts: alerts, fleet: fleet, registry: registry, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
 	client := egress.Policy{Private: c.Cfg.Notices.Private, Network: c.Cfg.Network}.Client(channel.Timeout)
 	service.sender.Store(&channel.Sender{HTTP: client, Now: c.Cfg.Now})
 	return service

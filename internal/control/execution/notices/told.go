@@ -119,7 +119,7 @@ func (c *Service) readToldList(root string) (*toldList, error) {
 		byContact: map[string][]addressed{},
 		byOrg:     map[string][]addressed{},
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	c.View(func(s *state.State) {
 		c.readTopic(s, l.topic)
 		c.readAccess(s, l.topic, models)

@@ -13,7 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/ready"
@@ -60,7 +60,7 @@ func (c *Service) countPart(ctx context.Context, whole *Merged, cor *correction.
 }
 
 // asker puts a question to all gateways but those in skip. split is nil unless ClickHouse has answered.
-type asker func(ctx context.Context, q question, skip []string, split *fleet.Split) (fleet.Answers[order.Preview], error)
+type asker func(ctx context.Context, q question, skip []string, split *registry.Split) (registry.Answers[order.Preview], error)
 
 // countWith asks the gateways about the records that ClickHouse has not answered for, and adds up both.
 func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask asker, stored storedPart) (m Merged, err error) {
@@ -70,9 +70,9 @@ func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask
 		return m, err
 	}
 	if len(questions) == 0 {
-		_, m.gaps = c.fleet.ListAskable(fleet.Question{Period: c.fleet.FindKeptPeriod(), Split: stored.split})
+		_, m.gaps = c.registry.ListAskable(registry.Question{Period: c.registry.FindKeptPeriod(), Split: stored.split})
 	}
-	answers := make([]fleet.Answers[order.Preview], len(questions))
+	answers := make([]registry.Answers[order.Preview], len(questions))
 	failures := make([]error, len(questions))
 	var asking guard.Group
 	for i, q := range questions {
@@ -95,19 +95,19 @@ func (c *Service) countWith(ctx context.Context, cor *correction.Correction, ask
 }
 
 // askAlone is the asker that every release understands.
-func (c *Service) askAlone(ctx context.Context, q question, skip []string, split *fleet.Split) (fleet.Answers[order.Preview], error) {
+func (c *Service) askAlone(ctx context.Context, q question, skip []string, split *registry.Split) (registry.Answers[order.Preview], error) {
 	if split != nil && !q.lacksPreviews { // Only that question can carry cutoffs.
 		together, err := c.askTogether(ctx, []question{q}, order.PreviewsAsk{}, skip, split)
 		return pickPreviews(together, 0), err
 	}
-	ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip, Split: split}
-	return fleet.Ask(ctx, c.fleet, ask, func(_ string, p *order.Preview) fleet.Extent { return fleet.Extent{Since: p.Since} })
+	ask := registry.Question{Subject: order.SubjectLive, Body: q.data, Within: Time, Period: c.registry.FindKeptPeriod(), Skip: skip, Split: split}
+	return registry.Ask(ctx, c.registry, ask, func(_ string, p *order.Preview) registry.Extent { return registry.Extent{Since: p.Since} })
 }
 
 // addAnswers adds the answers to one form of a correction, and their gaps.
-func (m *Merged) addAnswers(q *question, cor *correction.Correction, answers fleet.Answers[order.Preview]) {
+func (m *Merged) addAnswers(q *question, cor *correction.Correction, answers registry.Answers[order.Preview]) {
 	m.live += len(answers.Asked)
-	m.gaps = fleet.MergeGaps(append(m.gaps, answers.Gaps...))
+	m.gaps = registry.MergeGaps(append(m.gaps, answers.Gaps...))
 	for _, p := range answers.All {
 		m.Add(q.complete(p, cor))
 	}
@@ -126,7 +126,7 @@ func (c *Service) listQuestions(cor *correction.Correction) (questions []questio
 		priced := plain
 		c.fleet.SetSpendSubstitute(&priced)
 		priced = core.WithNeeds(priced).Ordered()
-		for _, p := range c.fleet.Live() {
+		for _, p := range c.registry.Live() {
 			form := &plain
 			if features := slices.Concat(p.Features, readableNeeds); priced.Lacks(features) != nil {
 				form, _ = correction.StandIn(&priced, features)

@@ -21,7 +21,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	if cor.Mode == correction.Shadow {
 		return nil
 	}
-	models, now := c.fleet.Catalog(), c.EarliestNow()
+	models, now := c.registry.Catalog(), c.EarliestNow()
 	var out []api.Warning
 	c.View(func(s *state.State) {
 		out = append(allowOnlyTwice(s, cor, id, models, now), besidePins(s, cor, now)...)
@@ -46,7 +46,7 @@ func (c *Service) besideStops(cor *correction.Correction) []api.Warning {
 	if cor.Kind != correction.Stop || cor.Mode == correction.Shadow {
 		return nil
 	}
-	others, now := effect.Snapshot{Models: c.fleet.Catalog()}, c.EarliestNow()
+	others, now := effect.Snapshot{Models: c.registry.Catalog()}, c.EarliestNow()
 	sameCallers := others.Models.Requests(cor.Scope.Only(correction.CallerDims))
 	var partly []partStop
 	c.View(func(s *state.State) {

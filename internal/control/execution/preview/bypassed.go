@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
@@ -27,7 +27,7 @@ type bypassCache struct{ last atomic.Pointer[bypasses] }
 
 type bypasses struct {
 	revision      uint64
-	names         *fleet.ModelNames
+	names         *registry.ModelNames
 	second        int64
 	byRestriction map[string][]Bypass
 }
@@ -38,7 +38,7 @@ func (c *Service) ListBypasses(s *state.State, cor *correction.Correction) []Byp
 	if !canBeBypassed(cor) {
 		return nil
 	}
-	names := c.fleet.ModelNamesLocked()
+	names := c.registry.ModelNamesLocked()
 	now := c.EarliestNow()
 	last := c.bypasses.last.Load()
 	if last == nil || last.revision != s.Revision || last.names != names || last.second != now.Unix() {

@@ -80,7 +80,7 @@ func findDeniedFallback(models effect.Catalog, s *state.State, r *state.Record, 
 // WarnOfDeniedFallback warns if a dependent system's stop names a fallback that its main stop denies. The caller must
 // not hold mu.
 func (c *Service) WarnOfDeniedFallback(id string) (warnings []api.Warning) {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	c.View(func(s *state.State) {
 		if why := findDeniedFallback(models, s, s.Correction(id), c.EarliestNow()); why != "" {
 			warnings = []api.Warning{{Code: "hold_down", Field: "fallback", Detail: "This dependent system gets no fallback: " + why + "."}}

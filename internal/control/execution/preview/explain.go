@@ -13,7 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
@@ -79,7 +79,7 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 			w.Org, w.Known["orgs"] = orgs[0], true
 		}
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	models, err := askedModels(names, q.Values["model"])
 	if err != nil {
 		return api.Explanation{}, err
@@ -93,12 +93,12 @@ func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	var withheld withheldStages
 	var keys *state.State
 	c.View(func(s *state.State) {
-		w.pseudonyms = c.fleet.Pseudonyms()
+		w.pseudonyms = c.registry.Pseudonyms()
 		keys = &state.State{KeyIndex: s.KeyIndex, Apps: maps.Clone(s.Apps)}
 	})
 	err = w.complete(keys, now)
 	c.View(func(s *state.State) {
-		w.surfaceOf(c.fleet.Live())
+		w.surfaceOf(c.registry.Live())
 		failovers = c.fleet.Failovers(s)
 		hooks = c.fleet.ListHookChannels()
 		force = slices.Grow(force, len(s.Unended))
@@ -338,11 +338,11 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 }
 
 // surfaceOf takes the surface from the gateways, if all have the same.
-func (w *explained) surfaceOf(live []*fleet.Point) {
+func (w *explained) surfaceOf(live []*registry.Point) {
 	if w.keyed || w.Surface != "" || len(live) == 0 || live[0].Knows == nil {
 		return
 	}
-	if !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || p.Knows.Surface != live[0].Knows.Surface }) {
+	if !slices.ContainsFunc(live, func(p *registry.Point) bool { return p.Knows == nil || p.Knows.Surface != live[0].Knows.Surface }) {
 		w.Surface, w.Known["surfaces"] = live[0].Knows.Surface, true
 	}
 }
@@ -355,7 +355,7 @@ type askedModel struct {
 }
 
 // askedModels returns the models with the given names; all if there are none.
-func askedModels(names *fleet.ModelNames, given []string) (out []askedModel, err error) {
+func askedModels(names *registry.ModelNames, given []string) (out []askedModel, err error) {
 	if len(given) == 0 {
 		given = slices.Sorted(maps.Keys(names.Models))
 	}

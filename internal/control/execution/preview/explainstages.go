@@ -25,7 +25,7 @@ func (c *Service) findWithheldStages(s *state.State, active []correction.Correct
 			continue
 		}
 		var reasons []string
-		for _, p := range c.fleet.Ordered() {
+		for _, p := range c.registry.Ordered() {
 			gateway := c.fleet.Abilities(s, p)
 			if gateway.Observes || !gateway.Serves(cor) {
 				continue

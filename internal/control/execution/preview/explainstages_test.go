@@ -16,6 +16,8 @@ import (
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/fleet/fleettest"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/ledger"
@@ -32,9 +34,9 @@ func (discardingLedger) Append(_ context.Context, at uint64, entries ...ledger.E
 // idleProbes has probed nothing.
 type idleProbes struct{ fleet.Probes }
 
-func (idleProbes) Verified(*state.State, *state.Record, string, int) *api.Verified        { return nil }
-func (idleProbes) AddDoubts(*state.State, *fleet.Findings, *state.Record, []*fleet.Point) {}
-func (idleProbes) KeepAssessment(*state.Record, *api.Assessment)                          {}
+func (idleProbes) Verified(*state.State, *state.Record, string, int) *api.Verified           { return nil }
+func (idleProbes) AddDoubts(*state.State, *fleet.Findings, *state.Record, []*registry.Point) {}
+func (idleProbes) KeepAssessment(*state.Record, *api.Assessment)                             {}
 
 // newStagedService returns a service in which c-1 stops the model large, and its stage "1" gives acme access back.
 func newStagedService(t *testing.T) (*Service, *state.State) {
@@ -59,8 +61,11 @@ func newStagedService(t *testing.T) (*Service, *state.State) {
 		Written:  func(*state.State, []ledger.Entry) {},
 		Settle:   func(context.Context, uint64) {},
 	}
-	gateways := fleet.New(k, audit.New(k))
-	gateways.Probes = idleProbes{}
+	gateways := registry.New(k)
+	verdicts := fleet.New(k, audit.New(k), gateways)
+	if err := verdicts.Connect(fleettest.NewDependencies(idleProbes{}, Snapshot)); err != nil {
+		t.Fatal(err)
+	}
 	_, err = k.Execute(t.Context(), core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
 		stop := correction.Correction{ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"},
 			Scope: correction.Scope{Models: []string{"large"}}, AppliedAt: now.Add(-time.Hour)}
@@ -70,7 +75,8 @@ func newStagedService(t *testing.T) (*Service, *state.State) {
 		t.Fatal(err)
 	}
 	s.Correction("c-1").Returned = []correction.Clause{{Stage: "1", Scope: correction.Scope{Orgs: []string{"acme"}}}}
-	return New(k, gateways, namedlist.New(k, gateways, traffic.New(k, gateways, nil)), sessions.New(k), nil, nil), s
+	lists := namedlist.New(k, verdicts, gateways, traffic.New(k, verdicts, gateways, nil))
+	return New(k, verdicts, gateways, lists, sessions.New(k), nil, nil), s
 }
 
 // In each row, the stage is open on gw-1, and the row changes the heartbeat of gw-2.

@@ -49,7 +49,7 @@ func (c *Service) warnOfDroppedRestrictions(cor *correction.Correction) (out []a
 	if cor.IsFailover() && older == "" {
 		return nil
 	}
-	allDropped := c.readSnapshot(c.fleet.Catalog()).ListDropped(cor)
+	allDropped := c.readSnapshot(c.registry.Catalog()).ListDropped(cor)
 	c.View(func(s *state.State) {
 		for _, dropped := range allDropped {
 			names := slices.Clone(dropped.IDs)
@@ -77,7 +77,7 @@ func (c *Service) completeFailover(cor *correction.Correction) error {
 	if len(cor.Scope.Models) == 0 {
 		return api.BadField("scope.models", "A failover needs the model whose provider is failing. Name that model.")
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	if cor.Fallback == "" {
 		own, exists := models.FirstFallback(cor.Scope.Models[0], cor)
 		if !exists {
@@ -119,7 +119,7 @@ func (c *Service) warnOfMissingChecks(cor *correction.Correction) (out []api.War
 // warnOfFailingFallback warns if a correction sends requests to a model that has an outage itself. The caller must not
 // hold mu.
 func (c *Service) warnOfFailingFallback(cor *correction.Correction) (out []api.Warning) {
-	fallbacks := c.fleet.Catalog().FallbacksOf(cor)
+	fallbacks := c.registry.Catalog().FallbacksOf(cor)
 	c.View(func(s *state.State) {
 		for _, model := range fallbacks {
 			if s.Outages[model].IsOpen() {

@@ -80,7 +80,7 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 	var held []api.HeldDependant
 	var unsplit bool
 	c.View(func(s *state.State) {
-		held = ForecastHoldDown(c.fleet.ModelNamesLocked().Catalog, s, cor)
+		held = ForecastHoldDown(c.registry.ModelNamesLocked().Catalog, s, cor)
 		made := s.Correction(cor.ID)
 		unsplit = made != nil && len(made.Held) == 0
 	})
@@ -107,8 +107,8 @@ func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *corr
 		if err != nil {
 			return
 		}
-		m.substitute(&with, &own, c.fleet.Catalog())
-		m.substitute(&without, &own, c.fleet.Catalog())
+		m.substitute(&with, &own, c.registry.Catalog())
+		m.substitute(&without, &own, c.registry.Catalog())
 		total += scale(*cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64)))
 	}
 	if total = min(total, whole.Refused); total > 0 {

@@ -27,7 +27,7 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 	if !c.hasInstead(cor) {
 		return nil
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	snapshot := c.readRelated(models, cor)
 	everyone := snapshot.Forecast(models.Requests(correction.Scope{}), cor)
 	callers := snapshot.ForecastRefused(cor)
@@ -155,7 +155,7 @@ func (c *Service) ButRefused(cor *correction.Correction) string {
 	if !c.hasInstead(cor) {
 		return ""
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	var impact effect.Impact
 	if len(models.FallbacksOf(cor)) > 0 {
 		impact = c.forecastRefused(cor).Total()
@@ -171,7 +171,7 @@ func (c *Service) FallbackRefused(cor *correction.Correction) []api.Warning {
 
 // warnOfRefusers is FallbackRefused without the causes that skip selects.
 func (c *Service) warnOfRefusers(cor *correction.Correction, skip func(effect.Cause) bool) []api.Warning {
-	fallbacks := c.fleet.Catalog().FallbacksOf(cor)
+	fallbacks := c.registry.Catalog().FallbacksOf(cor)
 	if len(fallbacks) == 0 || !c.hasInstead(cor) {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -19,7 +19,7 @@ func (c *Service) monitored(v *api.Preview, cor *correction.Correction) {
 		return
 	}
 	m := core.Read(c.Core, func(*state.State) order.Monitor {
-		return fleet.MonitorOf(c.fleet.Live(), f.Detector)
+		return registry.MonitorOf(c.registry.Live(), f.Detector)
 	})
 	if m.Name == "" {
 		return

@@ -7,7 +7,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 )
@@ -15,7 +15,7 @@ import (
 // MatchesNobody returns the warning that explains why no known caller is in a correction's scope, or ""
 // if one may be. That is so if all values of one condition are unknown, or if no live gateway can
 // tell them. Keys are checked by fleet.MatchesNoKey. The caller holds the core's lock.
-func MatchesNobody(s *state.State, cor *correction.Correction, live []*fleet.Point) string {
+func MatchesNobody(s *state.State, cor *correction.Correction, live []*registry.Point) string {
 	scope := &cor.Scope
 	if cor.Action() == correction.ActionAllowOnly || scope.Unknown == "include" {
 		return "" // It restricts callers who do not have the values.
@@ -37,7 +37,7 @@ func MatchesNobody(s *state.State, cor *correction.Correction, live []*fleet.Poi
 		return ""
 	}
 	for _, a := range asked(s, scope) {
-		if !slices.ContainsFunc(live, func(pt *fleet.Point) bool { return cannotTell(s, pt, &a, false) == "" }) {
+		if !slices.ContainsFunc(live, func(pt *registry.Point) bool { return cannotTell(s, pt, &a, false) == "" }) {
 			return "no connected gateway can identify " + a.words + ", so the correction affects no callers (" + cannotTell(s, live[0], &a, false) + ")"
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/record/warehouse"
 	"andon/order"
@@ -83,7 +83,7 @@ func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) 
 	o.Complete = m.live > 0 && !m.unrecorded && !slices.ContainsFunc(o.Gaps, isUnanswered)
 	c.addUsers(ctx, o, cor, since)
 	delete(o.Shares, "")
-	o.Gaps = fleet.MergeGaps(o.Gaps)
+	o.Gaps = registry.MergeGaps(o.Gaps)
 	return o, nil
 }
 
@@ -101,11 +101,11 @@ func isUnanswered(gap api.MissingRecord) bool {
 }
 
 // askForAllOrgs is the asker that gets the names of all affected organizations, or a gap.
-func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string, split *fleet.Split) (answers fleet.Answers[order.Preview], err error) {
+func (c *Service) askForAllOrgs(ctx context.Context, q question, skip []string, split *registry.Split) (answers registry.Answers[order.Preview], err error) {
 	if q.lacksPreviews {
 		answers, err = c.askAlone(ctx, q, skip, split)
 	} else {
-		var together fleet.Answers[order.Previews]
+		var together registry.Answers[order.Previews]
 		together, err = c.askTogether(ctx, []question{q}, order.PreviewsAsk{Brief: true, AllOrgs: true}, skip, split)
 		answers = pickPreviews(together, 0)
 	}
@@ -124,8 +124,8 @@ const hitTime = 2 * time.Second
 // addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
 // depends on what is not recorded, such as texts and sessions.
 func (c *Service) addHit(ctx context.Context, o *Orgs, cor *correction.Correction, m *Merged) error {
-	ask := fleet.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: cor.ID, Limit: 1}, Within: hitTime, Needs: fleet.KnowsRequests}
-	answers, err := fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Requests) fleet.Extent { return fleet.Extent{Why: a.Why} })
+	ask := registry.Question{Subject: order.SubjectRequests, Body: order.RequestsAsk{Correction: cor.ID, Limit: 1}, Within: hitTime, Needs: registry.KnowsRequests}
+	answers, err := registry.Ask(ctx, c.registry, ask, func(_ string, a *order.Requests) registry.Extent { return registry.Extent{Why: a.Why} })
 	o.addCallers(m, answers.All...)
 	if m.Undecided > 0 {
 		o.Gaps = append(o.Gaps, answers.Gaps...)
@@ -147,8 +147,10 @@ func (c *Service) addStoredHit(ctx context.Context, o *Orgs, cor *correction.Cor
 		o.addCallers(m, answer)
 	}
 	if m.Undecided > 0 && (err != nil || answer.Unread) { // Then the records of departed gateways are missing after all.
-		period := c.fleet.FindKeptPeriod()
-		c.View(func(s *state.State) { o.Gaps = append(o.Gaps, c.fleet.ListLosses(s, fleet.RequestRecords, period)...) })
+		period := c.registry.FindKeptPeriod()
+		c.View(func(s *state.State) {
+			o.Gaps = append(o.Gaps, c.registry.ListLosses(s, registry.RequestRecords, period)...)
+		})
 	}
 }
 

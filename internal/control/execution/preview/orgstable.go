@@ -56,7 +56,7 @@ func (c *Service) addUsers(ctx context.Context, o *Orgs, cor *correction.Correct
 		}
 		return gap.Kind != api.GapNotKept // A younger table only shortens the audiencePeriod.
 	})
-	coversRecords := !table.CompleteSince.After(c.fleet.FindKeptPeriod().Since) // not right after an upgrade
+	coversRecords := !table.CompleteSince.After(c.registry.FindKeptPeriod().Since) // not right after an upgrade
 	o.Gaps = slices.DeleteFunc(o.Gaps, func(gap api.MissingRecord) bool {
 		return gap.Kind.IsLoss() && coversRecords || gap.Kind == api.GapOther && o.knowsUsers
 	})
@@ -83,7 +83,7 @@ func (o *Orgs) noteUsers(rows []usage.Total) {
 // addRefused adds the organizations of the rows that a correction refuses, and reports whether it could decide every row.
 func (c *Service) addRefused(o *Orgs, judge *rowJudge, rows []usage.Total, isAllTraffic bool) (isDecided bool) {
 	isDecided = true
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	now := correction.At(c.Cfg.Now())
 	refused := map[string]int64{}
 	var total int64

@@ -57,7 +57,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 		v.StatusVaries = c.fleet.HasOtherStatus(s, cor)
 		v.OtherTraffic = c.fleet.DescribeOtherTraffic(s, cor)
 	})
-	m.substitute(&v, cor, c.fleet.Catalog())
+	m.substitute(&v, cor, c.registry.Catalog())
 	c.substituted(ctx, &v, cor, m)
 	c.substitutedHeld(ctx, &v, cor, m)
 	if v.Substituted != nil { // gateways count them among the refused
@@ -305,7 +305,7 @@ func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
 		}
 		var names []string
 		for _, r := range v.Coverage.Records {
-			if p := c.fleet.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
+			if p := c.registry.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
 				names = append(names, r.Name)
 			}
 		}

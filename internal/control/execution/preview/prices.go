@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -30,14 +30,14 @@ func findSpendField(cor *correction.Correction) string {
 }
 
 // countsSpend reports whether a cap on spending counts a gateway's requests to a model. base may be empty.
-func countsSpend(cor *correction.Correction, pt *fleet.Point, model, base string) bool {
+func countsSpend(cor *correction.Correction, pt *registry.Point, model, base string) bool {
 	scope := cor.Scope.Models
 	isInScope := len(scope) == 0 || slices.Contains(scope, model) || base != "" && slices.Contains(scope, base)
 	return isInScope && pt.CountsSpend(model)
 }
 
 // priceWarnings names the models that a cap on spending reaches, and whose price is missing or implausible.
-func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+func priceWarnings(cor *correction.Correction, live []*registry.Point) (out []api.Warning) {
 	field := findSpendField(cor)
 	if field == "" {
 		return nil
@@ -72,7 +72,7 @@ func listModels(models []string) string {
 
 // optionWarnings names the options of requests that a cap on spending refuses, and the gateways that are too old
 // to price options. Most models lack some rate, so a missing one is no reason to doubt the correction.
-func optionWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+func optionWarnings(cor *correction.Correction, live []*registry.Point) (out []api.Warning) {
 	field := findSpendField(cor)
 	if field == "" {
 		return nil

@@ -44,7 +44,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if err := audit.CheckSecrets(&cor); err != nil {
 		return cor, err
 	}
-	if _, err := c.fleet.NameModels(&cor); err != nil {
+	if _, err := c.registry.NameModels(&cor); err != nil {
 		return cor, err
 	}
 	if err := c.completeFailover(&cor); err != nil {

@@ -19,7 +19,7 @@ func (c *Service) describeRules(cor *correction.Correction, m *Merged) *api.Rule
 	v := &api.RulePreview{Action: f.Action, Checked: m.rules.Checked, Matched: m.rules.Matched, Unchecked: m.rules.Unchecked, Rules: m.rules.Rules}
 	c.View(func(*state.State) {
 		for _, record := range m.records {
-			p := c.fleet.Points[record.Name]
+			p := c.registry.Points[record.Name]
 			if p != nil && record.Requests > 0 && !slices.Contains(p.Features, correction.NeedsReady) {
 				v.OlderGateways = append(v.OlderGateways, record.Name)
 			}

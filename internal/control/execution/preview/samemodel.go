@@ -58,7 +58,7 @@ func (c *Service) obstacleTo(pin *correction.Correction) effect.PinObstacle {
 	if pin.Params.Pin == "" {
 		return effect.PinObstacle{}
 	}
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	return c.readSnapshot(models).ObstacleTo(pin, "")
 }
 
@@ -82,7 +82,7 @@ func (c *Service) stoppedPinWarnings(pin *correction.Correction) []api.Warning {
 // WithholdsVersion returns a function that tells whether the active corrections keep an organization from the
 // version of a pin. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) WithholdsVersion() func(pin *correction.Correction, org string) bool {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	snapshotFor := c.readSnapshot(models).ByOrg()
 	return func(pin *correction.Correction, org string) bool {
 		return pin.Params.Pin != "" && snapshotFor(org).ObstacleTo(pin, org).Extent == effect.All

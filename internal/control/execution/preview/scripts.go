@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -85,7 +86,7 @@ func (f *scriptFindings) forgetEnded(s *state.State) {
 
 // AddScriptDoubts adds the reasons why a script or an agent may still use what a correction disables. The caller holds
 // the core's lock.
-func (c *Service) AddScriptDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
+func (c *Service) AddScriptDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*registry.Point) {
 	addOlderToolDoubts(found, &r.Correction, enforcing)
 	if c.Cfg.Bus == nil || len(enforcing) == 0 || !c.needsFinding(&r.Correction) {
 		return
@@ -220,6 +221,6 @@ func (c *Service) checkScripts(ctx context.Context, corrections []*correction.Co
 
 // hasLostRecentRecords reports whether recent records have left with a gateway or with its disk.
 func (c *Service) hasLostRecentRecords() bool {
-	recently := fleet.Period{Since: c.Cfg.Now().Add(-order.ScriptsRecent)}
-	return core.Read(c.Core, func(s *state.State) bool { return len(c.fleet.ListLosses(s, fleet.RequestRecords, recently)) > 0 })
+	recently := registry.Period{Since: c.Cfg.Now().Add(-order.ScriptsRecent)}
+	return core.Read(c.Core, func(s *state.State) bool { return len(c.registry.ListLosses(s, registry.RequestRecords, recently)) > 0 })
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -19,7 +19,7 @@ const scriptsTime = time.Second
 // because their hooks refuse nothing.
 func (c *Service) splitByScripts() (current, older []string) {
 	c.View(func(s *state.State) {
-		for _, p := range c.fleet.Live() {
+		for _, p := range c.registry.Live() {
 			switch {
 			case c.fleet.Abilities(s, p).Observes:
 			case p.ReadsScripts():
@@ -75,8 +75,8 @@ func (c *Service) askAboutScripts(ctx context.Context, question *order.ScriptsAs
 	}
 	// Older gateways hear the question too, and take it for a search. The empty export makes that cost them nothing.
 	body := &order.RequestsAsk{Scripts: question, Export: map[string]order.ExportPlace{"": {}}}
-	ask := fleet.Question{Subject: order.SubjectRequests, Body: body, Within: scriptsTime, Only: gateways}
-	replies, err := fleet.Ask[order.Requests](ctx, c.fleet, ask, nil)
+	ask := registry.Question{Subject: order.SubjectRequests, Body: body, Within: scriptsTime, Only: gateways}
+	replies, err := registry.Ask[order.Requests](ctx, c.registry, ask, nil)
 	for _, reply := range replies.All {
 		answers = append(answers, cmp.Or(reply.Scripts, &order.Scripts{})) // The encoding leaves out an empty answer.
 	}
@@ -113,8 +113,8 @@ func (c *Service) findOlderWithScripts(ctx context.Context, cor *correction.Corr
 		if len(asked) == 0 {
 			continue
 		}
-		ask := fleet.Question{Subject: order.SubjectLive, Body: q.data, Within: scriptsTime, Only: asked}
-		replies, err := fleet.Ask[order.Preview](ctx, c.fleet, ask, nil)
+		ask := registry.Question{Subject: order.SubjectLive, Body: q.data, Within: scriptsTime, Only: asked}
+		replies, err := registry.Ask[order.Preview](ctx, c.registry, ask, nil)
 		if err != nil {
 			return before
 		}

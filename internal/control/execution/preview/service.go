@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/requeststore"
 	"andon/internal/control/records/usage"
 )
@@ -16,6 +17,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet    *fleet.Service
+	registry *registry.Service
 	lists    *namedlist.Service
 	sessions *sessions.Service
 	usage    *usage.Service
@@ -26,8 +28,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service, usage *usage.Service, store *requeststore.Service) *Service {
-	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions, usage: usage, store: store,
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, lists *namedlist.Service, sessions *sessions.Service, usage *usage.Service, store *requeststore.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, lists: lists, sessions: sessions, usage: usage, store: store,
 		pace: storePace{running: make(chan struct{}, maxStoreQueries)}}
 }
 

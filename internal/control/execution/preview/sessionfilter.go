@@ -6,19 +6,19 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/slicesx"
 )
 
 const detectorField = "params.filter.detector"
 
 // knowsSessionFilters is false for a gateway that enforces a substitute instead.
-func knowsSessionFilters(p *fleet.Point) bool {
+func knowsSessionFilters(p *registry.Point) bool {
 	return slices.Contains(p.Features, correction.NeedsSessionFilter)
 }
 
 // checkReviewer returns an error if gateways have a session filter's detector, but none can review sessions with it.
-func checkReviewer(name string, live []*fleet.Point) error {
+func checkReviewer(name string, live []*registry.Point) error {
 	var reviewers []string
 	isConfigured := false
 	for _, p := range slicesx.Filter(live, knowsSessionFilters) {
@@ -36,8 +36,10 @@ func checkReviewer(name string, live []*fleet.Point) error {
 }
 
 // warnOfMissingReviewer names the gateways on which every review of a session filter fails.
-func warnOfMissingReviewer(f *correction.Filter, live []*fleet.Point) []api.Warning {
-	names := gatewaysWithout(live, func(p *fleet.Point) bool { return !knowsSessionFilters(p) || slices.Contains(p.Reviewers, f.Detector) })
+func warnOfMissingReviewer(f *correction.Filter, live []*registry.Point) []api.Warning {
+	names := gatewaysWithout(live, func(p *registry.Point) bool {
+		return !knowsSessionFilters(p) || slices.Contains(p.Reviewers, f.Detector)
+	})
 	if names == "" {
 		return nil
 	}

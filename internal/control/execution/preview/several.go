@@ -8,7 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
@@ -70,25 +70,25 @@ func (c *Service) Several(ctx context.Context, all []correction.Correction, brie
 }
 
 // askTogether asks the gateways about all corrections in one question.
-func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string, split *fleet.Split) (fleet.Answers[order.Previews], error) {
+func (c *Service) askTogether(ctx context.Context, all []question, body order.PreviewsAsk, skip []string, split *registry.Split) (registry.Answers[order.Previews], error) {
 	if split != nil {
 		body.Cutoffs = split.Cutoffs
 	}
 	for _, one := range all {
 		body.Corrections = append(body.Corrections, one.data)
 	}
-	ask := fleet.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.fleet.FindKeptPeriod(), Skip: skip, Split: split}
-	return fleet.Ask(ctx, c.fleet, ask, func(_ string, a *order.Previews) fleet.Extent {
+	ask := registry.Question{Subject: order.SubjectPreviews, Body: &body, Within: Time, Period: c.registry.FindKeptPeriod(), Skip: skip, Split: split}
+	return registry.Ask(ctx, c.registry, ask, func(_ string, a *order.Previews) registry.Extent {
 		if p := cmp.Or(a.Previews...); p != nil {
-			return fleet.Extent{Since: cmp.Or(p.KeptSince, p.Since)}
+			return registry.Extent{Since: cmp.Or(p.KeptSince, p.Since)}
 		}
-		return fleet.Extent{}
+		return registry.Extent{}
 	})
 }
 
 // pickPreviews returns the answers about one of the corrections that were asked together.
-func pickPreviews(all fleet.Answers[order.Previews], index int) fleet.Answers[order.Preview] {
-	picked := fleet.Answers[order.Preview]{Asked: all.Asked, Gaps: slices.Clone(all.Gaps)}
+func pickPreviews(all registry.Answers[order.Previews], index int) registry.Answers[order.Preview] {
+	picked := registry.Answers[order.Preview]{Asked: all.Asked, Gaps: slices.Clone(all.Gaps)}
 	for i, a := range all.All {
 		gateway := all.From[i]
 		if index >= len(a.Previews) || a.Previews[index] == nil {

@@ -35,7 +35,7 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 
 // forecastRefused prepares a forecast for the requests that a correction refuses. The caller must not hold mu.
 func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
-	return c.readRelated(c.fleet.Catalog(), cor).ForecastRefused(cor)
+	return c.readRelated(c.registry.Catalog(), cor).ForecastRefused(cor)
 }
 
 // readRelated returns a detached snapshot of the corrections that matter to the fallback of another one. The caller
@@ -70,7 +70,7 @@ func (c *Service) readDetached(take func(*state.State) *effect.Snapshot) *effect
 // Withholds returns a function that tells whether the active corrections keep an organization from a fallback
 // of a correction. The organization "" stands for all callers. The caller must not hold mu.
 func (c *Service) Withholds() func(cor *correction.Correction, org, fallback string) bool {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	snapshotFor := c.readSnapshot(models).ByOrg()
 	return func(cor *correction.Correction, org, fallback string) bool {
 		var callers correction.Scope

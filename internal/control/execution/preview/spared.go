@@ -29,7 +29,7 @@ func (c *Service) CheckExcept(cor *correction.Correction, except correction.Scop
 	}
 	next := *cor
 	next.Except = probe.Except
-	if useless := uselessExceptions(c.fleet.Catalog(), &next); len(useless) > 0 {
+	if useless := uselessExceptions(c.registry.Catalog(), &next); len(useless) > 0 {
 		return nil, api.BadField(useless[0].field, useless[0].why) // The advice is about a flag of new corrections.
 	}
 	return probe.Except, nil
@@ -57,7 +57,7 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 	if cor.Except == nil || cor.Mode == correction.Shadow {
 		return nil
 	}
-	models, now := c.fleet.Catalog(), c.EarliestNow()
+	models, now := c.registry.Catalog(), c.EarliestNow()
 	return core.Read(c.Core, func(st *state.State) (out []api.Warning) {
 		for at, s := range cor.Except.Alternatives() {
 			one := effect.Alternative(s)

@@ -10,7 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/record"
@@ -30,7 +30,7 @@ const (
 
 // storedPart is ClickHouse's part of some previews. With the zero value, gateways answer for all their records.
 type storedPart struct {
-	split       *fleet.Split       // nil unless ClickHouse has answered
+	split       *registry.Split    // nil unless ClickHouse has answered
 	previews    []*order.Preview   // one for each correction
 	isShortened bool               // The period had too many records.
 	gap         *api.MissingRecord // why ClickHouse has not answered, although it is configured
@@ -45,7 +45,7 @@ func (c *Service) readStored(ctx context.Context, all ...correction.Correction) 
 	if !c.store.IsOn() || len(all) == 0 {
 		return storedPart{}
 	}
-	period := max(storedPeriod, c.Cfg.Now().Sub(c.fleet.FindKeptPeriod().Since))
+	period := max(storedPeriod, c.Cfg.Now().Sub(c.registry.FindKeptPeriod().Since))
 	return c.readStoredRange(ctx, all, warehouse.PreviewRange{Since: c.Cfg.Now().Add(-period), MinRecords: minStored}, false)
 }
 
@@ -74,14 +74,14 @@ func (c *Service) readStoredRange(ctx context.Context, all []correction.Correcti
 		return part, cmp.Or(err, findListError())
 	})
 	if err != nil {
-		return storedPart{gap: new(fleet.NewStoreGap(err))}
+		return storedPart{gap: new(registry.NewStoreGap(err))}
 	}
 	return part
 }
 
 // previewStored answers a question from ClickHouse.
 func (c *Service) previewStored(ctx context.Context, w *warehouse.Warehouse, question *record.PreviewQuestion, within warehouse.PreviewRange) (part storedPart, err error) {
-	shared := core.Read(c.Core, func(*state.State) core.Pseudonyms { return c.fleet.Pseudonyms() })
+	shared := core.Read(c.Core, func(*state.State) core.Pseudonyms { return c.registry.Pseudonyms() })
 	question.Pseudonyms = record.PseudonymsOf(nil) // It matches no user.
 	if shared != nil {
 		question.Pseudonyms = record.PseudonymsOf(shared.Key())
@@ -93,12 +93,12 @@ func (c *Service) previewStored(ctx context.Context, w *warehouse.Warehouse, que
 	if shared == nil && preview.NeedsPseudonyms() {
 		return part, errNoPseudonyms
 	}
-	part.split = c.fleet.SplitRecords()
+	part.split = c.registry.SplitRecords()
 	if preview.NeedsPseudonyms() {
-		c.fleet.ExcludeOtherKeys(part.split)
+		c.registry.ExcludeOtherKeys(part.split)
 	}
 	if preview.NeedsUserNames() {
-		c.fleet.MoveCutoffsToStarts(part.split)
+		c.registry.MoveCutoffsToStarts(part.split)
 	}
 	within.Cutoffs = part.split.Cutoffs
 	within.MaxRecords = c.pace.limitRecords(maxGrouped)
@@ -124,7 +124,7 @@ func (c *Service) newStoredQuestion(texts [][]byte, lists correction.Lists) (*re
 		}
 		q.Corrections = append(q.Corrections, cor)
 	}
-	q.Beside.Models = c.fleet.Catalog()
+	q.Beside.Models = c.registry.Catalog()
 	q.Beside.Unpriced = func(model, derivative string) bool {
 		return q.Beside.Models[model] != nil && q.Tariff(model, derivative, "").Price == nil
 	}
@@ -157,7 +157,7 @@ func (part storedPart) pick(index int) storedPart {
 func (m *Merged) addStored() {
 	part := m.stored
 	if part.gap != nil {
-		m.gaps = fleet.MergeGaps(append(m.gaps, *part.gap))
+		m.gaps = registry.MergeGaps(append(m.gaps, *part.gap))
 	}
 	if part.split == nil || part.previews[0].Recorded == 0 {
 		return

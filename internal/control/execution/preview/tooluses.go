@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/commandline"
@@ -147,7 +148,7 @@ func suggestDisabling(cor correction.Correction, tools []string) *api.Action {
 
 // addOlderToolDoubts adds a doubt for each gateway that lets through tools which a correction disables, because its
 // release does not know their names.
-func addOlderToolDoubts(found *fleet.Findings, cor *correction.Correction, enforcing []*fleet.Point) {
+func addOlderToolDoubts(found *fleet.Findings, cor *correction.Correction, enforcing []*registry.Point) {
 	if !cor.Params.Disables() || cor.Mode == correction.Shadow {
 		return
 	}
@@ -163,7 +164,7 @@ func addOlderToolDoubts(found *fleet.Findings, cor *correction.Correction, enfor
 }
 
 // describeUnknownTools says which of a correction's tools an older gateway does not know, as words that follow "that".
-func describeUnknownTools(cor *correction.Correction, p *fleet.Point) string {
+func describeUnknownTools(cor *correction.Correction, p *registry.Point) string {
 	standIn, _ := correction.StandIn(cor, p.Features)
 	if slices.Contains(standIn.Params.Disable, "tools") {
 		return ""
@@ -183,7 +184,7 @@ func describeUnknownTools(cor *correction.Correction, p *fleet.Point) string {
 	return ""
 }
 
-func describeUnseenSearches(cor *correction.Correction, p *fleet.Point) string {
+func describeUnseenSearches(cor *correction.Correction, p *registry.Point) string {
 	isAgentHook := func(e order.Endpoint) bool { return e.Type == order.EndpointAgentHooks && !e.Precheck }
 	if disablesHostedSearch(cor) && slices.ContainsFunc(p.Endpoints, isAgentHook) {
 		return "does not report whether Codex can search without asking its hook"

@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
@@ -30,11 +31,11 @@ func TestOlderGatewaysAreADoubtForToolsThatTheyDoNotKnow(t *testing.T) {
 		cor := correction.Correction{Kind: correction.Capability, Params: c.params, Scope: correction.Scope{All: true}, Reason: "test"}
 		cor.Needs = correction.NeedsOf(&cor)
 		hasDoubt := func(features []string) bool {
-			p := &fleet.Point{Gateway: "gw-1"}
+			p := &registry.Point{Gateway: "gw-1"}
 			p.Features = features
 			p.Endpoints = c.endpoints
 			var found fleet.Findings
-			addOlderToolDoubts(&found, &cor, []*fleet.Point{p})
+			addOlderToolDoubts(&found, &cor, []*registry.Point{p})
 			return found.Has(api.DoubtOlderGateway)
 		}
 		if got := hasDoubt(correction.KnownNeeds()); got != c.isDoubt {

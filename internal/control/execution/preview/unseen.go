@@ -9,7 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -223,7 +223,7 @@ func (c *Service) findMistypedTools(ctx context.Context, disable *correction.Cor
 
 // ListSetupWarnings names the gateways that refuse every request in a correction's scope, because they lack a price, a
 // detector or a version that it needs. The caller holds the core's lock.
-func (c *Service) ListSetupWarnings(cor *correction.Correction, gateways []*fleet.Point) []api.Warning {
+func (c *Service) ListSetupWarnings(cor *correction.Correction, gateways []*registry.Point) []api.Warning {
 	if len(gateways) == 0 {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
@@ -17,7 +17,7 @@ import (
 // untold warns about each dimension in a correction's scope for which live gateways cannot
 // know a value: there the correction affects no caller, refuses every caller, or its
 // exception has no effect, although it looks effective.
-func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+func untold(s *state.State, cor *correction.Correction, live []*registry.Point) (out []api.Warning) {
 	check := func(field string, sc *correction.Scope, spares bool) {
 		strange := strangeSurfaces(s, sc, live)
 		if strange != "" {
@@ -110,7 +110,7 @@ func asked(s *state.State, sc *correction.Scope) (out []askedFor) {
 
 // cannotTell returns why a gateway knows no such value of any caller, and what would change
 // that; "" if it may know one, or does not report what it knows.
-func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) string {
+func cannotTell(s *state.State, pt *registry.Point, a *askedFor, spares bool) string {
 	k := pt.Knows
 	if k == nil {
 		return ""
@@ -163,7 +163,7 @@ func (a *askedFor) isInAnyKey(keys *state.KeyIndex) bool {
 
 // strangeSurfaces describes surfaces in a scope that no live gateway and no key has, and
 // lists the existing ones; "" if there are none, or if a gateway does not report its own.
-func strangeSurfaces(s *state.State, sc *correction.Scope, live []*fleet.Point) string {
+func strangeSurfaces(s *state.State, sc *correction.Scope, live []*registry.Point) string {
 	if sc.Surfaces == nil {
 		return ""
 	}

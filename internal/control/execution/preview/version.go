@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
@@ -26,7 +27,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 		return nil
 	}
 	return core.Read(c.Core, func(s *state.State) error {
-		live := c.fleet.Live()
+		live := c.registry.Live()
 		for _, m := range cor.Scope.Models {
 			var have []string
 			isServed := false
@@ -37,7 +38,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 			if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 				continue
 			}
-			advice := cmp.Or(c.fleet.SuggestRollback(s, m), fleet.DescribeVersions(live, m))
+			advice := cmp.Or(c.registry.SuggestRollback(s, m), registry.DescribeVersions(live, m))
 			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, advice))
 			p.Detail = cmp.Or(describeAwaitedGateways(live, "version "+strconv.Quote(api.Short(cor.Params.Pin))+" of "+m), p.Detail)
 			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
@@ -107,7 +108,7 @@ func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 
 // versionWarnings warns about versions that no model has and that match no known one
 // clearly. The correction would look effective.
-func versionWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Warning) {
+func versionWarnings(n *registry.ModelNames, cor *correction.Correction) (out []api.Warning) {
 	check := func(field string, s *correction.Scope) {
 		models := s.Models
 		if len(models) == 0 {

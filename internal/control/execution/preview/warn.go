@@ -13,7 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/detect"
@@ -35,7 +35,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	if cor.Quiet && cor.PublicReason != "" {
 		out = append(out, warn("public_reason_hidden", "public_reason", "Callers will not see the public reason, because quiet refusals give no details."))
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	out = append(out, versionWarnings(names, cor)...)
 	out = append(out, whenWarnings(names, cor)...)
 	out = append(out, ExceptWarnings(names.Catalog, cor)...)
@@ -67,7 +67,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 			out = append(out, api.Warning{Code: code, Detail: gap.Text})
 		}
 		out = append(out, c.fleet.ListHookWarnings(s, cor)...)
-		live := c.fleet.Live()
+		live := c.registry.Live()
 		if len(live) == 0 {
 			return out // no gateway to ask
 		}
@@ -75,7 +75,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		c.fleet.SetSpendSubstitute(&needing)
 		out = append(out, c.fleet.StandInWarnings(needing.WithListed(s.ListsPseudonyms))...)
 		out = append(out, c.fleet.PseudonymWarnings(s, cor)...)
-		slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
+		slices.SortFunc(live, func(a, b *registry.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 		out = append(out, untold(s, cor, live)...)
 		out = append(out, featureWarnings(cor, live)...)
 		out = append(out, priceWarnings(cor, live)...)
@@ -248,7 +248,7 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 }
 
 // gatewaysWithout returns the names of the gateways for which has is false, as a text.
-func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
+func gatewaysWithout(live []*registry.Point, has func(*registry.Point) bool) string {
 	var names []string
 	for _, pt := range live {
 		if !has(pt) {
@@ -259,13 +259,13 @@ func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
 }
 
 // featureWarnings names the gateways that cannot enforce a correction.
-func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
+func featureWarnings(cor *correction.Correction, live []*registry.Point) []api.Warning {
 	features := playbook.Needs(cor)
 	needs := features[len(features)-1]             // the most specific one
 	if needs == "" || cor.Params.Instruct != nil { // An instruction has a substitute.
 		return nil
 	}
-	names := gatewaysWithout(live, func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
+	names := gatewaysWithout(live, func(pt *registry.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
 	if names == "" {
 		return nil
 	}
@@ -273,7 +273,7 @@ func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warn
 }
 
 // detectorWarnings says where a filter or an inferred use cannot work as it is written.
-func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
+func (c *Service) detectorWarnings(p *correction.Params, live []*registry.Point) (out []api.Warning) {
 	if p.Filter.ReviewsSessions() {
 		return warnOfMissingReviewer(p.Filter, live)
 	}
@@ -287,21 +287,21 @@ func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (o
 	if detector == "" || p.Filter.UsesFingerprint() || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
 		return out
 	}
-	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return pt.HasDetector(detector) }); names != "" {
+	if names := gatewaysWithout(live, func(pt *registry.Point) bool { return pt.HasDetector(detector) }); names != "" {
 		out = append(out, warn("unknown_detector", field, "Every request in scope will be refused on %s, because detector %q is not configured there. Add it to gateway.detectors.", names, api.Short(detector)))
 	}
 	return out
 }
 
 // pinWarnings names the models whose pinned version no gateway can serve.
-func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+func pinWarnings(cor *correction.Correction, live []*registry.Point) (out []api.Warning) {
 	pin := cor.Params.Pin
 	if pin == "" || cor.Params.Observed {
 		return nil
 	}
 	for _, m := range cor.Scope.Models {
-		if !fleet.Serves(live, m, pin) {
-			out = append(out, warn("unknown_version", "params.pin", "No gateway can serve version %q of %s, so every request in scope will be refused. %s", api.Short(pin), m, fleet.DescribeVersions(live, m)))
+		if !registry.Serves(live, m, pin) {
+			out = append(out, warn("unknown_version", "params.pin", "No gateway can serve version %q of %s, so every request in scope will be refused. %s", api.Short(pin), m, registry.DescribeVersions(live, m)))
 		}
 	}
 	return out
@@ -311,8 +311,8 @@ func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.War
 // so that the calls are refused. The caller must not hold mu.
 func (c *Service) unserved(cor *correction.Correction) bool {
 	return !cor.Params.Observed && core.Read(c.Core, func(*state.State) bool {
-		live := c.fleet.Live()
-		return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
+		live := c.registry.Live()
+		return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return registry.Serves(live, m, cor.Params.Pin) })
 	})
 }
 
@@ -334,13 +334,13 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 			return nil
 		}
 		if cor.Params.Filter.ReviewsSessions() {
-			if err := checkReviewer(name, c.fleet.Live()); err != nil {
+			if err := checkReviewer(name, c.registry.Live()); err != nil {
 				return err
 			}
 		}
 		var known []string
 		live := false
-		for _, pt := range c.fleet.Points {
+		for _, pt := range c.registry.Points {
 			if c.Cfg.Now().Before(pt.Lease) {
 				live = true
 				known = append(known, pt.Detectors...)
@@ -352,7 +352,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 			return nil // no error if no gateway is live
 		}
 		p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
-		p.Detail = cmp.Or(describeAwaitedGateways(c.fleet.Live(), "the detector "+strconv.Quote(api.Short(name))), p.Detail)
+		p.Detail = cmp.Or(describeAwaitedGateways(c.registry.Live(), "the detector "+strconv.Quote(api.Short(name))), p.Detail)
 		p.Field, p.Allowed = field, known
 		if f := cor.Params.Filter; f != nil && !f.ReviewsSessions() {
 			p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
@@ -363,12 +363,12 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 
 // describeAwaitedGateways says why Andon cannot tell whether a gateway has something, because some have not reported
 // since the control plane started. It returns "" if all have.
-func describeAwaitedGateways(live []*fleet.Point, wanted string) string {
-	awaited := gatewaysWithout(live, func(p *fleet.Point) bool { return !p.Seen.IsZero() })
+func describeAwaitedGateways(live []*registry.Point, wanted string) string {
+	awaited := gatewaysWithout(live, func(p *registry.Point) bool { return !p.Seen.IsZero() })
 	switch {
 	case awaited == "":
 		return ""
-	case slices.ContainsFunc(live, func(p *fleet.Point) bool { return !p.Seen.IsZero() }):
+	case slices.ContainsFunc(live, func(p *registry.Point) bool { return !p.Seen.IsZero() }):
 		return "No connected gateway has " + wanted + ", but Andon is still waiting for " + awaited + " to reconnect. Check the name, or try again in a few seconds."
 	}
 	return "No gateway is connected yet, so Andon cannot check " + wanted + ". Try again in a few seconds."

@@ -6,7 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 )
 
 // whenScope returns the values that an expression compares callers with, as a scope, so
@@ -35,7 +35,7 @@ func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
 
 // whenWarnings warns about values in a correction's expressions that no request ever has:
 // there, each model, version and country has only one name.
-func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Warning) {
+func whenWarnings(n *registry.ModelNames, cor *correction.Correction) (out []api.Warning) {
 	check := func(field string, s *correction.Scope) {
 		warn := func(variable, value, write string) {
 			out = append(out, api.Warning{Code: "unknown_value", Field: field + ".when", Detail: fmt.Sprintf("In the --when expression, %s never equals %q. %s.", variable, api.Short(value), write)})

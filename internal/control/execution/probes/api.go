@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
@@ -82,10 +83,10 @@ func (c *Service) signProbes(cl *core.Call, ask api.ProbeCallsAsk) (api.ProbeCal
 		return api.ProbeCalls{}, err
 	}
 	v := api.ProbeCalls{Revision: j.revision, URLs: []string{}, Checks: []api.ProbeCheck{}}
-	var p *fleet.Point
+	var p *registry.Point
 	var hidden bool
 	c.View(func(s *state.State) {
-		p = c.fleet.Points[ask.Gateway]
+		p = c.registry.Points[ask.Gateway]
 		hidden = s.HiddenFrom(cl.Op, j.correction.ID)
 		err = c.probeable(p)
 		if err == nil {

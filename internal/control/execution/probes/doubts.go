@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
@@ -21,7 +22,7 @@ import (
 const probeWithin = 30 * time.Second
 
 // AddDoubts implements fleet.Probes.
-func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*fleet.Point) {
+func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Record, enforcing []*registry.Point) {
 	for _, w := range c.preview.ListSetupWarnings(&r.Correction, enforcing) {
 		found.Add(api.DoubtGatewaySetup, w.Detail, nil)
 	}
@@ -80,13 +81,13 @@ func (c *Service) AddDoubts(s *state.State, found *fleet.Findings, r *state.Reco
 }
 
 // isProbeAwaited reports whether the usual time for a probe at a gateway has not passed yet. p may be nil.
-func (c *Service) isProbeAwaited(p *fleet.Point, r *state.Record) bool {
+func (c *Service) isProbeAwaited(p *registry.Point, r *state.Record) bool {
 	return c.Cfg.Probes.Every > 0 && c.Cfg.Now().Sub(c.fleet.FindLastChange(p, r)) < probeWithin
 }
 
 // addGatewayDoubt adds a doubt unless probes or a real request have shown a correction's effect at a gateway. A probe
 // that another correction has masked is no reason for doubt, because that correction keeps its callers out.
-func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *state.Record, p *fleet.Point, res result) {
+func (c *Service) addGatewayDoubt(s *state.State, found *fleet.Findings, r *state.Record, p *registry.Point, res result) {
 	isCurrent := res.boot == p.Boot()
 	inconclusive := slices.IndexFunc(res.rows, func(row probe.Row) bool { return row.State == verdict.Unknown && row.IsInconclusive })
 	if isCurrent && len(res.rows) > 0 && inconclusive < 0 {

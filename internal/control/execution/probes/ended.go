@@ -46,7 +46,7 @@ func (c *Service) forgetEnded(s *state.State) (finished bool) {
 // lastVerdict returns the verdict about an ended correction, without its points.
 func (c *Service) lastVerdict(k *standing) *api.Verified {
 	var points []api.VerifiedPoint
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		points = k.results[p.Gateway].appendPoints(points, p.Gateway)
 	}
 	v := probe.Whole(points)

@@ -54,7 +54,7 @@ func (c *Service) matchesNobody(s *state.State, r *state.Record) string {
 	if k != nil && k.soundScope == check {
 		return ""
 	}
-	why := preview.MatchesNobody(s, &r.Correction, c.fleet.Live())
+	why := preview.MatchesNobody(s, &r.Correction, c.registry.Live())
 	if k != nil && why == "" {
 		k.soundScope = check
 	}

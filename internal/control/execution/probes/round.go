@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/call"
@@ -60,7 +60,7 @@ func (c *Service) probeableNow(r *state.Record) bool {
 
 // waitsFor returns why a gateway that can be probed does not enforce a correction yet; "" if it does. The
 // caller holds mu.
-func (c *Service) waitsFor(s *state.State, p *fleet.Point, r *state.Record) string {
+func (c *Service) waitsFor(s *state.State, p *registry.Point, r *state.Record) string {
 	if p.Revision < r.Revision || p.Diverged {
 		return "the gateway has not confirmed that it received the correction"
 	}
@@ -70,7 +70,7 @@ func (c *Service) waitsFor(s *state.State, p *fleet.Point, r *state.Record) stri
 	return c.fleet.Awaits(s, p, &r.Correction)
 }
 
-func targetOf(p *fleet.Point) target {
+func targetOf(p *registry.Point) target {
 	t := target{name: p.Gateway, boot: p.Boot()}
 	t.Gateway = probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}
 	t.ReadsScripts = p.ReadsScripts()
@@ -85,9 +85,9 @@ func targetOf(p *fleet.Point) target {
 }
 
 // newJob returns the round for the gateways that enforce a correction and are wanted. The caller holds mu.
-func (c *Service) newJob(s *state.State, r *state.Record, wanted func(*fleet.Point) bool) *job {
+func (c *Service) newJob(s *state.State, r *state.Record, wanted func(*registry.Point) bool) *job {
 	j := &job{correction: r.Correction, revision: r.Revision}
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if c.probeable(p) == nil && c.waitsFor(s, p, r) == "" && (wanted == nil || wanted(p)) {
 			j.gateways = append(j.gateways, targetOf(p))
 		}
@@ -99,7 +99,7 @@ func (c *Service) newJob(s *state.State, r *state.Record, wanted func(*fleet.Poi
 func (c *Service) worldNow() *probe.World {
 	c.compiling.Lock()
 	defer c.compiling.Unlock()
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	var w probe.World
 	var revision uint64
 	var newest []correction.Correction

@@ -17,7 +17,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/probe/arrival"
@@ -70,7 +70,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 	var key order.PublicKey
 	var addresses []address
 	err := core.Read(c.Core, func(*state.State) error {
-		p := c.fleet.Points[gateway]
+		p := c.registry.Points[gateway]
 		if err := c.probeable(p); err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 	}
 	r.Via, r.base = ViaItself, call.RelayURL
 	r.by = call.Relay(func(ctx context.Context, ask []byte) ([]byte, error) {
-		answers, _ := fleet.Ask[jsontext.Value](ctx, c.fleet, fleet.Question{Subject: order.SubjectProbe, To: gateway, Body: ask}, nil)
+		answers, _ := registry.Ask[jsontext.Value](ctx, c.registry, registry.Question{Subject: order.SubjectProbe, To: gateway, Body: ask}, nil)
 		answer, gap := answers.Single()
 		if answer == nil {
 			return nil, errors.Join(ctx.Err(), errors.New(gap.Why))
@@ -117,7 +117,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 }
 
 // probeable returns why a gateway gets no probes; nil if it does. p may be nil. The caller holds mu.
-func (c *Service) probeable(p *fleet.Point) error {
+func (c *Service) probeable(p *registry.Point) error {
 	switch {
 	case p == nil || p.Seen.IsZero() || !c.Cfg.Now().Before(p.Lease) || c.Cfg.Bus == nil:
 		return ErrUnreachable
@@ -130,7 +130,7 @@ func (c *Service) probeable(p *fleet.Point) error {
 }
 
 // addresses returns the addresses at which the control plane may call a gateway. The caller holds mu.
-func (c *Service) addresses(p *fleet.Point) (all []address) {
+func (c *Service) addresses(p *registry.Point) (all []address) {
 	if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
 		all = append(all, address{at, ViaConfigured})
 	}
@@ -148,7 +148,7 @@ type listener struct {
 }
 
 // announced returns the well-formed addresses in a gateway's heartbeat: a scheme, an IP address and a port.
-func announced(p *fleet.Point) (all []listener) {
+func announced(p *registry.Point) (all []listener) {
 	for _, text := range p.Probing.URLs[:min(len(p.Probing.URLs), order.MaxProbeURLs)] {
 		u, err := url.Parse(text)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/timex"
@@ -132,7 +132,7 @@ func (s *schedule) settled(st *state.State, now time.Time) bool {
 func (s *schedule) watchFleet(st *state.State) {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
-	for _, p := range s.fleet.Ordered() {
+	for _, p := range s.registry.Ordered() {
 		if h.WriteString(p.Gateway + "\n"); s.probeable(p) == nil {
 			h.WriteString(p.Boot())
 		}
@@ -158,12 +158,12 @@ func (s *schedule) consider(st *state.State, r *state.Record, now time.Time, cha
 		return 0
 	}
 	k.looked, k.lookedFor, k.summary = s.fleetNow, r.Revision, nil
-	for _, p := range s.fleet.Ordered() {
+	for _, p := range s.registry.Ordered() {
 		if res := k.results[p.Gateway]; s.probeable(p) == nil && (res.boot != p.Boot() || res.retry) {
 			k.looked = 0
 		}
 	}
-	j := s.newJob(st, r, func(p *fleet.Point) bool {
+	j := s.newJob(st, r, func(p *registry.Point) bool {
 		res := k.results[p.Gateway]
 		return again || res.boot != p.Boot() || res.retry && s.Cfg.Now().Sub(res.at) >= retryAfter && age >= retryAfter
 	})

@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/execution/probe"
 )
 
@@ -26,6 +27,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	registry  *registry.Service
 	lists     *namedlist.Service
 	preview   *preview.Service
 	client    *http.Client
@@ -48,14 +50,13 @@ type Service struct {
 	}
 }
 
-// New returns the service, and makes the fleet show its verdicts.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, preview *preview.Service) *Service {
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, lists *namedlist.Service, preview *preview.Service) *Service {
 	s := &Service{
-		Core: c, fleet: fleet, lists: lists, preview: preview,
+		Core: c, fleet: fleet, registry: registry, lists: lists, preview: preview,
 		known: map[string]*standing{}, ended: map[string]*lastResult{}, surfaces: map[string]*surface{}, seen: map[string]bool{},
 	}
 	s.client = s.newClient()
-	fleet.Probes = s
 	return s
 }
 

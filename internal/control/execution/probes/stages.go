@@ -26,7 +26,7 @@ func (c *Service) Fit(s *state.State, ids ...string) (holds, why string) {
 		if r != nil && r.Status(c.EarliestNow()).Active() {
 			points, _ := c.points(s, r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
-				gateway := c.fleet.Points[p.Name]
+				gateway := c.registry.Points[p.Name]
 				return !verdict.Failed(p.State) && (gateway.IsTooOldForStage(r) || gateway.Observes)
 			})
 			for i := range points {

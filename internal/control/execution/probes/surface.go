@@ -187,7 +187,7 @@ func (c *Service) askSurface(ctx context.Context, s *plan.Surface) {
 func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 	return core.ReadPair(c.Core, func(*state.State) (who int, why string) {
 		var other *call.Foreign
-		switch p := c.fleet.Points[here.Gateway]; {
+		switch p := c.registry.Points[here.Gateway]; {
 		case err == nil && p != nil && p.Observes:
 			return silent, "gateway " + p.Gateway + " responds at this address, but " + ErrObserves.Error()
 		case err == nil && p != nil && p.Probing != nil && here.SignedBy(p.Probing.Key):
@@ -197,7 +197,7 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 		case err != nil && other.NoBackend():
 			return silent, err.Error()
 		}
-		for _, p := range c.fleet.Ordered() {
+		for _, p := range c.registry.Ordered() {
 			switch {
 			case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
 				return silent, "not all gateways have reported since the control plane started"

@@ -51,7 +51,7 @@ func (c *Service) checkSuspects(ctx context.Context, cor *correction.Correction)
 	}
 	c.View(func(s *state.State) {
 		r := s.Correction(cor.ID)
-		if r.EndRecorded() || len(c.fleet.Live()) == 0 { // Without a gateway, no model is a suspect.
+		if r.EndRecorded() || len(c.registry.Live()) == 0 { // Without a gateway, no model is a suspect.
 			return
 		}
 		c.mu.Lock()

@@ -90,7 +90,7 @@ func unprobed(r *state.Record) string {
 // probed has no result yet. k may be nil. The caller holds both locks.
 func (c *Service) points(s *state.State, r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
 	inForce := r.Status(c.EarliestNow()).Active()
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		var res result
 		if k != nil && (k.revision == r.Revision || !inForce) {
 			res = k.results[p.Gateway]
@@ -121,7 +121,7 @@ func (res result) appendPoints(all []api.VerifiedPoint, gateway string) []api.Ve
 // doubtLimited replaces the results of each gateway that cannot fully enforce a correction by "unknown", unless they
 // have failed. Probes test only what a gateway can do, so they say nothing about its gaps.
 func (c *Service) doubtLimited(s *state.State, r *state.Record, points []api.VerifiedPoint) []api.VerifiedPoint {
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		can := c.fleet.Abilities(s, p)
 		gap := can.FindGap(&r.Correction)
 		if gap.Missing == nil || slices.ContainsFunc(points, func(v api.VerifiedPoint) bool { return v.Name == p.Gateway && verdict.Failed(v.State) }) {
@@ -156,7 +156,7 @@ func (c *Service) Verified(s *state.State, r *state.Record, incident string, mos
 	case !probed && (!inForce || verdict.Failed(recorded.State)): // the control plane has restarted since
 		v = api.Verified{State: recorded.State, Why: recorded.Why, At: recorded.At}
 	case !probed && most == 0 && !public:
-		v = api.Verified{State: verdict.Unknown, Why: unprobed(r), Gateways: len(c.fleet.Points)}
+		v = api.Verified{State: verdict.Unknown, Why: unprobed(r), Gateways: len(c.registry.Points)}
 	case most == 0 && !public && k.summary != nil && k.summaryFleet == c.fleetNow:
 		v = *k.summary
 	default:
@@ -164,7 +164,7 @@ func (c *Service) Verified(s *state.State, r *state.Record, incident string, mos
 		if inForce {
 			points = c.doubtLimited(s, r, points)
 		}
-		if v = probe.Whole(append(points, surfaces...)); len(c.fleet.Points) == 0 && v.State == verdict.Unknown {
+		if v = probe.Whole(append(points, surfaces...)); len(c.registry.Points) == 0 && v.State == verdict.Unknown {
 			v.Why = "no gateway is connected"
 		}
 		if probed && !public {

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
@@ -36,6 +37,7 @@ type Service struct {
 	changes     *changes.Service
 	correct     *correct.Service
 	fleet       *fleet.Service
+	registry    *registry.Service
 	probes      *probes.Service
 	transcripts *transcripts.Service
 }
@@ -46,10 +48,11 @@ func New(
 	changes *changes.Service,
 	correct *correct.Service,
 	fleet *fleet.Service,
+	registry *registry.Service,
 	probes *probes.Service,
 	transcripts *transcripts.Service,
 ) *Service {
-	return &Service{Core: c, changes: changes, correct: correct, fleet: fleet, probes: probes, transcripts: transcripts}
+	return &Service{Core: c, changes: changes, correct: correct, fleet: fleet, registry: registry, probes: probes, transcripts: transcripts}
 }
 
 // Module returns the package's routes.

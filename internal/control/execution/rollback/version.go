@@ -74,7 +74,7 @@ type versionTest struct {
 func (c *Service) prepareTest(s *state.State, model, version string) (versionTest, error) {
 	test := versionTest{ModelCheck: probes.ModelCheck{Model: model, Version: version}, names: []string{version}}
 	var tooOld []string
-	for _, gateway := range c.fleet.Live() {
+	for _, gateway := range c.registry.Live() {
 		if !slices.Contains(gateway.Features, correction.NeedsObservedPin) {
 			tooOld = append(tooOld, gateway.Gateway)
 		}
@@ -137,7 +137,7 @@ func (t *versionTest) judgeReply(reply probes.ModelReply) error {
 
 // testOtherEntries repeats the test for the other sellers and APIs of the model, because the pin covers those too.
 func (c *Service) testOtherEntries(ctx context.Context, p *proposal, check probes.ModelCheck) error {
-	models := c.fleet.Catalog()
+	models := c.registry.Catalog()
 	for _, name := range slices.Sorted(maps.Keys(models)) {
 		if entry := models[name]; name == p.trace.Model || entry.Base != p.trace.Model || entry.Tuned {
 			continue

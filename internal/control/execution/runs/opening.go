@@ -26,7 +26,7 @@ func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (pl
 	if err := RefuseFaults(faults); err != nil {
 		return none, nil, err
 	}
-	vars, err := c.fleet.Pseudonymizer().ApplyToPlaybook(filled, spec.Vars)
+	vars, err := c.registry.Pseudonymizer().ApplyToPlaybook(filled, spec.Vars)
 	if err != nil {
 		return none, nil, err
 	}

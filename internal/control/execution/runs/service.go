@@ -9,21 +9,23 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	correct *correct.Service
-	fleet   *fleet.Service
-	preview *preview.Service
-	trust   *trust.Service
+	correct  *correct.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	preview  *preview.Service
+	trust    *trust.Service
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *preview.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, correct: correct, fleet: fleet, preview: preview, trust: trust}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, preview *preview.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, registry: registry, preview: preview, trust: trust}
 }
 
 // Module returns the package's routes and clock.

@@ -100,11 +100,11 @@ func (c *Service) openCustody(cl *core.Call, spec custody.CaseSpec) (custody.Cas
 		return custody.CaseView{}, err
 	}
 	var err error
-	spec.Models, err = c.fleet.WholeModels("models", spec.Models)
+	spec.Models, err = c.registry.WholeModels("models", spec.Models)
 	if err != nil {
 		return custody.CaseView{}, err
 	}
-	known := c.fleet.Models()
+	known := c.registry.Models()
 	id := ""
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		for _, other := range s.Open[state.OpenCase].IDs() {

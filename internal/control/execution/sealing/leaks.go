@@ -25,7 +25,7 @@ func (c *Service) recordLeak(cl *core.Call, spec custody.LeakSpec) (custody.Leak
 	if err := spec.Check(c.Cfg.Now()); err != nil {
 		return custody.Leak{}, err
 	}
-	models, err := c.fleet.WholeModels("model", []string{spec.Model})
+	models, err := c.registry.WholeModels("model", []string{spec.Model})
 	if err != nil {
 		return custody.Leak{}, err
 	}

@@ -7,21 +7,21 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	preview *preview.Service
-	trust   *trust.Service
+	registry *registry.Service
+	preview  *preview.Service
+	trust    *trust.Service
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, preview *preview.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, fleet: fleet, preview: preview, trust: trust}
+func New(c *core.Core, registry *registry.Service, preview *preview.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, registry: registry, preview: preview, trust: trust}
 }
 
 // Module returns the package's routes, actions and clock.

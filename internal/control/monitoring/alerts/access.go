@@ -87,7 +87,7 @@ func (c *Service) describeAccessChange(s *state.State, x *ledger.Entry, r *state
 func (c *Service) describeStart(stop *correction.Correction, r *state.Record) string {
 	act := "stopped " + nameStopped(stop)
 	if stop.IsFailover() {
-		fallbacks := c.fleet.ModelNamesLocked().Catalog.FallbacksOf(stop)
+		fallbacks := c.registry.ModelNamesLocked().Catalog.FallbacksOf(stop)
 		act = "failed " + nameStopped(stop) + " over to " + cmp.Or(words.And(fallbacks), "its fallback")
 	} else if stop.Level() > 3 {
 		act += fmt.Sprintf(" at level L%d", stop.Level())

@@ -183,10 +183,10 @@ func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued
 	var cases []string
 	c.View(func(s *state.State) {
 		if q.event == alertevent.Failover && data.Cause == order.CauseFailing {
-			told.Upstream = c.fleet.ModelNamesLocked().Models[data.Model].Upstream
+			told.Upstream = c.registry.ModelNamesLocked().Models[data.Model].Upstream
 		}
 		if r := s.Correction(data.Correction); q.event == alertevent.Probe && s.Alert.FailingFallbacks[data.Correction] && r != nil && len(r.Scope.Models) > 0 {
-			told.Upstream = c.fleet.ModelNamesLocked().Models[r.Scope.Models[0]].Upstream
+			told.Upstream = c.registry.ModelNamesLocked().Models[r.Scope.Models[0]].Upstream
 			told.IsRelapse = true
 			told.Entry = q.seq
 		}

@@ -56,8 +56,8 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 		}
 		b.Gateways = append(b.Gateways, name)
 	}
-	for name, p := range c.fleet.Points {
-		for about, detail := range c.fleet.FindTroubles(s, p, now) {
+	for name, p := range c.registry.Points {
+		for about, detail := range c.registry.FindTroubles(s, p, now) {
 			if !s.HasTrouble(name, about) {
 				add(began, about, name, detail)
 			}
@@ -65,12 +65,12 @@ func (c *Service) troubledPoints(s *state.State, early time.Time) []core.Draft {
 	}
 	for name, said := range s.Alert.Troubles {
 		var is map[string]string
-		if p := c.fleet.Points[name]; p != nil {
-			is = c.fleet.FindTroubles(s, p, now)
+		if p := c.registry.Points[name]; p != nil {
+			is = c.registry.FindTroubles(s, p, now)
 		}
 		for about, at := range said {
 			if about == entry.TroubleNoneLeft {
-				continue // Package fleet ends this problem for all gateways at once.
+				continue // Package registry ends this problem for all gateways at once.
 			}
 			_, continues := is[about]
 			mayEnd := about == entry.TroubleCrashing || !early.Before(at.Add(settleAtBest)) // Crashes have their own delay.

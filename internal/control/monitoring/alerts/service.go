@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/execution/delivery/slackapp"
 	"andon/internal/domain/monitoring/triage"
@@ -26,6 +27,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	registry  *registry.Service
 	operators *operators.Service
 	rosters   rosterWatch
 
@@ -59,8 +61,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, fleet: fleet, operators: operators}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, operators *operators.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, operators: operators}
 }
 
 // Module returns the package's routes, clock and job.

@@ -197,7 +197,7 @@ func (c *Service) describeActLocked(s *state.State, r *state.Record) string {
 	name := s.NameOf(r.CreatedBy)
 	switch {
 	case r.IsFailover():
-		fallbacks := c.fleet.ModelNamesLocked().Catalog.FallbacksOf(&r.Correction)
+		fallbacks := c.registry.ModelNamesLocked().Catalog.FallbacksOf(&r.Correction)
 		return name + " failed over to " + cmp.Or(words.And(fallbacks), "the fallback") + " (" + r.ID + ")"
 	case r.Kind == correction.Stop:
 		return name + " applied stop " + r.ID

@@ -35,7 +35,7 @@ func (c *Service) checkExcerpt(op *state.Operator, caseID string, found *subject
 		return api.NewProblem("not_found", "No gateway has reported a tool call or a changed prompt for case "+caseID+
 			", so the case opens no transcript. To read a whole session or request, open an incident.")
 	}
-	if found.excerpt == api.ExcerptCalls && len(c.Fleet.ListRecording()) == 0 {
+	if found.excerpt == api.ExcerptCalls && len(c.Registry.ListRecording()) == 0 {
 		return api.NewProblem("not_found", "Andon has not stored the agent's commands, because no gateway records transcripts. "+
 			"To see future commands, set gateway.record.transcripts in each gateway's configuration.")
 	}

@@ -56,7 +56,7 @@ func (c *Service) measureOutage(ctx context.Context, o *api.Outage) (api.OutageI
 	if err != nil || c.Signals.Since().After(o.Since) {
 		counter.impact.Truncated = true
 	}
-	for _, row := range c.Fleet.Results.ListHanging() {
+	for _, row := range c.Fleet.Results().ListHanging() {
 		counter.addRow(&row, order.OutcomeFailed)
 	}
 	for _, gap := range c.Signals.Gaps(traffic.Since, traffic.Until) {

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
@@ -34,6 +35,7 @@ type Service struct {
 	*core.Core
 	Changes     *changes.Service
 	Fleet       *fleet.Service
+	Registry    *registry.Service
 	Signals     *signallog.Service
 	Transcripts *transcripts.Service
 }

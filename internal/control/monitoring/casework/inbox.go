@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -21,17 +22,18 @@ import (
 // log.
 type Inbox struct {
 	*core.Core
-	Counts *triage.Counts // of what is in the signal log
-	fleet  *fleet.Service
-	store  *signallog.Store
+	Counts   *triage.Counts // of what is in the signal log
+	fleet    *fleet.Service
+	registry *registry.Service
+	store    *signallog.Store
 
 	bulk     turn   // held while many signals are parsed, stored or read again: a burst takes one core
 	placing  turn   // held while signals are placed and stored; taken after bulk and before Command
 	keysFrom uint64 // guarded by placing: dedup keys from this record on are still to be read; 0: none
 }
 
-func newInbox(c *core.Core, fleet *fleet.Service, store *signallog.Store) *Inbox {
-	in := &Inbox{Core: c, fleet: fleet, store: store, bulk: make(turn, 1), placing: make(turn, 1)}
+func newInbox(c *core.Core, fleet *fleet.Service, registry *registry.Service, store *signallog.Store) *Inbox {
+	in := &Inbox{Core: c, fleet: fleet, registry: registry, store: store, bulk: make(turn, 1), placing: make(turn, 1)}
 	in.readCounts()
 	return in
 }
@@ -223,11 +225,11 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 	case !x.ObservedAt.IsZero() && x.ObservedAt.Unix() < 0:
 		return api.BadField("observed_at", "The signal's observation time is before 1970. Check the sender's clock, or omit observed_at.")
 	}
-	if err := c.fleet.Pseudonymizer().Apply(&x.SignalSpec); err != nil {
+	if err := c.registry.Pseudonymizer().Apply(&x.SignalSpec); err != nil {
 		return err
 	}
 	if n := len(x.Subject.Models); n > 0 && n <= maxNames {
-		c.fleet.SubjectMeant(&x.Subject)
+		c.registry.SubjectMeant(&x.Subject)
 	}
 	if m := x.Marking; m != nil && m.Need != nil && len(m.Need.Operators) <= maxNames {
 		err := core.Read(c.Core, func(s *state.State) error {

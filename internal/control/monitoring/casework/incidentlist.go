@@ -41,7 +41,7 @@ func (c *Service) listIncidents(cl *core.Call) (api.IncidentList, error) {
 
 // readIncidentFilter returns a test for all parameters that select incidents, apart from search words.
 func (c *Service) readIncidentFilter(q core.Query) func(*incident.Incident) bool {
-	model := c.fleet.ModelNames().ModelMeant(q.Get("model"))
+	model := c.registry.ModelNames().ModelMeant(q.Get("model"))
 	lead := c.operators.IDOf(q.Get("commander"))
 	kind := cmp.Or(q.Get("kind"), string(incident.Real))
 	status := q.Get("status")

@@ -104,7 +104,7 @@ func checkOpen(s *state.State, op *state.Operator, splitFrom string, x *incident
 
 // openIncident opens an incident, from triage cases or directly.
 func (c *Service) openIncident(cl *core.Call, spec incident.OpenSpec) (api.Incident, error) {
-	c.fleet.SubjectMeant(&spec.Subject)
+	c.registry.SubjectMeant(&spec.Subject)
 	if err := c.fleet.CheckKeys("subject.keys", spec.Subject.Keys); err != nil {
 		return api.Incident{}, err
 	}

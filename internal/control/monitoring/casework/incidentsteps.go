@@ -61,7 +61,7 @@ func (c *Service) setTask(cl *core.Call, step incident.TaskChange) (api.Incident
 
 func (c *Service) describeIncident(cl *core.Call, step incident.Described) (api.Incident, error) {
 	if step.Subject != nil {
-		c.fleet.SubjectMeant(step.Subject)
+		c.registry.SubjectMeant(step.Subject)
 		if err := c.fleet.CheckKeys("subject.keys", step.Subject.Keys); err != nil {
 			return api.Incident{}, err
 		}

@@ -103,7 +103,7 @@ func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 	}
 	eval := s.Evaluations.Get(step.Action.ID)
 	fix := ""
-	for _, version := range c.fleet.ListNewerVersions(eval.Model, eval.IncidentVersion) {
+	for _, version := range c.registry.ListNewerVersions(eval.Model, eval.IncidentVersion) {
 		if eval.FindPass(version) == nil && !eval.HasFailed(version) && s.FindFault(eval.Model, version, nil) == nil {
 			fix = version
 		}

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/syncx"
@@ -22,6 +23,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	registry  *registry.Service
 	operators *operators.Service
 	concerns  concernLimiter
 	open      core.Derived[[]int] // see places
@@ -46,8 +48,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, operators *operators.Service, signals *signallog.Service) *Service {
-	return &Service{Core: c, fleet: fleet, operators: operators, Inbox: newInbox(c, fleet, signals.Store)}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, operators *operators.Service, signals *signallog.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, operators: operators, Inbox: newInbox(c, fleet, registry, signals.Store)}
 }
 
 // Module returns the package's routes.

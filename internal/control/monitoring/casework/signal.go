@@ -50,9 +50,9 @@ func (q *signalQuery) selects(x *incident.Signal) bool {
 // only one, the signals of the other kind go on from its time.
 func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
 	q = signalQuery{kind: query.Get("type"), source: query.Get("source"), inCase: query.Get("case"), org: query.Get("org"), user: query.Get("user"), key: query.Get("key"), exercise: query.Get("exercise")}
-	q.user = c.fleet.Pseudonymizer().User(q.user)
+	q.user = c.registry.Pseudonymizer().User(q.user)
 	if model := query.Get("model"); model != "" {
-		q.model = c.fleet.ModelNames().ModelMeant(model)
+		q.model = c.registry.ModelNames().ModelMeant(model)
 	}
 	if q.since, err = query.Time("since"); err != nil || query.Get("after") == "" {
 		return q, err

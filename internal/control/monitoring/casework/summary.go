@@ -176,7 +176,7 @@ func (c *Service) findChangedModel(signal *incident.Signal) string {
 	if signal == nil || signal.Type != signaltype.ModelChanged || !defaultcase.IsCopy(signal.By, signal.Dedup) || len(signal.Subject.Models) != 1 {
 		return ""
 	}
-	return c.fleet.ModelNamesLocked().Models[signal.Subject.Models[0]].Name
+	return c.registry.ModelNamesLocked().Models[signal.Subject.Models[0]].Name
 }
 
 // findNewestSignal returns the newest matching signal of a case that an operator may see, or nil.

@@ -29,7 +29,7 @@ func (c *Service) createChange(cl *core.Call, b api.NewChange) (api.RecentChange
 	}
 	v := api.RecentChange{At: cmp.Or(b.At.UTC(), now.UTC()), Kind: api.ChangeDeployment, Says: b.Says, URL: b.URL, By: b.By}
 	if b.Model != "" {
-		names := c.fleet.ModelNames()
+		names := c.registry.ModelNames()
 		v.Model = names.ModelMeant(b.Model)
 		if names.Catalog[v.Model] == nil {
 			return api.RecentChange{}, names.Unknown("model", b.Model)

@@ -60,7 +60,7 @@ func (c *Service) listChanges(cl *core.Call) (api.RecentChanges, error) {
 	}
 	var wanted []string // the model and its base, whose corrections apply to it
 	if name := cl.Query().Get("model"); name != "" {
-		names := c.fleet.ModelNames()
+		names := c.registry.ModelNames()
 		wanted = []string{names.ModelMeant(name), name}
 		if m := names.Catalog[wanted[0]]; m != nil {
 			wanted = append(wanted, m.Base)

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
@@ -25,9 +26,10 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	signals *signallog.Service
-	traffic *traffic.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	signals  *signallog.Service
+	traffic  *traffic.Service
 
 	// Inbox opens the cases about faulty versions. It has to be set before the jobs run.
 	Inbox *casework.Inbox
@@ -37,8 +39,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, signals: signals, traffic: traffic}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, signals *signallog.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, signals: signals, traffic: traffic}
 }
 
 // Module returns the package's routes, clock and job.
@@ -60,7 +62,7 @@ func (c *Service) Module() core.Module {
 func (c *Service) draftDetected(s *state.State, _ time.Time) []core.Draft {
 	var reports []change.Record
 	now := c.Cfg.Now()
-	for _, p := range c.fleet.Points {
+	for _, p := range c.registry.Points {
 		if now.Before(p.Lease) {
 			reports = append(reports, p.PromptChanges...)
 		}
@@ -98,10 +100,10 @@ func draftNew(s *state.State, reports []change.Record, now time.Time) []core.Dra
 
 // findPredecessor returns the gateway with which to compare a new one, because a rollout can replace gateways by others
 // with new names. It returns nil if a connected gateway has the same setup, or if none has any of its models.
-func (c *Service) findPredecessor(s *state.State, p *fleet.Point, now time.Time) (found *entry.PointBody) {
+func (c *Service) findPredecessor(s *state.State, p *registry.Point, now time.Time) (found *entry.PointBody) {
 	var seen time.Time
 	for name, recorded := range s.Points {
-		other := c.fleet.Points[name]
+		other := c.registry.Points[name]
 		switch {
 		case other == nil:
 		case now.Before(other.Lease) && recorded.Setup.Equal(p.Setup):

@@ -40,7 +40,7 @@ func (c *Service) resolveID(idOrModel string) (string, error) {
 	if _, isID := change.ParseID(idOrModel); isID {
 		return idOrModel, nil
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	model := names.ModelMeant(idOrModel)
 	return core.ReadPair(c.Core, func(s *state.State) (string, error) {
 		if t := s.Changes.FindLatest(model); t != nil {

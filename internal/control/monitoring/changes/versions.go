@@ -85,17 +85,17 @@ func (c *Service) recordServed(ctx context.Context, v *versions) error {
 	now := c.Cfg.Now()
 	var frozenSince map[string]time.Time
 	c.View(func(s *state.State) {
-		for _, p := range c.fleet.Points {
+		for _, p := range c.registry.Points {
 			if now.Before(p.Lease) {
 				reports = append(reports, p.Served...)
 			}
 		}
 		frozenSince = findFreezes(s, reports, now)
 		taken := c.fleet.ListReportsToSave()
-		if v.copied != c.fleet.SightingChanges || !maps.EqualFunc(v.Reports, taken, slices.Equal) {
+		if v.copied != c.fleet.CountSightingChanges() || !maps.EqualFunc(v.Reports, taken, slices.Equal) {
 			v.Reports = taken
-			v.Sightings = slices.Clone(c.fleet.Sightings)
-			v.copied = c.fleet.SightingChanges
+			v.Sightings = slices.Clone(c.fleet.Sightings())
+			v.copied = c.fleet.CountSightingChanges()
 			v.unsaved = true
 		}
 	})

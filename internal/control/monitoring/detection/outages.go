@@ -60,9 +60,9 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 	}
 	now = j.Cfg.Now()
 	waiting := core.Read(j.Core, func(*state.State) []sums.Row { return j.fleet.ListWaiting() })
-	j.fleet.Results.Advance(now, complete, waiting)
+	j.results.Advance(now, complete, waiting)
 	records := j.readOutages()
-	models := slices.AppendSeq(j.fleet.Results.ListDeployments(), maps.Keys(records))
+	models := slices.AppendSeq(j.results.ListDeployments(), maps.Keys(records))
 	for _, name := range slicesx.SortUnique(models) {
 		record := records[name]
 		if record.IsOpen() {
@@ -74,7 +74,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		}
 		err = errors.Join(err, j.closeRecoveredCase(ctx, name))
 	}
-	j.fleet.StoppedAt.Store(new(maps.Clone(j.stoppedAt)))
+	j.lastStopped.Store(new(maps.Clone(j.stoppedAt)))
 	return errors.Join(err, j.saveProfiles(now))
 }
 
@@ -86,7 +86,7 @@ func (j *outageJob) noteStop(model string, now time.Time) {
 
 // judgeFallback records that the automatic failover of a model with an outage has stopped helping, or helps again.
 func (j *outageJob) judgeFallback(ctx context.Context, record outage.Record) error {
-	moved := j.fleet.Results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
+	moved := j.results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
 	judged := outage.FallbackJudged{Model: record.Model, Case: record.Case}
 	servesAgain := moved.Latest.Served >= outcomes.LatestMoved*9/10 // A fallback that fails about half must not alert repeatedly.
 	switch {
@@ -104,7 +104,7 @@ func (j *outageJob) judgeFallback(ctx context.Context, record outage.Record) err
 // beginIfFailing records an outage together with its case, so that a crash leaves neither without the other. previous
 // is the model's last outage, if any.
 func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
-	figures, isFailing := j.fleet.Results.FindOutage(sums.OutageQuery{
+	figures, isFailing := j.results.FindOutage(sums.OutageQuery{
 		Entry:         name,
 		From:          timex.Later(complete.Add(-outage.Window), previous.EndedAt),
 		Until:         complete,
@@ -115,7 +115,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 		return nil
 	}
 	start := figures.From
-	began := outage.Began{Model: name, Provider: j.fleet.Models()[name].Upstream, Figures: figures, IsWidespread: j.fleet.Results.FailsMostRequests(start)}
+	began := outage.Began{Model: name, Provider: j.registry.Models()[name].Upstream, Figures: figures, IsWidespread: j.results.FailsMostRequests(start)}
 	signalID := defaultcase.NameOutageSignal(name, start)
 	hasTrigger := false
 	if last := j.lastFailures[name]; !figures.IsSilent && last.N != 0 {
@@ -153,7 +153,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 
 // endIfOver ends an outage if the model serves again or is no longer used. Neither shows while requests avoid it.
 func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now time.Time) error {
-	activity := j.fleet.Results.ReadActivity(record.Model, record.Figures.From)
+	activity := j.results.ReadActivity(record.Model, record.Figures.From)
 	ended := outage.Ended{Model: record.Model, Provider: record.Provider, Case: record.Case}
 	ended.Recovered = activity.HasRecovered || j.isLiftedAfterChecks(record, activity.LastFailure)
 	unused := now.Sub(timex.Later(activity.LastRequest, j.started))

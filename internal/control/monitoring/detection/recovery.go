@@ -43,7 +43,7 @@ func (j *recoveryJob) listFailovers(s *state.State) map[string][]string {
 		return nil
 	}
 	models := map[string][]string{}
-	for _, name := range slices.Sorted(maps.Keys(j.fleet.ModelNamesLocked().Models)) {
+	for _, name := range slices.Sorted(maps.Keys(j.registry.ModelNamesLocked().Models)) {
 		stop := j.fleet.FindStop(s, nil, name)
 		if stop != nil && stop.IsFailover() && (slices.Contains(stop.Scope.Models, name) || s.Outages[name].IsOpen()) {
 			models[stop.ID] = append(models[stop.ID], name)
@@ -72,7 +72,7 @@ func (j *recoveryJob) publishProgress(id string, progress *outage.Progress) {
 	} else {
 		j.progress[id] = *progress
 	}
-	j.fleet.RecoveryProgress.Store(new(maps.Clone(j.progress)))
+	j.shownProgress.Store(new(maps.Clone(j.progress)))
 }
 
 // followFailover sends checks until the failover ends. After a time in which none may be sent, it counts from zero.
@@ -164,7 +164,7 @@ func (j *recoveryJob) recordResult(ctx context.Context, id string, models []stri
 			if !slices.Contains(models, model) || last.IsBackFor(id) == isBack && !isNewObstacle {
 				continue
 			}
-			checked := outage.Checked{Correction: id, Model: model, Provider: j.fleet.ModelNamesLocked().Models[model].Upstream, IsBack: isBack}
+			checked := outage.Checked{Correction: id, Model: model, Provider: j.registry.ModelNamesLocked().Models[model].Upstream, IsBack: isBack}
 			if progress.IsRejected {
 				checked.Obstacle = progress.Obstacle
 			}

@@ -27,7 +27,7 @@ func (j *outageJob) startCounting(ctx context.Context, now time.Time) error {
 	if store.IsUnavailable(err) {
 		return err
 	}
-	if err == nil && j.fleet.Results.UnmarshalProfiles(data) != nil {
+	if err == nil && j.results.UnmarshalProfiles(data) != nil {
 		j.Log.Warn("the file of the routes that models have served is damaged, so Andon learns them again", "file", profilesFile)
 	}
 	old, err := j.signals.List(ctx, signallog.Filter{Until: now.Add(-outage.Window)}, 1)
@@ -49,7 +49,7 @@ func (j *outageJob) saveProfiles(now time.Time) error {
 		return nil
 	}
 	j.savedAt = now
-	data, err := j.fleet.Results.MarshalProfiles()
+	data, err := j.results.MarshalProfiles()
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (j *outageJob) saveProfiles(now time.Time) error {
 
 // countRequests adds the signals upstream.failing and traffic.calls to the sums.
 func (j *outageJob) countRequests(records []signallog.Record) error {
-	configured := j.fleet.Models()
+	configured := j.registry.Models()
 	outages := j.readOutages()
 	for i := range records {
 		r := &records[i]
@@ -76,9 +76,9 @@ func (j *outageJob) countRequests(records []signallog.Record) error {
 		_, isConfigured := configured[row.Entry] // Callers can invent other names without limit.
 		switch {
 		case r.Type == signaltype.TrafficCalls && isConfigured:
-			j.fleet.Results.Add(row, outages[row.Entry].IsOpen())
+			j.results.Add(row, outages[row.Entry].IsOpen())
 		case r.Type == signaltype.TrafficCalls:
-			j.fleet.Results.AddToTotal(row)
+			j.results.AddToTotal(row)
 		case isConfigured:
 			j.countFailure(r, &row, data)
 		}
@@ -104,6 +104,6 @@ func (j *outageJob) countFailure(r *signallog.Record, row *sums.Row, data map[st
 		}
 		failure.Withdrawn = failure.Error == "410" || failure.Error == "400" || failure.Error == "422"
 	}
-	j.fleet.Results.AddFailure(row.Entry, failure)
+	j.results.AddFailure(row.Entry, failure)
 	j.lastFailures[row.Entry] = *r
 }

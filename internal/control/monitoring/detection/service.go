@@ -6,6 +6,7 @@ package detection
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"andon/internal/control/core"
@@ -15,6 +16,9 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/lib/store"
 )
 
@@ -22,6 +26,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet    *fleet.Service
+	registry *registry.Service
 	sessions *sessions.Service
 	signals  *signallog.Service
 	triggers *triggers.Service
@@ -29,17 +34,42 @@ type Service struct {
 	files    store.Store
 	started  time.Time
 
+	results sums.Sums // The job for outages adds to them.
+
+	// The jobs store copies here, so that readers wait for no lock.
+	lastStopped   atomic.Pointer[map[string]time.Time]
+	shownProgress atomic.Pointer[map[string]outage.Progress]
+
 	// CheckModel sends a recovery check. It comes from package probes.
 	CheckModel func(context.Context, probes.ModelCheck) (probes.ModelReply, error)
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, sessions *sessions.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
-	s := &Service{Core: c, fleet: fleet, sessions: sessions, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, sessions *sessions.Service, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, fleet: fleet, registry: registry, sessions: sessions, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
 	if c.Cfg.Store != nil {
 		s.files = store.Sub(c.Cfg.Store, signallog.Folder)
 	}
 	return s
+}
+
+// Results returns the sums of what callers got.
+func (c *Service) Results() *sums.Sums { return &c.results }
+
+// FindLastStopped returns when a model with an outage was last seen stopped, or the zero time.
+func (c *Service) FindLastStopped(model string) time.Time {
+	if byModel := c.lastStopped.Load(); byModel != nil {
+		return (*byModel)[model]
+	}
+	return time.Time{}
+}
+
+// ReadRecoveryProgress returns how far the recovery checks of a failover are.
+func (c *Service) ReadRecoveryProgress(failover string) outage.Progress {
+	if byFailover := c.shownProgress.Load(); byFailover != nil {
+		return (*byFailover)[failover]
+	}
+	return outage.Progress{}
 }
 
 // Module returns the package's jobs.

@@ -11,7 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/webhook"
 	"andon/ledger"
@@ -25,7 +25,7 @@ func newBareService() *Service {
 	if err != nil {
 		panic(err)
 	}
-	return &Service{Core: c, fleet: &fleet.Service{Core: c}}
+	return &Service{Core: c, registry: registry.New(c)}
 }
 
 // checkSignal fails if the control plane would reject a signal for anything but the sender's clock.

@@ -84,7 +84,7 @@ func (c *Service) subjectOf(labels map[string]string) (subject incident.Subject,
 // none, it returns the first name as it is. Unless that name is in the label "model", it is only guessed: a path or a
 // deployment's ID can stand for any served model.
 func (c *Service) modelsOf(labels map[string]string) (models []string, guessed bool) {
-	served, values := c.fleet.ModelNames(), labelValues(labels, modelLabels)
+	served, values := c.registry.ModelNames(), labelValues(labels, modelLabels)
 	upstream := core.Read(c.Core, func(*state.State) map[string][]string {
 		return c.Cfg.UpstreamNames
 	})

@@ -22,8 +22,8 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -31,7 +31,7 @@ import (
 type Service struct {
 	*core.Core
 	inbox     *casework.Inbox
-	fleet     *fleet.Service
+	registry  *registry.Service
 	operators *operators.Service
 	delivered deliveries
 
@@ -40,8 +40,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, inbox: casework.Inbox, fleet: fleet, operators: operators}
+func New(c *core.Core, casework *casework.Service, registry *registry.Service, operators *operators.Service) *Service {
+	return &Service{Core: c, inbox: casework.Inbox, registry: registry, operators: operators}
 }
 
 // Module returns the package's routes.

@@ -11,7 +11,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/words"
@@ -23,11 +23,13 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
+	registry *registry.Service
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c, fleet: fleet} }
+func New(c *core.Core, registry *registry.Service) *Service {
+	return &Service{Core: c, registry: registry}
+}
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
@@ -56,8 +58,8 @@ func (c *Service) getMonitor(cl *core.Call) (api.Monitor, error) {
 // all returns the monitors of the connected gateways, by name.
 func (c *Service) all() []api.Monitor {
 	return core.Read(c.Core, func(s *state.State) []api.Monitor {
-		live := c.fleet.Live()
-		slices.SortFunc(live, func(a, b *fleet.Point) int { return cmp.Compare(a.Gateway, b.Gateway) })
+		live := c.registry.Live()
+		slices.SortFunc(live, func(a, b *registry.Point) int { return cmp.Compare(a.Gateway, b.Gateway) })
 		all := []api.Monitor{}
 		for _, p := range live {
 			for _, m := range p.Monitors {
@@ -72,8 +74,8 @@ func (c *Service) all() []api.Monitor {
 }
 
 // view adds up a monitor. The caller holds mu.
-func (c *Service) view(s *state.State, name string, live []*fleet.Point) api.Monitor {
-	v := api.Monitor{Monitor: fleet.MonitorOf(live, name), Source: signaltype.MonitorSource + name}
+func (c *Service) view(s *state.State, name string, live []*registry.Point) api.Monitor {
+	v := api.Monitor{Monitor: registry.MonitorOf(live, name), Source: signaltype.MonitorSource + name}
 	for _, p := range live {
 		if i := slices.IndexFunc(p.Monitors, func(m order.Monitor) bool { return m.Name == name }); i >= 0 {
 			v.Gateways = append(v.Gateways, api.MonitorPoint{Gateway: p.Gateway, Monitor: p.Monitors[i]})

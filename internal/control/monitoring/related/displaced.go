@@ -132,11 +132,14 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 func (c *Service) show(block string, callers int) {
 	if callers > 0 {
 		c.Update(func(s *state.State) {
-			c.fleet.Displaced[block] = callers
-			state.LimitEnded(s, c.fleet.Displaced)
+			c.displaced[block] = callers
+			state.LimitEnded(s, c.displaced)
 		})
 	}
 }
+
+// CountDisplaced returns how many callers of a block have come back under another name. The caller holds mu.
+func (c *Service) CountDisplaced(block string) int { return c.displaced[block] }
 
 // some returns a list of one value; none for "".
 func some(value string) []string {

@@ -40,7 +40,7 @@ func (c *Service) findStoredRequests(s *state.State, user string) []api.Remainin
 func (c *Service) findAbsentGateways() []api.RemainingCopy {
 	var absent []string
 	now := c.Cfg.Now()
-	for name, p := range c.fleet.Points {
+	for name, p := range c.registry.Points {
 		if p.Seen.IsZero() || !now.Before(p.Lease) {
 			absent = append(absent, name)
 		}
@@ -122,12 +122,12 @@ func findReplays(s *state.State, op *state.Operator, user string) (copies []api.
 // whose they are. The caller holds mu.
 func (c *Service) findPausedSessions(s *state.State) []api.RemainingCopy {
 	hasOlderGateway := false
-	for _, gateway := range c.fleet.Points {
+	for _, gateway := range c.registry.Points {
 		hasOlderGateway = hasOlderGateway || !slices.Contains(gateway.Features, order.FeatureTextUsers)
 	}
 	var ids []string
 	for _, p := range s.ListPauses() {
-		if hasOlderGateway || c.fleet.Points[p.Gateway] == nil {
+		if hasOlderGateway || c.registry.Points[p.Gateway] == nil {
 			ids = append(ids, p.ID)
 		}
 	}

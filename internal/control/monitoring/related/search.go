@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -121,14 +121,14 @@ func (w *search) note(format string, args ...any) {
 // ask runs one round. A gateway that was silent in an earlier one is not waited for again.
 // add returns why an answer is empty, if it is.
 func ask[T any](w *search, subject string, body any, add func(*T) (why string)) error {
-	q := fleet.Question{Subject: subject, Body: body, Within: w.within, Period: fleet.Period{Since: w.since}, Skip: w.silent, Needs: fleet.KnowsRelated}
-	answers, err := fleet.Ask(w.ctx, w.fleet, q, func(_ string, answer *T) fleet.Extent { return fleet.Extent{Why: add(answer)} })
+	q := registry.Question{Subject: subject, Body: body, Within: w.within, Period: registry.Period{Since: w.since}, Skip: w.silent, Needs: registry.KnowsRelated}
+	answers, err := registry.Ask(w.ctx, w.registry, q, func(_ string, answer *T) registry.Extent { return registry.Extent{Why: add(answer)} })
 	for _, gap := range answers.Gaps {
 		if gap.Kind.IsTemporary() {
 			w.silent = append(w.silent, gap.Gateway)
 		}
 	}
-	w.missing = fleet.MergeGaps(append(w.missing, answers.Gaps...))
+	w.missing = registry.MergeGaps(append(w.missing, answers.Gaps...))
 	return err
 }
 

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/monitoring/campaigns"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/requeststore"
 	"andon/internal/control/state/disclosure"
@@ -31,10 +32,11 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	traffic *traffic.Service
-	lists   *namedlist.Service
-	signals *signallog.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	traffic  *traffic.Service
+	lists    *namedlist.Service
+	signals  *signallog.Service
 
 	RequestStore *requeststore.Service // erases users from ClickHouse
 
@@ -43,11 +45,13 @@ type Service struct {
 	previewed choices
 	key       markKey
 	campaigns *campaigns.Counter
+	displaced map[string]int // see CountDisplaced; the state's lock guards it
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service, lists *namedlist.Service, signals *signallog.Service) *Service {
-	return &Service{Core: c, fleet: fleet, traffic: traffic, lists: lists, signals: signals, campaigns: campaigns.New(c.Cfg.Store), turns: make(chan struct{}, 2), searches: searches{at: map[searchKey]time.Time{}}}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, traffic *traffic.Service, lists *namedlist.Service, signals *signallog.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, traffic: traffic, lists: lists, signals: signals, campaigns: campaigns.New(c.Cfg.Store),
+		displaced: map[string]int{}, turns: make(chan struct{}, 2), searches: searches{at: map[searchKey]time.Time{}}}
 }
 
 // Module returns the package's routes, actions, message handlers and jobs.

@@ -40,7 +40,7 @@ func (c *Service) pseudonymOf(user string) (pseudonym string, byName bool, err e
 		return "~" + folded, false, nil
 	}
 	c.View(func(*state.State) {
-		if p := c.fleet.Pseudonyms(); p != nil {
+		if p := c.registry.Pseudonyms(); p != nil {
 			pseudonym = p.Of(folded)
 		}
 	})

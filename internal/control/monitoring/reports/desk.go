@@ -54,7 +54,7 @@ func (c *Service) Submit(ctx context.Context, sent *report.Submission, receipt r
 // knownModel returns the configured model that a reporter's name stands for, or "". Only such names
 // go into entries, since these cannot be erased.
 func (c *Service) knownModel(name string) string {
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	if _, known := names.Models[names.ModelMeant(name)]; name == "" || !known {
 		return ""
 	}

@@ -8,19 +8,19 @@ package reports
 import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
-	inbox *casework.Inbox
+	registry *registry.Service
+	inbox    *casework.Inbox
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
-	return &Service{Core: c, fleet: fleet, inbox: inbox}
+func New(c *core.Core, registry *registry.Service, inbox *casework.Inbox) *Service {
+	return &Service{Core: c, registry: registry, inbox: inbox}
 }
 
 // Module returns the package's routes. The form has an address of its own, and is not among them.

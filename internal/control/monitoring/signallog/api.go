@@ -176,7 +176,7 @@ func (c *Service) gateways(gaps []Gap, now time.Time) []api.SignalGateway {
 	of := map[string]*api.SignalGateway{}
 	c.View(func(*state.State) {
 		c.senders.Lock()
-		for name, p := range c.fleet.Points {
+		for name, p := range c.registry.Points {
 			from := cmp.Or(c.senders.of[name], new(sender))
 			v := &api.SignalGateway{Name: name, State: "current", Complete: from.complete, ClockAheadMS: from.ahead.Milliseconds()}
 			switch {

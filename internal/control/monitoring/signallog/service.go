@@ -24,7 +24,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/store"
@@ -35,8 +35,8 @@ import (
 type Service struct {
 	*core.Core
 	*Store
-	fleet *fleet.Service
-	began time.Time // by the monotonic clock
+	registry *registry.Service
+	began    time.Time // by the monotonic clock
 
 	stored, lost atomic.Int64 // observations of gateways since then
 
@@ -59,12 +59,12 @@ type sender struct {
 
 // New returns the service, with the log read. If the log cannot be read, the control plane starts
 // all the same, and gateways keep their signals until it can.
-func New(c *core.Core, fleet *fleet.Service) *Service {
+func New(c *core.Core, registry *registry.Service) *Service {
 	log, err := Open(store.Sub(c.Cfg.Store, Folder), c.Cfg.Now)
 	if err != nil && !c.NoteUnread(err) {
 		c.Log.Error("cannot open the signal log, so triggers will not count stored signals", "error", err)
 	}
-	s := &Service{Core: c, Store: log, fleet: fleet, began: time.Now()}
+	s := &Service{Core: c, Store: log, registry: registry, began: time.Now()}
 	s.senders.of = map[string]*sender{}
 	return s
 }
@@ -202,7 +202,7 @@ func (c *Service) Complete() time.Time {
 	return core.Read(c.Core, func(*state.State) time.Time {
 		c.senders.Lock()
 		defer c.senders.Unlock()
-		for _, p := range c.fleet.Live() {
+		for _, p := range c.registry.Live() {
 			if !slices.Contains(p.Features, order.FeatureSignals) {
 				continue
 			}

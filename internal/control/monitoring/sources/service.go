@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/bypass"
 	"andon/internal/domain/monitoring/bypass/finding"
@@ -44,14 +45,15 @@ type source struct {
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	inbox   *casework.Inbox
-	sources []*source
+	fleet    *fleet.Service
+	registry *registry.Service
+	inbox    *casework.Inbox
+	sources  []*source
 }
 
-// New returns the service, and makes the fleet show its results.
-func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
-	s := &Service{Core: c, fleet: fleet, inbox: inbox}
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, fleet: fleet, registry: registry, inbox: inbox}
 	for _, settings := range c.Cfg.UsageSources {
 		s.sources = append(s.sources, &source{
 			Settings: settings,
@@ -60,7 +62,6 @@ func New(c *core.Core, fleet *fleet.Service, inbox *casework.Inbox) *Service {
 			monitor:  bypass.NewMonitor(settings, c.Cfg.Now()),
 		})
 	}
-	fleet.UsageSources = s
 	return s
 }
 
@@ -180,7 +181,7 @@ func (c *Service) observe() {
 	c.View(func(st *state.State) {
 		now = c.Cfg.Now()
 		reports = c.listReports(st, now)
-		for name, model := range c.fleet.ModelNamesLocked().Models {
+		for name, model := range c.registry.ModelNamesLocked().Models {
 			if model.Base != "" {
 				bases[name] = model.Base
 			}
@@ -209,13 +210,13 @@ func (c *Service) observe() {
 
 // listReports returns the latest heartbeat of each gateway. The caller holds the core's lock.
 func (c *Service) listReports(s *state.State, now time.Time) (reports []bypass.Report) {
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		reports = append(reports, bypass.Report{
 			Gateway: p.Gateway,
 			Boot:    p.Boot(),
 			Started: p.Started(),
 			At:      p.Seen,
-			IsStale: p.State(now, s.Revision) == fleet.PointStale,
+			IsStale: p.State(now, s.Revision) == registry.PointStale,
 			Output:  p.Output,
 		})
 	}

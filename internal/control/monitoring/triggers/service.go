@@ -24,7 +24,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/store"
@@ -38,7 +38,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet        *fleet.Service
+	registry     *registry.Service
 	runs         *runs.Service
 	signals      *signallog.Service
 	wakeup       chan struct{}      // This wakes the counting job, and is never closed.
@@ -58,10 +58,10 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signallog.Service) *Service {
+func New(c *core.Core, registry *registry.Service, runs *runs.Service, signals *signallog.Service) *Service {
 	s := &Service{
 		Core:         c,
-		fleet:        fleet,
+		registry:     registry,
 		runs:         runs,
 		signals:      signals,
 		wakeup:       make(chan struct{}, 1),

@@ -20,7 +20,7 @@ type pseudonymizer struct {
 // loadPseudonymizer returns a pseudonymizer with the gateways' key. It takes the state's read lock.
 func (c *Service) loadPseudonymizer() pseudonymizer {
 	return core.Read(c.Core, func(*state.State) pseudonymizer {
-		return pseudonymizer{c.fleet.Pseudonyms()}
+		return pseudonymizer{c.registry.Pseudonyms()}
 	})
 }
 

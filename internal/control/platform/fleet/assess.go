@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/assessment"
@@ -88,7 +89,7 @@ func (f *Findings) conclude() *api.Assessment {
 // For a correction that has ended, Assess returns the last assessment from before the end, or nil if that is not known.
 // The result must not be changed. The caller holds mu.
 func (c *Service) Assess(s *state.State, r *state.Record) *api.Assessment {
-	return c.assessWith(s, r, c.Probes.Verified(s, r, "", 0))
+	return c.assessWith(s, r, c.above.Probes.Verified(s, r, "", 0))
 }
 
 // assessWith is Assess for a caller that has the result of the probes already.
@@ -111,24 +112,22 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		found.MarkPending()
 		return found.conclude()
 	}
-	if losses := c.LostCounts.Load(); losses != nil {
+	if losses := c.above.ListLostCounts(); len(losses) > 0 {
 		since := findCountingStart(&r.Correction, s.Correction)
-		addCountDoubts(&found, &r.Correction, *losses, since, c.EarliestNow())
+		addCountDoubts(&found, &r.Correction, losses, since, c.EarliestNow())
 	}
-	if c.UsageSources != nil {
-		c.UsageSources.AddDoubts(s, &found, r)
-	}
+	c.above.UsageSources.AddDoubts(s, &found, r)
 	addVersionDoubts(s, &found, r, c.EarliestNow())
 	addNewModelDoubts(&found, r, enforcing)
-	addMaskedDoubt(s, &found, r, c.ModelNamesLocked().Catalog, c.EarliestNow())
+	addMaskedDoubt(s, &found, r, c.registry.ModelNamesLocked().Catalog, c.EarliestNow())
 	c.addReachDoubts(s, &found, r)
 	c.addJobDoubts(&found, r)
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.addFallbackDoubt(s, &found, r)
-	c.Probes.AddDoubts(s, &found, r, enforcing)
+	c.above.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()
 	result.Limits = words.Join(" ", c.describeUnaskedHooks(&r.Correction), c.describeEarlierUsage(s, &r.Correction))
-	c.Probes.KeepAssessment(r, result)
+	c.above.Probes.KeepAssessment(r, result)
 	return result
 }
 
@@ -163,14 +162,14 @@ var gapDoubts = map[effect.GapCause]api.DoubtCode{
 
 // addGatewayDoubts adds a doubt for each gateway that does not enforce a correction as it is written. It returns the
 // other gateways that serve one of the correction's models.
-func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Record) (enforcing []*Point) {
-	if len(c.ordered) == 0 {
+func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Record) (enforcing []*registry.Point) {
+	if len(c.registry.Ordered()) == 0 {
 		found.Add(api.DoubtGatewayUnconfirmed, "No gateway is connected, so nothing enforces the correction. Start a gateway.", words.ListGateways.With())
 		return nil
 	}
 	now := c.Cfg.Now()
 	isServed := false
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		gateway := c.Abilities(s, p)
 		serves := gateway.Serves(&r.Correction)
 		isServed = isServed || serves
@@ -195,7 +194,7 @@ func (c *Service) addGatewayDoubts(s *state.State, found *Findings, r *state.Rec
 }
 
 // checkHolding adds a doubt if a filter holds requests at a gateway that can let them pass without a decision.
-func checkHolding(found *Findings, p *Point, r *state.Record) {
+func checkHolding(found *Findings, p *registry.Point, r *state.Record) {
 	filter := r.Params.Filter
 	if filter == nil || filter.Action != "hold" || r.Mode == correction.Shadow || slices.Contains(p.Features, order.FeatureConfirmedHolds) {
 		return
@@ -206,16 +205,16 @@ func checkHolding(found *Findings, p *Point, r *state.Record) {
 
 // checkConfirmation reports whether a gateway has confirmed a correction's last change. If not, it adds the reason to
 // the findings.
-func (c *Service) checkConfirmation(s *state.State, found *Findings, p *Point, r *state.Record, now time.Time) bool {
+func (c *Service) checkConfirmation(s *state.State, found *Findings, p *registry.Point, r *state.Record, now time.Time) bool {
 	var text string
 	switch p.State(now, s.Revision) {
-	case PointStale:
+	case registry.PointStale:
 		text = "Gateway " + p.Gateway + " is disconnected, and may still serve requests without this correction."
 		if p.Revision >= r.Revision {
 			text = "Gateway " + p.Gateway + " is disconnected, so Andon cannot tell whether it still enforces this correction."
 		}
 		text += " Reconnect the gateway, or delete it if it is shut down permanently."
-	case PointRefused:
+	case registry.PointRefused:
 		text = "Gateway " + p.Gateway + " does not follow the policy: " + endSentence(cmp.Or(p.Trouble(now), "it has rejected an update"))
 	default:
 		why := "it has not received the latest change"
@@ -238,14 +237,14 @@ func (c *Service) checkConfirmation(s *state.State, found *Findings, p *Point, r
 // FindLastChange returns the time since which a gateway could have confirmed a correction and been probed for it: the
 // latest of the correction's last change, its start, and the starts of the control plane and of the gateway. p may be
 // nil. The caller holds mu.
-func (c *Service) FindLastChange(p *Point, r *state.Record) time.Time {
+func (c *Service) FindLastChange(p *registry.Point, r *state.Record) time.Time {
 	last := timex.Later(r.Changed, c.Started)
 	now := c.Cfg.Now()
 	if r.StartsAt.Before(now) {
 		last = timex.Later(last, r.StartsAt)
 	}
-	if p != nil && p.started.Before(now) { // A gateway whose clock is ahead must not keep the verdict pending.
-		last = timex.Later(last, p.started)
+	if p != nil && p.Started().Before(now) { // A gateway whose clock is ahead must not keep the verdict pending.
+		last = timex.Later(last, p.Started())
 	}
 	return last
 }
@@ -263,7 +262,7 @@ func (c *Service) IsApplied(s *state.State, r *state.Record) bool {
 	} else if r.AsApplied() {
 		firstRevision = r.Revision
 	}
-	return slices.ContainsFunc(c.ordered, func(p *Point) bool {
+	return slices.ContainsFunc(c.registry.Ordered(), func(p *registry.Point) bool {
 		gateway := c.Abilities(s, p)
 		hadItBeforeRestart := p.Seen.IsZero() && r.First != nil
 		return gateway.Applies(&r.Correction) && (p.Revision >= firstRevision || hadItBeforeRestart)

@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -39,7 +40,7 @@ func (c *Service) describeOlderGateways(cor *correction.Correction) []string {
 	if cor.SubstituteTokens == 0 { // It has not been drafted yet.
 		c.SetSpendSubstitute(&priced)
 	}
-	if !slices.ContainsFunc(c.Live(), func(p *Point) bool { return priced.NeedsConsent(p.Features) }) {
+	if !slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return priced.NeedsConsent(p.Features) }) {
 		return nil
 	}
 	return slicesx.Map(c.StandInWarnings(&priced), func(w api.Warning) string { return w.Detail })
@@ -50,7 +51,7 @@ func (c *Service) describeRefusingEndpoints(s *state.State, cor *correction.Corr
 		return nil
 	}
 	now := c.Cfg.Now()
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		gateway := c.Abilities(s, p)
 		refusal := words.Join(" ", gateway.FindGap(cor).Refusal, gateway.DescribeRefusedChecks(cor))
 		if refusal != "" && now.Before(p.Lease) {

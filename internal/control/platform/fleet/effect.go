@@ -1,13 +1,13 @@
 package fleet
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
@@ -52,7 +52,7 @@ func (c *Service) TrackOrder(s *state.State, o *order.Order, durable time.Time) 
 		return
 	}
 	t := &tracker{revision: o.Revision, corrections: ids, accepted: durable, expected: map[string]bool{}, seen: map[string]*api.PointEffect{}}
-	for name, p := range c.Points {
+	for name, p := range c.registry.Points {
 		if durable.Before(p.Lease) {
 			t.expected[name] = true
 		}
@@ -81,7 +81,7 @@ func (t *tracker) of(name string) *api.PointEffect {
 
 // accepted records that a gateway has verified and stored a revision, and thus all earlier
 // ones.
-func (c *Service) accepted(p *Point, revision uint64, now time.Time) {
+func (c *Service) accepted(p *registry.Point, revision uint64, now time.Time) {
 	for _, t := range c.trackers {
 		if t.revision > revision {
 			continue
@@ -94,7 +94,7 @@ func (c *Service) accepted(p *Point, revision uint64, now time.Time) {
 
 // enforced records that a gateway enforces a revision, and thus all earlier ones. cuts has,
 // by revision, how many running requests each ended.
-func (c *Service) enforced(s *state.State, p *Point, revision uint64, now time.Time, cuts map[uint64]int) {
+func (c *Service) enforced(s *state.State, p *registry.Point, revision uint64, now time.Time, cuts map[uint64]int) {
 	for _, t := range c.trackers {
 		if t.revision > revision {
 			continue
@@ -113,7 +113,7 @@ func (c *Service) enforced(s *state.State, p *Point, revision uint64, now time.T
 		}
 		// Each round of the background work visits all gateways, so only the last one wakes it. If a
 		// gateway never answers, a regular round completes the measurement.
-		if t.enforcing++; t.enforcing >= len(t.expected) && (!t.recalled || t.enforcing >= len(c.Points)) {
+		if t.enforcing++; t.enforcing >= len(t.expected) && (!t.recalled || t.enforcing >= len(c.registry.Points)) {
 			c.WakeBackground()
 		}
 	}
@@ -127,10 +127,10 @@ func (c *Service) complete(s *state.State, t *tracker, now time.Time) {
 	var last time.Duration
 	enforcing := false
 	body := &entry.MeasuredBody{Revision: t.revision, Corrections: slices.Clone(t.corrections), AtMost: t.recalled, HasVerdicts: true}
-	if t.recalled && now.Before(c.Started.Add(c.Cfg.Lease+LeaseSlack)) && !c.allSeen(s) {
+	if t.recalled && now.Before(c.Started.Add(c.Cfg.Lease+registry.LeaseSlack)) && !c.registry.HaveAllReported(s) {
 		return // others may still connect
 	}
-	for name, p := range c.Points {
+	for name, p := range c.registry.Points {
 		if !t.recalled && !t.expected[name] {
 			continue
 		}
@@ -141,7 +141,7 @@ func (c *Service) complete(s *state.State, t *tracker, now time.Time) {
 				return
 			}
 			// Its lease has run out, so its models follow their on_stale setting.
-			body.Points = append(body.Points, api.PointEffect{Name: name, State: PointStale, Revision: p.Revision})
+			body.Points = append(body.Points, api.PointEffect{Name: name, State: registry.PointStale, Revision: p.Revision})
 			continue
 		}
 		enforcing, last = true, max(last, e.After)
@@ -162,48 +162,27 @@ func (c *Service) complete(s *state.State, t *tracker, now time.Time) {
 	}
 }
 
-// Arrange orders the gateways by name. It runs when one was added or removed, so that the effects of
-// many corrections are found without sorting for each. The caller holds mu.
-func (c *Service) Arrange() {
-	c.ordered = slices.SortedFunc(maps.Values(c.Points), func(a, b *Point) int { return strings.Compare(a.Gateway, b.Gateway) })
-}
-
-// addPoint adds a gateway without sorting all of them again. The caller holds mu.
-func (c *Service) addPoint(p *Point) {
-	at, _ := slices.BinarySearchFunc(c.ordered, p.Gateway, func(q *Point, name string) int { return strings.Compare(q.Gateway, name) })
-	c.Points[p.Gateway], c.ordered = p, slices.Insert(c.ordered, at, p)
-}
-
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
-
-func (c *Service) allSeen(s *state.State) bool {
-	for _, p := range c.Points {
-		if p.Seen.IsZero() && !Revoked(c.Core, s, p.Gateway) {
-			return false
-		}
-	}
-	return true
-}
 
 // EffectOf returns how far each gateway has enforced a revision. of adds details for one
 // gateway. The caller holds mu.
-func (c *Service) EffectOf(s *state.State, revision uint64, now time.Time, of func(*Point, *api.PointEffect)) api.Effect {
-	v := api.Effect{Points: make([]api.PointEffect, 0, len(c.ordered))}
-	for _, p := range c.ordered {
+func (c *Service) EffectOf(s *state.State, revision uint64, now time.Time, of func(*registry.Point, *api.PointEffect)) api.Effect {
+	v := api.Effect{Points: make([]api.PointEffect, 0, len(c.registry.Ordered()))}
+	for _, p := range c.registry.Ordered() {
 		e := api.PointEffect{Name: p.Gateway, Revision: p.Revision, Error: p.Trouble(now), State: p.State(now, s.Revision)}
-		if p.Revision >= revision && e.State == PointSent {
-			e.State = PointSynced // enforces this order, if not later ones
+		if p.Revision >= revision && e.State == registry.PointSent {
+			e.State = registry.PointSynced // enforces this order, if not later ones
 		}
 		of(p, &e)
 		v.Desired++
 		switch e.State {
-		case PointStale:
+		case registry.PointStale:
 			v.Stale++
-		case PointRefused:
+		case registry.PointRefused:
 			v.Refused++
-		case PointSynced:
+		case registry.PointSynced:
 			v.Enforcing++
-		case PointLimited:
+		case registry.PointLimited:
 			v.Limited++
 		}
 		v.Points = append(v.Points, e)
@@ -221,7 +200,7 @@ func (c *Service) Effect(s *state.State, r *state.Record, now time.Time) (api.Ef
 			recorded[e.Name] = e
 		}
 	}
-	v := c.EffectOf(s, r.Revision, now, func(p *Point, e *api.PointEffect) {
+	v := c.EffectOf(s, r.Revision, now, func(p *registry.Point, e *api.PointEffect) {
 		seen := recorded[p.Gateway]
 		if t != nil && t.seen[p.Gateway] != nil {
 			seen = *t.seen[p.Gateway]
@@ -233,14 +212,14 @@ func (c *Service) Effect(s *state.State, r *state.Record, now time.Time) (api.Ef
 		if e.AfterMS = inMS(seen.After); e.AfterMS == 0 {
 			e.AfterMS = seen.AfterMS // as the ledger has it
 		}
-		if e.State == PointSynced {
+		if e.State == registry.PointSynced {
 			if why := c.Awaits(s, p, &r.Correction); why != "" && !r.EndRecorded() {
-				e.State, e.Error = PointSent, why
+				e.State, e.Error = registry.PointSent, why
 			}
 		}
 		switch gap := findGap(new(c.Abilities(s, p)), r); {
 		case gap.Missing == nil:
-		case e.State == PointSynced:
+		case e.State == registry.PointSynced:
 			markLimited(e, gap)
 		default:
 			e.Missing, e.Gap = gap.Missing, gap.Text
@@ -266,7 +245,7 @@ func (c *Service) timeToEffect(s *state.State, r *state.Record, v *api.Effect, n
 		return nil
 	}
 	for i := range m.Points {
-		if e := &m.Points[i]; e.State == PointStale && c.Points[e.Name] != nil && c.Points[e.Name].Revision >= r.Revision {
+		if e := &m.Points[i]; e.State == registry.PointStale && c.registry.Points[e.Name] != nil && c.registry.Points[e.Name].Revision >= r.Revision {
 			return nil
 		}
 	}
@@ -277,12 +256,12 @@ func (c *Service) timeToEffect(s *state.State, r *state.Record, v *api.Effect, n
 // many corrections, that takes a fraction of the time. The caller holds mu while it uses the function.
 func (c *Service) Tally(s *state.State, now time.Time) func(*state.Record) (api.Effect, *float64) {
 	type standing struct {
-		*Point
+		*registry.Point
 		state string
 		can   effect.Gateway
 	}
-	all := make([]standing, 0, len(c.Points))
-	for _, p := range c.Points {
+	all := make([]standing, 0, len(c.registry.Points))
+	for _, p := range c.registry.Points {
 		all = append(all, standing{p, p.State(now, s.Revision), c.Abilities(s, p)})
 	}
 	return func(r *state.Record) (api.Effect, *float64) {
@@ -290,11 +269,11 @@ func (c *Service) Tally(s *state.State, now time.Time) func(*state.Record) (api.
 		waits := !r.EndRecorded() && mayWait(r)
 		for i := range all {
 			switch p := &all[i]; {
-			case p.state == PointStale:
+			case p.state == registry.PointStale:
 				v.Stale++
-			case p.state == PointRefused:
+			case p.state == registry.PointRefused:
 				v.Refused++
-			case p.state != PointSynced && p.Revision < r.Revision, waits && c.Awaits(s, p.Point, &r.Correction) != "":
+			case p.state != registry.PointSynced && p.Revision < r.Revision, waits && c.Awaits(s, p.Point, &r.Correction) != "":
 			case findGap(&p.can, r).Missing != nil:
 				v.Limited++
 			default:

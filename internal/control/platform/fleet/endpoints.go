@@ -3,6 +3,7 @@ package fleet
 import (
 	"slices"
 
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
@@ -14,11 +15,11 @@ import (
 // Probes reach a gateway's proxy and hooks, and never pass through Envoy or LiteLLM. Those endpoints are proven by a real request
 // on which the correction has acted there. A conformance check that shows Envoy to obey also proves its endpoint,
 // because that runs the same code as a probe. The caller holds mu.
-func (c *Service) ListUnprovenEndpoints(s *state.State, p *Point, r *state.Record) (types []string) {
+func (c *Service) ListUnprovenEndpoints(s *state.State, p *registry.Point, r *state.Record) (types []string) {
 	if gateway := c.Abilities(s, p); !gateway.ServesModel(&r.Correction) {
 		return nil
 	}
-	hits := p.findHits(r)
+	hits := findHits(p, r)
 	isOnly := len(p.Endpoints) == 1
 	isOnlyForRequests := slicesx.Count(p.Endpoints, func(e order.Endpoint) bool { return !e.IsHook() }) == 1
 	check := c.findLastCheck(s, p)
@@ -33,26 +34,4 @@ func (c *Service) ListUnprovenEndpoints(s *state.State, p *Point, r *state.Recor
 		}
 	}
 	return types
-}
-
-// listChannels returns the channels on which a gateway enforces corrections for a model. It leaves out a precheck,
-// whose requests go on to a proxy.
-func (p *Point) listChannels(m *order.ModelNames) (channels []effect.Channel) {
-	gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
-	for _, e := range gateway.WorkingEndpoints() {
-		isUnreachable := m.NoUpstream && e.Type == order.EndpointProxy
-		if !e.Precheck && !isUnreachable && !e.Lacks(order.CanRefuse) {
-			channels = append(channels, effect.ChannelAt(e))
-		}
-	}
-	return channels
-}
-
-// CountsSpend reports whether the gateway sees the token usage of a model on any endpoint, and so needs its price.
-func (p *Point) CountsSpend(model string) bool {
-	var m order.ModelNames
-	if at := slices.IndexFunc(p.names, func(n order.ModelNames) bool { return n.Name == model }); at >= 0 {
-		m = p.names[at]
-	}
-	return slices.ContainsFunc(p.listChannels(&m), func(c effect.Channel) bool { return !c.NoInspect && !c.Hook })
 }

@@ -8,49 +8,11 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/control/state/certs"
-	"andon/internal/lib/bus"
 	"andon/ledger"
-	"andon/order"
 )
 
 // VanishedAfter is how long after the end of its lease an ephemeral gateway is forgotten, if it cannot be serving.
 const VanishedAfter = 15 * time.Minute
-
-// ListReturned lists an ephemeral gateway as stale that has presented a credential which the ledger no longer has. It
-// is evidently running, so no correction may count as enforced everywhere until it has joined again.
-func (c *Service) ListReturned(name string) {
-	c.Update(func(s *state.State) {
-		switch p := c.Points[name]; {
-		case s.Join.Credentials[name] != nil:
-		case p == nil && len(c.Points) < core.MaxPoints:
-			c.Points[name] = &Point{Gateway: name, Known: true, Unrecorded: true, Returned: c.Cfg.Now(),
-				Err: "the gateway gets no policy updates until it has joined again with the current join secret"}
-			c.Arrange()
-		}
-	})
-}
-
-// listRefusedSender lists a forgotten gateway whose heartbeat has come over an external bus. The embedded bus reports
-// such a gateway when it connects, but external servers do not check its credential.
-func (c *Service) listRefusedSender(m bus.Msg, name string) {
-	j := c.Cfg.Joining
-	if j != nil && j.HasExternalBus && order.Speaker(m.Subject, order.SubjectBeat) == name {
-		c.ListReturned(name)
-	}
-}
-
-// MayRejoin reports whether the gateway is listed only because of ListReturned.
-func (p *Point) MayRejoin() bool { return !p.Returned.IsZero() && p.Seen.IsZero() }
-
-// LeaseEnd returns when the holder of a credential certainly has no lease. A gateway that has just joined counts as
-// having one. The caller holds mu.
-func (c *Service) LeaseEnd(cr *certs.Credential) time.Time {
-	if p := c.Points[cr.Gateway]; p != nil && !p.Lease.IsZero() {
-		return p.Lease
-	}
-	return cr.Issued.Add(c.Cfg.Lease + LeaseSlack)
-}
 
 // IsLeaving reports whether a gateway has asked to leave and is still listed. The caller holds mu.
 func (c *Service) IsLeaving(name string) bool { return c.leaving[name] != nil }
@@ -62,7 +24,7 @@ func (c *Service) Leave(ctx context.Context, name string) error {
 		if !s.Join.Credentials[name].Ephemeral() {
 			return nil, api.NewProblem("credential_refused", "Gateway "+name+" did not join with the join secret, so only an operator can remove it.")
 		}
-		c.ReadStages(s)
+		c.above.ReadStages(s)
 		if !c.IsLeaving(name) {
 			c.leaving[name] = make(chan struct{})
 		}
@@ -92,10 +54,10 @@ func (c *Service) draftDepartures(s *state.State) (drafts []core.Draft) {
 		case !cr.Ephemeral() || !cr.Active(): // A revoked gateway stays listed until an operator deletes it.
 		case c.IsLeaving(name):
 			remove(name, "it shut down")
-		case !c.LeaseEnd(cr).Before(longAgo):
-		case c.Points[name] == nil: // It never reported, or an operator has deleted it.
+		case !c.registry.LeaseEnd(cr).Before(longAgo):
+		case c.registry.Points[name] == nil: // It never reported, or an operator has deleted it.
 			remove(name, "it stopped reporting")
-		case c.Points[name].refusesWithoutLease():
+		case c.registry.Points[name].RefusesWithoutLease():
 			remove(name, "it stopped reporting, and refuses all models without a lease")
 		}
 	}
@@ -117,18 +79,4 @@ func (c *Service) FollowDeparture(s *state.State, e ledger.Entry) {
 	if j := c.Cfg.Joining; j != nil && j.Disconnect != nil {
 		go j.Disconnect(b.Name) // The bus may be waiting for mu to admit a connection.
 	}
-}
-
-// joinsPeers reports whether the gateway is a new ephemeral one, and the ledger has a peer with the same setting: a
-// listed gateway or, if none is left, the last one to leave. The setting is then no change for the fleet.
-func (p *Point) joinsPeers(s *state.State, hasSetting func(peer string) bool) bool {
-	if s.Points[p.Gateway] != nil || !s.Join.Credentials[p.Gateway].Ephemeral() {
-		return false
-	}
-	for name := range s.Points {
-		if hasSetting(name) {
-			return true
-		}
-	}
-	return len(s.Points) == 0 && hasSetting(s.Fleet.LastToLeave.Gateway)
 }

@@ -76,12 +76,12 @@ func (c *Service) AllowsNobody(s *state.State, cor *correction.Correction) bool 
 
 // onlyKeysConfirm reports whether it is known that no gateway takes users from a proxy.
 func (c *Service) onlyKeysConfirm() bool {
-	for _, p := range c.Points {
+	for _, p := range c.registry.Points {
 		if p.Knows == nil || p.Knows.Identity == "header" {
 			return false
 		}
 	}
-	return len(c.Points) > 0
+	return len(c.registry.Points) > 0
 }
 
 // searchKeysOfUsers is KeyIndex.Any for a test that only the keys of certain users can pass.

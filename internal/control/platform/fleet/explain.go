@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/explain"
 	"andon/internal/domain/monitoring/recordgap"
@@ -25,24 +26,12 @@ func (c *Service) requestRoutes() []core.Route {
 	}
 }
 
-func (c *Service) LivePoints() int {
-	return core.Read(c.Core, func(*state.State) int {
-		now, n := c.Cfg.Now(), 0
-		for _, p := range c.Points {
-			if now.Before(p.Lease) {
-				n++
-			}
-		}
-		return n
-	})
-}
-
 // findOwner returns the listed gateway whose latest process made a request ID, or "".
 func (c *Service) findOwner(request string) string {
 	var owners []string
 	c.View(func(*state.State) {
-		for name, p := range c.Points {
-			if strings.HasSuffix(p.boot, "-") && strings.HasPrefix(request, p.boot) {
+		for name, p := range c.registry.Points {
+			if strings.HasSuffix(p.Boot(), "-") && strings.HasPrefix(request, p.Boot()) {
 				owners = append(owners, name)
 			}
 		}
@@ -68,8 +57,8 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 	}
 	v = api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
 	owner := c.findOwner(id)
-	question := Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: id, All: true, Files: true}, Within: explainTime, Period: c.FindKeptPeriod()}
-	answers, err := Ask[order.Decision](ctx, c, question, nil)
+	question := registry.Question{Subject: order.SubjectExplain, Body: order.ExplainRequest{RequestID: id, All: true, Files: true}, Within: explainTime, Period: c.registry.FindKeptPeriod()}
+	answers, err := registry.Ask[order.Decision](ctx, c.registry, question, nil)
 	if err != nil {
 		return v, err
 	}
@@ -87,13 +76,13 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 		return v, nil
 	}
 	unanswered := explainUnanswered(api.Short(id), owner, v.Silent, answers)
-	if c.Deliveries == nil {
+	if !c.registry.StoresRequests() {
 		return v, cmp.Or(unanswered, explainNotRemembered(api.Short(id), owner, answers))
 	}
-	stored, err := c.FindStored(ctx, id)
+	stored, err := c.above.FindStored(ctx, id)
 	if err != nil {
 		return v, api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because no gateway remembers it and ClickHouse could not be searched (%s). Try again later.",
-			api.Short(id), NewStoreGap(err).Why))
+			api.Short(id), registry.NewStoreGap(err).Why))
 	}
 	if stored == nil || owner != "" && stored.Gateway != owner {
 		return v, cmp.Or(unanswered, c.explainNotStored(api.Short(id)))
@@ -105,7 +94,9 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 // explainNotStored returns the error for a request that neither a gateway nor ClickHouse knows.
 func (c *Service) explainNotStored(id string) error {
 	advice := "It may be older than control.requests.keep. Check the ID against the andon-request-id response header."
-	losses := core.Read(c.Core, func(s *state.State) []api.MissingRecord { return c.ListStoredLosses(s, c.FindStoredPeriod()) })
+	losses := core.Read(c.Core, func(s *state.State) []api.MissingRecord {
+		return c.registry.ListStoredLosses(s, c.registry.FindStoredPeriod())
+	})
 	if len(losses) > 0 {
 		advice += " The record may also be lost, because " + recordgap.Summarize(losses) + "."
 	}
@@ -113,7 +104,7 @@ func (c *Service) explainNotStored(id string) error {
 }
 
 // explainUnanswered returns an error if a gateway that may know a request has not answered.
-func explainUnanswered(id, owner string, silent []string, answers Answers[order.Decision]) error {
+func explainUnanswered(id, owner string, silent []string, answers registry.Answers[order.Decision]) error {
 	unreachable := slicesx.Filter(answers.Gaps, func(gap api.MissingRecord) bool {
 		return gap.Kind.IsTemporary() && (owner == "" || gap.Gateway == owner)
 	})
@@ -130,7 +121,7 @@ func explainUnanswered(id, owner string, silent []string, answers Answers[order.
 }
 
 // explainNotRemembered returns the error for a request that no gateway knows.
-func explainNotRemembered(id, owner string, answers Answers[order.Decision]) error {
+func explainNotRemembered(id, owner string, answers registry.Answers[order.Decision]) error {
 	if owner != "" {
 		return api.NewProblem("not_found", fmt.Sprintf("Request %s was handled by gateway %s, which no longer has a record of it. Gateways keep only their most recent requests.", id, api.Short(owner)))
 	}
@@ -143,7 +134,7 @@ func explainNotRemembered(id, owner string, answers Answers[order.Decision]) err
 
 func (c *Service) explainRequest(cl *core.Call) (api.Request, error) {
 	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
-	v.Holds = c.FindHolds(v.RequestID)
+	v.Holds = c.above.FindHolds(v.RequestID)
 	if err != nil && len(v.Holds) == 0 { // A request that is still held has no decision yet.
 		return api.Request{}, err
 	}

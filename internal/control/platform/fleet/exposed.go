@@ -43,7 +43,7 @@ func (c *Service) ListReachable(s *state.State, model string, ending []string) (
 // takeSnapshotWithout returns what gateways enforce once some corrections, and their copies for dependent systems,
 // have ended.
 func (c *Service) takeSnapshotWithout(s *state.State, ending []string) *effect.Snapshot {
-	snapshot := c.TakeSnapshot(c.ModelNamesLocked().Catalog, s, c.EarliestNow())
+	snapshot := c.above.TakeSnapshot(c.registry.ModelNamesLocked().Catalog, s, c.EarliestNow())
 	if len(ending) == 0 {
 		return snapshot
 	}
@@ -91,7 +91,7 @@ func (c *Service) ListFaultyResponses(s *state.State, ending []string, since tim
 
 // listFaultyResponses is ListFaultyResponses, whether or not callers can get the versions.
 func (c *Service) listFaultyResponses(s *state.State, ending []string, since time.Time) (found []Exposure) {
-	for _, seen := range c.Sightings {
+	for _, seen := range c.sightings {
 		if seen.At.Before(since) || seen.Name == seen.Version {
 			continue
 		}
@@ -121,7 +121,7 @@ func (c *Service) listRequesters(seen *change.Sighting) (names []string) {
 	isSame := func(report order.ServedVersion) bool {
 		return report.Model == seen.Model && report.Configured == seen.Version && report.Requested == seen.Requested
 	}
-	for name, p := range c.Points {
+	for name, p := range c.registry.Points {
 		if slices.ContainsFunc(p.Served, isSame) {
 			names = append(names, name)
 		}
@@ -132,7 +132,7 @@ func (c *Service) listRequesters(seen *change.Sighting) (names []string) {
 
 // ListFaultsOfName returns the faults of the version that a response of an entry has named.
 func (c *Service) ListFaultsOfName(s *state.State, entry, name string, ending []string) []*evaluation.VersionResult {
-	names := c.ModelNamesLocked()
+	names := c.registry.ModelNamesLocked()
 	faults := s.ListFaults(entry, name, ending)
 	m := names.Catalog.Model(entry)
 	if m.Tuned { // Some servers name the base model of a fine-tune.
@@ -185,7 +185,7 @@ func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending 
 // listUnlistedVersions returns the candidates that gateways forward although they are not configured, because their
 // name is a model's name with a date.
 func (c *Service) listUnlistedVersions(candidates []Exposure) (unlisted []effect.Model) {
-	names := c.ModelNamesLocked()
+	names := c.registry.ModelNamesLocked()
 	for _, e := range candidates {
 		model, version := e.findRequested()
 		m := names.Catalog[model]

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -25,17 +26,9 @@ func (c *Service) failoverRoutes() []core.Route {
 	}
 }
 
-// noteFailovers stores the valid failovers of a heartbeat.
-func (p *Point) noteFailovers(b *order.Beat) {
-	p.failovers = slicesx.Filter(b.Failovers[:min(len(b.Failovers), order.MaxFailovers)], func(f order.Failover) bool {
-		return slices.Contains(b.Models, f.Model) && slices.Contains(b.Models, f.Fallback) &&
-			(f.Cause == order.CauseWithdrawn || f.Cause == order.CauseFailing)
-	})
-}
-
 // hasFailover reports whether the gateway has reported a failover of a model, after or before the last retry.
-func (p *Point) hasFailover(s *state.State, model string, afterRetry bool) bool {
-	return slices.ContainsFunc(p.failovers, func(f order.Failover) bool {
+func hasFailover(p *registry.Point, s *state.State, model string, afterRetry bool) bool {
+	return slices.ContainsFunc(p.Failovers, func(f order.Failover) bool {
 		return f.Model == model && (f.Retry == s.Failovers.Retries[model]) == afterRetry
 	})
 }
@@ -43,8 +36,8 @@ func (p *Point) hasFailover(s *state.State, model string, afterRetry bool) bool 
 // Failovers merges the failovers of the live gateways, by model. The caller holds mu.
 func (c *Service) Failovers(s *state.State) map[string]*api.Failover {
 	out, now := map[string]*api.Failover{}, c.Cfg.Now()
-	for _, p := range c.ordered {
-		for _, f := range p.failovers {
+	for _, p := range c.registry.Ordered() {
+		for _, f := range p.Failovers {
 			if !now.Before(p.Lease) || f.Retry != s.Failovers.Retries[f.Model] {
 				continue
 			}
@@ -80,9 +73,9 @@ func (c *Service) draftFailovers(s *state.State) (out []core.Draft) {
 // hasReturned reports whether a failover that no live gateway reports is over, and not just hidden by a restart.
 func (c *Service) hasReturned(s *state.State, model string) (heard bool) {
 	now := c.Cfg.Now()
-	for _, p := range c.Points {
+	for _, p := range c.registry.Points {
 		unknown := p.Seen.IsZero() && slices.Contains(p.Models, model)
-		if (unknown || p.hasFailover(s, model, true)) && now.Sub(cmp.Or(p.Seen, c.Started)) < restartGrace {
+		if (unknown || hasFailover(p, s, model, true)) && now.Sub(cmp.Or(p.Seen, c.Started)) < restartGrace {
 			return false
 		}
 		heard = heard || !p.Seen.IsZero() && now.Before(p.Lease)
@@ -92,21 +85,21 @@ func (c *Service) hasReturned(s *state.State, model string) (heard bool) {
 
 // retryModel ends a model's failover. Gateways learn of it from their next lease, which the response waits for.
 func (c *Service) retryModel(cl *core.Call) (api.ModelRetry, error) {
-	names := c.ModelNames()
+	names := c.registry.ModelNames()
 	name := cl.R.PathValue("name")
 	model := names.ModelMeant(name)
 	if _, known := names.Models[model]; !known {
 		return api.ModelRetry{}, names.Unknown("name", name)
 	}
-	failedOver := c.findGateways(func(s *state.State, p *Point) bool { return p.hasFailover(s, model, true) })
+	failedOver := c.findGateways(func(s *state.State, p *registry.Point) bool { return hasFailover(p, s, model, true) })
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: entry.TypeModelRetried, Body: entry.RetriedBody{Model: model}}}, nil
 	})
 	if err != nil {
 		return api.ModelRetry{}, err
 	}
-	isPending := func(s *state.State, p *Point) bool { return p.hasFailover(s, model, false) }
-	isAwaited := func(s *state.State, p *Point) bool { return isPending(s, p) && c.Cfg.Now().Before(p.Lease) }
+	isPending := func(s *state.State, p *registry.Point) bool { return hasFailover(p, s, model, false) }
+	isAwaited := func(s *state.State, p *registry.Point) bool { return isPending(s, p) && c.Cfg.Now().Before(p.Lease) }
 	for began := time.Now(); len(c.findGateways(isAwaited)) > 0 && time.Since(began) < 5*time.Second; {
 		if err := timex.Sleep(cl.R.Context(), 20*time.Millisecond); err != nil {
 			return api.ModelRetry{}, err
@@ -118,9 +111,9 @@ func (c *Service) retryModel(cl *core.Call) (api.ModelRetry, error) {
 }
 
 // findGateways returns the names of the gateways that match. The caller must not hold mu.
-func (c *Service) findGateways(matches func(*state.State, *Point) bool) []string {
+func (c *Service) findGateways(matches func(*state.State, *registry.Point) bool) []string {
 	return core.Read(c.Core, func(s *state.State) []string {
-		found := slicesx.Filter(c.ordered, func(p *Point) bool { return matches(s, p) })
-		return slicesx.Map(found, func(p *Point) string { return p.Gateway })
+		found := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return matches(s, p) })
+		return slicesx.Map(found, func(p *registry.Point) string { return p.Gateway })
 	})
 }

@@ -57,7 +57,7 @@ func (p *failoverPlanner) readRequest(request api.FailoverPlanRequest) (err erro
 		return api.BadField("upstream", "No model has an upstream named "+words.QuoteInput(request.Upstream)+".", p.listUpstreams()...)
 	}
 	for _, name := range request.Models {
-		model, err := p.findEntry("models", name, nil)
+		model, err := p.registry.ModelNamesLocked().FindEntry("models", name, nil)
 		if err != nil {
 			return err
 		}
@@ -70,34 +70,19 @@ func (p *failoverPlanner) readRequest(request api.FailoverPlanRequest) (err erro
 		p.models = all
 	}
 	if request.To != "" {
-		p.to, err = p.findEntry("to", request.To, p.models)
+		p.to, err = p.registry.ModelNamesLocked().FindEntry("to", request.To, p.models)
 	}
 	return err
 }
 
 // listUpstreams returns the upstreams that have a model, sorted.
 func (c *Service) listUpstreams() (names []string) {
-	for _, m := range c.ModelNamesLocked().Models {
+	for _, m := range c.registry.ModelNamesLocked().Models {
 		if m.Upstream != "" {
 			names = append(names, m.Upstream)
 		}
 	}
 	return slicesx.SortUnique(names)
-}
-
-// findEntry returns the model that a name or an alias in a field refers to. Its error does not suggest the unfit models.
-func (p *failoverPlanner) findEntry(field, name string, unfit []string) (string, error) {
-	names := p.ModelNamesLocked()
-	found, isKnown, err := names.find(name)
-	switch {
-	case err != nil:
-		return "", err
-	case !isKnown:
-		return "", names.reportUnknown(field, name, unfit, nil)
-	case found.Version != "":
-		return "", api.BadField(field, words.QuoteInput(name)+" is a version of "+found.Model+". Use the model's name.", found.Model)
-	}
-	return found.Model, nil
 }
 
 // skipServedModels removes the models whose callers are served despite the outage, so that outdated advice is harmless.
@@ -142,7 +127,7 @@ func (p *failoverPlanner) chooseFallback(model string) (fallback candidate, whyN
 		}
 		return fallback, "No other working model can serve its requests."
 	}
-	fallback.name = cmp.Or(p.to, p.ModelNamesLocked().Models[model].Fallback)
+	fallback.name = cmp.Or(p.to, p.registry.ModelNamesLocked().Models[model].Fallback)
 	switch {
 	case fallback.name == "":
 		return fallback, "It has no configured fallback. Choose one with --to."

@@ -63,7 +63,7 @@ func (c *Service) SuggestFallbacks(s *state.State, model string) []string {
 
 // rankFallbacks returns the best of the working models that can serve the callers of a model.
 func (c *Service) rankFallbacks(s *state.State, model string) (best []candidate) {
-	names := c.ModelNamesLocked()
+	names := c.registry.ModelNamesLocked()
 	search := c.beginSearch(s, model)
 	var all []candidate
 	for _, name := range slices.Sorted(maps.Keys(names.Models)) {
@@ -108,7 +108,7 @@ type fallbackSearch struct {
 }
 
 func (c *Service) beginSearch(s *state.State, model string) *fallbackSearch {
-	models := c.ModelNamesLocked().Models
+	models := c.registry.ModelNamesLocked().Models
 	search := &fallbackSearch{Service: c, state: s, failing: models[model], routes: c.listRoutesOf(model)}
 	if record := s.Outages[model]; record.IsOpen() {
 		search.since = record.Figures.From
@@ -129,18 +129,18 @@ func (f *fallbackSearch) isNeighbor(m api.Model) bool {
 
 // isFailing reports whether a model has an outage, or has failed its latest requests.
 func (c *Service) isFailing(s *state.State, model string) bool {
-	return s.Outages[model].IsOpen() || c.Results.JudgeHealth(model, s.Outages[model].EndedAt) == sums.Failing
+	return s.Outages[model].IsOpen() || c.above.Results.JudgeHealth(model, s.Outages[model].EndedAt) == sums.Failing
 }
 
 // judge reports whether a model is a candidate, as far as the configuration and the results of requests tell.
 func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 	k = candidate{name: m.Name, isNeighbor: f.isNeighbor(m)}
 	isConfigured := m.Name == f.failing.Fallback
-	isUnproven := k.isNeighbor && f.Results.JudgeHealth(m.Name, f.since) != sums.Serving
+	isUnproven := k.isNeighbor && f.above.Results.JudgeHealth(m.Name, f.since) != sums.Serving
 	switch {
 	case m.Simulated && !f.failing.Simulated && !isConfigured: // Real callers must not get generated text.
 		return k, false
-	case f.isFailing(f.state, m.Name), f.Results.HasFailedAsFallback(f.failing.Name, m.Name), isUnproven && f.isUpstreamDown:
+	case f.isFailing(f.state, m.Name), f.above.Results.HasFailedAsFallback(f.failing.Name, m.Name), isUnproven && f.isUpstreamDown:
 		return k, false
 	}
 	rank, missing := f.compareRoutes(m.Name)
@@ -156,8 +156,8 @@ func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 
 // compareRoutes ranks a model, and returns those of the callers' routes that it is not expected to serve.
 func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing []sums.RouteUse) {
-	catalog := f.ModelNamesLocked().Catalog
-	served := f.Results.ListServedRoutes(name)
+	catalog := f.registry.ModelNamesLocked().Catalog
+	served := f.above.Results.ListServedRoutes(name)
 	switch {
 	case name == f.failing.Fallback:
 		rank = rankConfigured
@@ -184,7 +184,7 @@ func (f *fallbackSearch) compareRoutes(name string) (rank fallbackRank, missing 
 }
 
 func (f *fallbackSearch) listRemarks(m api.Model, isRisky bool, missing []sums.RouteUse) (remarks []string) {
-	if f.Results.JudgeHealth(m.Name, time.Time{}) == sums.Idle {
+	if f.above.Results.JudgeHealth(m.Name, time.Time{}) == sums.Idle {
 		remarks = append(remarks, "has had no recent traffic")
 	}
 	if isRisky {
@@ -228,7 +228,7 @@ func guessTask(model string) outcomes.Task {
 
 // listRoutesOf returns the routes that a model's callers use. If they are unknown, it returns one without an API.
 func (c *Service) listRoutesOf(model string) []sums.RouteUse {
-	if routes := c.Results.ListUsedRoutes(model); len(routes) > 0 {
+	if routes := c.above.Results.ListUsedRoutes(model); len(routes) > 0 {
 		return routes
 	}
 	return []sums.RouteUse{{Route: outcomes.Route{Task: guessTask(model)}}}
@@ -237,7 +237,7 @@ func (c *Service) listRoutesOf(model string) []sums.RouteUse {
 // canMove reports whether a gateway would send a request on a route to a fallback, and whether that is the right kind
 // of model.
 func (c *Service) canMove(model, fallback string, route outcomes.Route) bool {
-	catalog := c.ModelNamesLocked().Catalog
+	catalog := c.registry.ModelNamesLocked().Catalog
 	way := effect.NewRoute(catalog.Model(model), findConstraints(route))
 	if !way.FailOver(catalog, fallback) {
 		return false
@@ -247,7 +247,7 @@ func (c *Service) canMove(model, fallback string, route outcomes.Route) bool {
 
 // onlyEmbeds reports whether a model has served nothing but embeddings. Without any traffic, its name decides.
 func (c *Service) onlyEmbeds(model string) bool {
-	served := c.Results.ListServedRoutes(model)
+	served := c.above.Results.ListServedRoutes(model)
 	if len(served) == 0 {
 		return guessTask(model) == outcomes.Embed
 	}
@@ -278,7 +278,7 @@ func (c *Service) CheckFallback(s *state.State, failover *correction.Correction)
 
 // explainUselessFallback returns the rest of CheckFallback's message, or "" if some requests can move.
 func (c *Service) explainUselessFallback(s *state.State, model string, failover *correction.Correction) string {
-	if c.ModelNamesLocked().Catalog[model] == nil {
+	if c.registry.ModelNamesLocked().Catalog[model] == nil {
 		return ""
 	}
 	routes := c.listRoutesOf(model)
@@ -303,8 +303,8 @@ func (c *Service) explainUselessFallback(s *state.State, model string, failover 
 
 // forecastFailover returns what would become of a model's requests under a failover, which replaces its earlier ones.
 func (c *Service) forecastFailover(s *state.State, model string, failover *correction.Correction) effect.Impact {
-	catalog := c.ModelNamesLocked().Catalog
-	snapshot := c.TakeSnapshot(catalog, s, c.EarliestNow())
+	catalog := c.registry.ModelNamesLocked().Catalog
+	snapshot := c.above.TakeSnapshot(catalog, s, c.EarliestNow())
 	snapshot.Active = slices.DeleteFunc(snapshot.Active, func(a effect.Active) bool {
 		isOfModel := slices.Contains(a.Scope.Models, model) && a.Params.Pin == ""
 		return isOfModel || len(a.Scope.Models)+len(a.Scope.Versions) == 0 // The model itself would get these refusals too.
@@ -315,8 +315,8 @@ func (c *Service) forecastFailover(s *state.State, model string, failover *corre
 // isRestricted reports whether corrections make a model a bad fallback: it is stopped, even if only for some callers,
 // or Andon would refuse the requests there.
 func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
-	entry := c.ModelNamesLocked().Models[fallback]
-	names := order.ModelNames{Name: fallback, Base: entry.Base, SameAs: entry.SameAs, Current: c.ModelNamesLocked().Catalog[fallback].Version}
+	entry := c.registry.ModelNamesLocked().Models[fallback]
+	names := order.ModelNames{Name: fallback, Base: entry.Base, SameAs: entry.SameAs, Current: c.registry.ModelNamesLocked().Catalog[fallback].Version}
 	if c.isStoppedForCheck(s, &names, ModelCheck{Model: fallback, IsRecovery: true}) || len(c.listUnpricedLimits(s, model, fallback)) > 0 {
 		return true
 	}
@@ -327,14 +327,14 @@ func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 
 // listUnpricedLimits returns the spend limits that would refuse a model's requests at a fallback for lack of a price.
 func (c *Service) listUnpricedLimits(s *state.State, model, fallback string) []*state.Record {
-	reported := c.ModelNamesLocked().reported
+	names := c.registry.ModelNamesLocked()
 	lacksPrice := func(m *order.ModelNames) bool { return m.Price == nil }
-	if !slices.ContainsFunc(reported[fallback], lacksPrice) {
+	if !slices.ContainsFunc(names.ListReports(fallback), lacksPrice) {
 		return nil
 	}
 	return slicesx.Filter(c.Unended(s), func(r *state.Record) bool {
 		isLimited := func(m *order.ModelNames) bool { return effect.IncludesModel(&r.Correction, m) }
 		return r.IsSpendLimit() && r.Status(c.EarliestNow()).Enforced() &&
-			(slices.ContainsFunc(reported[model], isLimited) || slices.ContainsFunc(reported[fallback], isLimited))
+			(slices.ContainsFunc(names.ListReports(model), isLimited) || slices.ContainsFunc(names.ListReports(fallback), isLimited))
 	})
 }

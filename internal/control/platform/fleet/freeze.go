@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -26,7 +27,7 @@ func addVersionDoubts(s *state.State, found *Findings, r *state.Record, now time
 }
 
 // addNewModelDoubts adds a doubt for each model that a gateway has gained under a freeze of all models.
-func addNewModelDoubts(found *Findings, r *state.Record, gateways []*Point) {
+func addNewModelDoubts(found *Findings, r *state.Record, gateways []*registry.Point) {
 	if len(r.FrozenModels) == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
@@ -15,33 +16,9 @@ import (
 	"andon/order"
 )
 
-// maxCapabilityName limits the type of an endpoint and the name of a capability, in bytes.
-const maxCapabilityName = 32
-
-// areValidEndpoints reports whether a heartbeat's endpoints are small enough to store and safe to print.
-func areValidEndpoints(endpoints []order.Endpoint) bool {
-	isInvalid := func(name order.Capability) bool {
-		return api.CheckLine("endpoints", string(name), maxCapabilityName) != nil
-	}
-	return len(endpoints) <= order.MaxEndpoints && !slices.ContainsFunc(endpoints, func(e order.Endpoint) bool {
-		isOrgInvalid := e.Org != "" && api.CheckLine("endpoints", e.Org, correction.MaxValueBytes) != nil
-		return isOrgInvalid || len(e.Capabilities) > order.MaxCapabilities || isInvalid(order.Capability(e.Type)) || slices.ContainsFunc(e.Capabilities, isInvalid)
-	})
-}
-
-// readAbilities returns a heartbeat's mode and endpoints as the ledger stores them, which is not at all for a gateway
-// that enforces with one full proxy. An unknown mode counts as observing, because it may not enforce either.
-func readAbilities(b *order.Beat) (a entry.Abilities) {
-	a.Observes = b.Mode != "" && b.Mode != order.ModeEnforce
-	if !slices.EqualFunc(b.Endpoints, new(effect.Gateway).WorkingEndpoints(), order.Endpoint.Equal) {
-		a.Endpoints = b.Endpoints
-	}
-	return a
-}
-
 // Abilities returns what decides how much a gateway can enforce now. The caller holds mu.
-func (c *Service) Abilities(s *state.State, p *Point) effect.Gateway {
-	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.names, Escaped: p.escaped,
+func (c *Service) Abilities(s *state.State, p *registry.Point) effect.Gateway {
+	g := effect.Gateway{Name: p.Gateway, Observes: p.Observes, Endpoints: p.Endpoints, Models: p.Names(), Escaped: p.Escaped,
 		IgnoresSessions: !slices.Contains(p.Features, correction.NeedsSessions)}
 	g.DropsRestrictions = !slices.Contains(p.Features, order.FeatureRestrictedFailover)
 	g.IgnoresDeployments = !slices.Contains(p.Features, correction.NeedsDeploymentFailover)
@@ -63,7 +40,7 @@ func findGap(g *effect.Gateway, r *state.Record) effect.Gap {
 
 // markLimited makes an effect say that the gateway has a correction but cannot enforce it as it is written.
 func markLimited(e *api.PointEffect, gap effect.Gap) {
-	e.State, e.Missing, e.Gap = PointLimited, gap.Missing, gap.Text
+	e.State, e.Missing, e.Gap = registry.PointLimited, gap.Missing, gap.Text
 	if gap.LetsThrough { // There is no time at which it took full effect.
 		e.EnforcingAt, e.After, e.AfterMS = time.Time{}, 0, 0
 	}
@@ -71,7 +48,7 @@ func markLimited(e *api.PointEffect, gap effect.Gap) {
 
 // ListGaps returns how each gateway would depart from a correction. The caller holds mu.
 func (c *Service) ListGaps(s *state.State, cor *correction.Correction) (gaps []effect.Gap) {
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		if gap := new(c.Abilities(s, p)).FindGap(cor); gap.Missing != nil {
 			gaps = append(gaps, gap)
 		}
@@ -97,14 +74,14 @@ func (c *Service) PastGaps(s *state.State, r *state.Record, applied []effect.Per
 	present := map[string]bool{}
 	known := map[string][]order.Capability{} // By gateway: what a present or past gap has named as missing.
 	if !r.Status(c.EarliestNow()).Ended() {
-		for _, p := range c.ordered {
+		for _, p := range c.registry.Ordered() {
 			gap := new(c.Abilities(s, p)).FindGap(&r.Correction)
 			present[p.Gateway], known[p.Gateway] = gap.LetsThrough, slices.Clone(gap.Missing)
 		}
 	}
 	add := func(g effect.Gateway, limited effect.Period) {
-		if p := c.Points[g.Name]; p != nil {
-			g.Models = p.names // The ledger does not say how its models were related then.
+		if p := c.registry.Points[g.Name]; p != nil {
+			g.Models = p.Names() // The ledger does not say how its models were related then.
 		}
 		gap := g.FindGap(&r.Correction)
 		if !gap.LetsThrough || limited.Until.IsZero() && present[g.Name] {
@@ -136,7 +113,7 @@ func (c *Service) PastGaps(s *state.State, r *state.Record, applied []effect.Per
 // IsUnenforceable reports whether gateways serve a correction's models, and none of them can enforce any of it. The
 // caller holds mu.
 func (c *Service) IsUnenforceable(s *state.State, cor *correction.Correction) (unenforceable bool) {
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		if g := c.Abilities(s, p); g.Serves(cor) {
 			if g.Applies(cor) {
 				return false
@@ -154,15 +131,15 @@ func (c *Service) HasOtherStatus(s *state.State, cor *correction.Correction) boo
 	changesStatus := func(m order.ModelNames) bool {
 		return effect.IncludesModel(cor, &m) && wires.RefusalStatus(m.Wire, cor.Status()) != cor.Status()
 	}
-	return slices.ContainsFunc(c.ordered, func(p *Point) bool {
+	return slices.ContainsFunc(c.registry.Ordered(), func(p *registry.Point) bool {
 		gateway := c.Abilities(s, p)
 		hasGuardrail := slices.ContainsFunc(p.Endpoints, isGuardrail) && gateway.ServesModel(cor)
-		return hasGuardrail || len(gateway.ListHooks(cor)) > 0 || slices.ContainsFunc(p.names, changesStatus)
+		return hasGuardrail || len(gateway.ListHooks(cor)) > 0 || slices.ContainsFunc(p.Names(), changesStatus)
 	})
 }
 
 // describeAbilities adds a gateway's mode, endpoints and last conformance check to its view. The caller holds mu.
-func (c *Service) describeAbilities(s *state.State, p *Point, v *api.Point) {
+func (c *Service) describeAbilities(s *state.State, p *registry.Point, v *api.Point) {
 	g := c.Abilities(s, p)
 	v.Mode, v.Endpoints, v.Limits = p.Mode(), g.WorkingEndpoints(), g.DescribeLimits()
 	v.LimitsHarmless = v.Limits != "" && g.DescribeSetupLimits() == "" && !c.hasActiveHookGap(s, &g)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
@@ -22,10 +21,10 @@ import (
 func (c *Service) WatchLeases() {
 	c.Update(func(s *state.State) {
 		now := c.Cfg.Now()
-		for _, p := range c.Points {
+		for _, p := range c.registry.Points {
 			c.show(s, p, now)
 		}
-		c.watchForNoneLeft(now)
+		c.registry.WatchForNoneLeft(now)
 		for _, t := range c.trackers {
 			c.complete(s, t, now)
 		}
@@ -35,35 +34,19 @@ func (c *Service) WatchLeases() {
 // unrecorded drafts entries for new, changed or departed gateways, and for completed measurements.
 // The caller holds mu.
 func (c *Service) unrecorded(s *state.State, now time.Time) []core.Draft {
-	var out []core.Draft
-	for _, p := range c.Points {
-		out = append(out, p.draftModeChanges(s, now)...)
-		out = append(out, p.draftRecordingChange(s, now)...)
-		if p.Known {
-			continue
-		}
-		kind, before := entry.TypeJoined, s.Points[p.Gateway]
-		if before != nil {
-			kind = entry.TypeDescribed
-		}
-		out = append(out, core.Draft{Kind: kind, Body: p.PointBody})
-	}
+	out := c.registry.DraftChanges(s, now)
 	for _, t := range c.trackers {
 		for _, part := range t.done {
 			out = append(out, core.Draft{Kind: entry.TypeMeasured, Body: part})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return slices.Concat(out, c.draftDepartures(s), c.draftNoneLeft(s), c.draftFailovers(s), c.draftReviewDoubts(s, now))
+	return slices.Concat(out, c.draftDepartures(s), c.registry.DraftNoneLeft(s), c.draftFailovers(s), c.draftReviewDoubts(s, now))
 }
 
 // Forget drops what the ledger now has.
 func (c *Service) Forget(s *state.State) {
-	for _, p := range c.Points {
-		if d := s.Points[p.Gateway]; d != nil && p.same(*d) {
-			p.Known = true
-		}
-	}
+	c.registry.MarkRecorded(s)
 	for rev, t := range c.trackers {
 		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool {
 			r := s.Correction(id)
@@ -85,32 +68,8 @@ func (c *Service) Repeat() {
 	})
 }
 
-// ReadHeartbeat returns the heartbeat in a message, if it is valid and its sender may speak for the gateway.
-func (c *Service) ReadHeartbeat(m bus.Msg) (b order.Beat, ok bool) {
-	if err := json.Unmarshal(m.Data, &b); err != nil { // unknown fields of a newer gateway are ignored
-		c.Log.Warn("ignored a gateway heartbeat that cannot be parsed", "error", err)
-		return b, false
-	}
-	b.Reveal()
-	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists || !areValidEndpoints(b.Endpoints) {
-		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
-		return b, false
-	}
-	if !c.Speaks(m, order.SubjectBeat, b.Gateway) {
-		c.listRefusedSender(m, b.Gateway)
-		return b, false
-	}
-	if n := countNames(b.Names); n > order.MaxModelNames+maxPointLists {
-		if c.Complaints.First("names of models at " + b.Gateway) {
-			c.Log.Warn("a gateway has too many model aliases to store, so corrections must use the primary model names", "gateway", b.Gateway, "names", n)
-		}
-		b.Names = nil
-	}
-	return b, true
-}
-
 func (c *Service) onHeartbeat(m bus.Msg) {
-	b, ok := c.ReadHeartbeat(m)
+	b, ok := c.registry.ReadHeartbeat(m)
 	if !ok {
 		return
 	}

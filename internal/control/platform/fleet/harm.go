@@ -18,8 +18,8 @@ const automaticFailoverProof = time.Minute
 // ObserveOutage returns what the callers of a model with an open outage get. since is when the episode of its problem
 // began. The caller holds mu.
 func (c *Service) ObserveOutage(s *state.State, record outage.Record, since time.Time) triage.Observation {
-	activity := c.Results.ReadActivity(record.Model, record.Figures.From)
-	automatic := c.Results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
+	activity := c.above.Results.ReadActivity(record.Model, record.Figures.From)
+	automatic := c.above.Results.JudgeMoved(sums.Automatically(record.Model), record.Figures.From)
 	seen := triage.Observation{LastActive: timex.Later(activity.LastRequest, automatic.LastAt)}
 	stop := c.FindStop(s, nil, record.Model)
 	isAvoided := s.Failovers.Open[record.Model].Model != ""
@@ -35,7 +35,7 @@ func (c *Service) ObserveOutage(s *state.State, record outage.Record, since time
 			seen.FailedAt = activity.LastFailure
 		}
 	case servesCallers(&automatic) && automatic.LastAt.Sub(since) >= automaticFailoverProof:
-		if isAvoided || c.Results.IsRescued(record.Model, record.Figures.From) {
+		if isAvoided || c.above.Results.IsRescued(record.Model, record.Figures.From) {
 			seen.End = triage.EndServed
 		}
 	}
@@ -51,7 +51,7 @@ func (c *Service) observeStop(seen *triage.Observation, model string, stop *stat
 	seen.LastActive = timex.Later(seen.LastActive, moved.LastAt)
 	isServed := servesCallers(&moved)
 	if !stop.IsFailover() { // Gateways report the results of moved requests only for failovers.
-		fallback := c.Results.ReadActivity(cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[model].Fallback), seen.AppliedAt)
+		fallback := c.above.Results.ReadActivity(cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[model].Fallback), seen.AppliedAt)
 		isServed = fallback.LastRequest.After(seen.AppliedAt) && fallback.LastFailure.Before(seen.AppliedAt)
 	}
 	switch {
@@ -72,7 +72,7 @@ func servesCallers(moved *sums.Moved) bool {
 // The caller holds mu.
 func (c *Service) IsEnforcedEverywhere(r *state.Record) bool {
 	found := false
-	for _, p := range c.Live() {
+	for _, p := range c.registry.Live() {
 		if p.Observes || p.Revision < r.Revision {
 			return false
 		}

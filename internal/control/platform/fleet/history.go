@@ -24,7 +24,7 @@ func (c *Service) AssessHistory(s *state.State, r *state.Record) assessment.Hist
 // AddAssessment adds the assessment to an incident's correction, and the result of the probes for older clients. The
 // caller holds mu.
 func (c *Service) AddAssessment(s *state.State, x *api.IncidentCorrection, r *state.Record) {
-	probed := c.Probes.Verified(s, r, "", 0)
+	probed := c.above.Probes.Verified(s, r, "", 0)
 	x.Assessment = c.assessWith(s, r, probed)
 	x.Verified = s.Verdicts.Of(r.ID).State
 	if x.Status.Active() && probed != nil { // The ledger has no entry when the result becomes unknown.
@@ -36,7 +36,7 @@ func (c *Service) AddAssessment(s *state.State, x *api.IncidentCorrection, r *st
 // assessEnded returns the last assessment of a correction that has ended without an open bypass, or nil if that is not
 // known. Memory has the texts of its doubts for a while. After that, and after a restart, the ledger has their codes.
 func (c *Service) assessEnded(s *state.State, r *state.Record, probed *api.Verified) *api.Assessment {
-	kept := c.Probes.LastAssessment(r)
+	kept := c.above.Probes.LastAssessment(r)
 	if probed != nil && verdict.Failed(probed.State) && kept != nil && !kept.HasFailed() { // The probes before a lift are newer.
 		var found Findings
 		c.addProbeDoubts(&found, r, probed)

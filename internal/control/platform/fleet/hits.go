@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/order"
@@ -18,14 +19,14 @@ func (c *Service) HasMatched(id string) bool { return !c.hits.Totals[id].First.I
 
 // HasActed reports whether a gateway, or another one of its group, has refused, limited or changed a real request
 // because of a correction. The caller holds mu.
-func (c *Service) HasActed(p *Point, r *state.Record) bool {
-	return p.findHits(r).Calls > 0 || len(c.listGroupProofs(p, r)) > 0
+func (c *Service) HasActed(p *registry.Point, r *state.Record) bool {
+	return findHits(p, r).Calls > 0 || len(c.listGroupProofs(p, r)) > 0
 }
 
 // listGroupProofs returns the types of the endpoints at which a correction has acted in a gateway's group.
-func (c *Service) listGroupProofs(p *Point, r *state.Record) (endpoints []string) {
+func (c *Service) listGroupProofs(p *registry.Point, r *state.Record) (endpoints []string) {
 	for _, proof := range c.hits.Totals[r.ID].Proofs {
-		if proof.Group == p.group {
+		if proof.Group == p.Group {
 			endpoints = append(endpoints, proof.Endpoint)
 		}
 	}
@@ -34,20 +35,20 @@ func (c *Service) listGroupProofs(p *Point, r *state.Record) (endpoints []string
 
 // findHits returns what the gateway's process has counted for a correction. A gateway in observe mode has served the
 // requests that it counted, so they are hits only of a correction in shadow mode.
-func (p *Point) findHits(r *state.Record) order.Hits {
+func findHits(p *registry.Point, r *state.Record) order.Hits {
 	if p.Observes && r.Mode != correction.Shadow {
 		return order.Hits{}
 	}
-	return p.hits[r.ID]
+	return p.Hits[r.ID]
 }
 
 // countShadowed returns how many requests a correction in shadow mode would have affected.
 func (c *Service) countShadowed(r *state.Record) int64 {
 	total := c.hits.Totals[r.ID]
 	count := total.Enforced.Calls + total.Observed.Calls
-	for _, p := range c.Points {
-		if p.hits[r.ID].Calls == 0 { // The oldest gateways report no hits.
-			count += p.shadows[r.ID]
+	for _, p := range c.registry.Points {
+		if p.Hits[r.ID].Calls == 0 { // The oldest gateways report no hits.
+			count += p.Shadows[r.ID]
 		}
 	}
 	return count
@@ -58,8 +59,8 @@ func (c *Service) countShadowed(r *state.Record) int64 {
 func (c *Service) viewHits(s *state.State, r *state.Record) *api.Hits {
 	total, isCounted := c.hits.Totals[r.ID]
 	var since time.Time
-	for _, p := range c.Points {
-		since = timex.Later(since, p.started)
+	for _, p := range c.registry.Points {
+		since = timex.Later(since, p.Started())
 	}
 	if !isCounted && since.IsZero() || s.IsForgotten(r) || r.EndRecorded() && r.Changed.Before(c.hits.Began) {
 		return nil
@@ -91,16 +92,16 @@ func (c *Service) viewHits(s *state.State, r *state.Record) *api.Hits {
 func (c *Service) addLastMinute(r *state.Record, v *api.Hits) {
 	lately := c.Cfg.Now().Add(-minuteCurrent)
 	calls := c.estimateDepartedHits(r)
-	for _, p := range c.Points {
-		hits := p.findHits(r)
+	for _, p := range c.registry.Points {
+		hits := findHits(p, r)
 		switch {
-		case p.started.IsZero(), !p.Seen.After(lately), hits.LastMinute == nil && hits.Calls > 0:
+		case p.Started().IsZero(), !p.Seen.After(lately), hits.LastMinute == nil && hits.Calls > 0:
 			v.Unheard++
 		case hits.LastMinute != nil:
 			calls += *hits.LastMinute
 		}
 	}
-	if v.Unheard < len(c.Points) {
+	if v.Unheard < len(c.registry.Points) {
 		v.LastMinute = &calls
 	}
 }
@@ -113,8 +114,8 @@ func (c *Service) estimateDepartedHits(r *state.Record) (calls int64) {
 		if process.FinalMinute == nil || process.WasObserving && r.Mode != correction.Shadow {
 			continue
 		}
-		listed := c.Points[process.Gateway]
-		if listed == nil || listed.boot != process.Boot {
+		listed := c.registry.Points[process.Gateway]
+		if listed == nil || listed.Boot() != process.Boot {
 			calls += process.EstimateLastMinute(r.ID, now)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -40,18 +41,18 @@ func TestGroup_InheritsProofsAndPinMismatches(t *testing.T) {
 	s := state.New()
 	pin := &state.Record{Correction: correction.Correction{ID: "c-1", Params: correction.Params{Pin: "v1"}}}
 	s.Insert(pin)
-	c := &Service{Core: &core.Core{}}
+	c := New(&core.Core{}, nil, registry.New(nil))
 	c.Started = now
 	c.Cfg.Now = func() time.Time { return now }
-	c.noteHits(s, &Point{group: "usual"}, &order.Beat{
+	c.noteHits(s, &registry.Point{Group: "usual"}, &order.Beat{
 		Gateway:       "pod-1",
 		IsFinal:       true,
 		Hits:          map[string]order.Hits{"c-1": {Calls: 1, Endpoints: []string{order.EndpointExtProc}}},
 		PinMismatches: []order.PinMismatch{{Pin: "c-1", Answered: "v2"}},
 	}, now)
 	for group, want := range map[string]bool{"usual": true, "changed": false, "": false} {
-		c.ordered = []*Point{{Gateway: "pod-2", group: group}}
-		hasActed := c.HasActed(c.ordered[0], pin)
+		c.registry.Add(&registry.Point{Gateway: "pod-2", Group: group})
+		hasActed := c.HasActed(c.registry.Ordered()[0], pin)
 		if mismatch := c.PinMismatch(&pin.Correction); hasActed != want || (mismatch != "") != want {
 			t.Errorf("group %q: has acted: %t; mismatch: %q", group, hasActed, mismatch)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/commandline"
@@ -17,17 +18,8 @@ import (
 
 // ListHookChannels returns the channels of the hooks at which gateways enforce corrections on their own, which leaves
 // out prechecks. The caller holds mu.
-func (c *Service) ListHookChannels() []effect.Channel { return listHookChannels(c.ordered) }
-
-func listHookChannels(gateways []*Point) (hooks []effect.Channel) {
-	for _, p := range gateways {
-		for _, channel := range p.listChannels(new(order.ModelNames)) {
-			if channel.Hook {
-				hooks = slicesx.AppendUnique(hooks, channel)
-			}
-		}
-	}
-	return hooks
+func (c *Service) ListHookChannels() []effect.Channel {
+	return registry.ListHookChannels(c.registry.Ordered())
 }
 
 // NamesUnlistedModels reports whether a correction names only models that no gateway lists, while hooks accept any name.
@@ -37,8 +29,8 @@ func (c *Service) NamesUnlistedModels(cor *correction.Correction) bool {
 		return false
 	}
 	isIncluded := func(m order.ModelNames) bool { return effect.IncludesModel(cor, &m) }
-	return !slices.ContainsFunc(c.ordered, func(p *Point) bool {
-		return slicesx.Overlap(p.Models, cor.Scope.Models) || slices.ContainsFunc(p.names, isIncluded)
+	return !slices.ContainsFunc(c.registry.Ordered(), func(p *registry.Point) bool {
+		return slicesx.Overlap(p.Models, cor.Scope.Models) || slices.ContainsFunc(p.Names(), isIncluded)
 	})
 }
 
@@ -54,7 +46,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 	if cor.Kind == correction.Stop { // Its preview names the channels that cannot use the fallback.
 		return warnings
 	}
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		if text := new(c.Abilities(s, p)).DescribeRefusedChecks(cor); text != "" {
 			warnings = append(warnings, api.Warning{Code: "refuses_instead", Detail: text})
 		}
@@ -63,7 +55,7 @@ func (c *Service) ListHookWarnings(s *state.State, cor *correction.Correction) (
 }
 
 // addHookDoubts adds the reasons why agents that send checks may escape a correction, other than gaps.
-func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point) {
+func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point) {
 	if text := c.describeUnknownModel(s, &r.Correction); text != "" {
 		found.Add(api.DoubtUnknownModel, text, c.findActionForUnknownModel(r.Correction))
 	}
@@ -72,7 +64,7 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 			"but no gateway has one. Add upstreams to a gateway, or remove that setting.", words.ListGateways.With())
 	}
 	for _, p := range enforcing {
-		if p.skipsCallsSilently(&r.Correction) {
+		if skipsCallsSilently(p, &r.Correction) {
 			found.Add(api.DoubtOlderGateway, "Gateway "+p.Gateway+" has gateway.hooks.precheck set, and runs an older version of Andon that "+
 				"cannot report agents that escape this correction by avoiding the proxy. Upgrade the gateway.", words.ListGateways.With())
 		}
@@ -81,7 +73,7 @@ func (c *Service) addHookDoubts(s *state.State, found *Findings, r *state.Record
 
 // skipsCallsSilently reports whether the gateway's hooks leave a filter of tool calls to the proxy, and cannot notice
 // an agent that avoids the proxy.
-func (p *Point) skipsCallsSilently(cor *correction.Correction) bool {
+func skipsCallsSilently(p *registry.Point, cor *correction.Correction) bool {
 	if p.Observes || slices.Contains(p.Features, order.FeatureReviewLapses) {
 		return false
 	}
@@ -96,8 +88,8 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 		channel := effect.ChannelAt(e)
 		return channel.Name == order.EndpointAgentHooks && channel.FindCheckEffect(cor).Acts()
 	}
-	hasHook := func(p *Point) bool { return !p.Observes && slices.ContainsFunc(p.Endpoints, enforces) }
-	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, hasHook) {
+	hasHook := func(p *registry.Point) bool { return !p.Observes && slices.ContainsFunc(p.Endpoints, enforces) }
+	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.registry.Ordered(), hasHook) {
 		return ""
 	}
 	return "Hooks restrict only the agents that ask Andon. Some agents can skip their hooks, for example in an untrusted folder."
@@ -105,7 +97,7 @@ func (c *Service) describeUnaskedHooks(cor *correction.Correction) string {
 
 // mayGetChecksWithoutModel reports whether the gateway has hooks, and has not said that it knew the model of every check
 // that matters to a correction. Only a filter needs the model of a prompt that a check of the model follows.
-func (c *Service) mayGetChecksWithoutModel(p *Point, cor *correction.Correction) bool {
+func (c *Service) mayGetChecksWithoutModel(p *registry.Point, cor *correction.Correction) bool {
 	if !slices.ContainsFunc(p.Endpoints, order.Endpoint.IsHook) {
 		return false
 	}
@@ -124,7 +116,7 @@ func (c *Service) mayGetChecksWithoutModel(p *Point, cor *correction.Correction)
 func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 	skips := func(e order.Endpoint) bool { return e.Precheck && effect.ChannelAt(e).Skips(cor) }
 	isSkipped := false
-	for _, p := range c.ordered {
+	for _, p := range c.registry.Ordered() {
 		if gateway := (effect.Gateway{Endpoints: p.Endpoints}); gateway.HasProxy() {
 			return false
 		}
@@ -136,11 +128,11 @@ func (c *Service) leavesToMissingProxy(cor *correction.Correction) bool {
 // describeUnknownModel says that a correction on a model misses the checks that name no model, and what to do. It
 // returns "" if no gateway has had such checks recently, or if another correction covers them.
 func (c *Service) describeUnknownModel(s *state.State, cor *correction.Correction) string {
-	misses := func(p *Point) bool {
+	misses := func(p *registry.Point) bool {
 		gateway := effect.Gateway{Observes: p.Observes, Endpoints: p.Endpoints}
 		return c.mayGetChecksWithoutModel(p, cor) && gateway.MissesUnknownModel(cor)
 	}
-	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.ordered, misses) {
+	if cor.Mode == correction.Shadow || !slices.ContainsFunc(c.registry.Ordered(), misses) {
 		return ""
 	}
 	const problem = "Some checks at hooks name no model, so this correction misses them. Copilot CLI never names its model, " +

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/sharedjob"
 	"andon/internal/lib/slicesx"
@@ -17,11 +18,11 @@ import (
 
 // addJobDoubts adds the background jobs that a correction refuses, and that may still run at their providers.
 func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
-	if c.SharedJobs == nil || r.Mode == correction.Shadow || r.Kind == correction.Rate {
+	if r.Mode == correction.Shadow || r.Kind == correction.Rate {
 		return
 	}
 	now := c.Cfg.Now()
-	summary := c.SharedJobs.Summarize(now)
+	summary := c.above.SharedJobs.Summarize(now)
 	uncanceled := summary.Uncanceled[r.ID]
 	listRunning := words.ListJobs.With().Flag("state", order.WorkRunning)
 	for _, obstacle := range sharedjob.Obstacles {
@@ -40,13 +41,13 @@ func (c *Service) addJobDoubts(found *Findings, r *state.Record) {
 			"Check at the provider whether any are still running.", nil)
 	}
 	for _, keeper := range slices.Sorted(maps.Keys(summary.Keepers)) {
-		p := c.Points[keeper]
+		p := c.registry.Points[keeper]
 		switch {
-		case c.SharedJobs.FindDecided(keeper) >= r.Revision:
+		case c.above.SharedJobs.FindDecided(keeper) >= r.Revision:
 		case p != nil && !slices.Contains(p.Features, order.FeatureSharedJobs): // It reports no revision.
 		case endsAllRequests(&r.Correction, summary.BareModels[keeper]): // The stop's alert does not wait for a gateway to say so.
 			found.Add(api.DoubtJobRunning, "A background job may still be running, because Andon lacks the details to cancel it. Check at the provider.", listRunning)
-		case p == nil && len(c.ordered) > 0 && c.hasOnlySharingGateways(): // One of them is about to take the jobs.
+		case p == nil && len(c.registry.Ordered()) > 0 && c.hasOnlySharingGateways(): // One of them is about to take the jobs.
 			found.MarkPending()
 		case now.Sub(timex.Later(c.FindLastChange(p, r), summary.Keepers[keeper])) < sharedjob.MaxSilence+confirmWithin:
 			found.MarkPending()
@@ -68,5 +69,5 @@ func endsAllRequests(c *correction.Correction, models []string) bool {
 
 // hasOnlySharingGateways reports whether every gateway reports its background jobs, and can take over others.
 func (c *Service) hasOnlySharingGateways() bool {
-	return !slices.ContainsFunc(c.ordered, func(p *Point) bool { return c.SharedJobs.IsOverdue(p.Gateway, c.Cfg.Now()) })
+	return !slices.ContainsFunc(c.registry.Ordered(), func(p *registry.Point) bool { return c.above.SharedJobs.IsOverdue(p.Gateway, c.Cfg.Now()) })
 }

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 )
@@ -21,7 +22,7 @@ func (c *Service) CheckKeys(field string, ids []string) error {
 	return core.Read(c.Core, func(s *state.State) error {
 		for i, id := range ids {
 			meant := keyMeant(s, id)
-			if meant == "" || slices.ContainsFunc(c.Live(), func(p *Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
+			if meant == "" || slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
 				continue
 			}
 			if strings.HasSuffix(field, "keys") {

@@ -30,9 +30,9 @@ func (c *Service) listRoutes() []core.Route {
 func (c *Service) listPoints(cl *core.Call) (api.PointList, error) {
 	var list api.PointList
 	c.View(func(s *state.State) {
-		list = api.PointList{Revision: s.Revision, Points: make([]api.Point, 0, len(c.Points))}
+		list = api.PointList{Revision: s.Revision, Points: make([]api.Point, 0, len(c.registry.Points))}
 		now := c.Cfg.Now()
-		for _, p := range c.Points {
+		for _, p := range c.registry.Points {
 			list.Points = append(list.Points, c.pointView(s, p, now))
 		}
 	})
@@ -50,7 +50,7 @@ func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 	name := cl.R.PathValue("name")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		return core.ReadPair(c.Core, func(*state.State) ([]core.Draft, error) {
-			p := c.Points[name]
+			p := c.registry.Points[name]
 			if p == nil {
 				return nil, api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+". To see all gateways: andon gateways")
 			}
@@ -71,19 +71,19 @@ func (c *Service) removePoint(cl *core.Call) (ops.None, error) {
 
 // dropPoint takes a gateway off the list. The caller holds mu.
 func (c *Service) dropPoint(s *state.State, name string) {
-	c.passOnCheck(s, c.Points[name])
+	c.passOnCheck(s, c.registry.Points[name])
 	c.hits.End(name, knownCorrections{s}, core.UTC(c.Cfg.Now()))
-	delete(c.Points, name)
 	c.announcements.told.Delete(name)
-	c.Arrange()
-	c.names.Store(nil)
+	delete(c.shown, name)
+	delete(c.takenReports, name)
+	c.registry.Remove(name)
 }
 
 func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
-	models := c.Models()
+	models := c.registry.Models()
 	list := api.ModelList{Models: []api.Model{}}
 	c.View(func(s *state.State) {
-		live := c.Live()
+		live := c.registry.Live()
 		failovers := c.Failovers(s)
 		list.Recent = c.viewRecentRequestsFor(cl.Op)
 		for _, name := range slices.Sorted(maps.Keys(models)) {

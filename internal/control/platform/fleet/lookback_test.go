@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/order"
@@ -16,13 +17,13 @@ func TestLookBack_PrefersExactRecords(t *testing.T) {
 	t.Parallel()
 	var v api.Incident
 	v.OpenedAt = time.Date(2027, 1, 3, 10, 0, 0, 0, time.UTC)
-	long := &Period{Since: v.OpenedAt.AddDate(0, 0, -90)}
-	short := &Period{Since: v.OpenedAt.AddDate(0, 0, -7)}
+	long := &registry.Period{Since: v.OpenedAt.AddDate(0, 0, -90)}
+	short := &registry.Period{Since: v.OpenedAt.AddDate(0, 0, -7)}
 	ofVersion := correction.Scope{Models: []string{"big"}, Versions: []string{"big-2"}}
 	ofModel := correction.Scope{Models: []string{"big"}}
 	for _, tc := range []struct {
 		stops  []correction.Scope
-		stored *Period
+		stored *registry.Period
 		want   string
 	}{
 		{[]correction.Scope{ofVersion}, long, "andon requests list --model big --version big-2 --answered --callers --since "},
@@ -39,11 +40,12 @@ func TestLookBack_PrefersExactRecords(t *testing.T) {
 
 func TestExposure_NamesTheGatewayThatAsksForAFaultyVersion(t *testing.T) {
 	t.Parallel()
-	wrong, right := &Point{}, &Point{}
+	wrong, right := &registry.Point{Gateway: "gw-2"}, &registry.Point{Gateway: "gw-1"}
 	wrong.Served = []order.ServedVersion{{Model: "big", Configured: "big-4", Requested: "big-2", Version: "big-2"}}
 	right.Served = []order.ServedVersion{{Model: "big", Configured: "big-4", Requested: "big-4", Version: "big-4"}}
-	c := &Service{}
-	c.Points = map[string]*Point{"gw-1": right, "gw-2": wrong}
+	c := New(nil, nil, registry.New(nil))
+	c.registry.Add(right)
+	c.registry.Add(wrong)
 	seen := &change.Sighting{Model: "big", Version: "big-4", Upstream: "sim", Requested: "big-2", Name: "big-2"}
 	e := Exposure{Fault: &evaluation.VersionResult{}, Version: "big-2", Sighting: seen, Gateways: c.listRequesters(seen)}
 	if got := e.describeRoute(); got != "On gateway gw-2, the upstream_model of big-4 is big-2" {

@@ -57,7 +57,7 @@ func describeLoss(loss counts.Loss) string {
 // describeEarlierUsage says what a new session cap cannot count in a fleet, because gateways share the usage of
 // sessions only under a cap. It returns "" for other corrections.
 func (c *Service) describeEarlierUsage(s *state.State, cor *correction.Correction) string {
-	if len(c.ordered) < 2 || !counts.CapsSessions(cor) || c.EarliestNow().Sub(findCountingStart(cor, s.Correction)) > counts.SessionKept {
+	if len(c.registry.Ordered()) < 2 || !counts.CapsSessions(cor) || c.EarliestNow().Sub(findCountingStart(cor, s.Correction)) > counts.SessionKept {
 		return ""
 	}
 	return "A session that used several gateways before this cap can exceed it, because only one gateway's part of that usage counts."

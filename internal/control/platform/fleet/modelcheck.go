@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
@@ -50,15 +51,15 @@ func IsGatewayGone(err error) bool {
 func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error) {
 	var found Checker
 	var obstacle error = &GatewayGoneError{Why: "no connected gateway serves " + check.Model}
-	for _, p := range c.Live() {
-		model := slicesx.FindPointer(p.names, func(m *order.ModelNames) bool { return m.Name == check.Model })
+	for _, p := range c.registry.Live() {
+		model := slicesx.FindPointer(p.Names(), func(m *order.ModelNames) bool { return m.Name == check.Model })
 		if model == nil {
 			continue
 		}
 		if c.isStoppedForCheck(s, model, check) {
 			return Checker{}, errors.New("a stop covers " + check.Model)
 		}
-		if why := p.explainNoCheck(model, check); why != "" {
+		if why := explainNoCheck(p, model, check); why != "" {
 			obstacle = errors.New("gateway " + p.Gateway + " " + why)
 		} else if found.Gateway == "" || p.Gateway < found.Gateway {
 			found = Checker{Gateway: p.Gateway, Model: *model, Interval: time.Duration(p.Knows.RecoveryCheckMillis) * time.Millisecond}
@@ -76,7 +77,7 @@ func (c *Service) FindChecker(s *state.State, check ModelCheck) (Checker, error)
 }
 
 // explainNoCheck says why the gateway cannot send a check, or returns "" if it can.
-func (p *Point) explainNoCheck(model *order.ModelNames, check ModelCheck) string {
+func explainNoCheck(p *registry.Point, model *order.ModelNames, check ModelCheck) string {
 	lacks := func(feature string) bool { return feature != "" && !slices.Contains(p.Features, feature) }
 	switch {
 	case p.Observes:

@@ -40,7 +40,7 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 		Model:   plain.Model{Name: model.Name, SameAs: model.SameAs, Wire: model.Wire, Format: model.Format},
 		Timeout: defaultCheckTimeout,
 	}
-	if patience, isKnown := c.Results.FindPatience(model.Name); isKnown {
+	if patience, isKnown := c.above.Results.FindPatience(model.Name); isKnown {
 		plan.Timeout = min(patience, maxCheckTimeout)
 	}
 	option := ""
@@ -51,7 +51,7 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 	if option != "" && option != plain.OldLimit && option != plain.NewLimit {
 		return CheckPlan{}, errors.New("the provider rejects the option " + option + ", which test requests do not copy from callers")
 	}
-	for _, use := range c.Results.ListUsedRoutes(model.Name) {
+	for _, use := range c.above.Results.ListUsedRoutes(model.Name) {
 		used := plain.Form{API: use.API}
 		if use.API == openai.Chat {
 			used.TokenLimit = cmp.Or(option, use.TokenLimit)

@@ -1,14 +1,11 @@
 package fleet
 
 import (
-	"maps"
 	"slices"
-	"strings"
 
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -26,7 +23,7 @@ func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs
 	if slices.ContainsFunc(cor.Scope.Models, c.mayBeDerived) {
 		needs = append(needs, correction.NeedsOwnNames)
 	}
-	if c.ModelNamesLocked().Catalog.MovesBetweenDeployments(cor) {
+	if c.registry.ModelNamesLocked().Catalog.MovesBetweenDeployments(cor) {
 		needs = append(needs, correction.NeedsDeploymentFailover)
 	}
 	if c.UsesBuiltin(cor.Params.Filter) {
@@ -58,9 +55,9 @@ func (c *Service) mayBeDerived(model string) bool {
 		}
 	}
 	whole := false
-	for _, p := range c.Points {
-		if i := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model }); i >= 0 {
-			if p.names[i].Base != "" {
+	for _, p := range c.registry.Points {
+		if i := slices.IndexFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == model }); i >= 0 {
+			if p.Names()[i].Base != "" {
 				return true
 			}
 			whole = true
@@ -68,65 +65,4 @@ func (c *Service) mayBeDerived(model string) bool {
 		whole = whole || p.Versions[model] != nil
 	}
 	return !whole
-}
-
-// Live returns the gateways with a valid lease. The caller holds mu.
-func (c *Service) Live() (live []*Point) {
-	now := c.Cfg.Now()
-	for _, p := range c.Points {
-		if now.Before(p.Lease) {
-			live = append(live, p)
-		}
-	}
-	return live
-}
-
-// CurrentVersions returns, by model, the sorted versions that live gateways serve under the model's own name. The
-// caller holds mu.
-func (c *Service) CurrentVersions() map[string][]string {
-	versions := map[string][]string{}
-	for _, p := range c.Live() {
-		for _, m := range p.Names() {
-			if m.Current != "" {
-				versions[m.Name] = slicesx.SortUnique(append(versions[m.Name], m.Current))
-			}
-		}
-	}
-	return versions
-}
-
-// VersionsOf returns the versions to which the gateway can pin a model. The caller holds mu.
-func (p *Point) VersionsOf(model string) []string {
-	for i := range p.names {
-		if m := &p.names[i]; m.Name == model && m.Base != "" { // Beat.Versions leaves out derived models.
-			return slices.Collect(maps.Values(m.Versions))
-		}
-	}
-	return p.Versions[model]
-}
-
-func Serves(points []*Point, model, version string) bool {
-	return slices.ContainsFunc(points, func(pt *Point) bool { return slices.Contains(pt.VersionsOf(model), version) })
-}
-
-// listVersions returns the versions of a model that gateways report.
-func listVersions(live []*Point, model string) (all []string) {
-	for _, pt := range live {
-		all = append(all, pt.VersionsOf(model)...)
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// DescribeVersions returns sentences that say to which versions a model can be pinned.
-func DescribeVersions(live []*Point, model string) string {
-	all := listVersions(live, model)
-	const advice = ` Add an earlier one under "versions" in the gateway's configuration.`
-	switch len(all) {
-	case 0:
-		return model + " has only one version." + advice
-	case 1:
-		return model + " has only one version, " + all[0] + "." + advice
-	}
-	return "The available versions are: " + strings.Join(all, ", ") + "."
 }

@@ -88,7 +88,7 @@ func (c *Service) listNodes() (out []order.Node) {
 func (c *Service) awaitsAddresses(buses []string) (awaits bool) {
 	c.View(func(*state.State) {
 		now := c.Cfg.Now()
-		for name, p := range c.Points {
+		for name, p := range c.registry.Points {
 			if p.Seen.IsZero() || !now.Before(p.Lease) || !slices.Contains(p.Features, order.FeatureTerms) || c.IsLocalGateway(name) {
 				continue
 			}

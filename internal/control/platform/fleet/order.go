@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -84,7 +85,7 @@ func (c *Service) descent(q *order.SyncRequest, at order.Position) ([]byte, erro
 // caller holds mu and has just sent the order.
 func (c *Service) remind(s *state.State, o *order.Order) {
 	needs := correction.Correction{Needs: o.Needs()}
-	if needs.Needs == nil || !slices.ContainsFunc(c.Live(), func(p *Point) bool { return needs.Lacks(p.Features) != nil }) {
+	if needs.Needs == nil || !slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return needs.Lacks(p.Features) != nil }) {
 		return
 	}
 	c.Send(c.reminder(s, o))
@@ -103,7 +104,7 @@ func (c *Service) reminder(s *state.State, o *order.Order) []byte {
 
 // cannotRead reports whether a gateway cannot read the newest order. It will refuse it and
 // get the state, with a stand-in.
-func (c *Service) cannotRead(s *state.State, p *Point) bool {
+func (c *Service) cannotRead(s *state.State, p *registry.Point) bool {
 	if s.LastOrder == nil {
 		return false
 	}
@@ -113,7 +114,7 @@ func (c *Service) cannotRead(s *state.State, p *Point) bool {
 
 // standIns returns the corrections in force for which a gateway has stand-ins. The caller
 // holds mu.
-func standIns(s *state.State, p *Point) []string {
+func standIns(s *state.State, p *registry.Point) []string {
 	all := correction.Correction{Needs: correction.KnownNeeds()}
 	if p.Seen.IsZero() || all.Lacks(p.Features) == nil {
 		return nil

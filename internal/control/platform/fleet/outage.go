@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
@@ -24,7 +25,7 @@ import (
 // The caller holds mu.
 func (c *Service) FindStop(s *state.State, op *state.Operator, model string) *state.Record {
 	var failover *state.Record
-	m := c.ModelNamesLocked().Models[model]
+	m := c.registry.ModelNamesLocked().Models[model]
 	isModel := func(name string) bool { return name == model || name == m.Base || name == m.SameAs }
 	now := c.EarliestNow()
 	for _, r := range c.Unended(s) {
@@ -98,7 +99,7 @@ func (c *Service) measureOutage(record outage.Record) outage.Figures {
 	if !record.IsOpen() {
 		return record.Figures
 	}
-	return cmp.Or(c.Results.Measure(record.Model, record.Figures.From), record.Figures)
+	return cmp.Or(c.above.Results.Measure(record.Model, record.Figures.From), record.Figures)
 }
 
 func describeEnd(v *api.Outage, record outage.Record) {
@@ -112,8 +113,7 @@ func describeEnd(v *api.Outage, record outage.Record) {
 
 // isUntested reports whether a model with an outage has not failed since it was last stopped.
 func (c *Service) isUntested(model string) bool {
-	stoppedAt := c.StoppedAt.Load()
-	return stoppedAt != nil && (*stoppedAt)[model].After(c.Results.ReadActivity(model, time.Time{}).LastFailure)
+	return c.above.FindLastStopped(model).After(c.above.Results.ReadActivity(model, time.Time{}).LastFailure)
 }
 
 // describeWait describes a model whose stop has ended. Gateways report failures at once, but successes seconds later.
@@ -145,7 +145,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	switch {
 	case c.describeAutomaticFailover(s, v):
 	case len(candidates) > 0:
-		recommendFallback(v, candidates, c.ModelNamesLocked().Models[v.Model].Fallback)
+		recommendFallback(v, candidates, c.registry.ModelNamesLocked().Models[v.Model].Fallback)
 	case c.listRoutesOf(v.Model)[0].Task == outcomes.Embed:
 		v.Step = &api.Step{Says: "embeddings can move only to another deployment of the same model, so there is nothing to fail over to", Action: listFailed}
 	case c.isProviderDown(s, v.Model, figures):
@@ -160,20 +160,20 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 
 // suggestListing returns the action that lists the requests of an outage, under the model that their callers asked for.
 func (c *Service) suggestListing(v *api.Outage) *words.Action {
-	asked := cmp.Or(c.Results.ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
+	asked := cmp.Or(c.above.Results.ReadActivity(v.Model, v.Since).FallbackFor, v.Model)
 	return words.ListRequests.New().Flag("model", asked)
 }
 
 // describeAutomaticFailover says what the gateways' own failover does for the callers, and reports whether it helps.
 func (c *Service) describeAutomaticFailover(s *state.State, v *api.Outage) (helps bool) {
-	moved := c.Results.JudgeMoved(sums.Automatically(v.Model), v.Since)
+	moved := c.above.Results.JudgeMoved(sums.Automatically(v.Model), v.Since)
 	if moved.IsFailing {
 		v.Says += ". The automatic failover is not helping: " + moved.DescribeFailure()
 		return false
 	}
-	fallback := cmp.Or(moved.Fallback, c.ModelNamesLocked().Models[v.Model].Fallback)
+	fallback := cmp.Or(moved.Fallback, c.registry.ModelNamesLocked().Models[v.Model].Fallback)
 	isReported := c.Failovers(s)[v.Model] != nil && slices.Contains(v.Fallbacks, fallback) // Older gateways say only this.
-	if !isReported && !c.Results.IsRescued(v.Model, v.Since) {
+	if !isReported && !c.above.Results.IsRescued(v.Model, v.Since) {
 		return false
 	}
 	v.State = api.OutageFailedOver
@@ -225,7 +225,7 @@ func (c *Service) isProviderDown(s *state.State, model string, figures outage.Fi
 
 // sharesProviderWithFallback reports whether a model has a fallback on its own upstream. The caller holds mu.
 func (c *Service) sharesProviderWithFallback(model string) bool {
-	models := c.ModelNamesLocked().Models
+	models := c.registry.ModelNamesLocked().Models
 	fallback, exists := models[models[model].Fallback]
 	return exists && fallback.Upstream == models[model].Upstream
 }
@@ -233,7 +233,7 @@ func (c *Service) sharesProviderWithFallback(model string) bool {
 // allGatewaysObserve reports whether gateways are live and all of them are in observe mode. The caller holds mu.
 func (c *Service) allGatewaysObserve() bool {
 	found := false
-	for _, p := range c.Live() {
+	for _, p := range c.registry.Live() {
 		if !p.Observes {
 			return false
 		}
@@ -263,26 +263,26 @@ func (c *Service) suggestSettings(s *state.State, v *api.Outage, figures outage.
 // never does. If no gateway reports the model, only its fallback is known. The caller holds mu.
 func (c *Service) listFailoverSettings(model string) (reports []order.ModelNames) {
 	isReported := false
-	for _, p := range c.Live() {
-		at := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model })
+	for _, p := range c.registry.Live() {
+		at := slices.IndexFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == model })
 		if at < 0 {
 			continue
 		}
 		isReported = true
 		if !p.Observes && !mayHideFailoverSettings(p) {
-			reports = append(reports, p.names[at])
+			reports = append(reports, p.Names()[at])
 		}
 	}
 	if !isReported {
-		return []order.ModelNames{{Fallback: c.ModelNamesLocked().Models[model].Fallback}}
+		return []order.ModelNames{{Fallback: c.registry.ModelNamesLocked().Models[model].Fallback}}
 	}
 	return reports
 }
 
 // mayHideFailoverSettings reports whether a gateway is an older one, which says only that some model can fail over.
-func mayHideFailoverSettings(p *Point) bool {
+func mayHideFailoverSettings(p *registry.Point) bool {
 	namesSetting := func(m order.ModelNames) bool { return m.FailsOverIfFailing || m.FailsOverIfWithdrawn }
-	return p.Knows != nil && p.Knows.Failover && !slices.ContainsFunc(p.names, namesSetting)
+	return p.Knows != nil && p.Knows.Failover && !slices.ContainsFunc(p.Names(), namesSetting)
 }
 
 func suggestFailover(v *api.Outage, fallback string) *words.Action {
@@ -341,7 +341,7 @@ func suggestStages(stop *state.Record) *api.Step {
 
 // describeDiversion says what a stop has done with a model's requests.
 func (c *Service) describeDiversion(s *state.State, model string, stop *state.Record) string {
-	fallback := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[model].Fallback)
+	fallback := cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[model].Fallback)
 	if !stop.IsFailover() || c.allGatewaysObserve() || c.FindStop(s, nil, fallback) != nil {
 		return model + " is stopped by " + stop.ID
 	}
@@ -350,7 +350,7 @@ func (c *Service) describeDiversion(s *state.State, model string, stop *state.Re
 
 // describeWithdrawal describes a stopped model that is not expected to return.
 func (c *Service) describeWithdrawal(s *state.State, v *api.Outage, stop *state.Record) {
-	successor := cmp.Or(stop.Fallback, c.ModelNamesLocked().Models[v.Model].Fallback)
+	successor := cmp.Or(stop.Fallback, c.registry.ModelNamesLocked().Models[v.Model].Fallback)
 	if successor == "" || successor == correction.NoFallback {
 		successor = "another model"
 	}

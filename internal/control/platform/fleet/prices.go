@@ -2,33 +2,11 @@ package fleet
 
 import (
 	"maps"
-	"reflect"
 	"slices"
 
 	"andon/correction"
 	"andon/order"
 )
-
-// agreedPrices returns the price of each model on which gateways agree. Older gateways only say
-// which models have no price.
-func agreedPrices(points map[string]*Point) map[string]*order.Price {
-	prices := map[string]*order.Price{}
-	for _, p := range points {
-		for i := range p.names {
-			m := &p.names[i]
-			switch others, seen := prices[m.Name]; {
-			case m.Price == nil && !slices.Contains(p.Unpriced, m.Name):
-			case !seen:
-				prices[m.Name] = m.Price
-			case !samePrice(others, m.Price):
-				prices[m.Name] = nil
-			}
-		}
-	}
-	return prices
-}
-
-func samePrice(a, b *order.Price) bool { return reflect.DeepEqual(a, b) }
 
 // SetSpendSubstitute fills in what older gateways enforce instead of a new spend limit. They report
 // no prices, so these come from newer gateways and from the configuration. The caller holds mu.
@@ -49,11 +27,11 @@ func (c *Service) SetSpendSubstitute(cor *correction.Correction) {
 	for _, m := range c.Cfg.Models {
 		note(m.Name, m.Base, m.Price)
 	}
-	for _, p := range c.Points {
+	for _, p := range c.registry.Points {
 		for _, name := range p.Models {
 			note(name, "", nil)
 		}
-		for _, m := range p.names {
+		for _, m := range p.Names() {
 			note(m.Name, m.Base, m.Price)
 		}
 	}

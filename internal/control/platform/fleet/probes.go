@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/plan"
@@ -18,7 +19,7 @@ type Probes interface {
 	Verified(s *state.State, r *state.Record, incident string, most int) *api.Verified
 	// AddDoubts adds the reasons why probes and real requests have not shown a correction's effect on the gateways
 	// that enforce it. The caller holds mu.
-	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point)
+	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point)
 	// KeepAssessment remembers an assessment, and LastAssessment returns it after the correction has ended, or nil
 	// if it is no longer in memory. The caller holds mu.
 	KeepAssessment(r *state.Record, a *api.Assessment)
@@ -34,9 +35,6 @@ type Probes interface {
 
 // listedPoints is how many points of a verdict a list of corrections has for each.
 const listedPoints = 30
-
-// Ordered returns the gateways by name. The caller holds mu, and does not change the result.
-func (c *Service) Ordered() []*Point { return c.ordered }
 
 // FindProbeFailure returns the worst failure of probes that the ledger has for an active correction: its own, or that
 // of a surface on which it has to hold. The ledger has one entry for a bypassed surface, and none for each correction

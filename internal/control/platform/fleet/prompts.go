@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
@@ -13,22 +14,22 @@ const promptsTime = 2 * time.Second
 
 // AskAboutPrompts passes each gateway's answer to add, and returns the gateways that gave none.
 func (c *Service) AskAboutPrompts(ctx context.Context, ask *order.PromptsAsk, add func(gateway string, answer *order.Prompts)) ([]api.MissingRecord, error) {
-	question := Question{
+	question := registry.Question{
 		Subject: order.SubjectRequests,
 		// An export that names no gateway keeps older ones from searching their records.
 		Body:   order.RequestsAsk{Prompts: ask, Export: map[string]order.ExportPlace{"": {}}},
 		Within: promptsTime,
-		Needs:  KnowsRequests,
+		Needs:  registry.KnowsRequests,
 	}
 	if ask.Samples != nil || ask.Classify != nil {
-		question.Needs = HasFeature(order.FeaturePromptSamples)
+		question.Needs = registry.HasFeature(order.FeaturePromptSamples)
 	}
-	answers, err := Ask(ctx, c, question, func(gateway string, a *order.Requests) Extent {
+	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Requests) registry.Extent {
 		if a.Prompts == nil {
-			return Extent{Why: "the gateway does not compare system prompts"}
+			return registry.Extent{Why: "the gateway does not compare system prompts"}
 		}
 		add(gateway, a.Prompts)
-		return Extent{}
+		return registry.Extent{}
 	})
 	return answers.Gaps, err
 }

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/unreached"
 	"andon/internal/domain/monitoring/incident"
@@ -51,9 +52,9 @@ func (c *Service) AddReach(cl *core.Call, v *api.Incident) {
 	if !v.ClosedAt.IsZero() || v.Status == incident.StatusResolved || cl.Op.MayCall(ops.GetCustomerUsage.Spec) != nil {
 		return
 	}
-	var stored *Period
-	if c.Deliveries != nil && cl.Op.MayCall(ops.ListRequests.Spec) == nil {
-		stored = new(c.FindStoredPeriod())
+	var stored *registry.Period
+	if c.registry.StoresRequests() && cl.Op.MayCall(ops.ListRequests.Spec) == nil {
+		stored = new(c.registry.FindStoredPeriod())
 	}
 	for _, model := range models[:min(len(models), maxLookBacks)] {
 		v.OtherSteps = append(v.OtherSteps, newLookBackStep(v, model, findStoppedVersion(stops, model), stored))
@@ -80,7 +81,7 @@ func findStoppedVersion(stops []correction.Scope, model string) string {
 
 // newLookBackStep returns the step that lists who used a model before an incident was noticed. It prefers the request
 // records, which are exact, to the totals by hour. stored is the period that ClickHouse keeps, or nil.
-func newLookBackStep(v *api.Incident, model, version string, stored *Period) api.Step {
+func newLookBackStep(v *api.Incident, model, version string, stored *registry.Period) api.Step {
 	noticed, event := v.OpenedAt, "the incident was created"
 	if !v.FirstSignal.IsZero() && v.FirstSignal.Before(noticed) {
 		noticed, event = v.FirstSignal, "the first signal"
@@ -128,7 +129,7 @@ type reachList struct {
 
 func (l *reachList) addStop(r *state.Record) {
 	p := core.Planned(l.s)
-	names := l.ModelNamesLocked()
+	names := l.registry.ModelNamesLocked()
 	for _, d := range unreached.ListDerivatives(&r.Correction, p) {
 		l.add(l.describeName(r, api.ReachDerivative, d.Name, d.Of))
 	}
@@ -190,7 +191,7 @@ func (l *reachList) sort() []api.ReachRow {
 // describeName returns the row of a derivative, a version or a fallback of a model that r stops.
 func (l *reachList) describeName(r *state.Record, kind, name, model string) api.ReachRow {
 	row := api.ReachRow{Kind: kind, Name: name, Models: []string{model}, State: api.ReachUnknown}
-	m, isServed := l.ModelNamesLocked().findServed(name)
+	m, isServed := l.registry.ModelNamesLocked().FindServedModel(name)
 	if !isServed {
 		row.Says = "No gateway lists it. Check whether it runs elsewhere."
 		return row
@@ -211,7 +212,7 @@ func (l *reachList) describeName(r *state.Record, kind, name, model string) api.
 
 func (l *reachList) describeSurface(r *state.Record, surface *plan.Surface, stopped []string) api.ReachRow {
 	row := api.ReachRow{Kind: api.ReachSurface, Name: surface.Name, Models: stopped, State: api.ReachUnknown}
-	missing := slicesx.Filter(surface.Gateways, func(name string) bool { return l.Points[name] == nil })
+	missing := slicesx.Filter(surface.Gateways, func(name string) bool { return l.registry.Points[name] == nil })
 	_, isBypassed := FindSurfaceBypass(l.s, surface.Name)
 	switch {
 	case surface.Route == plan.RouteDirect:

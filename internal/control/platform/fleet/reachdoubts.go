@@ -27,29 +27,6 @@ func (c *Service) IsActiveStop(r *state.Record, level int) bool {
 	return r.Level() >= level && r.Mode != correction.Shadow && r.With == "" && !isDrill && r.Status(c.EarliestNow()).Active()
 }
 
-// findServed returns the model that callers get for a name. ok is false if no gateway serves that name.
-func (n *ModelNames) findServed(name string) (m effect.Model, ok bool) {
-	meant, ok, _ := n.Find(name) // If gateways differ, the name is judged as a model of its own.
-	if !ok {
-		return m, false
-	}
-	m = n.Catalog.Model(meant.Model)
-	if meant.Version != "" && meant.Version != correction.Latest(meant.Model) {
-		m = m.AtVersion(meant.Version)
-	}
-	lacksBase := func(reported *order.ModelNames) bool { return reported.Base == "" }
-	if m.Tuned && slices.ContainsFunc(n.reported[m.Name], lacksBase) { // One gateway without the link is enough to serve it.
-		m.Base = m.Name
-	}
-	return m, true
-}
-
-// FindBase returns the model whose corrections apply to a served name on every gateway, or "" if no gateway serves it.
-func (n *ModelNames) FindBase(name string) string {
-	m, _ := n.findServed(name)
-	return m.Base
-}
-
 // findCoveringStop returns r if it covers a model, or else another stop that keeps r's callers from that model, or nil.
 func (c *Service) findCoveringStop(s *state.State, r *state.Record, m *effect.Model) *state.Record {
 	if unreached.Covers(&r.Correction, m) {
@@ -97,7 +74,7 @@ func hasExceptions(s *state.State, r *state.Record) bool {
 // listServedDerivatives returns the plan's derivatives of a stop's models that gateways still serve. The caller holds mu.
 func (c *Service) listServedDerivatives(s *state.State, r *state.Record) []unreached.Derivative {
 	return slicesx.Filter(unreached.ListDerivatives(&r.Correction, core.Planned(s)), func(d unreached.Derivative) bool {
-		m, isServed := c.ModelNamesLocked().findServed(d.Name)
+		m, isServed := c.registry.ModelNamesLocked().FindServedModel(d.Name)
 		return isServed && c.findCoveringStop(s, r, &m) == nil
 	})
 }

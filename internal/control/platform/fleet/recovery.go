@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/recovery"
@@ -19,7 +20,7 @@ import (
 // real requests of a restoration know better.
 func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool {
 	found := s.Recoveries[model]
-	if !found.IsBackFor(stop.ID) || c.readProgress(stop).IsRejected {
+	if !found.IsBackFor(stop.ID) || c.above.ReadRecoveryProgress(stop.ID).IsRejected {
 		return false
 	}
 	if restoration := findLiveRestoration(s, stop); restoration != nil {
@@ -34,7 +35,7 @@ func (c *Service) isBack(s *state.State, model string, stop *state.Record) bool 
 
 // MayStillFail reports whether a model has an outage or failed its last test, and is not known to be back.
 func (c *Service) MayStillFail(s *state.State, model string, failover *state.Record) bool {
-	hasFailed := s.Outages[model].IsOpen() || c.readProgress(failover).LastStatus != 0
+	hasFailed := s.Outages[model].IsOpen() || c.above.ReadRecoveryProgress(failover.ID).LastStatus != 0
 	return hasFailed && !c.isBack(s, model, failover)
 }
 
@@ -47,13 +48,6 @@ func findLiveRestoration(s *state.State, stop *state.Record) *recovery.Record {
 	return restoration
 }
 
-func (c *Service) readProgress(failover *state.Record) outage.Progress {
-	if all := c.RecoveryProgress.Load(); all != nil {
-		return (*all)[failover.ID]
-	}
-	return outage.Progress{}
-}
-
 // IsInterruption reports whether an error of FindChecker only means that the gateway which has sent checks is away.
 func IsInterruption(err error, progress outage.Progress) bool {
 	return IsGatewayGone(err) && progress.HasTried()
@@ -64,7 +58,7 @@ func IsInterruption(err error, progress outage.Progress) bool {
 func (c *Service) ExplainUntestable(s *state.State, model string) string {
 	var progress outage.Progress
 	if failover := c.FindStop(s, nil, model); failover != nil {
-		progress = c.readProgress(failover)
+		progress = c.above.ReadRecoveryProgress(failover.ID)
 	}
 	if _, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true}); err != nil && !IsInterruption(err, progress) {
 		return err.Error()
@@ -84,7 +78,7 @@ func describeReturn(v *api.Outage, found outage.Recovery) {
 
 // describeChecks describes a failover whose provider is not known to be back.
 func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.Record) {
-	progress := c.readProgress(failover)
+	progress := c.above.ReadRecoveryProgress(failover.ID)
 	checker, err := c.FindChecker(s, ModelCheck{Model: v.Model, IsRecovery: true})
 	if IsInterruption(err, progress) {
 		progress.Interruption = err.Error()
@@ -132,5 +126,7 @@ func DescribeRenewedFailover(stop *state.Record, r *recovery.Record) string {
 
 // NameGatewaysWithoutFailover names the live gateways that enforce a failover as a plain stop, or returns "".
 func (c *Service) NameGatewaysWithoutFailover() string {
-	return c.liveNames(func(p *Point) bool { return !p.Observes && !slices.Contains(p.Features, correction.NeedsFailover) })
+	return c.liveNames(func(p *registry.Point) bool {
+		return !p.Observes && !slices.Contains(p.Features, correction.NeedsFailover)
+	})
 }

@@ -6,20 +6,20 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/monitoring/outcomes/sums"
-	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
 
-// This file shows what callers got, from the sums in Service.Results.
+// This file shows what callers got, from the sums in Dependencies.Results.
 
 // ListWaiting returns the requests that have had no content for a long time, at all live gateways. The caller holds mu.
 func (c *Service) ListWaiting() (rows []sums.Row) {
-	for _, p := range c.Live() {
-		for _, w := range p.waiting {
+	for _, p := range c.registry.Live() {
+		for _, w := range p.Waiting {
 			if w.Org == order.EvalOrg { // Andon's own requests are not those of callers.
 				continue
 			}
@@ -34,23 +34,16 @@ func (c *Service) ListWaiting() (rows []sums.Row) {
 	return rows
 }
 
-// noteWaiting stores the valid waiting requests of a heartbeat.
-func (p *Point) noteWaiting(b *order.Beat) {
-	p.waiting = slicesx.Filter(b.Waiting[:min(len(b.Waiting), order.MaxWaiting)], func(w order.Waiting) bool {
-		return w.Count > 0 && slices.Contains(b.Models, w.Model)
-	})
-}
-
 func viewCounts(counts sums.Counts) api.Outcomes {
 	return api.Outcomes{Served: counts.Served, Failed: counts.Failed, Refused: counts.Refused}
 }
 
 // viewRecentRequests returns what all callers got. The caller holds mu.
 func (c *Service) viewRecentRequests() *api.RecentRequests {
-	counts := c.Results.CountRecent()
+	counts := c.above.Results.CountRecent()
 	v := &api.RecentRequests{Outcomes: viewCounts(counts), Spend: counts.Spend}
-	for _, u := range c.Results.ListUnlisted() {
-		_, hasBeenAdded, _ := c.ModelNamesLocked().Find(u.Name)
+	for _, u := range c.above.Results.ListUnlisted() {
+		_, hasBeenAdded, _ := c.registry.ModelNamesLocked().Find(u.Name)
 		if !hasBeenAdded {
 			v.Unlisted = append(v.Unlisted, api.UnlistedModel{Name: u.Name, Requests: u.Requests, Orgs: u.Orgs, LastAt: u.LastAt})
 		}
@@ -60,7 +53,7 @@ func (c *Service) viewRecentRequests() *api.RecentRequests {
 
 // viewRoutes returns the routes that a model's callers use.
 func (c *Service) viewRoutes(model string) (routes []api.ModelRoute) {
-	for _, use := range c.Results.ListUsedRoutes(model) {
+	for _, use := range c.above.Results.ListUsedRoutes(model) {
 		routes = append(routes, api.ModelRoute{API: use.API, TokenLimit: use.TokenLimit})
 	}
 	return routes
@@ -69,7 +62,7 @@ func (c *Service) viewRoutes(model string) (routes []api.ModelRoute) {
 // judgeFailover returns what the requests of a failover got. After a backup was restored, an earlier failover may have
 // had the same ID, so older results do not count.
 func (c *Service) judgeFailover(r *state.Record) sums.Moved {
-	return c.Results.JudgeMoved(sums.ByFailover(r.ID), r.AppliedAt.Add(-time.Second))
+	return c.above.Results.JudgeMoved(sums.ByFailover(r.ID), r.AppliedAt.Add(-time.Second))
 }
 
 // addOutcomes adds the results of an enforced failover to its view. The caller holds mu.
@@ -79,7 +72,7 @@ func (c *Service) addOutcomes(v *api.Correction, r *state.Record) {
 	}
 	moved := c.judgeFailover(r)
 	v.Outcomes = new(viewCounts(moved.Recent))
-	older := c.liveNames(func(p *Point) bool { return !p.Observes && !slices.Contains(p.Features, order.FeatureResults) })
+	older := c.liveNames(func(p *registry.Point) bool { return !p.Observes && !slices.Contains(p.Features, order.FeatureResults) })
 	isUsed := v.Hits != nil && v.Hits.Calls > 0
 	switch {
 	case moved.IsFailing:
@@ -132,7 +125,7 @@ func (c *Service) suggestAfterFailedFailover(s *state.State, r *state.Record) ap
 		return api.Step{Says: "repeat the failover with another fallback, or lift it", Action: words.ShowCorrection.On(r.ID)}
 	}
 	model := r.Scope.Models[0]
-	if !c.MayStillFail(s, model, r) && c.readProgress(r).Successes > 0 {
+	if !c.MayStillFail(s, model, r) && c.above.ReadRecoveryProgress(r.ID).Successes > 0 {
 		says := "end the failover, because " + model + " serves test requests"
 		return api.Step{Says: says, Action: words.Lift.On(r.ID).Flag("reason", "the fallback is failing")}
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -130,7 +131,7 @@ func (c *Service) findReviewDoubt(s *state.State, key state.ReviewDoubtKey, now 
 }
 
 // addReviewDoubts adds the doubts about real tool calls that a filter has missed.
-func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*Point) {
+func (c *Service) addReviewDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point) {
 	now := c.EarliestNow()
 	for _, code := range []api.DoubtCode{api.DoubtUnreviewed, api.DoubtPartialReview} {
 		doubt := c.findReviewDoubt(s, state.ReviewDoubtKey{Correction: r.ID, Code: code}, now)

@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -20,7 +21,7 @@ func TestReviewDoubts_LastAnHourAndAlertOnce(t *testing.T) {
 	s.Insert(&state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}})
 	key := state.ReviewDoubtKey{Correction: "c-1", Code: api.DoubtUnreviewed}
 	s.Alert.ReviewDoubts = map[state.ReviewDoubtKey]entry.ReviewDoubtBody{}
-	c := &Service{Core: &core.Core{}}
+	c := New(&core.Core{}, nil, registry.New(nil))
 	for _, step := range []struct {
 		minute           int
 		hasLapse, forget bool
@@ -68,7 +69,7 @@ func TestReviewDoubts_AFilterOfToolCallsIsDoubtedWhenAnAgentAvoidsTheProxy(t *te
 	filter := &correction.Filter{In: []string{correction.InToolCalls}}
 	record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}}
 	s.Insert(record)
-	c := &Service{Core: &core.Core{}}
+	c := New(&core.Core{}, nil, registry.New(nil))
 	c.Started = now
 	c.Cfg.Now = func() time.Time { return now }
 	lapses := []order.ReviewLapse{{Cause: order.LapsePrechecked, Count: 1}}
@@ -94,15 +95,15 @@ func TestHookDoubts_AnOlderPrecheckCannotReportAgentsThatAvoidTheProxy(t *testin
 		"older full hooks":    {calls, nil, false, false},
 		"a filter of prompts": {&correction.Filter{Direction: "input"}, nil, true, false},
 	} {
-		p := &Point{Gateway: "gw-1"}
+		p := &registry.Point{Gateway: "gw-1"}
 		p.Features = tc.features
 		p.Endpoints = []order.Endpoint{{Type: order.EndpointProxy}, order.NewAgentHooks(tc.precheck)}
-		c := &Service{Core: &core.Core{}}
-		c.ordered = []*Point{p}
+		c := New(&core.Core{}, nil, registry.New(nil))
+		c.registry.Add(p)
 		record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}}
 		record.Scope.All = true
 		var found Findings
-		c.addHookDoubts(state.New(), &found, record, c.ordered)
+		c.addHookDoubts(state.New(), &found, record, c.registry.Ordered())
 		if found.Has(api.DoubtOlderGateway) != tc.want {
 			t.Errorf("%s: the doubts are %+v", name, found.doubts)
 		}

@@ -2,14 +2,13 @@ package fleet
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/hitbook"
 	"andon/internal/lib/store"
@@ -45,29 +44,15 @@ func (k knownCorrections) ListUnended() (ids []string) {
 	return ids
 }
 
-// nameGroup returns a name that ephemeral gateways share if they have the same models, upstreams and endpoints, as the
-// pods of one deployment do. Other gateways belong to no group.
-func (p *Point) nameGroup(s *state.State) string {
-	if !s.Join.Credentials[p.Gateway].Ephemeral() {
-		return ""
-	}
-	settings, err := json.Marshal([]any{p.Models, p.Setup, p.Observes, p.Endpoints}, json.Deterministic(true))
-	if err != nil {
-		return ""
-	}
-	sum := sha256.Sum256(settings)
-	return hex.EncodeToString(sum[:8])
-}
-
 // hasReplaced reports whether a process of a gateway's group has ended within inheritFor.
-func (c *Service) hasReplaced(p *Point, former *hitbook.Process) bool {
-	return p.group != "" && p.group == former.Group && c.EarliestNow().Before(former.Ended.Add(inheritFor))
+func (c *Service) hasReplaced(p *registry.Point, former *hitbook.Process) bool {
+	return p.Group != "" && p.Group == former.Group && c.EarliestNow().Before(former.Ended.Add(inheritFor))
 }
 
 // countSpread returns how many sessions a gateway has seen alternate between gateways, or the higher count of a process
 // that has ended within inheritFor.
-func (c *Service) countSpread(p *Point, now time.Time) int {
-	count := p.spread
+func (c *Service) countSpread(p *registry.Point, now time.Time) int {
+	count := p.SpreadSessions
 	for i := range c.hits.Processes {
 		former := &c.hits.Processes[i]
 		if former.SpreadSessions > count && now.Before(former.Ended.Add(inheritFor)) {
@@ -78,10 +63,8 @@ func (c *Service) countSpread(p *Point, now time.Time) int {
 }
 
 // noteHits takes in the counts of a heartbeat. The caller holds mu for writing.
-func (c *Service) noteHits(s *state.State, p *Point, b *order.Beat, now time.Time) {
-	p.shadows = b.Shadows
-	p.hits = b.Hits
-	c.hits.Add(b, p.group, knownCorrections{s}, core.UTC(now))
+func (c *Service) noteHits(s *state.State, p *registry.Point, b *order.Beat, now time.Time) {
+	c.hits.Add(b, p.Group, knownCorrections{s}, core.UTC(now))
 	state.LimitEnded(s, c.hits.Totals)
 	if b.IsFinal {
 		c.saveHitsSoon()
@@ -149,7 +132,7 @@ func (c *Service) keepHitsSaved(ctx context.Context) {
 // caller holds mu for writing.
 func (c *Service) copyHits(s *state.State) hitbook.Book {
 	for _, p := range c.hits.Processes {
-		if p.Ended.IsZero() && c.Points[p.Gateway] == nil {
+		if p.Ended.IsZero() && c.registry.Points[p.Gateway] == nil {
 			c.hits.End(p.Gateway, knownCorrections{s}, core.UTC(c.Cfg.Now()))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
 )
@@ -11,8 +12,15 @@ import (
 // FindServed returns what the provider last named when a gateway asked for a configured version of a model, or nil.
 // The caller holds the core's lock.
 func (c *Service) FindServed(model, version string) *change.Sighting {
-	return c.Sightings.FindLatest(model, version)
+	return c.sightings.FindLatest(model, version)
 }
+
+// Sightings returns the versions that providers have named. The caller holds the core's lock, and does not change the
+// result.
+func (c *Service) Sightings() change.Sightings { return c.sightings }
+
+// CountSightingChanges returns how often a sighting has changed. The caller holds the core's lock.
+func (c *Service) CountSightingChanges() uint64 { return c.sightingChanges }
 
 // ServedReports has the versions in each gateway's latest heartbeat, by the gateway's name.
 type ServedReports map[string][]order.ServedVersion
@@ -20,17 +28,17 @@ type ServedReports map[string][]order.ServedVersion
 // RestoreSightings continues from the sightings of an earlier process, and from the reports that they include. Heartbeats
 // add no sightings before its first call. The caller holds the core's lock for writing.
 func (c *Service) RestoreSightings(saved change.Sightings, taken ServedReports) {
-	recent := c.Sightings
-	c.Sightings = slices.Clone(saved)
+	recent := c.sightings
+	c.sightings = slices.Clone(saved)
 	for _, seen := range recent {
-		c.Sightings.Put(seen)
+		c.sightings.Put(seen)
 	}
 	if c.hasRestoredSightings {
 		return
 	}
 	c.hasRestoredSightings = true
-	for name, p := range c.Points {
-		p.takenReports = taken[name]
+	for name := range c.registry.Points {
+		c.takenReports[name] = taken[name]
 	}
 }
 
@@ -39,43 +47,42 @@ func (c *Service) RestoreSightings(saved change.Sightings, taken ServedReports) 
 // core's lock.
 func (c *Service) ListReportsToSave() ServedReports {
 	hasMoved := map[string]bool{}
-	for _, seen := range c.Sightings {
+	for _, seen := range c.sightings {
 		if !seen.MovedAt.IsZero() {
 			hasMoved[seen.Model] = true
 		}
 	}
 	canMislead := func(report order.ServedVersion) bool { return report.Stage != "" || hasMoved[report.Model] }
 	reports := ServedReports{}
-	for name, p := range c.Points {
-		if slices.ContainsFunc(p.takenReports, canMislead) {
-			reports[name] = p.takenReports
+	for name, taken := range c.takenReports {
+		if slices.ContainsFunc(taken, canMislead) {
+			reports[name] = taken
 		}
 	}
 	return reports
 }
 
-// takeServed takes in the versions that a heartbeat reports. The caller holds the core's lock for writing.
-func (c *Service) takeServed(p *Point, reports []order.ServedVersion, now time.Time) {
-	p.Served = reports[:min(len(reports), order.MaxServedVersions)]
+// takeServed takes in the versions that a gateway has just reported. The caller holds the core's lock for writing.
+func (c *Service) takeServed(p *registry.Point, now time.Time) {
 	if !c.hasRestoredSightings { // The gateway repeats its reports, so they can wait for RestoreSightings.
 		return
 	}
-	for _, report := range change.SelectFresh(p.takenReports, p.Served) {
-		if p.fillConfigured(&report) && c.Sightings.Add(report, now) {
-			c.SightingChanges++
+	for _, report := range change.SelectFresh(c.takenReports[p.Gateway], p.Served) {
+		if fillConfigured(p, &report) && c.sightings.Add(report, now) {
+			c.sightingChanges++
 		}
 	}
-	p.takenReports = p.Served
+	c.takenReports[p.Gateway] = p.Served
 }
 
 // fillConfigured adds the configured version to the report of an older gateway. It returns false if the requested
 // name does not show which version that is.
-func (p *Point) fillConfigured(report *order.ServedVersion) bool {
-	i := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == report.Model })
+func fillConfigured(p *registry.Point, report *order.ServedVersion) bool {
+	i := slices.IndexFunc(p.Names(), func(m order.ModelNames) bool { return m.Name == report.Model })
 	if report.Configured != "" || i < 0 {
 		return i >= 0
 	}
-	m := &p.names[i]
+	m := &p.Names()[i]
 	if version := m.Versions[report.Requested]; version != "" {
 		report.Configured = version
 		return true

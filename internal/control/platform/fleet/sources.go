@@ -34,7 +34,7 @@ func (c *Service) ListStoppedModels(s *state.State, r *state.Record) []string {
 	if r.Kind != correction.Stop || r.Level() < 2 || !stopsAllCallers(s, r, c.EarliestNow()) || r.Status(c.EarliestNow()).Phase != api.PhaseEnforced {
 		return nil
 	}
-	models := c.ModelNamesLocked().Models
+	models := c.registry.ModelNamesLocked().Models
 	return slicesx.Filter(slices.Sorted(maps.Keys(models)), func(name string) bool {
 		if r.CoversOnlyNamedEntries() {
 			return slices.Contains(r.Scope.Models, name)
@@ -116,9 +116,7 @@ func (c *Service) AddSourceRows(s *state.State, v *api.Verified, r *state.Record
 		return row
 	})
 	v.Points = slices.Insert(v.Points, 0, rows...)
-	if c.UsageSources != nil {
-		v.Points = append(v.Points, c.UsageSources.ListConfirmations(s, r)...)
-	}
+	v.Points = append(v.Points, c.above.UsageSources.ListConfirmations(s, r)...)
 }
 
 // suggestAfterBypass returns what to do about a stop that is bypassed.

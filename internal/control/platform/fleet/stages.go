@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/paged"
@@ -18,65 +18,8 @@ import (
 // baselineTime bounds the wait for the answers about recorded calls.
 const baselineTime = 2 * time.Second
 
-// noteStages applies the stages of a heartbeat. The caller holds mu.
-func (p *Point) noteStages(b *order.Beat) {
-	p.Stages = nil
-	if len(b.Stages) == 0 || len(b.Stages) > order.MaxStages {
-		return
-	}
-	p.Stages = make(map[string]order.Stage, len(b.Stages))
-	for name, report := range b.Stages {
-		if report.Waiting == nil { // An older gateway does not say, but only a lease makes it open a stage.
-			report.Waiting = new(b.Stale && !report.Closed)
-		}
-		p.Stages[name] = report
-	}
-}
-
-// reported returns those of some stages that the gateway's last heartbeat has. The caller holds mu.
-func (p *Point) reported(stages *[]string) []string {
-	if stages == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(*stages), func(name string) bool {
-		_, has := p.Stages[name]
-		return !has
-	})
-}
-
-// ListWithheldStages returns the stages of a correction whose callers the gateway may still restrict. why completes a
-// sentence that begins with the gateway, and is "" if there are none. The caller holds mu.
-func (p *Point) ListWithheldStages(r *state.Record) (names []string, why string) {
-	for i := range r.Returned {
-		if reason := p.explainWithheld(&r.Returned[i], r.Revision); reason != "" {
-			names = append(names, r.Returned[i].Stage)
-			why = reason
-		}
-	}
-	return names, why
-}
-
-// explainWithheld says why the gateway may not obey a clause of a correction with this revision, or returns "".
-func (p *Point) explainWithheld(cl *correction.Clause, revision uint64) string {
-	report, hasReported := p.Stages[cl.Stage]
-	hasPolicy := p.Revision >= revision
-	switch {
-	case !p.KnowsStages():
-		return "is too old to restore access in stages"
-	case p.cannotJudge(cl):
-		return "is too old to check responses with an eval's judge"
-	case cl.Proven && (hasPolicy || p.Seen.IsZero()): // A stage that has passed needs no control plane.
-		return ""
-	case report.Closed:
-		return "closed the restoration stage after losing contact with the control plane"
-	case report.IsWaiting(), !hasReported && (!hasPolicy || p.selfStale):
-		return "has not confirmed that it opened the restoration stage"
-	}
-	return ""
-}
-
 // stageNotice says that a restoration waits for the gateway to open its stage, or returns "". The caller holds mu.
-func stageNotice(s *state.State, p *Point) string {
+func stageNotice(s *state.State, p *registry.Point) string {
 	if len(p.Stages) == 0 {
 		return ""
 	}
@@ -87,24 +30,6 @@ func stageNotice(s *state.State, p *Point) string {
 		}
 	}
 	return ""
-}
-
-// KnowsStages reports whether the gateway obeys correction.Clause. The caller holds mu.
-func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correction.NeedsReturned) }
-
-// KnowsJudges reports whether the gateway checks a stage's responses with the judges of evals. The caller holds mu.
-func (p *Point) KnowsJudges() bool {
-	return slices.Contains(p.Features, correction.NeedsReturnedJudges)
-}
-
-func (p *Point) cannotJudge(cl *correction.Clause) bool {
-	return len(cl.Judges) > 0 && !cl.Proven && !p.KnowsJudges()
-}
-
-// IsTooOldForStage reports whether the gateway keeps restricting the callers of a correction's newest stage because of
-// its release. The caller holds mu.
-func (p *Point) IsTooOldForStage(r *state.Record) bool {
-	return !p.KnowsStages() || len(r.Returned) > 0 && p.cannotJudge(&r.Returned[len(r.Returned)-1])
 }
 
 // NeedsStages reports whether a correction may only be lifted in one step on explicit request: by the plan in
@@ -129,20 +54,20 @@ func Lapses(s *state.State, r *state.Record) bool {
 // Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.
 // Served, Errors and Latency are set. The caller holds no lock.
 func (c *Service) Baseline(ctx context.Context, models []string, from, until time.Time) (sum order.StageCounts, gaps []api.MissingRecord, err error) {
-	question := Question{
+	question := registry.Question{
 		Subject: order.SubjectTraffic,
 		Body:    order.TrafficAsk{Baseline: &order.BaselineAsk{Models: models, From: from, Until: until}},
 		Within:  baselineTime,
-		Period:  Period{Since: from, Until: until},
+		Period:  registry.Period{Since: from, Until: until},
 	}
-	answers, err := Ask(ctx, c, question, func(_ string, a *order.Traffic) Extent {
+	answers, err := registry.Ask(ctx, c.registry, question, func(_ string, a *order.Traffic) registry.Extent {
 		switch {
 		case a.Baseline != nil:
 			sum.Add(a.Baseline)
 		case a.Why == "":
-			return Extent{Kind: api.GapTooOld, Why: whyTooOld}
+			return registry.Extent{Kind: api.GapTooOld, Why: registry.WhyTooOld}
 		}
-		return Extent{Why: a.Why}
+		return registry.Extent{Why: a.Why}
 	})
 	return sum, answers.Gaps, err
 }
@@ -185,4 +110,12 @@ func ContainmentOf(s *state.State, correction string) string {
 		}
 	}
 	return ""
+}
+
+// selectReportedStages returns those of some stages that the gateway's last heartbeat has. The caller holds mu.
+func selectReportedStages(p *registry.Point, stages []string) []string {
+	return slices.DeleteFunc(slices.Clone(stages), func(name string) bool {
+		_, isReported := p.Stages[name]
+		return !isReported
+	})
 }

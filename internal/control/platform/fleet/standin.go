@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 )
 
@@ -15,7 +16,7 @@ import (
 func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning) {
 	needing := core.WithNeeds(*cor)
 	names := map[string][]string{} // gateways by what they enforce beyond it
-	for _, p := range c.Live() {
+	for _, p := range c.registry.Live() {
 		if _, beyond := correction.StandIn(&needing, p.Features); beyond != nil {
 			what := strings.Join(beyond, ", and ")
 			names[what] = append(names[what], p.Gateway)
@@ -52,7 +53,7 @@ func (c *Service) ListUseWarnings(name string) []api.Warning {
 
 // StageWarnings names the live gateways that do not follow stages. The caller holds mu.
 func (c *Service) StageWarnings() []api.Warning {
-	names := c.liveNames(func(p *Point) bool { return !p.KnowsStages() })
+	names := c.liveNames(func(p *registry.Point) bool { return !p.KnowsStages() })
 	if names == "" {
 		return nil
 	}

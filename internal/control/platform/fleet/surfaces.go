@@ -10,7 +10,7 @@ import (
 // ObserveSurfaces returns the surfaces that gateways and valid API keys have. The caller holds mu.
 func (c *Service) ObserveSurfaces(s *state.State) *plan.SurfaceUse {
 	use := &plan.SurfaceUse{Gateways: map[string]string{}}
-	for name, p := range c.Points {
+	for name, p := range c.registry.Points {
 		use.Gateways[name] = ""
 		if p.Knows != nil {
 			use.Gateways[name] = p.Knows.Surface

@@ -17,9 +17,9 @@ type priceList map[string]*order.ModelNames
 func (c *Service) NewTariffFinder() func(name, derivative, version string) spend.Tariff {
 	prices := priceList{}
 	c.View(func(*state.State) {
-		for _, p := range c.ordered {
-			for i := range p.names {
-				prices.addModel(&p.names[i])
+		for _, p := range c.registry.Ordered() {
+			for i := range p.Names() {
+				prices.addModel(&p.Names()[i])
 			}
 		}
 	})

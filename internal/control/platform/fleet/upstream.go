@@ -65,7 +65,7 @@ func (c *Service) surveyOutages(s *state.State, op *state.Operator, name string,
 
 // listModelsAt returns the models of an upstream, sorted.
 func (c *Service) listModelsAt(upstream string) []string {
-	models := c.ModelNamesLocked().Models
+	models := c.registry.ModelNamesLocked().Models
 	return slicesx.Filter(slices.Sorted(maps.Keys(models)), func(name string) bool {
 		return upstream != "" && models[name].Upstream == upstream
 	})
@@ -77,7 +77,7 @@ func (c *Service) addUnmovedModel(s *state.State, u *Upstream, model string) {
 	if len(u.Outages) > 0 { // Successes in the first second may have preceded the first failure.
 		since = timex.Later(since, u.Outages[0].Figures.From.Add(time.Second))
 	}
-	health := c.Results.JudgeHealth(model, since)
+	health := c.above.Results.JudgeHealth(model, since)
 	record := u.FindOutage(model)
 	switch {
 	case health == sums.Serving:
@@ -95,7 +95,7 @@ func (c *Service) addUnmovedModel(s *state.State, u *Upstream, model string) {
 // isRescued reports whether the gateways' own failover serves the callers of a model.
 func (c *Service) isRescued(s *state.State, model string, since time.Time) bool {
 	v := &api.Outage{Model: model, Since: since}
-	if fallback := c.ModelNamesLocked().Models[model].Fallback; !c.isFailing(s, fallback) {
+	if fallback := c.registry.ModelNamesLocked().Models[model].Fallback; !c.isFailing(s, fallback) {
 		v.Fallbacks = []string{fallback}
 	}
 	return c.describeAutomaticFailover(s, v)
@@ -108,7 +108,7 @@ func (c *Service) addMovedModel(s *state.State, u *Upstream, model string, failo
 		u.Back = append(u.Back, s.Recoveries[model])
 		return
 	}
-	progress := c.readProgress(failover)
+	progress := c.above.ReadRecoveryProgress(failover.ID)
 	_, err := c.FindChecker(s, ModelCheck{Model: model, IsRecovery: true})
 	u.isTesting = u.isTesting || err == nil && progress.Obstacle == "" && progress.LastStatus == 0
 }
@@ -183,7 +183,7 @@ func (c *Service) AwaitsReports(s *state.State, began outage.Began, complete tim
 	}
 	u := c.surveyOutages(s, nil, began.Provider, []outage.Record{{Began: began}})
 	return slices.ContainsFunc(u.ListModelsToMove(), func(model string) bool {
-		return model != began.Model && c.Results.JudgeHealth(model, start.Add(-outage.ReportPeriod)) == sums.Serving
+		return model != began.Model && c.above.Results.JudgeHealth(model, start.Add(-outage.ReportPeriod)) == sums.Serving
 	})
 }
 

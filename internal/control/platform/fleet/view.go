@@ -32,7 +32,7 @@ func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Recor
 	}
 	v.Exercise = s.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
-	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
+	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.above.CountDisplaced(r.ID)
 	v.Ratification = c.RatificationOf(s, r, c.EarliestNow())
 	v.DecideBy, v.DecideIn = decideBy(s, r)
 	if with := Leads(s, r); with != r {
@@ -127,7 +127,7 @@ func (c *Service) viewInDetail(s *state.State, op *state.Operator, id string) (a
 		addCut(v.First, c.firstEffect(s, s.Correction(id)))
 	}
 	if v.Verified != nil && len(v.Verified.Points) >= listedPoints || len(v.Effect.Points) == 0 {
-		v.Verified = c.Probes.Verified(s, r, v.Incident, math.MaxInt)
+		v.Verified = c.above.Probes.Verified(s, r, v.Incident, math.MaxInt)
 	}
 	if s.HiddenFrom(op, id) { // Warnings and the verdict may be new.
 		concealView(&v)
@@ -204,7 +204,7 @@ func (c *Service) viewRatification(s *state.State, of *state.Record, now time.Ti
 	case r.Share == nil && !of.EndRecorded() && now.Sub(of.Since()) < measuring:
 		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
 		if least.Approvals < r.Approvals {
-			gaps := c.ListStoredLosses(s, c.findKeptPeriodLocked())
+			gaps := c.registry.ListStoredLosses(s, c.registry.FindKeptPeriodLocked())
 			v.ShareGap = recordgap.Summarize(slicesx.Filter(gaps, func(gap api.MissingRecord) bool { return gap.Kind.IsLoss() }))
 			v.Provisional = v.ShareGap == ""
 		}
@@ -250,7 +250,7 @@ func (c *Service) ViewWith(s *state.State, op *state.Operator, r *state.Record, 
 		v.Ratification.CanAnswer, _ = operators.Names()
 		v.Ratification.YourWord = act.Explain(whyNot(op))
 	}
-	v.Verified = c.Probes.Verified(s, r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
+	v.Verified = c.above.Probes.Verified(s, r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
 	v.Assessment = c.assessWith(s, r, v.Verified)
 	c.addOutcomes(&v, r)
 	if s.HiddenFrom(op, r.ID) {

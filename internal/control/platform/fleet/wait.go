@@ -10,12 +10,13 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 )
 
 // Awaits returns why a gateway does not enforce a correction although it has the order: it
 // has not loaded a list yet. "" means that it does. The caller holds mu.
-func (c *Service) Awaits(s *state.State, p *Point, cor *correction.Correction) string {
+func (c *Service) Awaits(s *state.State, p *registry.Point, cor *correction.Correction) string {
 	for _, name := range state.ListNames(cor) {
 		switch h, told := p.Lists[name]; {
 		case !told:
@@ -33,7 +34,7 @@ func mayWait(r *state.Record) bool {
 }
 
 // awaitsAny reports whether Awaits applies to any of these corrections.
-func (c *Service) awaitsAny(s *state.State, p *Point, ids []string) bool {
+func (c *Service) awaitsAny(s *state.State, p *registry.Point, ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool {
 		r := s.Correction(id)
 		return r != nil && !r.EndRecorded() && c.Awaits(s, p, &r.Correction) != ""
@@ -85,9 +86,9 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 func (c *Service) enforcedEverywhere(revision uint64, lists []*state.ListRecord, naming []*correction.Correction) bool {
 	return core.Read(c.Core, func(s *state.State) bool {
 		now := c.Cfg.Now()
-		live := c.Live()
+		live := c.registry.Live()
 		for _, p := range live {
-			if p.Revision < revision || p.State(now, s.Revision) == PointRefused {
+			if p.Revision < revision || p.State(now, s.Revision) == registry.PointRefused {
 				return false
 			}
 			for _, l := range lists {

@@ -34,7 +34,7 @@ var conditions = map[string]func(*pair){
 
 // question is a call of the API that makes the control plane ask gateways.
 type question struct {
-	askers string // the functions that build its fleet.Question, as package.function
+	askers string // the functions that build its registry.Question, as package.function
 	call   string // REQUEST-1 and REQUEST-2 stand for the requests of gw-1 and gw-2.
 	gapsIn string // the members that name gaps, at any depth; errors and the header of exports count too
 
@@ -74,10 +74,10 @@ var unreported = map[string]string{
 	"preview.addHit":               "It only adds recipients to those of the table of usage, and passes its gaps on to the notice.",
 	"preview.askAboutScripts":      "It looks for doubts, and an incomplete round clears none.",
 	"preview.findOlderWithScripts": "A gateway that does not answer keeps its earlier result.",
-	"fleet.ListLosses":             "It asks nobody, and only returns gaps.",
-	"fleet.ListStoredLosses":       "It asks nobody, and only returns gaps.",
+	"registry.ListLosses":          "It asks nobody, and only returns gaps.",
+	"registry.ListStoredLosses":    "It asks nobody, and only returns gaps.",
 	"requeststore.askForBatch":     "A gateway that does not answer keeps its position, and is asked again.",
-	"fleet.Ping":                   "It only asks who responds.",
+	"registry.Ping":                "It only asks who responds.",
 	"appeals.mayGatewayReturn":     "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
 	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",
 	"namedlist.namesOf":            "A pseudonym that no gateway names is reported as unnamed, whatever the reason.",
@@ -146,7 +146,7 @@ func TestQuestions_NoneIsLeftOut(t *testing.T) {
 	}
 }
 
-// findAskers returns the functions of the control plane that build a fleet.Question.
+// findAskers returns the functions of the control plane that build a registry.Question.
 func findAskers() (names []string) {
 	sources := os.DirFS("../..")
 	require(0, fs.WalkDir(sources, ".", func(name string, _ fs.DirEntry, err error) error {
@@ -165,7 +165,7 @@ func findAskers() (names []string) {
 	return names
 }
 
-// buildsQuestion reports whether a function of a package has a literal of fleet.Question.
+// buildsQuestion reports whether a function of a package has a literal of registry.Question.
 func buildsQuestion(packageName string, function *ast.FuncDecl) bool {
 	for node := range ast.Preorder(function) {
 		literal, ok := node.(*ast.CompositeLit)
@@ -173,7 +173,7 @@ func buildsQuestion(packageName string, function *ast.FuncDecl) bool {
 			continue
 		}
 		name := types.ExprString(literal.Type)
-		if name == "fleet.Question" || name == "Question" && packageName == "fleet" {
+		if name == "registry.Question" || name == "Question" && packageName == "registry" {
 			return true
 		}
 	}

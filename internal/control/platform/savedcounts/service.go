@@ -13,13 +13,14 @@ import (
 	"errors"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/execution/reviewed"
@@ -37,7 +38,7 @@ const (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
+	registry *registry.Service
 
 	storing  sync.Mutex // held while the file is written; taken before mu
 	size     int        // of the file when it was last rewritten; 0: there is no file
@@ -47,12 +48,13 @@ type Service struct {
 	mu   sync.Mutex // no lock of Core is taken while it is held
 	book *counts.Book
 
+	losses   atomic.Pointer[[]counts.Loss] // a copy of the book's
 	sessions reviewedSessions
 }
 
 // New returns the service, with the stored counts read.
-func New(c *core.Core, gateways *fleet.Service) *Service {
-	s := &Service{Core: c, fleet: gateways}
+func New(c *core.Core, registry *registry.Service) *Service {
+	s := &Service{Core: c, registry: registry}
 	s.loadReviewed()
 	var data []byte
 	var err error
@@ -125,7 +127,7 @@ func (c *Service) observeGateways() (limited bool) {
 		for _, r := range s.Unended {
 			limited = limited || r.Kind == correction.Rate && time.Duration(r.Params.Window) >= counts.MinWindow || counts.CapsSessions(&r.Correction)
 		}
-		for _, p := range c.fleet.Live() {
+		for _, p := range c.registry.Live() {
 			if !p.Seen.IsZero() {
 				running = append(running, counts.Process{Name: p.Gateway, Boot: p.Boot(), Seen: p.Seen})
 			}
@@ -140,8 +142,16 @@ func (c *Service) observeGateways() (limited bool) {
 	c.book.Observe(running, now)
 	losses := c.book.ListLosses()
 	c.mu.Unlock()
-	c.fleet.LostCounts.Store(&losses)
+	c.losses.Store(&losses)
 	return limited
+}
+
+// ListLostCounts returns why limits lack counts, latest first. It takes no lock, so that a verdict never waits for one.
+func (c *Service) ListLostCounts() []counts.Loss {
+	if losses := c.losses.Load(); losses != nil {
+		return *losses
+	}
+	return nil
 }
 
 // tidy deletes the counts that no limit needs any more.

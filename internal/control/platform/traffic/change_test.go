@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
 func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
 	t.Parallel()
 	for _, ask := range []order.RequestsAsk{{Version: "v2", Limit: 5}, {Change: &order.ChangeFilter{}, Limit: 5}} {
-		var older fleet.Extent
+		var older registry.Extent
 		m, err := gatherPage(ask, 2, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
 			older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
 			add(&order.Requests{Total: 7, Change: &order.ChangeCounts{Uncertain: 1}})
@@ -26,7 +26,7 @@ func TestGatherPage_NamesAGatewayThatIgnoresTheChange(t *testing.T) {
 func TestGatherPage_AddsUpUncheckedResponses(t *testing.T) {
 	t.Parallel()
 	ask := order.RequestsAsk{Declined: true, Limit: 5}
-	var older fleet.Extent
+	var older registry.Extent
 	m, err := gatherPage(ask, 3, func(_ *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
 		older = acceptAnswer(&ask, &order.Requests{Total: 400}, add)
 		acceptAnswer(&ask, &order.Requests{Total: 7, Unchecked: new(int64(2))}, add)

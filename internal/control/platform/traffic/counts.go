@@ -10,7 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/ops"
 	"andon/order"
@@ -98,14 +98,14 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
 	by := map[string]*order.ModelTraffic{}
 	countedSince := order.Cutoffs{}
-	question := fleet.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Needs: fleet.KnowsRequests, Period: fleet.Period{Since: ask.Since}}
-	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *order.Traffic) fleet.Extent {
+	question := registry.Question{Subject: order.SubjectTraffic, Body: ask, Within: countTime, Needs: registry.KnowsRequests, Period: registry.Period{Since: ask.Since}}
+	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Traffic) registry.Extent {
 		v.Lost += a.Lost
 		addCounts(by, a.Models, ask.Slots)
 		if a.Why == "" {
 			countedSince[gateway] = a.Since
 		}
-		return fleet.Extent{Why: a.Why, Since: a.Since, IsDeleted: a.Deleted}
+		return registry.Extent{Why: a.Why, Since: a.Since, IsDeleted: a.Deleted}
 	})
 	if err != nil {
 		return nil, err
@@ -149,10 +149,10 @@ func addCounts(by map[string]*order.ModelTraffic, models []order.ModelTraffic, s
 // fillCounts returns ClickHouse's counts of the requests that no gateway has counted, and the gaps that remain.
 // countedSince has the start of each answering gateway's own counts.
 func (c *Service) fillCounts(ctx context.Context, ask *order.TrafficAsk, countedSince order.Cutoffs, gaps []api.MissingRecord) ([]order.ModelTraffic, []api.MissingRecord) {
-	delivered := c.fleet.SplitRecords().Cutoffs
+	delivered := c.registry.SplitRecords().Cutoffs
 	stored, err := c.countInStore(ctx, ask, countedSince)
 	if err != nil {
-		return nil, addStoreGap(gaps, fleet.NewStoreGap(err))
+		return nil, addStoreGap(gaps, registry.NewStoreGap(err))
 	}
 	var extent order.Requests
 	c.setStoreExtent(&extent)
@@ -164,7 +164,7 @@ func (c *Service) fillCounts(ctx context.Context, ask *order.TrafficAsk, counted
 		}
 	}
 	c.View(func(s *state.State) {
-		remaining = append(remaining, c.fleet.ListStoredLosses(s, fleet.Period{Since: ask.Since})...)
+		remaining = append(remaining, c.registry.ListStoredLosses(s, registry.Period{Since: ask.Since})...)
 	})
-	return stored, fleet.MergeGaps(remaining)
+	return stored, registry.MergeGaps(remaining)
 }

@@ -13,7 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/order"
@@ -117,7 +117,7 @@ type export struct {
 	ask  order.RequestsAsk // Export has the gateways that have more.
 	gaps []api.MissingRecord
 
-	split  *fleet.Split       // nil: only gateways answer
+	split  *registry.Split    // nil: only gateways answer
 	stored *order.ExportPlace // where ClickHouse's part continues; nil after its last page
 
 	progress   api.ExportProgress
@@ -156,12 +156,12 @@ func (x *export) readRound(ctx context.Context) (page []order.RecordedRequest, e
 
 // chooseGateways decides which gateways the export asks, and notes the gaps that are known without asking.
 func (x *export) chooseGateways() {
-	question := fleet.Question{Needs: fleet.KnowsRequests, Split: x.split}
+	question := registry.Question{Needs: registry.KnowsRequests, Split: x.split}
 	if x.split != nil {
 		question.Period = x.findPeriod(recordQuery{ask: &x.ask, split: x.split})
 	}
-	sources, gaps := x.fleet.ListAskable(question)
-	x.gaps = fleet.MergeGaps(slices.Concat(x.gaps, gaps))
+	sources, gaps := x.registry.ListAskable(question)
+	x.gaps = registry.MergeGaps(slices.Concat(x.gaps, gaps))
 	x.ask.Export = map[string]order.ExportPlace{}
 	for _, name := range sources {
 		x.ask.Export[name] = order.ExportPlace{}
@@ -174,9 +174,9 @@ func (x *export) readStoredPage(ctx context.Context) []order.RecordedRequest {
 	a, err := x.exportFromStore(ctx, x.ask, x.split, *x.stored)
 	if err != nil {
 		x.stored = nil
-		gap := fleet.NewStoreGap(err)
+		gap := registry.NewStoreGap(err)
 		gap.Since = x.progress.Reached
-		x.gaps = fleet.MergeGaps(slices.Concat([]api.MissingRecord{gap}, x.gaps))
+		x.gaps = registry.MergeGaps(slices.Concat([]api.MissingRecord{gap}, x.gaps))
 		if isFirst {
 			x.split = nil
 		}
@@ -213,7 +213,7 @@ func (x *export) readGatewayPages(ctx context.Context) (page []order.RecordedReq
 		gaps = slices.DeleteFunc(gaps, func(gap api.MissingRecord) bool { return !slices.Contains(waiting, gap.Gateway) })
 	}
 	x.hasBegun = true
-	x.gaps = fleet.MergeGaps(slices.Concat(x.gaps, gaps))
+	x.gaps = registry.MergeGaps(slices.Concat(x.gaps, gaps))
 	x.ask.Export = next
 	if len(reached) > 0 {
 		x.progress.Reached = slices.MinFunc(reached, time.Time.Compare)
@@ -232,8 +232,8 @@ func (c *Service) mayLackEarlierRequests(gateway string, recordsSince time.Time)
 }
 
 // findExportExtent returns what a gateway lacks, by a page of its export.
-func findExportExtent(ask *order.RequestsAsk, a *order.Requests) fleet.Extent {
-	extent := fleet.Extent{Since: a.Since}
+func findExportExtent(ask *order.RequestsAsk, a *order.Requests) registry.Extent {
+	extent := registry.Extent{Since: a.Since}
 	switch {
 	case a.Deleted && !ask.Start().IsZero() && a.Since.After(ask.Start()):
 		extent.Kind = api.GapNotKept

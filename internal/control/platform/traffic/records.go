@@ -11,7 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -44,7 +44,7 @@ type recordQuery struct {
 	// isPatient gives ClickHouse periodBudget, because an operator has named a period and no budget.
 	isPatient bool
 
-	split *fleet.Split // It is set when ClickHouse has answered for its part.
+	split *registry.Split // It is set when ClickHouse has answered for its part.
 }
 
 // readRecords answers a question from ClickHouse, if it is configured, and from the gateways. It passes each part of
@@ -62,7 +62,7 @@ func (c *Service) readRecords(ctx context.Context, q recordQuery, add func(*orde
 // storedPart is what ClickHouse has answered. If it has failed, only gaps is set.
 type storedPart struct {
 	answer *order.Requests
-	split  *fleet.Split
+	split  *registry.Split
 	gaps   []api.MissingRecord
 }
 
@@ -71,7 +71,7 @@ func (c *Service) askStore(ctx context.Context, q recordQuery) storedPart {
 	split, gaps := c.splitRecords(q.ask)
 	answer, err := c.searchStore(ctx, q, split)
 	if err != nil {
-		return storedPart{gaps: []api.MissingRecord{fleet.NewStoreGap(err)}}
+		return storedPart{gaps: []api.MissingRecord{registry.NewStoreGap(err)}}
 	}
 	return storedPart{answer: answer, split: split, gaps: append(gaps, listStoreGaps(answer, c.findStart(q))...)}
 }
@@ -83,7 +83,7 @@ func (c *Service) completeAnswer(ctx context.Context, q recordQuery, stored stor
 	}
 	q.split = stored.split
 	gaps, err := c.askGateways(ctx, q, add)
-	return fleet.MergeGaps(append(gaps, stored.gaps...)), err
+	return registry.MergeGaps(append(gaps, stored.gaps...)), err
 }
 
 // readSummary is readRecords for a question with little time. In that time, many gateways can read more from their
@@ -113,7 +113,7 @@ func (c *Service) readSummary(ctx context.Context, q recordQuery, add func(*orde
 // addStoreGap adds the reason why ClickHouse has not filled the gateways' gaps. It matters only until they end.
 func addStoreGap(gaps []api.MissingRecord, failure api.MissingRecord) []api.MissingRecord {
 	failure.Until = findLatestEnd(gaps)
-	return fleet.MergeGaps(append(gaps, failure))
+	return registry.MergeGaps(append(gaps, failure))
 }
 
 // findLatestEnd returns the latest end of those gaps that have one, or the zero time.
@@ -130,16 +130,16 @@ func (c *Service) findStart(q recordQuery) time.Time {
 }
 
 // findPeriod returns the period whose gaps matter to a question.
-func (c *Service) findPeriod(q recordQuery) fleet.Period {
-	period := fleet.Period{Since: c.findStart(q), Until: q.ask.Until}
+func (c *Service) findPeriod(q recordQuery) registry.Period {
+	period := registry.Period{Since: c.findStart(q), Until: q.ask.Until}
 	switch {
 	case !period.Since.IsZero():
 	case q.split != nil:
-		period.Since = timex.Later(c.fleet.FindStoredPeriod().Since, c.store.DeletedBefore())
+		period.Since = timex.Later(c.registry.FindStoredPeriod().Since, c.store.DeletedBefore())
 	case q.ask.Export != nil:
-		period.Since = fleet.AllTime
+		period.Since = registry.AllTime
 	default:
-		period.Since = c.fleet.FindKeptPeriod().Since
+		period.Since = c.registry.FindKeptPeriod().Since
 	}
 	return period
 }
@@ -151,16 +151,16 @@ func (c *Service) askGateways(ctx context.Context, q recordQuery, add func(*orde
 	if q.split != nil {
 		ask.Cutoffs = q.split.Cutoffs
 	}
-	question := fleet.Question{
+	question := registry.Question{
 		Subject: order.SubjectRequests,
 		Body:    &ask,
 		Within:  max(cmp.Or(q.within, requestsTime), time.Duration(ask.BudgetMS)*time.Millisecond+answerTime),
-		Needs:   fleet.KnowsRequests,
+		Needs:   registry.KnowsRequests,
 		Only:    q.only,
 		Period:  c.findPeriod(q),
 		Split:   q.split,
 	}
-	read := func(gateway string, a *order.Requests) fleet.Extent {
+	read := func(gateway string, a *order.Requests) registry.Extent {
 		cutoff := ask.Cutoffs[gateway]
 		if ask.Export != nil && cutoff.IsZero() && c.mayLackEarlierRequests(gateway, a.Since) {
 			a.Deleted = true // A gateway knows only what it has deleted, and an older one does not report even that.
@@ -176,10 +176,10 @@ func (c *Service) askGateways(ctx context.Context, q recordQuery, add func(*orde
 		return extent
 	}
 	if !q.isBrief {
-		answers, err := fleet.Ask(ctx, c.fleet, question, read)
+		answers, err := registry.Ask(ctx, c.registry, question, read)
 		return answers.Gaps, err
 	}
-	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *withoutCallers) fleet.Extent {
+	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *withoutCallers) registry.Extent {
 		a.Distinct = 0
 		return read(gateway, &a.Requests)
 	})
@@ -197,7 +197,7 @@ func clearExtent(a *order.Requests) {
 // listSources returns the gateways whose records can be read now, and why the others' cannot. Unless since is zero,
 // that includes the gateways that have left since then.
 func (c *Service) listSources(since time.Time) ([]string, []api.MissingRecord) {
-	return c.fleet.ListAskable(fleet.Question{Needs: fleet.KnowsRequests, Period: fleet.Period{Since: since}})
+	return c.registry.ListAskable(registry.Question{Needs: registry.KnowsRequests, Period: registry.Period{Since: since}})
 }
 
 // findCreation returns when a correction was created, or the zero time if there is none with that ID.
@@ -211,11 +211,11 @@ func (c *Service) findCreation(id string) time.Time {
 }
 
 // acceptAnswer passes a gateway's answer to add if it fits the question, and returns what it lacks.
-func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Requests)) fleet.Extent {
+func acceptAnswer(ask *order.RequestsAsk, a *order.Requests, add func(*order.Requests)) registry.Extent {
 	if a.Why != "" {
-		return fleet.Extent{Why: a.Why}
+		return registry.Extent{Why: a.Why}
 	}
-	extent := fleet.Extent{Since: a.Since}
+	extent := registry.Extent{Since: a.Since}
 	if lack := findUnsupported(ask, a); lack != "" {
 		extent.Kind = api.GapTooOld
 		extent.Why = "the gateway runs an older version of Andon that " + lack

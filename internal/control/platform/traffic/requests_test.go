@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/order"
 )
 
@@ -76,7 +76,7 @@ func TestOnlyCompleteCountsAreKeptLonger(t *testing.T) {
 
 func TestGatherPage_DiscardsGatewaysThatIgnoreTheTraceID(t *testing.T) {
 	t.Parallel()
-	var older fleet.Extent
+	var older registry.Extent
 	m, err := gatherPage(order.RequestsAsk{TraceID: "0a", Limit: 10}, 2, func(q *order.RequestsAsk, add func(*order.Requests)) ([]api.MissingRecord, error) {
 		add(&order.Requests{Gateway: "gw-1", TraceID: q.TraceID, Total: 1, Requests: []order.RecordedRequest{{ID: "traced"}}})
 		older = acceptAnswer(q, &order.Requests{Gateway: "gw-2", Total: 1, Requests: []order.RecordedRequest{{ID: "unrelated"}}}, add)

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/requeststore"
 	"andon/order"
 )
@@ -18,16 +19,17 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet  *fleet.Service
-	store  *requeststore.Service
-	recent cache[order.TrafficAsk, api.Traffic]
-	listed cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
-	summed cache[string, Usage]           // by the question to the gateways
+	fleet    *fleet.Service
+	registry *registry.Service
+	store    *requeststore.Service
+	recent   cache[order.TrafficAsk, api.Traffic]
+	listed   cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
+	summed   cache[string, Usage]           // by the question to the gateways
 }
 
 // New returns the service. store may be nil.
-func New(c *core.Core, fleet *fleet.Service, store *requeststore.Service) *Service {
-	return &Service{Core: c, fleet: fleet, store: store}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, store *requeststore.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, store: store}
 }
 
 // Module returns the package's routes.

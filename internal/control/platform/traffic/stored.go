@@ -9,7 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/record"
 	"andon/internal/domain/record/warehouse"
@@ -38,10 +38,10 @@ func (c *Service) UsesClickHouse() bool { return c.store.IsOn() }
 func isSummary(ask *order.RequestsAsk) bool { return ask.BudgetMS < defaultBudgetMS }
 
 // splitRecords decides which records ClickHouse answers for, and returns a gap if it cannot search some of them.
-func (c *Service) splitRecords(ask *order.RequestsAsk) (*fleet.Split, []api.MissingRecord) {
-	split := c.fleet.SplitRecords()
+func (c *Service) splitRecords(ask *order.RequestsAsk) (*registry.Split, []api.MissingRecord) {
+	split := c.registry.SplitRecords()
 	_, isName := c.findUser(ask.Who)
-	if !isName || !c.fleet.ExcludeOtherKeys(split) {
+	if !isName || !c.registry.ExcludeOtherKeys(split) {
 		return split, nil
 	}
 	const why = "the control plane lacks the key of some gateways' pseudonyms, so search by the user's pseudonym instead of the name"
@@ -102,7 +102,7 @@ func (c *Service) classifyPrompts(ctx context.Context, change *order.ChangeFilte
 }
 
 // searchStore searches ClickHouse within the time that a question allows.
-func (c *Service) searchStore(ctx context.Context, q recordQuery, split *fleet.Split) (*order.Requests, error) {
+func (c *Service) searchStore(ctx context.Context, q recordQuery, split *registry.Split) (*order.Requests, error) {
 	ask := *q.ask
 	if q.isPatient {
 		ask.BudgetMS = periodBudget.Milliseconds()
@@ -131,7 +131,7 @@ func (c *Service) searchStore(ctx context.Context, q recordQuery, split *fleet.S
 }
 
 // exportFromStore returns a page of ClickHouse's part of an export.
-func (c *Service) exportFromStore(ctx context.Context, ask order.RequestsAsk, split *fleet.Split, at order.ExportPlace) (*order.Requests, error) {
+func (c *Service) exportFromStore(ctx context.Context, ask order.RequestsAsk, split *registry.Split, at order.ExportPlace) (*order.Requests, error) {
 	ctx, cancel := context.WithTimeout(ctx, storePageTime)
 	defer cancel()
 	ask.Limit = exportRound
@@ -139,7 +139,7 @@ func (c *Service) exportFromStore(ctx context.Context, ask order.RequestsAsk, sp
 }
 
 // readStore completes a question, has read answer it, and applies the erasures that ClickHouse may not have finished.
-func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *fleet.Split, read func(record.Store) (*order.Requests, error)) (*order.Requests, error) {
+func (c *Service) readStore(ctx context.Context, ask *order.RequestsAsk, split *registry.Split, read func(record.Store) (*order.Requests, error)) (*order.Requests, error) {
 	store, err := c.openStore(split.Cutoffs, c.classifyPrompts(ctx, ask.Change))
 	if err != nil {
 		return nil, err

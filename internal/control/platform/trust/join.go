@@ -9,7 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
@@ -51,7 +51,7 @@ func (c *Service) Admits(cert *x509.Certificate) (gateway string, err error) {
 	key := credential.KeyPrint(cert.RawSubjectPublicKeyInfo)
 	if err := c.inForce(id, key); err != nil {
 		if credential.IsEphemeral(id.ID) {
-			c.fleet.ListReturned(id.Name)
+			c.registry.ListReturned(id.Name)
 		} else {
 			c.listUnknown(id, key)
 		}
@@ -94,14 +94,13 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 
 // markUnknown lists a gateway as one that the audit log does not know. Call it inside Update.
 func (c *Service) markUnknown(id credential.Identity) {
-	p := c.fleet.Points[id.Name]
+	p := c.registry.Points[id.Name]
 	switch {
-	case p == nil && len(c.fleet.Points) >= core.MaxPoints:
+	case p == nil && len(c.registry.Points) >= core.MaxPoints:
 		return
 	case p == nil:
-		p = &fleet.Point{Gateway: id.Name, Known: true} // there is no description to record
-		c.fleet.Points[id.Name] = p
-		c.fleet.Arrange()
+		p = &registry.Point{Gateway: id.Name, Known: true} // there is no description to record
+		c.registry.Add(p)
 	case !p.Seen.IsZero(): // another process has connected under this name
 		return
 	}

@@ -98,7 +98,7 @@ func (c *Service) joinWithSecret(cl *core.Call, j *core.Joining, name string, cs
 // checkNameFree returns an error unless the join secret may give this name to the holder of a key.
 func (c *Service) checkNameFree(s *state.State, name, key string, now time.Time) error {
 	return core.Read(c.Core, func(*state.State) error {
-		cr, listed := s.Join.Credentials[name], c.fleet.Points[name]
+		cr, listed := s.Join.Credentials[name], c.registry.Points[name]
 		promised := slices.ContainsFunc(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Gateway == name && t.Open(now) == nil })
 		switch {
 		case order.Reserved(name), c.IsLocalGateway(name), promised, cr != nil && !cr.Ephemeral(), cr == nil && listed != nil && !listed.MayRejoin():
@@ -107,7 +107,7 @@ func (c *Service) checkNameFree(s *state.State, name, key string, now time.Time)
 			return nil
 		case !cr.Active():
 			return api.NewProblem("credential_refused", "The access of gateway "+name+" was revoked, so it cannot join with the join secret. Choose another gateway.name.")
-		case cr.Key == key && c.fleet.IsLeaving(name), cr.Key != key && c.Cfg.Now().Before(c.fleet.LeaseEnd(cr)):
+		case cr.Key == key && c.fleet.IsLeaving(name), cr.Key != key && c.Cfg.Now().Before(c.registry.LeaseEnd(cr)):
 			p := api.NewProblem("point_live", "Another gateway named "+name+" may still be running. Wait until its lease has run out, or choose another gateway.name.")
 			p.Retry = true
 			return p

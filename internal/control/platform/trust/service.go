@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -17,14 +18,15 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	registry  *registry.Service
 	operators *operators.Service
 	signers   signers
 	unknown   map[string]bool // gateways that listUnknown has listed; guarded by mu
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, fleet: fleet, operators: operators, unknown: map[string]bool{}}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, operators *operators.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, operators: operators, unknown: map[string]bool{}}
 }
 
 // Module returns the package's routes, actions, clock, message handlers and jobs.

@@ -36,7 +36,7 @@ func newTrustService(t *testing.T, cfg core.Config) trustService {
 	must(t, err)
 	c.Metrics, err = core.NewMetrics(nil)
 	must(t, err)
-	return trustService{trust.New(c, nil, nil), cfg.State}
+	return trustService{trust.New(c, nil, nil, nil), cfg.State}
 }
 
 func TestOpenSigner_FirstKey(t *testing.T) {

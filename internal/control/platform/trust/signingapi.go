@@ -65,7 +65,7 @@ func (c *Service) signingKeys() api.SigningKeyList {
 			last = &out.Keys[len(out.Keys)-1]
 		}
 		last.Trouble = trouble
-		for name, p := range c.fleet.Points {
+		for name, p := range c.registry.Points {
 			switch {
 			case slices.Contains(p.Trusts, i.public.ID()):
 				out.Following = append(out.Following, name)

@@ -10,7 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
@@ -67,9 +67,9 @@ func (c *Service) startConformanceCheck(cl *core.Call, x api.NewConformanceRun) 
 
 // checkTestModel returns an error unless the check's model is served, and its stop affects no other model.
 func (c *Service) checkTestModel() error {
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	return core.Read(c.Core, func(*state.State) error {
-		live := c.fleet.Live()
+		live := c.registry.Live()
 		if len(live) > 0 && !slices.ContainsFunc(live, getsModelRequests) {
 			return refused("The check cannot start, because the connected gateways only answer hooks, and the check sends requests to a model.",
 				"To test that the hooks refuse tool calls after a stop, run: andon plan drills run")
@@ -105,18 +105,18 @@ func (c *Service) checkTestModel() error {
 	})
 }
 
-func getsModelRequests(p *fleet.Point) bool {
+func getsModelRequests(p *registry.Point) bool {
 	setup := effect.Gateway{Endpoints: p.Endpoints}
 	return setup.HasProxy()
 }
 
-func servesTestModel(p *fleet.Point) bool {
+func servesTestModel(p *registry.Point) bool {
 	return getsModelRequests(p) && slices.Contains(p.Models, conformance.Model)
 }
 
 // findServingLocked returns the connected gateways that serve the check's model.
-func (c *Service) findServingLocked() []*fleet.Point {
-	return slicesx.Filter(c.fleet.Live(), servesTestModel)
+func (c *Service) findServingLocked() []*registry.Point {
+	return slicesx.Filter(c.registry.Live(), servesTestModel)
 }
 
 // awaitGateways waits until the gateways that have the check's model enforce the current policy. If
@@ -246,17 +246,17 @@ func (c *Service) recordConformanceCheck(cl *core.Call, x api.ConformanceOutcome
 // findCheckedGateways returns the gateways that recorded a request to which the check's stop applied,
 // and those that cannot say. The stop's ID tells this run from others without comparing clocks.
 func (c *Service) findCheckedGateways(ctx context.Context, id string) (names []string, missing []api.MissingRecord, err error) {
-	question := fleet.Question{Subject: order.SubjectRequests, Within: checkRecordsTimeout, Needs: fleet.KnowsRequests,
+	question := registry.Question{Subject: order.SubjectRequests, Within: checkRecordsTimeout, Needs: registry.KnowsRequests,
 		Body: order.RequestsAsk{Model: conformance.Model, Correction: drill.CheckStopID(id), Limit: 1}}
-	answers, err := fleet.Ask(ctx, c.fleet, question, func(gateway string, a *order.Requests) fleet.Extent {
+	answers, err := registry.Ask(ctx, c.registry, question, func(gateway string, a *order.Requests) registry.Extent {
 		if a.Total > 0 {
 			names = append(names, gateway)
 		}
-		return fleet.Extent{Why: a.Why}
+		return registry.Extent{Why: a.Why}
 	})
 	c.View(func(*state.State) {
 		missing = slicesx.Filter(answers.Gaps, func(m api.MissingRecord) bool {
-			p := c.fleet.Points[m.Gateway]
+			p := c.registry.Points[m.Gateway]
 			return p != nil && servesTestModel(p)
 		})
 	})

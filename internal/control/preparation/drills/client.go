@@ -13,7 +13,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/probes"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/call"
@@ -39,8 +39,8 @@ func (c *client) targets(ctx context.Context) []halt.Target {
 	var all []halt.Target
 	c.View(func(*state.State) {
 		c.models = map[string][]order.ModelNames{}
-		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
-			p := c.fleet.Points[name]
+		for _, name := range slices.Sorted(maps.Keys(c.registry.Points)) {
+			p := c.registry.Points[name]
 			c.models[name] = p.Names()
 			target := halt.Target{Name: name, Hooks: listHookWires(p)}
 			if getsModelRequests(p) {
@@ -86,7 +86,7 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 	return out
 }
 
-func listHookWires(p *fleet.Point) (wires []string) {
+func listHookWires(p *registry.Point) (wires []string) {
 	for _, e := range p.Endpoints {
 		wires = append(wires, slicesx.Map(probe.ListHooks(e, p.LacksCopilotHook()), probe.HookWire)...)
 	}
@@ -153,7 +153,7 @@ func (c *client) Acknowledged(ctx context.Context, gateway string) error {
 	for {
 		var done bool
 		c.View(func(*state.State) {
-			p := c.fleet.Points[gateway]
+			p := c.registry.Points[gateway]
 			done = p != nil && p.Revision >= c.revision
 		})
 		if done {

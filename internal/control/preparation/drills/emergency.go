@@ -52,7 +52,7 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 	return core.ReadPair(c.Core, func(*state.State) (*emergencyOrder, error) {
 		for i, to := range x.To {
 			at, name := "emergency.to["+strconv.Itoa(i)+"].", cmp.Or(to.Gateway, c.Cfg.Local)
-			if c.fleet.Points[name] == nil {
+			if c.registry.Points[name] == nil {
 				return nil, api.BadField(at+"gateway", strconv.Quote(api.Short(name))+" is not a known gateway. To list the gateways, run: andon gateways")
 			}
 			if !adminURL(to.URL) {

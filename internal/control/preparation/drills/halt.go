@@ -71,7 +71,7 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 					"Give the key's owner a key for another organization, then revoke this key: andon keys revoke "+k.ID)
 			}
 		}
-		if len(c.fleet.Points) == 0 {
+		if len(c.registry.Points) == 0 {
 			err = refused("The drill cannot start, because no gateway has connected to the control plane.", "Start a gateway first. For instructions, run: andon serve gateway --help")
 		}
 	})

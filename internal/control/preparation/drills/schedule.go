@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/preparation/drill"
 	"andon/plan"
@@ -66,15 +66,15 @@ func (c *Service) followSchedule(ctx context.Context) error {
 
 // connected reports whether gateways have had the time to connect since the start. The caller holds mu.
 func (c *Service) connected(now time.Time) bool {
-	if now.Sub(c.Started) > c.Cfg.Lease+fleet.LeaseSlack {
+	if now.Sub(c.Started) > c.Cfg.Lease+registry.LeaseSlack {
 		return true
 	}
-	for _, p := range c.fleet.Points {
+	for _, p := range c.registry.Points {
 		if p.Seen.IsZero() {
 			return false
 		}
 	}
-	return len(c.fleet.Points) > 0
+	return len(c.registry.Points) > 0
 }
 
 // startScheduled starts the halt drill that is due. It reports whether it has, or is about to.

@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/syncx"
 	"andon/internal/lib/timex"
@@ -30,10 +31,11 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	probes  *probes.Service
-	preview *preview.Service
-	inbox   *casework.Inbox
+	fleet    *fleet.Service
+	registry *registry.Service
+	probes   *probes.Service
+	preview  *preview.Service
+	inbox    *casework.Inbox
 
 	haltMu syncx.LongMutex // guards halt; taken before Command
 	halt   *haltRun        // the halt drill that this process runs, or nil
@@ -45,8 +47,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *preview.Service, inbox *casework.Inbox) *Service {
-	return &Service{Core: c, fleet: fleet, probes: probes, preview: preview, inbox: inbox}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, probes *probes.Service, preview *preview.Service, inbox *casework.Inbox) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, probes: probes, preview: preview, inbox: inbox}
 }
 
 // Module returns the package's routes and its job.

@@ -159,7 +159,7 @@ func (r *report) findActuatorProblems(from *state.State) {
 // bypasses that findFailedCorrections has already reported.
 func (r *report) findBypassedSources() {
 	r.View(func(from *state.State) {
-		for _, source := range r.fleet.UsageSources.List(from, r.Since) {
+		for _, source := range r.fleet.UsageSources().List(from, r.Since) {
 			var others []finding.Record
 			for _, found := range from.Bypasses.Latest {
 				isCurrent := found.Until.After(r.Since) || found.Case == source.Case

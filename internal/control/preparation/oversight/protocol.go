@@ -197,7 +197,7 @@ func (r *report) addPlaybooks() {
 func (r *report) addDisconnection() {
 	s := newSection("Disconnected gateways", disconnectionText, "Model", "Behavior that gateways report")
 	behaviors := map[string]string{"hold": "Keeps serving under the last policy", "refuse": "Refuses requests", "fallback": "Uses the fallback", "mixed": "Varies by gateway"}
-	models := r.fleet.Models()
+	models := r.registry.Models()
 	for _, name := range slices.Sorted(maps.Keys(models)) {
 		s.addRow(name, cmp.Or(behaviors[models[name].OnStale], "Not reported"))
 	}

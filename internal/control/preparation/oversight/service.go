@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/legalorders"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/preparation/readiness"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/recovery/measures"
@@ -29,6 +30,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet       *fleet.Service
+	registry    *registry.Service
 	readiness   *readiness.Service
 	measures    *measures.Service
 	postmortems *afteractions.Service
@@ -40,9 +42,9 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, readiness *readiness.Service, measures *measures.Service,
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, readiness *readiness.Service, measures *measures.Service,
 	postmortems *afteractions.Service, filings *filings.Service, legalOrders *legalorders.Service) *Service {
-	return &Service{Core: c, fleet: fleet, readiness: readiness, measures: measures, postmortems: postmortems, filings: filings, legalOrders: legalOrders}
+	return &Service{Core: c, fleet: fleet, registry: registry, readiness: readiness, measures: measures, postmortems: postmortems, filings: filings, legalOrders: legalOrders}
 }
 
 // Module returns the package's route.

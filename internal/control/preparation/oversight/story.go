@@ -29,7 +29,7 @@ func (r *report) tellIncidents() (paragraphs []string) {
 // the title and what was found.
 func (r *report) tellIncident(from *state.State, row *incidentRow) string {
 	in := from.Book().Incident(row.id)
-	a := incidentaccount.Read(from, r.fleet, r.op, in.ID)
+	a := incidentaccount.Read(from, r.fleet, r.registry, r.op, in.ID)
 	text := "On " + formatDay(row.opened) + ", we opened "
 	if in.NeedToKnow() {
 		text += "a " + string(row.severity) + " incident whose details are need-to-know."

@@ -14,9 +14,9 @@ import (
 
 // servedModels returns the models that are served now, by name. The caller must not hold mu.
 func (c *Service) servedModels() map[string]entry.ServedModel {
-	models := c.fleet.Models()
+	models := c.registry.Models()
 	return core.Read(c.Core, func(*state.State) map[string]entry.ServedModel {
-		versions := c.fleet.CurrentVersions()
+		versions := c.registry.CurrentVersions()
 		served := map[string]entry.ServedModel{}
 		for name, m := range models {
 			if len(versions[name]) == 0 && m.Version != "" {

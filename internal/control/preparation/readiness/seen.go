@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/recordgap"
 	"andon/internal/lib/timex"
@@ -32,7 +33,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	configured := core.Read(c.Core, func(*state.State) []api.Model {
 		return c.Cfg.Models
 	})
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	o.Bases = map[string]string{}
 	for name, m := range names.Models {
 		for _, called := range slices.Concat([]string{name}, m.Aliases, slices.Collect(maps.Keys(m.Versions))) {
@@ -61,17 +62,17 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 				o.Received[contact] = at
 			}
 		}
-		o.FallbackDrills, o.Surfaces = s.Drills.FallbackDrills(), c.fleet.Probes.Surfaces(s)
+		o.FallbackDrills, o.Surfaces = s.Drills.FallbackDrills(), c.fleet.Probes().Surfaces(s)
 		o.SurfaceUse = c.fleet.ObserveSurfaces(s)
-		sources := c.fleet.UsageSources.FindSources()
+		sources := c.fleet.UsageSources().FindSources()
 		for i := range o.Models {
 			o.Models[i].UsageSources = strings.Join(sources[o.Models[i].Name], ", ")
 		}
 		o.Watchers = c.observeWatchers(s, now)
 		o.Bypasses = observeBypasses(s)
 		o.Waivers = activeWaivers(s, o.At)
-		for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
-			p := c.fleet.Points[name]
+		for _, name := range slices.Sorted(maps.Keys(c.registry.Points)) {
+			p := c.registry.Points[name]
 			g := plan.Gateway{Name: name, State: p.State(now, s.Revision), Revision: p.Revision,
 				Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)}
 			g.IsEphemeral = s.Join.Credentials[name].Ephemeral()
@@ -187,8 +188,8 @@ func (c *Service) traffic(ctx context.Context) (t *plan.Traffic, gap string) {
 	limit := int64(1) << 40
 	unreached := correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{noOrg}}, Reason: "readiness",
 		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}}
-	question := fleet.Question{Subject: order.SubjectLive, Body: unreached, Within: trafficTime, Period: c.fleet.FindKeptPeriod()}
-	answers, err := fleet.Ask[peaksSeen](ctx, c.fleet, question, nil)
+	question := registry.Question{Subject: order.SubjectLive, Body: unreached, Within: trafficTime, Period: c.registry.FindKeptPeriod()}
+	answers, err := registry.Ask[peaksSeen](ctx, c.registry, question, nil)
 	if err != nil {
 		return nil, "the control plane could not ask its gateways"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 	"andon/plan"
 )
@@ -14,16 +15,17 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
-	trust *trust.Service
+	fleet    *fleet.Service
+	registry *registry.Service
+	trust    *trust.Service
 
 	// ObservePaging returns how people can be paged. It is set before the control plane starts, and called without locks.
 	ObservePaging func() plan.Paging
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, fleet: fleet, trust: trust}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, trust: trust}
 }
 
 // Module returns the package's routes and actions.

@@ -14,7 +14,7 @@ import (
 // trouble. The result is never nil, which would mean an older control plane. The caller holds mu.
 func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher {
 	failingOn := map[string][]string{} // by monitor: the gateways where its classifier fails
-	for _, p := range c.fleet.Live() {
+	for _, p := range c.registry.Live() {
 		for _, monitor := range p.Monitors {
 			gateways := failingOn[monitor.Name]
 			if monitor.Error != "" {
@@ -31,7 +31,7 @@ func (c *Service) observeWatchers(s *state.State, now time.Time) []plan.Watcher 
 		}
 		watchers = append(watchers, w)
 	}
-	for _, source := range c.fleet.UsageSources.List(s, now) {
+	for _, source := range c.fleet.UsageSources().List(s, now) {
 		w := plan.Watcher{Subject: "source/" + source.Name}
 		switch {
 		case source.Error != "" || !source.FailingSince.IsZero():

@@ -90,7 +90,7 @@ func (c *Service) takeEvidence(cl *core.Call, ask api.NewEvidence) (api.Evidence
 
 // modelsServed returns the models that names refer to. Unknown names are an error.
 func (c *Service) modelsServed(given []string) ([]string, error) {
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	var out []string
 	for i, name := range given {
 		m, ok, err := names.Find(name)

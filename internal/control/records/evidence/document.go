@@ -18,7 +18,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/guard"
@@ -154,7 +154,7 @@ const recentActivity = time.Hour
 // the gateway itself.
 func (c *Service) askPoints(ctx context.Context, b *entry.EvidenceBody, prompts bool) (answers []*order.Snapshot, gaps []api.EvidenceGap) {
 	gaps = []api.EvidenceGap{}
-	live, missing := c.fleet.ListAskable(fleet.Question{Period: fleet.Period{Since: c.Cfg.Now().Add(-recentActivity)}})
+	live, missing := c.registry.ListAskable(registry.Question{Period: registry.Period{Since: c.Cfg.Now().Add(-recentActivity)}})
 	for _, m := range missing {
 		gap := api.EvidenceGap{Point: m.Gateway, What: "everything", Why: m.Why}
 		if m.Kind.IsLoss() {
@@ -215,8 +215,8 @@ func (c *Service) askPoint(ctx context.Context, name string, b *entry.EvidenceBo
 		c.Log.Error("cannot sign the request that asks a gateway for an evidence snapshot", "gateway", name, "error", err)
 		return nil, 0, "the control plane could not sign its request to the gateway"
 	}
-	question := fleet.Question{Subject: order.SubjectSnapshot, To: name, Body: signed, Within: Time, MaxBytes: most}
-	answers, _ := fleet.Ask[order.Snapshot](ctx, c.fleet, question, nil)
+	question := registry.Question{Subject: order.SubjectSnapshot, To: name, Body: signed, Within: Time, MaxBytes: most}
+	answers, _ := registry.Ask[order.Snapshot](ctx, c.registry, question, nil)
 	s, gap := answers.Single()
 	if s != nil {
 		s.Gateway = name // The answer may have left it out.
@@ -237,7 +237,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "ledger.checkpoint", Why: "the audit log could not be read"})
 	}
 	d.Ledger.Checkpoint = string(checkpoint)
-	known := c.fleet.Models()
+	known := c.registry.Models()
 	orderKey := c.trust.OrderKey().String()
 	return core.Read(c.Core, func(s *state.State) *Doc {
 		now := c.Cfg.Now()
@@ -255,7 +255,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Config.Keys = s.KeyIndex.CountAllUnrevoked()
 		d.Config.Revoked = len(s.Keys) - d.Config.Keys
 		d.Lists = s.ListRefs()
-		for name, p := range c.fleet.Points {
+		for name, p := range c.registry.Points {
 			d.Asked++
 			d.Table = append(d.Table, docPoint{
 				Name:     name,

@@ -334,7 +334,7 @@ var errEvidenceThere = errors.New("the evidence snapshot is no longer pending")
 func (c *Service) enforcedBy(revision uint64) bool {
 	return core.Read(c.Core, func(*state.State) bool {
 		now := c.Cfg.Now()
-		for _, p := range c.fleet.Points {
+		for _, p := range c.registry.Points {
 			if now.Before(p.Lease) && p.Revision < revision {
 				return false
 			}

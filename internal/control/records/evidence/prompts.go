@@ -82,7 +82,7 @@ func (d *Doc) takeRecordedPrompts(recording []string) (prompts []*recordedPrompt
 // protectPrompts moves the recorded system prompts from the document to encrypted files, one for each end user. It
 // reports whether erasing a user then leaves none of their prompts in the snapshot.
 func (c *Service) protectPrompts(ctx context.Context, doc *Doc, kept *keptTranscripts) (isErasable bool) {
-	recording := c.fleet.ListRecording()
+	recording := c.registry.ListRecording()
 	prompts := doc.takeRecordedPrompts(recording)
 	isErasable = len(recording) > 0 && len(doc.Texts) == 0
 	erasures := core.Read(c.Core, func(s *state.State) map[string]time.Time { return s.Disclosures.MapErasures() })

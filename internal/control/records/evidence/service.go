@@ -5,6 +5,7 @@ package evidence
 import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/records/transcripts"
 )
@@ -13,14 +14,15 @@ import (
 type Service struct {
 	*core.Core
 	fleet       *fleet.Service
+	registry    *registry.Service
 	trust       *trust.Service
 	transcripts *transcripts.Service
 	Evidence    evidenceKeeper
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, trust *trust.Service, transcripts *transcripts.Service) *Service {
-	return &Service{Core: c, fleet: fleet, trust: trust, transcripts: transcripts}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, trust *trust.Service, transcripts *transcripts.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, trust: trust, transcripts: transcripts}
 }
 
 // Module returns the package's routes, clock and jobs.

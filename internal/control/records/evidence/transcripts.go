@@ -116,7 +116,7 @@ func (c *Service) keepTranscripts(ctx context.Context, b *entry.EvidenceBody) *k
 	if !kept.isForSessions {
 		return kept
 	}
-	if len(c.fleet.ListRecording()) == 0 {
+	if len(c.registry.ListRecording()) == 0 {
 		kept.addGap("", "no gateway records transcripts")
 		return kept
 	}

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
@@ -30,18 +31,18 @@ var outsider = incident.Reader{ID: "anyone"}
 
 // Read returns the account of an incident and of those that were merged with it. It is empty if there is no such
 // incident. op is nil if Andon itself reads.
-func Read(s *state.State, gateways *fleet.Service, op *state.Operator, incidentID string) account.Account {
+func Read(s *state.State, fleet *fleet.Service, registry *registry.Service, op *state.Operator, incidentID string) account.Account {
 	root := s.Book().Root(incidentID)
 	if root == nil {
-		return account.Account{Now: gateways.EarliestNow()}
+		return account.Account{Now: fleet.EarliestNow()}
 	}
-	return ReadFrom(s, gateways, op, root)
+	return ReadFrom(s, fleet, registry, op, root)
 }
 
 // ReadFrom is Read for an incident and those that were merged into it. If it was merged into another one itself, the
 // corrections of that one are left out.
-func ReadFrom(s *state.State, gateways *fleet.Service, op *state.Operator, root *incident.Incident) account.Account {
-	a := account.Account{Now: gateways.EarliestNow()}
+func ReadFrom(s *state.State, fleet *fleet.Service, registry *registry.Service, op *state.Operator, root *incident.Incident) account.Account {
+	a := account.Account{Now: fleet.EarliestNow()}
 	parts := listParts(s, op, root)
 	a.Models = ListModels(s, op, root, a.Now)
 	a.Finding = findFinding(s, op, parts)
@@ -51,26 +52,26 @@ func ReadFrom(s *state.State, gateways *fleet.Service, op *state.Operator, root 
 		a.Containment = account.MeasureContainment(firstSignal.Value, root.OpenedAt, contained.Value)
 	}
 	for _, times := range measures.IncidentFacts(s, root, a.Now).Restrictions {
-		a.Measures = append(a.Measures, readMeasure(s, gateways, times))
+		a.Measures = append(a.Measures, readMeasure(s, fleet, times))
 	}
 	for _, part := range parts {
 		for _, link := range part.Corrections {
 			r := s.Correction(link.ID)
 			if r != nil && r.KeptBy != "" && r.With == "" && s.Book().IncidentOf(r.ID) == part.ID {
-				a.Kept = append(a.Kept, readMeasure(s, gateways, measures.RestrictionFacts(s, r, a.Now)))
+				a.Kept = append(a.Kept, readMeasure(s, fleet, measures.RestrictionFacts(s, r, a.Now)))
 			}
 		}
 	}
 	a.Tests = readTests(s, op, root.ID)
-	a.Serving = listServing(s, gateways, op, root, &a)
-	a.Exposed = ConcealVersions(s, gateways.ListExposedIn(s, op, root.ID))
+	a.Serving = listServing(s, registry, op, root, &a)
+	a.Exposed = ConcealVersions(s, fleet.ListExposedIn(s, op, root.ID))
 	return a
 }
 
 // ReadAlone returns the account of a correction that belongs to no incident.
-func ReadAlone(s *state.State, gateways *fleet.Service, r *state.Record) account.Account {
-	a := account.Account{Now: gateways.EarliestNow(), Models: slicesx.Union(r.Scope.Models)}
-	a.Measures = []account.Measure{readMeasure(s, gateways, measures.RestrictionFacts(s, r, a.Now))}
+func ReadAlone(s *state.State, fleet *fleet.Service, r *state.Record) account.Account {
+	a := account.Account{Now: fleet.EarliestNow(), Models: slicesx.Union(r.Scope.Models)}
+	a.Measures = []account.Measure{readMeasure(s, fleet, measures.RestrictionFacts(s, r, a.Now))}
 	return a
 }
 
@@ -115,7 +116,7 @@ func findFinding(s *state.State, op *state.Operator, parts []*incident.Incident)
 }
 
 // readMeasure returns the measure that has these times.
-func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restriction) account.Measure {
+func readMeasure(s *state.State, fleet *fleet.Service, times *measure.Restriction) account.Measure {
 	r := s.Correction(times.ID)
 	phase := r.Status(s.Last).Phase
 	var dependentOrgs []string
@@ -126,7 +127,7 @@ func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restric
 		Correction:    *s.WithoutStages(r),
 		Times:         times,
 		Levels:        core.ListLevels(s, r),
-		Assessed:      gateways.AssessHistory(s, r),
+		Assessed:      fleet.AssessHistory(s, r),
 		IsBeingLifted: phase == api.PhasePartlyRestored || phase == api.PhaseSuspended,
 		DependentOrgs: dependentOrgs,
 	}
@@ -134,7 +135,7 @@ func readMeasure(s *state.State, gateways *fleet.Service, times *measure.Restric
 
 // listServing asks the evaluator which models serve the requests for the models that were withheld or tested. It leaves out
 // a model if that could reveal a correction which the operator may not see, or one of another need-to-know incident.
-func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, root *incident.Incident, a *account.Account) (all []account.Serving) {
+func listServing(s *state.State, registry *registry.Service, op *state.Operator, root *incident.Incident, a *account.Account) (all []account.Serving) {
 	models := slicesx.Filter(a.Models, func(model string) bool {
 		return slices.ContainsFunc(a.Measures, func(m account.Measure) bool { return m.Withholds(model) })
 	})
@@ -142,7 +143,7 @@ func listServing(s *state.State, gateways *fleet.Service, op *state.Operator, ro
 	if len(models) == 0 {
 		return nil
 	}
-	catalog := gateways.ModelNamesLocked().Catalog
+	catalog := registry.ModelNamesLocked().Catalog
 	snapshot := preview.Snapshot(catalog, s, a.Now).ByOrg()("")
 	forecast := snapshot.Forecast(catalog.Requests(correction.Scope{Models: models}), nil)
 	for _, name := range models {

@@ -52,7 +52,7 @@ func (c *Service) listRecovered(cl *core.Call) (api.RecoveredList, error) {
 		}
 		v.RestoredAt = s.Restored.Reserved
 		v.Restored = s.Restored.Why
-		for _, p := range c.fleet.Points {
+		for _, p := range c.registry.Points {
 			if len(p.Forgotten) > 0 {
 				v.Kept = append(v.Kept, api.KeptAtGateway{Gateway: p.Gateway, Corrections: p.Forgotten})
 			}

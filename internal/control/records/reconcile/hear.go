@@ -8,7 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 )
@@ -38,7 +38,7 @@ func (c *Service) HeardGateways(drafts []core.Draft) bool {
 	}
 	return core.Read(c.Core, func(s *state.State) bool {
 		for name := range s.Points {
-			if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, s, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
+			if p := c.registry.Points[name]; name != c.Cfg.Local && !registry.Revoked(c.Core, s, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
 				return false
 			}
 		}
@@ -88,25 +88,25 @@ const (
 // says why. The caller holds mu.
 func (c *Service) heard(s *state.State) (how string, awaited []string) {
 	connected := false
-	for name, p := range c.fleet.Points {
+	for name, p := range c.registry.Points {
 		connected = connected || !p.Seen.IsZero()
 		if !p.Heard && s.Points[name] == nil {
 			awaited = append(awaited, name)
 		}
 	}
 	for name := range s.Points {
-		if p := c.fleet.Points[name]; p == nil || !p.Heard {
+		if p := c.registry.Points[name]; p == nil || !p.Heard {
 			awaited = append(awaited, name)
 		}
 	}
-	awaited = slices.DeleteFunc(awaited, func(name string) bool { return fleet.Revoked(c.Core, s, name) })
+	awaited = slices.DeleteFunc(awaited, func(name string) bool { return registry.Revoked(c.Core, s, name) })
 	slices.Sort(awaited)
 	switch {
 	case !connected:
 		return HeardNone, awaited
 	case len(awaited) > 0:
 		return HeardSome, slices.DeleteFunc(awaited, func(name string) bool {
-			p := c.fleet.Points[name]
+			p := c.registry.Points[name]
 			return p != nil && !p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease)
 		})
 	}

@@ -88,7 +88,7 @@ func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 		c.noteLoss(ctx, "a revocation of access is missing from this audit log", r.At)
 		if r.Type == entry.TypeCredRevoked {
 			c.Update(func(*state.State) {
-				c.fleet.NoLeaseAfter(r.Gateway, r.At)
+				c.registry.NoLeaseAfter(r.Gateway, r.At)
 			})
 			if j := c.Cfg.Joining; j != nil && j.Disconnect != nil && c.Listening.Load() != 0 {
 				j.Disconnect(r.Gateway)

@@ -11,7 +11,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/audit"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/trust"
 	"andon/internal/control/records/retention"
 	"andon/internal/domain/execution/actuator"
@@ -26,7 +26,7 @@ type Service struct {
 	audit       *audit.Service
 	casework    *casework.Service
 	correct     *correct.Service
-	fleet       *fleet.Service
+	registry    *registry.Service
 	namedlist   *namedlist.Service
 	retention   *retention.Service
 	trust       *trust.Service
@@ -42,8 +42,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct *correct.Service, fleet *fleet.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
-	return &Service{Core: c, audit: audit, casework: casework, correct: correct, fleet: fleet, namedlist: namedlist, retention: retention, trust: trust}
+func New(c *core.Core, audit *audit.Service, casework *casework.Service, correct *correct.Service, registry *registry.Service, namedlist *namedlist.Service, retention *retention.Service, trust *trust.Service) *Service {
+	return &Service{Core: c, audit: audit, casework: casework, correct: correct, registry: registry, namedlist: namedlist, retention: retention, trust: trust}
 }
 
 // Module returns the package's routes, actions and message handlers.

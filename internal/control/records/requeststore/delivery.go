@@ -99,7 +99,7 @@ func (d *delivery) runRound(ctx context.Context) (isUrgent bool, err error) {
 // noteGateways updates which gateways deliver, and which have restarted since their last delivery.
 func (d *delivery) noteGateways(s *state.State) {
 	lags := map[string]*lag{}
-	for _, point := range d.fleet.Live() {
+	for _, point := range d.registry.Live() {
 		name := point.Gateway
 		latest := d.disks.findLatest(name)
 		isSameDisk := point.RecordStore == latest.Store

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/timex"
@@ -79,15 +79,15 @@ func (t diskTable) sumVersions() (sum uint64) {
 
 // isAbandoned reports whether a disk has gone without a last delivery. The caller holds the state's lock.
 func (c *Service) isAbandoned(p *warehouse.Progress) bool {
-	return p.Finished == "" && (c.fleet.Points[p.Gateway] == nil || c.disks.findLatest(p.Gateway).Store != p.Store)
+	return p.Finished == "" && (c.registry.Points[p.Gateway] == nil || c.disks.findLatest(p.Gateway).Store != p.Store)
 }
 
-// FindDeliveredUntil implements fleet.Deliveries.
+// FindDeliveredUntil implements registry.Deliveries.
 func (c *Service) FindDeliveredUntil(gateway string) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	latest := c.disks.findLatest(gateway)
-	point := c.fleet.Points[gateway]
+	point := c.registry.Points[gateway]
 	isConnected := point != nil && c.Cfg.Now().Before(point.Lease)
 	if latest.Through.IsZero() || latest.Finished != "" || !isConnected {
 		return latest.Through
@@ -99,7 +99,7 @@ func (c *Service) FindDeliveredUntil(gateway string) time.Time {
 	return until
 }
 
-// HasDeliveredAll implements fleet.Deliveries. It is also true if ListLosses names the records that are missing.
+// HasDeliveredAll implements registry.Deliveries. It is also true if ListLosses names the records that are missing.
 func (c *Service) HasDeliveredAll(gateway string, joined, left time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +112,7 @@ func (c *Service) HasDeliveredAll(gateway string, joined, left time.Time) bool {
 	return false
 }
 
-// HasDeliveredAfter implements fleet.Deliveries.
+// HasDeliveredAfter implements registry.Deliveries.
 func (c *Service) HasDeliveredAfter(d state.Departure) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,8 +128,8 @@ func (c *Service) HasDeliveredAfter(d state.Departure) bool {
 	return false
 }
 
-// ListLosses implements fleet.Deliveries. Each gateway has one gap, which spans all its losses in the period.
-func (c *Service) ListLosses(period fleet.Period) (gaps []api.MissingRecord) {
+// ListLosses implements registry.Deliveries. Each gateway has one gap, which spans all its losses in the period.
+func (c *Service) ListLosses(period registry.Period) (gaps []api.MissingRecord) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, disks := range c.disks {
@@ -184,7 +184,7 @@ func (c *Service) listGapsOfDisk(p *warehouse.Progress) (gaps []api.MissingRecor
 	}
 	gap := api.MissingRecord{Gateway: p.Gateway, Since: p.Through.UTC()}
 	gap.Until = timex.Later(cmp.Or(p.Abandoned, c.Cfg.Now()), p.Through).UTC()
-	if c.fleet.Points[p.Gateway] == nil {
+	if c.registry.Points[p.Gateway] == nil {
 		gap.Kind = api.GapDeparted
 		gap.Why = "the gateway left before its last request records reached ClickHouse"
 	} else {

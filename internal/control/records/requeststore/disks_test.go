@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/record/warehouse"
@@ -37,11 +37,11 @@ func TestGaps_ARestartBeforeTheFirstDeliveryLosesOnlyAnotherDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := New(k, fleet.New(k, nil))
+		c := New(k, registry.New(k))
 		c.putProgress([]warehouse.Progress{
 			{Gateway: "gw-1", Store: "disk", Oldest: test.oldest, Through: after, FirstSeen: after, LastSeen: after, Finished: "boot"},
 		})
-		gaps := c.fleet.ListStoredLosses(s, fleet.Period{Since: before})
+		gaps := c.registry.ListStoredLosses(s, registry.Period{Since: before})
 		if len(gaps) != test.gaps {
 			t.Errorf("With %s, the gaps are %+v, want %d.", name, gaps, test.gaps)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/record"
 	"andon/internal/domain/record/warehouse"
 	"andon/order"
@@ -73,8 +73,8 @@ func (c *Service) fetchRecords(ctx context.Context, f *fetched, known []warehous
 
 // askForBatch returns a gateway's next batch.
 func (c *Service) askForBatch(ctx context.Context, gateway string, ask *order.RecordsAsk) (*order.RecordBatch, error) {
-	question := fleet.Question{Subject: order.SubjectRecords, To: gateway, Body: ask, Within: answerTimeout, MaxBytes: maxAnswerBytes}
-	answers, err := fleet.Ask[order.RecordBatch](ctx, c.fleet, question, nil)
+	question := registry.Question{Subject: order.SubjectRecords, To: gateway, Body: ask, Within: answerTimeout, MaxBytes: maxAnswerBytes}
+	answers, err := registry.Ask[order.RecordBatch](ctx, c.registry, question, nil)
 	if err != nil {
 		return nil, err
 	}

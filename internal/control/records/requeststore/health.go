@@ -132,7 +132,7 @@ func (d *delivery) describeDropped(h *health) string {
 	}
 	d.View(func(*state.State) {
 		d.dropped = slices.DeleteFunc(d.dropped, func(p warehouse.Progress) bool {
-			point := d.fleet.Points[p.Gateway]
+			point := d.registry.Points[p.Gateway]
 			deliversAgain := point != nil && cmp.Or(point.RecordStore, point.Boot()) == p.Store
 			return deliversAgain || d.disks.findDisk(p.Gateway, p.Store).Place == p.Place
 		})

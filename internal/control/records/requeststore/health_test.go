@@ -10,7 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/controlconfig"
 	"andon/internal/domain/record/warehouse"
@@ -28,10 +28,10 @@ func TestHealth_ShowsABacklogAndALostDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &delivery{Service: New(k, fleet.New(k, nil)), lags: map[string]*lag{"gw-1": {caughtUp: now}}}
-	d.fleet.Points["gw-1"] = &fleet.Point{Gateway: "gw-1"}
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(d.ListCollectors()...)
+	d := &delivery{Service: New(k, registry.New(k)), lags: map[string]*lag{"gw-1": {caughtUp: now}}}
+	d.registry.Add(&registry.Point{Gateway: "gw-1"})
+	metrics := prometheus.NewRegistry()
+	metrics.MustRegister(d.ListCollectors()...)
 	for i, step := range []struct {
 		after   time.Duration
 		disk    string
@@ -53,7 +53,7 @@ func TestHealth_ShowsABacklogAndALostDisk(t *testing.T) {
 		if (len(faults) == 0) != (step.problem == "") || len(faults) > 0 && !strings.Contains(faults[0].Text, step.problem) {
 			t.Errorf("Step %d has the problems %v, want %q.", i, faults, step.problem)
 		}
-		families, _ := registry.Gather()
+		families, _ := metrics.Gather()
 		got := map[string]float64{}
 		for _, family := range families {
 			if value := family.Metric[0].GetGauge().GetValue(); value != 0 {
@@ -64,11 +64,11 @@ func TestHealth_ShowsABacklogAndALostDisk(t *testing.T) {
 			t.Errorf("Step %d has the metrics %v, want %v.", i, got, step.metrics)
 		}
 	}
-	gaps := d.ListLosses(fleet.Period{Since: began})
+	gaps := d.ListLosses(registry.Period{Since: began})
 	if len(gaps) != 1 || gaps[0].Kind != api.GapLostDisk || gaps[0].Until.Sub(gaps[0].Since) != time.Minute {
 		t.Errorf("The gaps are %+v.", gaps)
 	}
-	for _, other := range []fleet.Period{{Since: began, Until: began.Add(time.Minute)}, {Since: began.Add(3 * time.Minute)}} {
+	for _, other := range []registry.Period{{Since: began, Until: began.Add(time.Minute)}, {Since: began.Add(3 * time.Minute)}} {
 		if gaps := d.ListLosses(other); len(gaps) > 0 {
 			t.Errorf("The period %v has the gaps %+v.", other, gaps)
 		}

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/domain/record/warehouse"
 	"andon/internal/lib/clickhouse"
 )
@@ -31,9 +31,9 @@ var (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet  *fleet.Service
-	client *clickhouse.Client   // nil if the URL is missing or invalid
-	store  *warehouse.Warehouse // likewise
+	registry *registry.Service
+	client   *clickhouse.Client   // nil if the URL is missing or invalid
+	store    *warehouse.Warehouse // likewise
 
 	inserted  atomic.Int64  // records, including repeated ones
 	reloads   atomic.Int64  // how often the positions were read anew, as after an outage or a restored backup
@@ -53,12 +53,12 @@ type Service struct {
 }
 
 // New returns the service. It does not connect yet.
-func New(c *core.Core, gateways *fleet.Service) *Service {
-	s := &Service{Core: c, fleet: gateways, unreadable: errOff, disks: diskTable{}, inserting: make(chan struct{}, 1)}
+func New(c *core.Core, registry *registry.Service) *Service {
+	s := &Service{Core: c, registry: registry, unreadable: errOff, disks: diskTable{}, inserting: make(chan struct{}, 1)}
 	if !s.IsOn() {
 		return s
 	}
-	gateways.Deliveries = s
+	registry.UseDeliveries(s)
 	settings := clickhouse.Config{URL: c.Cfg.Requests.Store, PasswordFile: c.Cfg.Requests.PasswordFile}
 	client, err := clickhouse.New(settings, c.Cfg.Network)
 	if err != nil {

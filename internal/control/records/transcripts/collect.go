@@ -11,7 +11,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -207,8 +207,8 @@ func (c *Service) askGateway(ctx context.Context, gateway string, ask order.Tran
 		c.Log.Error("cannot sign the request that asks a gateway for a transcript", "gateway", gateway, "error", err)
 		return nil, api.MissingRecord{Gateway: gateway, Why: whyUnsigned}
 	}
-	question := fleet.Question{Subject: order.SubjectTranscript, To: gateway, Body: signed, Within: answerTime}
-	answers, _ := fleet.Ask[order.Transcript](ctx, c.fleet, question, nil)
+	question := registry.Question{Subject: order.SubjectTranscript, To: gateway, Body: signed, Within: answerTime}
+	answers, _ := registry.Ask[order.Transcript](ctx, c.registry, question, nil)
 	return answers.Single()
 }
 

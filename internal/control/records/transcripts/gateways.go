@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 )
 
 // departureSpan is how far back losses matter for a question that names no start. Gateways keep transcripts for that
@@ -14,17 +14,17 @@ import (
 const departureSpan = 72 * time.Hour
 
 // findPeriod returns the period that starts at a time, which may be zero.
-func (c *Service) findPeriod(since time.Time) fleet.Period {
+func (c *Service) findPeriod(since time.Time) registry.Period {
 	if since.IsZero() {
 		since = c.Cfg.Now().Add(-departureSpan)
 	}
-	return fleet.Period{Since: since}
+	return registry.Period{Since: since}
 }
 
 // listGateways returns the connected gateways that record transcripts, and what their transcripts lack since a time,
 // which may be zero.
 func (c *Service) listGateways(since time.Time) (recording []string, gaps []api.MissingRecord) {
-	return c.fleet.ListAskable(fleet.Question{About: fleet.Transcripts, Period: c.findPeriod(since)})
+	return c.registry.ListAskable(registry.Question{About: registry.Transcripts, Period: c.findPeriod(since)})
 }
 
 func sortGaps(gaps []api.MissingRecord) {

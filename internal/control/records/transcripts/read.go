@@ -77,7 +77,7 @@ func (c *Service) prepareRead(cl *core.Call, ask *api.TranscriptRead) (read func
 	if ask.Evidence != "" {
 		return c.OpenSnapshot(cl.Op, ask.Evidence)
 	}
-	if len(c.fleet.ListRecording()) == 0 {
+	if len(c.registry.ListRecording()) == 0 {
 		return nil, api.NewProblem("not_found", "There are no transcripts, because no gateway records them. To record future requests, set gateway.record.transcripts in each gateway's configuration.")
 	}
 	if err := refuseSharedID(ask.Session, c.sessions.FindFamily(ask.Org, ask.Session).Orgs); err != nil {

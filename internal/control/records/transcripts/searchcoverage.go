@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -59,7 +59,7 @@ func (c *Service) addCoverage(result *api.TranscriptMatches, since, now time.Tim
 			result.Since = since
 			keptSince = since
 		}
-		for _, loss := range c.fleet.ListLosses(s, fleet.Transcripts, c.findPeriod(keptSince)) {
+		for _, loss := range c.registry.ListLosses(s, registry.Transcripts, c.findPeriod(keptSince)) {
 			if listed[loss.Gateway] == nil { // The others have been assessed for their own periods.
 				result.Missing = append(result.Missing, loss)
 			}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/lib/guard"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -31,7 +31,7 @@ const (
 func (c *Service) searchGateways(ctx context.Context, ask order.SearchAsk, hidden Hidden) api.TranscriptMatches {
 	ask.ID = rand.Text()
 	began := c.Cfg.Now().UTC()
-	gateways, missing := c.fleet.ListAskable(fleet.Question{About: fleet.Transcripts}) // The answers decide the period.
+	gateways, missing := c.registry.ListAskable(registry.Question{About: registry.Transcripts}) // The answers decide the period.
 	if len(gateways) == 0 && len(missing) == 0 {
 		missing = append(missing, api.MissingRecord{Why: "no gateway is connected"})
 	}
@@ -73,12 +73,12 @@ func (c *Service) askForPage(ctx context.Context, ask order.SearchAsk) (page *or
 		c.Log.Error("cannot sign the request that asks a gateway to search transcripts", "gateway", ask.Gateway, "error", err)
 		return nil, api.MissingRecord{Gateway: ask.Gateway, Why: whyUnsigned}
 	}
-	question := fleet.Question{Subject: order.SubjectTranscriptSearch, To: ask.Gateway, Body: signed, Within: pageTime}
+	question := registry.Question{Subject: order.SubjectTranscriptSearch, To: ask.Gateway, Body: signed, Within: pageTime}
 	for range pageAttempts {
 		if ctx.Err() != nil {
 			return nil, api.MissingRecord{Gateway: ask.Gateway, Why: "the control plane stopped before the gateway had finished"}
 		}
-		answers, _ := fleet.Ask[order.SearchProgress](ctx, c.fleet, question, nil)
+		answers, _ := registry.Ask[order.SearchProgress](ctx, c.registry, question, nil)
 		page, gap = answers.Single()
 		if page != nil {
 			break

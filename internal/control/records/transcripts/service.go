@@ -15,7 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/sessions"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/ops"
 )
@@ -23,7 +23,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet    *fleet.Service
+	registry *registry.Service
 	sessions *sessions.Service
 
 	// OpenSnapshot checks that an operator may see an evidence snapshot with transcripts, and returns a function
@@ -34,8 +34,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, sessions *sessions.Service) *Service {
-	return &Service{Core: c, fleet: fleet, sessions: sessions, reads: make(chan struct{}, 2)}
+func New(c *core.Core, registry *registry.Service, sessions *sessions.Service) *Service {
+	return &Service{Core: c, registry: registry, sessions: sessions, reads: make(chan struct{}, 2)}
 }
 
 // Module returns the package's routes and actions.

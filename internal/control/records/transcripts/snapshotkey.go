@@ -106,7 +106,7 @@ func (c *Service) askGatewayForKey(ctx context.Context, gateway string, ask orde
 // mayHaveSnapshotKeys is false only for a gateway that is known to be too old. One that has just left may be new.
 func (c *Service) mayHaveSnapshotKeys(gateway string) bool {
 	return core.Read(c.Core, func(*state.State) bool {
-		p := c.fleet.Points[gateway]
+		p := c.registry.Points[gateway]
 		return p == nil || slices.Contains(p.Features, order.FeatureSnapshotKeys)
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/postgres"
 	"andon/internal/lib/postgres/pgtest"
@@ -91,7 +91,7 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) restart() {
 	k, err := core.New(f.config)
 	check(f.t, err)
-	gateways := fleet.New(k, nil)
+	gateways := registry.New(k)
 	f.Service = New(k, gateways, signallog.New(k, gateways))
 	f.NoteStart()
 }

@@ -181,7 +181,7 @@ func (c *Service) noteLostGateways(s *state.State) {
 
 // noteUndelivered adds the part of a lost gateway's lifetime that it has not reported. The state's lock is held.
 func (c *Service) noteUndelivered(lifetime gap) {
-	successor := c.fleet.Points[lifetime.Gateway]
+	successor := c.registry.Points[lifetime.Gateway]
 	var last signallog.Delivery
 	for _, d := range c.signals.ListDeliveries(lifetime.Gateway) {
 		isOfSuccessor := successor != nil && successor.Boot() == d.Boot

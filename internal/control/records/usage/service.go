@@ -16,7 +16,7 @@ import (
 
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
@@ -34,9 +34,9 @@ const (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	signals *signallog.Service
-	table   *usagetable.Table
+	registry *registry.Service
+	signals  *signallog.Service
+	table    *usagetable.Table
 
 	isNew        bool      // No gateway had connected before this start.
 	lastRecorded time.Time // when the ledger or the signal log was last written before this start
@@ -51,8 +51,8 @@ type Service struct {
 }
 
 // New returns the service. It does not touch the table yet, so a damaged one cannot prevent a start.
-func New(c *core.Core, gateways *fleet.Service, signals *signallog.Service) *Service {
-	s := &Service{Core: c, fleet: gateways, signals: signals, table: c.Cfg.Usage}
+func New(c *core.Core, registry *registry.Service, signals *signallog.Service) *Service {
+	s := &Service{Core: c, registry: registry, signals: signals, table: c.Cfg.Usage}
 	if s.table == nil {
 		s.table = usagetable.OpenFile("")
 	}

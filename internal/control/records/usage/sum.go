@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
@@ -70,7 +70,7 @@ func (c *Service) Sum(ctx context.Context, q Query) (Result, error) {
 		return result, fmt.Errorf("cannot read the usage table: %w", err)
 	}
 	result.CompleteSince = reached.Since
-	result.Gaps = fleet.MergeGaps(append(undelivered, reached.listGaps(q.Since, result.Until)...))
+	result.Gaps = registry.MergeGaps(append(undelivered, reached.listGaps(q.Since, result.Until)...))
 	for _, total := range result.Totals {
 		if result.From.IsZero() || total.First.Before(result.From) {
 			result.From = total.First
@@ -143,11 +143,11 @@ func compareTotals(a, b Total) int {
 
 // requestDelivery has the gateways deliver their totals up to a time, and returns a gap for each one that has not.
 func (c *Service) requestDelivery(ctx context.Context, until time.Time, within time.Duration) ([]api.MissingRecord, error) {
-	answers, err := fleet.Ask[order.Traffic](ctx, c.fleet, fleet.Question{
+	answers, err := registry.Ask[order.Traffic](ctx, c.registry, registry.Question{
 		Subject: order.SubjectTraffic,
 		Body:    order.TrafficAsk{Deliver: true, Since: c.Cfg.Now(), Slot: 10, Slots: 1}, // Older gateways count this slot.
 		Within:  within,
-		Needs:   fleet.HasFeature(order.FeatureDelivery),
+		Needs:   registry.HasFeature(order.FeatureDelivery),
 		Skip:    c.listDelivered(until),
 	}, nil)
 	gaps := answers.Gaps
@@ -166,7 +166,7 @@ func (c *Service) requestDelivery(ctx context.Context, until time.Time, within t
 func (c *Service) listDelivered(until time.Time) []string {
 	var names []string
 	c.View(func(*state.State) {
-		for name := range c.fleet.Points {
+		for name := range c.registry.Points {
 			if c.hasDelivered(name, until) {
 				names = append(names, name)
 			}
@@ -183,7 +183,7 @@ func (c *Service) hasDelivered(gateway string, until time.Time) bool {
 		return false
 	}
 	last := all[len(all)-1]
-	point := c.fleet.Points[gateway]
+	point := c.registry.Points[gateway]
 	hasShutDown := last.IsFinal && (point == nil || point.Boot() == last.Boot) && until.Sub(last.At) < reportDelay
 	return hasShutDown || last.Complete.After(until)
 }

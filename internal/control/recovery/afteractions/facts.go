@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
@@ -113,6 +114,7 @@ type gatherer struct {
 	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
 	fleet    *fleet.Service
+	registry *registry.Service
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -123,7 +125,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		if err != nil {
 			return nil, err
 		}
-		g := &gatherer{subject: x, s: s, fleet: c.fleet, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
+		g := &gatherer{subject: x, s: s, fleet: c.fleet, registry: c.registry, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
 			Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 				Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 		for id, op := range s.Operators {
@@ -188,7 +190,7 @@ func (g *gatherer) addIncident() {
 	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
 	g.opening = in.Entries[0]
-	g.Account = incidentaccount.ReadFrom(g.s, g.fleet, g.op, in)
+	g.Account = incidentaccount.ReadFrom(g.s, g.fleet, g.registry, g.op, in)
 	g.Models = g.Account.Models
 	if in.Status == incident.StatusClosed {
 		g.Closed = in.ClosedAt

@@ -22,7 +22,7 @@ func (c *Service) getCustomerUsage(cl *core.Call) (v api.CustomerUsage, err erro
 	if err != nil {
 		return v, err
 	}
-	names := c.fleet.ModelNames()
+	names := c.registry.ModelNames()
 	var models []string
 	if model := cl.Query().Get("model"); model != "" {
 		models = slicesx.Union([]string{model, names.ModelMeant(model)})

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/usage"
 	"andon/internal/domain/execution/notice"
@@ -23,6 +24,7 @@ type Service struct {
 	*core.Core
 	casework *casework.Service
 	fleet    *fleet.Service
+	registry *registry.Service
 	traffic  *traffic.Service
 	usage    *usage.Service
 	refusals refusals
@@ -35,8 +37,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, traffic *traffic.Service, usage *usage.Service) *Service {
-	return &Service{Core: c, casework: casework, fleet: fleet, traffic: traffic, usage: usage}
+func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, registry *registry.Service, traffic *traffic.Service, usage *usage.Service) *Service {
+	return &Service{Core: c, casework: casework, fleet: fleet, registry: registry, traffic: traffic, usage: usage}
 }
 
 // Module returns the package's routes and its job.

@@ -114,7 +114,7 @@ func (c *Service) keptAnswers(now time.Time) (kept map[listEntry]listing, unknow
 // known returns what remedies need beside the state. The caller holds mu.
 func (c *Service) known() known {
 	k := known{listing: func(e listEntry) listing { x, _ := c.listed.get(e); return x }}
-	if p := c.fleet.Pseudonyms(); p != nil {
+	if p := c.registry.Pseudonyms(); p != nil {
 		k.pseudonym = p.Of
 	}
 	return k

@@ -7,7 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	"andon/order"
@@ -100,6 +100,6 @@ func (c *Service) ask(ctx context.Context, a *appeal.Appeal) (found appeal.Looke
 
 // mayGatewayReturn reports whether no gateway is connected, or one has only just left.
 func (c *Service) mayGatewayReturn() bool {
-	connected, gaps := c.fleet.ListAskable(fleet.Question{Period: fleet.Period{Since: c.Cfg.Now().Add(-restartTime)}})
+	connected, gaps := c.registry.ListAskable(registry.Question{Period: registry.Period{Since: c.Cfg.Now().Add(-restartTime)}})
 	return len(connected) == 0 || slices.ContainsFunc(gaps, func(gap api.MissingRecord) bool { return gap.Kind == api.GapDeparted })
 }

@@ -13,20 +13,22 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet   *fleet.Service
-	lists   *namedlist.Service
-	listed  listings
-	arrived chan struct{} // wakes the job that looks requests up
+	fleet    *fleet.Service
+	registry *registry.Service
+	lists    *namedlist.Service
+	listed   listings
+	arrived  chan struct{} // wakes the job that looks requests up
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
-	return &Service{Core: c, fleet: fleet, lists: lists, arrived: make(chan struct{}, 1)}
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, lists *namedlist.Service) *Service {
+	return &Service{Core: c, fleet: fleet, registry: registry, lists: lists, arrived: make(chan struct{}, 1)}
 }
 
 // Module returns the package's routes and its job. Appeals arrive at the address of the public

@@ -15,7 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
@@ -212,14 +212,14 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 	var faults []error
 	var models []string
-	live := c.fleet.Live()
+	live := c.registry.Live()
 	for _, p := range live {
 		models = append(models, p.Models...)
 	}
 	if slices.Sort(models); !slices.Contains(models, f.Model) {
 		faults = append(faults, f.Fault("model", "no connected gateway serves a model with this name", slices.Compact(models)...))
 	}
-	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.HasDetector(d) }) {
+	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *registry.Point) bool { return p.HasDetector(d) }) {
 		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
 	}
 	for i, id := range f.Fix.Keep {

@@ -13,7 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
@@ -104,7 +104,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	x.FixVersion = c.chooseFix(s, k, x.FixVersion)
 	if x.FixVersion != "" && x.FixVersion == k.IncidentVersion && len(k.Keep) == 0 {
 		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because "+x.FixVersion+" is the version that caused the incident.",
-			fleet.DescribeVersions(c.fleet.Live(), k.Model))
+			registry.DescribeVersions(c.registry.Live(), k.Model))
 	}
 	b, err := findBudget(s, k, x)
 	if err != nil {

@@ -34,7 +34,7 @@ type promptBuilder struct {
 // the responses of Bedrock's InvokeModel for an alias. Such a model gets Converse.
 func (c *Service) newPromptBuilder(names *order.ModelNames) *promptBuilder {
 	var used []plain.Form
-	for _, use := range c.fleet.Results.ListUsedRoutes(names.Name) {
+	for _, use := range c.fleet.Results().ListUsedRoutes(names.Name) {
 		if use.Task == outcomes.Generate {
 			used = append(used, plain.Form{API: use.API, TokenLimit: use.TokenLimit})
 		}

@@ -30,7 +30,7 @@ func (c *Service) replayRequests(cl *core.Call, x *api.NewEvaluation) (*caseSour
 	if err := cmp.Or(cl.Op.MayCall(ops.ReadTranscript.Spec), checkReplay(x)); err != nil {
 		return nil, err
 	}
-	if len(c.fleet.ListRecording()) == 0 {
+	if len(c.registry.ListRecording()) == 0 {
 		return nil, api.BadField("from", "There is nothing to replay, because no gateway records transcripts. "+
 			"To record future requests, set gateway.record.transcripts in each gateway's configuration.")
 	}
@@ -112,7 +112,7 @@ func (c *Service) chooseModel(named string, recorded []order.RebuiltRequest) (st
 	}
 	var served []string
 	c.View(func(*state.State) {
-		for _, gateway := range c.fleet.Live() {
+		for _, gateway := range c.registry.Live() {
 			served = slicesx.Union(served, gateway.Models)
 		}
 	})

@@ -11,7 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/monitoring/incident"
@@ -26,7 +26,7 @@ import (
 // prepared is how a case would run now.
 type prepared struct {
 	*survey
-	gateway *fleet.Point
+	gateway *registry.Point
 	calls   []sample.Request
 	prompts *promptBuilder
 }
@@ -121,7 +121,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 // that it still has at L4. After policyLag, the run goes ahead and reports what refuses it.
 func (c *Service) awaitPolicy(ctx context.Context, gateway string, ids []string) {
 	isBehind := func(s *state.State) bool {
-		p := c.fleet.Points[gateway]
+		p := c.registry.Points[gateway]
 		return p != nil && slices.ContainsFunc(ids, func(id string) bool { return s.Correction(id).Revision > p.Revision })
 	}
 	ctx, cancel := context.WithTimeout(ctx, policyLag)

@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/execution/probes"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/records/transcripts"
 	"andon/internal/domain/recovery/evaluation"
 )
@@ -33,6 +34,7 @@ type Service struct {
 	*core.Core
 	correct     *correct.Service
 	fleet       *fleet.Service
+	registry    *registry.Service
 	probes      *probes.Service
 	casework    *casework.Service
 	transcripts *transcripts.Service
@@ -45,8 +47,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, probes *probes.Service, casework *casework.Service, transcripts *transcripts.Service) *Service {
-	return &Service{Core: c, correct: correct, fleet: fleet, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, registry *registry.Service, probes *probes.Service, casework *casework.Service, transcripts *transcripts.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, registry: registry, probes: probes, casework: casework, transcripts: transcripts, wake: make(chan struct{}, 1), active: map[string]*active{}}
 }
 
 // Module returns the package's routes, its actions and its jobs.

@@ -9,7 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
@@ -24,9 +24,9 @@ import (
 
 // served returns a model as the gateways serve it. It fails unless all that serve it agree on its version.
 func (c *Service) served(model string) (m order.ModelNames, err error) {
-	var by *fleet.Point
+	var by *registry.Point
 	gatewaysOf := map[string][]string{} // by their current version
-	for _, p := range c.fleet.Live() {
+	for _, p := range c.registry.Live() {
 		i := slices.IndexFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model })
 		if i < 0 {
 			if slices.Contains(p.Models, model) {
@@ -64,7 +64,7 @@ func describeVersions(gatewaysOf map[string][]string) string {
 }
 
 // has reports whether a gateway can call a version of a model.
-func has(p *fleet.Point, model, version string) bool {
+func has(p *registry.Point, model, version string) bool {
 	return slices.Contains(p.Versions[model], version) ||
 		slices.ContainsFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model && n.Current == version })
 }
@@ -154,7 +154,7 @@ func (c *Service) survey(s *state.State, k *evaluation.Case, fix string) (w *sur
 		w.fallback, _ = c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
 		w.setup.FallbackVersion = w.fallback.Current
 	}
-	w.setup.OldServed = slices.ContainsFunc(c.fleet.Live(), func(p *fleet.Point) bool { return has(p, k.Model, k.IncidentVersion) })
+	w.setup.OldServed = slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return has(p, k.Model, k.IncidentVersion) })
 	c.surveyVersions(s, k, w)
 	return w, nil
 }
@@ -163,7 +163,7 @@ func (c *Service) survey(s *state.State, k *evaluation.Case, fix string) (w *sur
 func (c *Service) surveyVersions(s *state.State, k *evaluation.Case, w *survey) {
 	w.names = evaluation.Names{Model: w.model, Known: []string{w.fix, k.IncidentVersion}}
 	var reports []order.ModelNames
-	for _, p := range c.fleet.Live() {
+	for _, p := range c.registry.Live() {
 		reports = append(reports, slicesx.Filter(p.Names(), func(m order.ModelNames) bool { return m.Name == k.Model })...)
 		w.names.Known = append(w.names.Known, p.Versions[k.Model]...)
 	}
@@ -190,7 +190,7 @@ func (c *Service) surveyVersions(s *state.State, k *evaluation.Case, w *survey) 
 func (c *Service) chooseFix(s *state.State, k *evaluation.Case, given string) string {
 	if given != "" {
 		scope := correction.Scope{Models: []string{k.Model}}
-		if meant := c.fleet.ModelNamesLocked().VersionMeant(&scope, &scope, given); len(meant) == 1 {
+		if meant := c.registry.ModelNamesLocked().VersionMeant(&scope, &scope, given); len(meant) == 1 {
 			return meant[0].Version
 		}
 		return given
@@ -204,36 +204,36 @@ func (c *Service) chooseFix(s *state.State, k *evaluation.Case, given string) st
 }
 
 // gatewayFor returns the gateway that runs a case: of those that can, one with the newest order.
-func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
+func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, detector string) (*registry.Point, error) {
 	var least uint64
 	for id := range w.keep { // without these the fix would fail, and a failure stands
 		least = max(least, s.Correction(id).Revision)
 	}
-	able := c.fleet.Live()
+	able := c.registry.Live()
 	for _, need := range []struct {
 		what string
-		met  func(*fleet.Point) bool
+		met  func(*registry.Point) bool
 	}{
-		{" serves " + words.Join(" as a version of ", w.fix, k.Model), func(p *fleet.Point) bool {
+		{" serves " + words.Join(" as a version of ", w.fix, k.Model), func(p *registry.Point) bool {
 			return has(p, k.Model, w.fix) || w.isObserved && slices.Contains(p.Models, k.Model)
 		}},
-		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
-		{" that serves these model versions is new enough to run evals", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
-		{" that could run the eval has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || p.HasDetector(detector) }},
-		{" that could run the eval enforces the corrections in fix.keep yet", func(p *fleet.Point) bool { return p.Revision >= least }},
+		{" that serves the fix also serves " + k.IncidentVersion, func(p *registry.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
+		{" that serves these model versions is new enough to run evals", func(p *registry.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
+		{" that could run the eval has the detector " + detector, func(p *registry.Point) bool { return detector == "" || p.HasDetector(detector) }},
+		{" that could run the eval enforces the corrections in fix.keep yet", func(p *registry.Point) bool { return p.Revision >= least }},
 	} {
-		if able = slices.DeleteFunc(able, func(p *fleet.Point) bool { return !need.met(p) }); len(able) == 0 {
+		if able = slices.DeleteFunc(able, func(p *registry.Point) bool { return !need.met(p) }); len(able) == 0 {
 			return nil, errors.New("no connected gateway" + need.what)
 		}
 	}
-	return slices.MaxFunc(able, func(a, b *fleet.Point) int {
+	return slices.MaxFunc(able, func(a, b *registry.Point) int {
 		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.Gateway, a.Gateway))
 	}), nil
 }
 
 // inTheWay returns the corrections from which a case's calls need an exception: all that refuse or pin
 // them, and of those that limit or change them, the incident's own and the fix's.
-func (c *Service) inTheWay(s *state.State, k *evaluation.Case, w *survey, calls []sample.Request, at *fleet.Point) (ids []string) {
+func (c *Service) inTheWay(s *state.State, k *evaluation.Case, w *survey, calls []sample.Request, at *registry.Point) (ids []string) {
 	surface := ""
 	if at.Knows != nil {
 		surface = at.Knows.Surface

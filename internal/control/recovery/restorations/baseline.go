@@ -92,7 +92,7 @@ func (c *Service) keepBaselines(ctx context.Context) {
 	deadlines := map[string]time.Time{} // by correction whose baseline is not recorded yet
 	for seen := 0; timex.Sleep(ctx, 5*time.Second) == nil; {
 		var ids []string
-		if c.fleet.LivePoints() > 0 {
+		if c.registry.CountLive() > 0 {
 			ids, seen = c.withoutBaseline(seen)
 		}
 		for _, id := range ids {

@@ -145,7 +145,7 @@ func (c *Service) warnOfIdleJudges(s *state.State, r *recovery.Record) (warnings
 func (c *Service) warnOfGatewaysWithoutJudges(r *recovery.Record) (warnings []string) {
 	var old []string
 	lacking := map[string][]string{} // gateways, by eval
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if len(r.Judges) == 0 || !p.KnowsStages() {
 			continue
 		}
@@ -175,7 +175,7 @@ func (c *Service) warnOfGatewaysWithoutJudges(r *recovery.Record) (warnings []st
 
 // listUntestedModels returns the models that a restoration gives back although no eval covers them.
 func (c *Service) listUntestedModels(s *state.State, r *recovery.Record, kept []api.KeptStop) []string {
-	models := c.fleet.ModelNamesLocked().Catalog
+	models := c.registry.ModelNamesLocked().Catalog
 	return slices.DeleteFunc(c.listModelsWithoutEval(s, r), func(name string) bool {
 		m := models.Model(name)
 		return isListed(kept, name, m.Version) || isListed(kept, m.Base, m.BaseVersion) || c.staysStopped(s, r, name)
@@ -195,7 +195,7 @@ func (c *Service) listModelsWithoutEval(s *state.State, r *recovery.Record) []st
 		tested = append(tested, eval.Model)
 	}
 	restored := slices.Clone(named)
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		for _, m := range p.Names() {
 			model := cmp.Or(m.SameAs, m.Name)
 			if named == nil || slices.Contains(named, m.Base) {

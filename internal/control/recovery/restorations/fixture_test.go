@@ -25,6 +25,8 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/fleet/fleettest"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -102,20 +104,20 @@ func newFixture(t *testing.T) *fixture {
 		Settle:   func(context.Context, uint64) {},
 	}
 	f.Service = assembleService(k)
-	f.fleet.Probes = f.probes
+	f.must(f.fleet.Connect(fleettest.NewDependencies(f.probes, preview.Snapshot)))
 	f.admin = f.addOperator("admin", authority.Administrator)
 	f.apply(stopOfLarge)
 	return f
 }
 
 func assembleService(k *core.Core) *Service {
-	gateways := fleet.New(k, audit.New(k))
-	gateways.TakeSnapshot = preview.Snapshot
-	lists := namedlist.New(k, gateways, traffic.New(k, gateways, nil))
-	previews := preview.New(k, gateways, lists, sessions.New(k), nil, nil)
-	corrections := correct.New(k, callers.New(k, gateways, previews), gateways, holds.New(k, gateways), lists, previews)
-	requests := approvals.New(k, corrections, gateways, lists, previews, nil)
-	c := New(k, gateways, corrections, signallog.New(k, gateways), requests)
+	gateways := registry.New(k)
+	verdicts := fleet.New(k, audit.New(k), gateways)
+	lists := namedlist.New(k, verdicts, gateways, traffic.New(k, verdicts, gateways, nil))
+	previews := preview.New(k, verdicts, gateways, lists, sessions.New(k), nil, nil)
+	corrections := correct.New(k, callers.New(k, verdicts, gateways, previews), verdicts, gateways, holds.New(k, gateways), lists, previews)
+	requests := approvals.New(k, corrections, verdicts, gateways, lists, previews, nil)
+	c := New(k, verdicts, gateways, corrections, signallog.New(k, gateways), requests)
 	c.Current = func(s *incident.Signal) *incident.Signal { return s }
 	requests.AddBundle = func(context.Context, *api.PendingAct) error { return nil }
 	requests.AddDocument = func(*api.PendingAct) {}

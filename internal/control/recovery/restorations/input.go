@@ -11,7 +11,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/watch"
@@ -32,9 +32,9 @@ func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch
 	return in, c.watches[r.ID].Look(r, in)
 }
 
-// readStages takes in what gateways have reported, so that the final counts of one that leaves are not lost. The caller
+// ReadStages takes in what gateways have reported, so that the final counts of one that leaves are not lost. The caller
 // holds the core's lock.
-func (c *Service) readStages(s *state.State) {
+func (c *Service) ReadStages(s *state.State) {
 	for _, r := range s.Restorations.Live() {
 		c.look(s, r)
 	}
@@ -44,15 +44,15 @@ func (c *Service) readStages(s *state.State) {
 func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)
 	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(s, r, models)}
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if !p.KnowsStages() {
 			continue
 		}
 		g := watch.Gateway{Name: p.Gateway, Boot: p.Boot(), Seen: p.Seen, Stages: p.Stages}
 		switch p.State(in.Now, s.Revision) {
-		case fleet.PointStale:
+		case registry.PointStale:
 			g.Trouble = "is disconnected (if it is permanently gone: andon gateways delete " + p.Gateway + ")"
-		case fleet.PointRefused:
+		case registry.PointRefused:
 			g.Trouble = "does not accept the current policy (" + cmp.Or(p.Trouble(in.Now), "for details: andon gateways") + ")"
 		}
 		in.Gateways = append(in.Gateways, g)
@@ -75,7 +75,7 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 // The caller holds the core's lock.
 func (c *Service) listGuardrails(s *state.State, r *recovery.Record) (names []string) {
 	isGuardrail := func(e order.Endpoint) bool { return e.Type == order.EndpointGuardrail && !e.Precheck }
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if !slices.ContainsFunc(p.Endpoints, isGuardrail) {
 			continue
 		}
@@ -92,7 +92,7 @@ func (c *Service) listGuardrails(s *state.State, r *recovery.Record) (names []st
 func (c *Service) warnOfHooks(s *state.State, r *recovery.Record) []string {
 	var names []string
 	hasProxy := false
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		gateway := c.fleet.Abilities(s, p)
 		hasProxy = hasProxy || gateway.HasProxy()
 		if slices.ContainsFunc(r.Corrections, func(id string) bool { return len(gateway.ListHooks(&s.Correction(id).Correction)) > 0 }) {
@@ -125,7 +125,7 @@ func (c *Service) facts(s *state.State, r *recovery.Record) stage.Facts {
 	facts, names := stage.Facts{}, reads(r)
 	ids := slicesx.Map(inForce(s, r, c.EarliestNow()), func(k *state.Record) string { return k.ID })
 	if slices.Contains(names, stage.Probes) {
-		facts[stage.Probes] = truth(c.fleet.Probes.Fit(s, ids...))
+		facts[stage.Probes] = truth(c.fleet.Probes().Fit(s, ids...))
 	}
 	of := r.Incident
 	if in := s.Book().Root(of); in != nil {
@@ -201,7 +201,7 @@ func shareCallers(a, b *correction.Scope) bool {
 // of other corrections that pin one.
 func (c *Service) versions(s *state.State, r *recovery.Record, models []string) string {
 	served := map[string]bool{}
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		for _, m := range p.Names() {
 			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base, m.SameAs}) {
 				served[m.Current] = true

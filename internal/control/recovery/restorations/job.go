@@ -46,8 +46,16 @@ func (c *Service) run(ctx context.Context) {
 				unwatched = append(unwatched, r.Count.Name)
 			}
 		}
-		c.fleet.Unwatched.Store(&unwatched)
+		c.unwatched.Store(&unwatched)
 	}
+}
+
+// ListUnwatchedStages returns the open stages that the last round could not follow, and that gateways must close.
+func (c *Service) ListUnwatchedStages() []string {
+	if stages := c.unwatched.Load(); stages != nil {
+		return *stages
+	}
+	return nil
 }
 
 // closing reports whether the open stage of a restoration is about to close for lack of data.

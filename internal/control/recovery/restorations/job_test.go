@@ -117,7 +117,7 @@ func TestRun_TellsGatewaysToCloseWhatItCannotWatch(t *testing.T) {
 			f.restore(threeSteps)
 			tc.change(f)
 			f.runOneRound()
-			if got := *f.fleet.Unwatched.Load(); slices.Contains(got, f.record().Count.Name) != tc.want {
+			if got := f.ListUnwatchedStages(); slices.Contains(got, f.record().Count.Name) != tc.want {
 				t.Errorf("%s: gateways must close %q", tc.name, got)
 			}
 		})
@@ -142,7 +142,7 @@ func TestInput_HasTheGatewaysThatSupportStages(t *testing.T) {
 	f.wait(time.Hour)
 	f.beat(order.Beat{Gateway: "old", Features: []string{}})
 	f.beat(order.Beat{Gateway: "refusing"})
-	f.fleet.Points["refusing"].Diverged = true
+	f.registry.Points["refusing"].Diverged = true
 	f.beat(order.Beat{Gateway: "well"})
 	var got []string
 	for _, g := range f.input(f.State, f.record()).Gateways {

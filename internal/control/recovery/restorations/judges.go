@@ -10,7 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
@@ -52,8 +52,8 @@ func (c *Service) explainUnusable(s *state.State, r *recovery.Record, eval *eval
 	if s.Book().Sees(anyone, in) && !in.Reads(anyone, correct.EvalFile(s, eval).Entry) {
 		return "its file is still need-to-know, but the restoration is not"
 	}
-	gateways := c.fleet.Ordered()
-	if len(gateways) > 0 && !slices.ContainsFunc(gateways, (*fleet.Point).KnowsJudges) {
+	gateways := c.registry.Ordered()
+	if len(gateways) > 0 && !slices.ContainsFunc(gateways, (*registry.Point).KnowsJudges) {
 		return "every gateway is too old for that"
 	}
 	return ""

@@ -37,7 +37,7 @@ type keepPlanner struct {
 
 // newKeepPlanner returns the planner of a restoration.
 func (c *Service) newKeepPlanner(s *state.State, r *recovery.Record) *keepPlanner {
-	return &keepPlanner{Service: c, s: s, r: r, models: c.fleet.ModelNamesLocked().Catalog, now: c.EarliestNow()}
+	return &keepPlanner{Service: c, s: s, r: r, models: c.registry.ModelNamesLocked().Catalog, now: c.EarliestNow()}
 }
 
 // listKept returns what the restoration does not give back, with the faulty versions of each stop first.
@@ -92,7 +92,7 @@ func (p *keepPlanner) listTestedNames(model string) (names []string) {
 	for _, result := range p.s.ListVersionResults(model) {
 		names = append(names, result.Version)
 		for _, served := range result.ServedAs {
-			meant, ok, _ := p.fleet.ModelNamesLocked().Find(served)
+			meant, ok, _ := p.registry.ModelNamesLocked().Find(served)
 			if ok && meant.Model == model {
 				names = append(names, meant.Version)
 			}
@@ -208,7 +208,7 @@ func (p *keepPlanner) hasPassed(target recovery.ModelVersion) bool {
 // isCurrent reports whether some gateway serves a version to callers who name only the model.
 func (p *keepPlanner) isCurrent(target recovery.ModelVersion) bool {
 	var reported []string
-	for _, gateway := range p.fleet.Live() {
+	for _, gateway := range p.registry.Live() {
 		for _, m := range gateway.Names() {
 			if m.Name == target.Model && m.Current != "" {
 				reported = append(reported, m.Current)

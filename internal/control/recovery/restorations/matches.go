@@ -76,7 +76,7 @@ func (c *Service) warnOfEarlierMatches(s *state.State, r *recovery.Record) []api
 func (c *Service) listUnchangedVersions(s *state.State, matched matchedStage, served string) []string {
 	tested := slicesx.Map(matched.evals, func(id string) string { return s.Evaluations.Get(id).Model })
 	var own, others []string
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		for _, m := range p.Names() {
 			if slices.Contains(tested, m.Name) {
 				own = append(own, m.Current)

@@ -7,7 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
@@ -80,7 +80,7 @@ func (c *Service) nameUsers(records []*state.Record, listed listedUsers, stages 
 	if !fitsInStage(all) || c.hasOnlyGatewaysWithoutNames() {
 		all = nil
 	}
-	stages.NameUsers(from, named, groupSpellings(all, c.fleet.Pseudonyms()), areComplete)
+	stages.NameUsers(from, named, groupSpellings(all, c.registry.Pseudonyms()), areComplete)
 }
 
 func fitsInStage(users []string) bool {
@@ -95,11 +95,11 @@ func fitsInStage(users []string) bool {
 // hasOnlyGatewaysWithoutNames reports whether there are gateways, and none could serve a stage with names. The caller
 // holds the core's lock.
 func (c *Service) hasOnlyGatewaysWithoutNames() bool {
-	gateways := slicesx.Filter(c.fleet.Ordered(), func(p *fleet.Point) bool { return !p.Seen.IsZero() })
+	gateways := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return !p.Seen.IsZero() })
 	return len(gateways) > 0 && !slices.ContainsFunc(gateways, knowsNames)
 }
 
-func knowsNames(p *fleet.Point) bool {
+func knowsNames(p *registry.Point) bool {
 	return slices.Contains(p.Features, correction.NeedsReturnedNames)
 }
 
@@ -125,7 +125,7 @@ func groupSpellings(users []string, key core.Pseudonyms) (groups [][]string) {
 // warnOfGatewaysWithoutNames names the gateways that obey stages, but not their names. The caller holds the core's lock.
 func (c *Service) warnOfGatewaysWithoutNames(r *recovery.Record) []string {
 	var old []string
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if p.KnowsStages() && !knowsNames(p) {
 			old = append(old, p.Gateway)
 		}

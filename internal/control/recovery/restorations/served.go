@@ -20,7 +20,7 @@ const maxSources = 256
 
 // givesBackModel reports whether a restoration decides who gets a model. One of a blocked caller does not.
 func (c *Service) givesBackModel(s *state.State, r *recovery.Record, name string) bool {
-	base := c.fleet.ModelNamesLocked().Catalog.Model(name).Base
+	base := c.registry.ModelNamesLocked().Catalog.Model(name).Base
 	return slices.ContainsFunc(r.Corrections, func(id string) bool {
 		k := s.Correction(id)
 		return (len(k.Scope.Models) > 0 || k.Kind == correction.Stop) && overlap(k.Scope.Models, []string{name, base})
@@ -52,7 +52,7 @@ func (c *Service) listUnpinnedFaults(s *state.State, r *recovery.Record) (found 
 	if r.History[0].AllVersions || !slices.ContainsFunc(r.Corrections, isPin) {
 		return nil
 	}
-	for _, seen := range c.fleet.Sightings {
+	for _, seen := range c.fleet.Sightings() {
 		if seen.StagedAt.Before(r.Count.Since) {
 			continue
 		}
@@ -68,8 +68,8 @@ func (c *Service) describeMove(s *state.State, r *recovery.Record) string {
 	if !r.Open {
 		return ""
 	}
-	for i := range slices.Backward(c.fleet.Sightings) {
-		seen := &c.fleet.Sightings[i]
+	for i := range slices.Backward(c.fleet.Sightings()) {
+		seen := &c.fleet.Sightings()[i]
 		if seen.MovedAt.After(r.Count.Since) && c.isDefaultOfStage(s, r, seen) {
 			return "the provider now answers requests for " + cmp.Or(seen.Version, seen.Model) + " with " + seen.Name
 		}
@@ -91,12 +91,12 @@ func (c *Service) isDefaultOfStage(s *state.State, r *recovery.Record, seen *cha
 // has reported, because the first report is no change.
 func (c *Service) listSources(s *state.State, r *recovery.Record) (ids []string) {
 	defaults := map[string][]string{}
-	for name := range c.fleet.ModelNamesLocked().Models {
+	for name := range c.registry.ModelNamesLocked().Models {
 		if c.givesBackModel(s, r, name) {
 			defaults[name] = s.ListDefaultVersions(name, r.Corrections)
 		}
 	}
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if p.Seen.IsZero() {
 			return nil
 		}

@@ -14,6 +14,7 @@ import (
 	"crypto/rand"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/correction"
@@ -22,6 +23,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/watch"
@@ -31,6 +33,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	registry  *registry.Service
 	correct   *correct.Service
 	signals   *signallog.Service
 	approvals *approvals.Service
@@ -51,15 +54,15 @@ type Service struct {
 	beats   map[sender]time.Time    // only of senders whom a plan has named
 	judges  map[string]storedJudge  // by the SHA-256 of the eval's file
 
-	counters map[string]*counter // by restoration; used only by the job
+	counters  map[string]*counter      // by restoration; used only by the job
+	unwatched atomic.Pointer[[]string] // see ListUnwatchedStages
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *signallog.Service, approvals *approvals.Service) *Service {
-	s := &Service{Core: c, fleet: fleet, correct: correct, signals: signals, approvals: approvals, seedSalt: rand.Text(),
+func New(c *core.Core, fleet *fleet.Service, registry *registry.Service, correct *correct.Service, signals *signallog.Service, approvals *approvals.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, registry: registry, correct: correct, signals: signals, approvals: approvals, seedSalt: rand.Text(),
 		watches: map[string]*watch.Watch{}, counted: map[string]*counted{}, beats: map[sender]time.Time{}, counters: map[string]*counter{}}
 	s.judges = map[string]storedJudge{}
-	fleet.ReadStages = s.readStages
 	return s
 }
 

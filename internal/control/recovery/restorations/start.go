@@ -92,7 +92,7 @@ func (c *Service) startRestoration(cl *core.Call, x api.NewRestoration) (api.Res
 		return c.preview(cl, first, c.Try(ctx, cl.Op, start))
 	}
 	if !glass {
-		c.fleet.Probes.Before(ctx, first.Corrections...)
+		c.fleet.Probes().Before(ctx, first.Corrections...)
 	}
 	err = start(ctx)
 	if err == nil || errors.As(err, new(*core.PendingError)) {
@@ -156,7 +156,7 @@ func (c *Service) checkStages(s *stage.Stages) error {
 	for i := range s.Steps {
 		if who := s.Steps[i].Who; who != nil && len(who.Models)+len(who.Versions) > 0 {
 			named := correction.Correction{Scope: *who}
-			if _, err := c.fleet.NameModels(&named); err != nil {
+			if _, err := c.registry.NameModels(&named); err != nil {
 				return api.BadField(fmt.Sprintf("steps[%d].who", i), api.AsProblem(err).Detail)
 			}
 			*who = named.Scope

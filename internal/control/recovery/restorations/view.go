@@ -407,7 +407,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	out = append(out, c.fleet.WarnOfDisabledActuators(s, r.Corrections...)...)
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
-	for _, p := range c.fleet.Ordered() {
+	for _, p := range c.registry.Ordered() {
 		if !p.KnowsStages() {
 			old = append(old, p.Gateway)
 			continue

@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"cmp"
@@ -133,32 +133,24 @@ func (n *ModelNames) checkOwnFallback(cor *correction.Correction) error {
 	return nil
 }
 
-// PinMismatch says which gateway has seen another model answer for a pin's version. It returns "" if none has.
-// The caller holds mu.
-func (c *Service) PinMismatch(pin *correction.Correction) string {
-	if pin.Params.Pin == "" {
-		return ""
-	}
-	text := ""
-	for _, p := range c.Ordered() {
-		text = cmp.Or(text, describePinMismatch(pin, p.Gateway, p.pinMismatches))
-	}
-	for i := range c.hits.Processes {
-		former := &c.hits.Processes[i]
-		found := describePinMismatch(pin, former.Gateway, former.PinMismatches)
-		if found != "" && slices.ContainsFunc(c.ordered, func(p *Point) bool { return c.hasReplaced(p, former) }) {
-			text = cmp.Or(text, found)
+// namesOnlyEntries reports whether a scope selects its models by the names and versions of entries. A scope that names
+// a model without an entry or an unlisted fine-tune would match nothing with Scope.OnlyNamed. find returns what a name
+// means.
+func (n *ModelNames) namesOnlyEntries(scope correction.Scope, find func(name string) []correction.ModelName) bool {
+	named := correction.Correction{Scope: scope}
+	named.NameModels(find, n.aliases)
+	n.nameVersions(&named)
+	var versions []string
+	for _, name := range named.Scope.Models {
+		entry := n.Catalog[name]
+		if entry == nil {
+			return false
 		}
+		versions = slices.Concat(versions, entry.Versions, []string{entry.Version})
 	}
-	return text
+	isUnlisted := func(version string) bool { return !slices.Contains(versions, version) }
+	return len(scope.Models) > 0 && !slices.ContainsFunc(named.Scope.Versions, isUnlisted) && !effect.AsksAboutModel(named.Scope.When)
 }
 
-// describePinMismatch returns what one gateway has reported against a pin, or "".
-func describePinMismatch(pin *correction.Correction, gateway string, reported []order.PinMismatch) string {
-	for _, m := range reported {
-		if m.Pin == pin.ID {
-			return fmt.Sprintf("gateway %s requested the pinned version %s, but the provider responded with %q", gateway, pin.Params.Pin, api.Short(m.Answered))
-		}
-	}
-	return ""
-}
+// ListReports returns what each gateway says about an entry. The result must not be changed.
+func (n *ModelNames) ListReports(entry string) []*order.ModelNames { return n.reported[entry] }

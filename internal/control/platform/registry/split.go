@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"cmp"
@@ -32,6 +32,12 @@ type Deliveries interface {
 	ListLosses(p Period) []api.MissingRecord
 }
 
+// UseDeliveries makes answers include the request records in ClickHouse. Call it before the control plane starts.
+func (c *Service) UseDeliveries(deliveries Deliveries) { c.deliveries = deliveries }
+
+// StoresRequests reports whether gateways deliver their request records to ClickHouse.
+func (c *Service) StoresRequests() bool { return c.deliveries != nil }
+
 // Split says which request records ClickHouse answers for in one question, and which the gateways do. Deliveries go on
 // meanwhile, so both must get the same Split. Then no record counts twice, and the last seconds are not missing.
 type Split struct {
@@ -41,7 +47,7 @@ type Split struct {
 
 // SplitRecords returns the Split for a question, or nil if ClickHouse is not configured. The caller holds no lock.
 func (c *Service) SplitRecords() *Split {
-	if c.Deliveries == nil {
+	if c.deliveries == nil {
 		return nil
 	}
 	split := &Split{Cutoffs: order.Cutoffs{}}
@@ -52,7 +58,7 @@ func (c *Service) SplitRecords() *Split {
 			if isOlderRelease { // It answers for all its records, also if it delivered some before a downgrade.
 				split.Cutoffs[name] = time.Time{}
 			} else {
-				split.Cutoffs[name] = c.Deliveries.FindDeliveredUntil(name)
+				split.Cutoffs[name] = c.deliveries.FindDeliveredUntil(name)
 			}
 		}
 	})
@@ -65,7 +71,7 @@ func (c *Service) ExcludeOtherKeys(split *Split) (hasOthers bool) {
 	own := c.Cfg.Pseudonyms
 	c.View(func(*state.State) {
 		for name, p := range c.Points {
-			key := p.pseudonymKey()
+			key := p.PseudonymKey()
 			if key != "" && (own == nil || key != own.ID()) {
 				split.Cutoffs[name] = time.Time{}
 				hasOthers = true
@@ -124,7 +130,7 @@ func (c *Service) FindStoredPeriod() Period {
 // ListStoredLosses is ListLosses for an answer that includes the records in ClickHouse. The caller holds the state's lock.
 func (c *Service) ListStoredLosses(s *state.State, p Period) []api.MissingRecord {
 	q := &Question{Period: p}
-	if c.Deliveries != nil {
+	if c.deliveries != nil {
 		q.Split = &Split{}
 	}
 	return MergeGaps(c.listLosses(s, q, nil))
@@ -139,10 +145,10 @@ func (c *Service) findLoss(q *Question, gateway string, gone Period) (since time
 	if !q.Split.includes(gateway) {
 		return time.Time{}, true
 	}
-	if c.Deliveries.HasDeliveredAll(gateway, gone.Since, gone.Until) {
+	if c.deliveries.HasDeliveredAll(gateway, gone.Since, gone.Until) {
 		return time.Time{}, false
 	}
-	delivered := c.Deliveries.FindDeliveredUntil(gateway)
+	delivered := c.deliveries.FindDeliveredUntil(gateway)
 	if !delivered.Before(gone.Until) { // That is the progress of a later disk.
 		return time.Time{}, true
 	}

@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"cmp"
@@ -22,7 +22,8 @@ const (
 	// defaultRecordKeep is assumed for a gateway that does not report its gateway.record.keep.
 	defaultRecordKeep = 24 * time.Hour
 
-	whyTooOld = "the gateway runs an older version of Andon that does not support this query"
+	// WhyTooOld is the reason of a gap of the kind api.GapTooOld.
+	WhyTooOld = "the gateway runs an older version of Andon that does not support this query"
 )
 
 // Store is a kind of records that each gateway keeps for itself.
@@ -56,11 +57,11 @@ func (p Period) overlaps(from, to time.Time) bool {
 // FindKeptPeriod returns the period of which gateways keep request records, by the longest gateway.record.keep. The
 // caller holds no lock.
 func (c *Service) FindKeptPeriod() Period {
-	return core.Read(c.Core, func(*state.State) Period { return c.findKeptPeriodLocked() })
+	return core.Read(c.Core, func(*state.State) Period { return c.FindKeptPeriodLocked() })
 }
 
-// findKeptPeriodLocked is FindKeptPeriod for a caller that holds the state's lock.
-func (c *Service) findKeptPeriodLocked() Period {
+// FindKeptPeriodLocked is FindKeptPeriod for a caller that holds the state's lock.
+func (c *Service) FindKeptPeriodLocked() Period {
 	var longest time.Duration
 	for _, p := range c.Points {
 		keep := defaultRecordKeep
@@ -127,7 +128,7 @@ func explainUnaskable(s *state.State, p *Point, q *Question, now time.Time) (kin
 	case q.About == Transcripts && !p.RecordsTranscripts(s):
 		return api.GapOther, "the gateway does not record transcripts"
 	case !knowsQuestion:
-		return api.GapTooOld, whyTooOld
+		return api.GapTooOld, WhyTooOld
 	}
 	return "", ""
 }
@@ -153,7 +154,7 @@ func (c *Service) listLosses(s *state.State, q *Question, recordsSince map[strin
 		}
 	}
 	if q.Split != nil {
-		for _, gap := range c.Deliveries.ListLosses(q.Period) {
+		for _, gap := range c.deliveries.ListLosses(q.Period) {
 			lost := slices.IndexFunc(gaps, func(other api.MissingRecord) bool { return other.Gateway == gap.Gateway && other.Kind.IsLoss() })
 			if lost >= 0 && !gap.Kind.IsLoss() { // MergeGaps keeps only the later gap, which must not hide a lost disk.
 				gap.Kind = gaps[lost].Kind
@@ -190,7 +191,7 @@ func (c *Service) listDeparted(s *state.State, q *Question, recordsSince map[str
 	why := "the gateway left at that time, and took its " + q.About.String() + " with it"
 	if q.Split != nil {
 		why = "the gateway left before it had delivered all its request records to ClickHouse"
-	} else if c.Deliveries != nil && q.About == RequestRecords { // ClickHouse may have the records.
+	} else if c.deliveries != nil && q.About == RequestRecords { // ClickHouse may have the records.
 		why = "the gateway left at that time"
 	}
 	named := map[string]bool{}
@@ -202,7 +203,7 @@ func (c *Service) listDeparted(s *state.State, q *Question, recordsSince map[str
 			continue
 		}
 		since, isLost := c.findLoss(q, d.Gateway, Period{Since: d.Joined, Until: d.Left})
-		if !isLost || q.Split.includes(d.Gateway) && c.Deliveries.HasDeliveredAfter(d) {
+		if !isLost || q.Split.includes(d.Gateway) && c.deliveries.HasDeliveredAfter(d) {
 			continue
 		}
 		if len(gaps) == maxDeparted {

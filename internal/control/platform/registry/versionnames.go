@@ -1,13 +1,11 @@
-package fleet
+package registry
 
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -105,31 +103,6 @@ func before(current string, others []string) (version string) {
 }
 
 var digits = regexp.MustCompile(`[0-9]+`)
-
-// SamePlace reports whether two pins apply to the same calls.
-func SamePlace(a, b *correction.Correction) bool {
-	return a.Share == b.Share && reflect.DeepEqual(a.Scope, b.Scope) && reflect.DeepEqual(a.Except, b.Except)
-}
-
-// OtherPins returns the active and scheduled pins to other versions that may apply to the
-// same calls as a pin, and that it does not replace.
-func OtherPins(s *state.State, cor *correction.Correction, now time.Time) (out []*state.Record) {
-	if cor.Params.Pin == "" || cor.Mode == correction.Shadow {
-		return nil
-	}
-	apart := func(a, b []string) bool {
-		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
-	}
-	for _, r := range s.Unended {
-		if r.Params.Pin == "" || r.Params.Pin == cor.Params.Pin || r.Mode == correction.Shadow || r.ID == cor.ID || r.Status(now).Ended() ||
-			apart(r.Scope.Models, cor.Scope.Models) || apart(r.Scope.Surfaces, cor.Scope.Surfaces) || apart(r.Scope.Orgs, cor.Scope.Orgs) || apart(r.Scope.Keys, cor.Scope.Keys) ||
-			!cor.StartsAt.After(now) && r.Status(now).Active() && SamePlace(&r.Correction, cor) {
-			continue
-		}
-		out = append(out, r)
-	}
-	return out
-}
 
 // Versions are decided by their full names, such as sim-large-2026-10-01. Operators also
 // write only the date, or use another case.

@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"slices"
@@ -13,9 +13,9 @@ import (
 // SilentAfter is how long after the end of a gateway's lease the team gets an alert. It leaves time for a restart.
 const SilentAfter = 2 * time.Minute
 
-// refusesWithoutLease reports whether the gateway has said that it refuses every model once its lease has run out.
+// RefusesWithoutLease reports whether the gateway has said that it refuses every model once its lease has run out.
 // That is unknown for a gateway that has not reported to this process, and for releases that do not say it.
-func (p *Point) refusesWithoutLease() bool {
+func (p *Point) RefusesWithoutLease() bool {
 	if p.Seen.IsZero() || p.Observes || !p.Twins.IsZero() {
 		return false
 	}
@@ -69,6 +69,6 @@ func (c *Service) isSilent(s *state.State, p *Point, now time.Time) bool {
 	if now.Before(since.Add(SilentAfter)) || Revoked(c.Core, s, p.Gateway) {
 		return false
 	}
-	leavesByItself := s.Join.Credentials[p.Gateway].Ephemeral() && p.refusesWithoutLease()
+	leavesByItself := s.Join.Credentials[p.Gateway].Ephemeral() && p.RefusesWithoutLease()
 	return !leavesByItself
 }

@@ -1,8 +1,9 @@
-package fleet
+package registry
 
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"andon/api"
@@ -30,7 +31,7 @@ func (n *ModelNames) listEntries(gateways []*Point) (entries []effect.Entry) {
 			addReported(byName[m.Name], m, p.listChannels(m))
 		}
 	}
-	hooks := listHookChannels(gateways) // They are also asked about models that their gateway does not know.
+	hooks := ListHookChannels(gateways) // They are also asked about models that their gateway does not know.
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		e := byName[name]
 		e.Channels = slicesx.AppendUnique(e.Channels, hooks...)
@@ -85,3 +86,24 @@ func chooseCurrentVersion(configured string, reports []*order.ModelNames) string
 	}
 	return reports[0].Current
 }
+
+// agreedPrices returns the price of each model on which gateways agree. Older gateways only say
+// which models have no price.
+func agreedPrices(points map[string]*Point) map[string]*order.Price {
+	prices := map[string]*order.Price{}
+	for _, p := range points {
+		for i := range p.names {
+			m := &p.names[i]
+			switch others, seen := prices[m.Name]; {
+			case m.Price == nil && !slices.Contains(p.Unpriced, m.Name):
+			case !seen:
+				prices[m.Name] = m.Price
+			case !samePrice(others, m.Price):
+				prices[m.Name] = nil
+			}
+		}
+	}
+	return prices
+}
+
+func samePrice(a, b *order.Price) bool { return reflect.DeepEqual(a, b) }

@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"fmt"
@@ -6,8 +6,12 @@ import (
 	"strconv"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // ModelMeant returns the model that a name refers to, or the name itself if it is unknown.
@@ -59,4 +63,41 @@ func (c *Service) WholeModels(field string, given []string) ([]string, error) {
 		out = append(out, m.Model)
 	}
 	return slicesx.SortUnique(out), nil
+}
+
+// FindServedModel returns the model that callers get for a name. ok is false if no gateway serves that name.
+func (n *ModelNames) FindServedModel(name string) (m effect.Model, ok bool) {
+	meant, ok, _ := n.Find(name) // If gateways differ, the name is judged as a model of its own.
+	if !ok {
+		return m, false
+	}
+	m = n.Catalog.Model(meant.Model)
+	if meant.Version != "" && meant.Version != correction.Latest(meant.Model) {
+		m = m.AtVersion(meant.Version)
+	}
+	lacksBase := func(reported *order.ModelNames) bool { return reported.Base == "" }
+	if m.Tuned && slices.ContainsFunc(n.reported[m.Name], lacksBase) { // One gateway without the link is enough to serve it.
+		m.Base = m.Name
+	}
+	return m, true
+}
+
+// FindBase returns the model whose corrections apply to a served name on every gateway, or "" if no gateway serves it.
+func (n *ModelNames) FindBase(name string) string {
+	m, _ := n.FindServedModel(name)
+	return m.Base
+}
+
+// FindEntry returns the model that a name or an alias in a field refers to. Its error does not suggest the unfit models.
+func (n *ModelNames) FindEntry(field, name string, unfit []string) (string, error) {
+	found, isKnown, err := n.find(name)
+	switch {
+	case err != nil:
+		return "", err
+	case !isKnown:
+		return "", n.reportUnknown(field, name, unfit, nil)
+	case found.Version != "":
+		return "", api.BadField(field, words.QuoteInput(name)+" is a version of "+found.Model+". Use the model's name.", found.Model)
+	}
+	return found.Model, nil
 }

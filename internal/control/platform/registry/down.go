@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"slices"
@@ -40,9 +40,9 @@ func (c *Service) isCrashing(s *state.State, p *Point, now time.Time) bool {
 	return p.crashes >= minCrashes
 }
 
-// watchForNoneLeft notes since when no gateway has had a lease. Only the time counts in which this control plane could
+// WatchForNoneLeft notes since when no gateway has had a lease. Only the time counts in which this control plane could
 // have granted one, so that its own restart or failure pages nobody. Call it inside Update.
-func (c *Service) watchForNoneLeft(now time.Time) {
+func (c *Service) WatchForNoneLeft(now time.Time) {
 	hasLease := func(p *Point) bool { return now.Before(p.Lease) }
 	switch {
 	case c.Broken != nil || !c.Cfg.Leading() || slices.ContainsFunc(c.ordered, hasLease):
@@ -52,8 +52,8 @@ func (c *Service) watchForNoneLeft(now time.Time) {
 	}
 }
 
-// draftNoneLeft drafts the entry that begins or ends the problem that no gateway is left. The caller holds mu.
-func (c *Service) draftNoneLeft(s *state.State) []core.Draft {
+// DraftNoneLeft drafts the entry that begins or ends the problem that no gateway is left. The caller holds mu.
+func (c *Service) DraftNoneLeft(s *state.State) []core.Draft {
 	now := c.Cfg.Now()
 	body := entry.GatewayBody{About: entry.TroubleNoneLeft, Gateways: s.ListTroubled(entry.TroubleNoneLeft)}
 	if len(body.Gateways) > 0 {

@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"slices"
@@ -47,7 +47,7 @@ func (p *Point) draftRecordingChange(s *state.State, now time.Time) []core.Draft
 		return nil
 	}
 	change.Continues = change.Transcripts && s.Recording[p.Gateway]
-	mayAlternate := (!change.Transcripts || change.Continues) && p.isDuplicate(now) // Another process with the same name may still record.
+	mayAlternate := (!change.Transcripts || change.Continues) && p.IsDuplicate(now) // Another process with the same name may still record.
 	if mayAlternate {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (p *Point) draftRecordingChange(s *state.State, now time.Time) []core.Draft
 // readRecordStore returns the ID of the gateway's request records. It keeps the known ID if a heartbeat has none, and
 // while two processes use the gateway's name, whose IDs would alternate.
 func (p *Point) readRecordStore(b *order.Beat, now time.Time) string {
-	if b.Knows == nil || b.Knows.RecordStore == "" || p.isDuplicate(now) {
+	if b.Knows == nil || b.Knows.RecordStore == "" || p.IsDuplicate(now) {
 		return p.RecordStore
 	}
 	return words.Clip(b.Knows.RecordStore, maxStoreID)

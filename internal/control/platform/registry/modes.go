@@ -1,4 +1,4 @@
-package fleet
+package registry
 
 import (
 	"slices"
@@ -19,8 +19,8 @@ const (
 	maxBootID = 64 // bytes
 )
 
-// noteModeChanges keeps the changes of mode in a heartbeat, and returns the value of Lease.ModeRecorded.
-func (p *Point) noteModeChanges(s *state.State, b *order.Beat) (recorded string) {
+// noteModeChanges keeps the valid changes of mode in a heartbeat.
+func (p *Point) noteModeChanges(b *order.Beat) {
 	p.modeChanges = nil
 	for _, change := range b.ModeChanges[max(0, len(b.ModeChanges)-order.MaxModeChanges):] {
 		isRepeated := slices.ContainsFunc(p.modeChanges, func(c order.ModeChange) bool { return c.Boot == change.Boot })
@@ -32,6 +32,10 @@ func (p *Point) noteModeChanges(s *state.State, b *order.Beat) (recorded string)
 		}
 		p.modeChanges = append(p.modeChanges, change)
 	}
+}
+
+// FindRecordedMode returns the value of Lease.ModeRecorded, which is empty until the ledger has every reported change.
+func (p *Point) FindRecordedMode(s *state.State) string {
 	if len(p.modeChanges) == 0 || len(p.listUnrecordedModes(s)) > 0 {
 		return ""
 	}
@@ -80,4 +84,18 @@ func (p *Point) draftModeChanges(s *state.State, now time.Time) (drafts []core.D
 func (p *Point) joinsObservers(s *state.State) bool {
 	mayEnforce := func(peer string) bool { return s.Points[peer] == nil || !s.Points[peer].Observes }
 	return p.Observes && p.joinsPeers(s, func(peer string) bool { return !mayEnforce(peer) }) && !p.joinsPeers(s, mayEnforce)
+}
+
+// joinsPeers reports whether the gateway is a new ephemeral one, and the ledger has a peer with the same setting: a
+// listed gateway or, if none is left, the last one to leave. The setting is then no change for the fleet.
+func (p *Point) joinsPeers(s *state.State, hasSetting func(peer string) bool) bool {
+	if s.Points[p.Gateway] != nil || !s.Join.Credentials[p.Gateway].Ephemeral() {
+		return false
+	}
+	for name := range s.Points {
+		if hasSetting(name) {
+			return true
+		}
+	}
+	return len(s.Points) == 0 && hasSetting(s.Fleet.LastToLeave.Gateway)
 }

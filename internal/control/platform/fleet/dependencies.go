@@ -1,0 +1,79 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/counts"
+	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/sharedjob"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/order"
+)
+
+// Dependencies is all that this package needs from the packages above it, which it cannot import. Every field is
+// required. Unless its comment says otherwise, a function is called under the state's lock, so it must not wait.
+type Dependencies struct {
+	Probes       Probes
+	UsageSources UsageSources
+
+	// Results has the sums of what callers got.
+	Results *sums.Sums
+	// SharedJobs has the background jobs of all gateways.
+	SharedJobs *sharedjob.Book
+
+	// OrderKey returns the key that signs orders now.
+	OrderKey func() order.PublicKey
+	// TakeSnapshot returns what gateways enforce, for a forecast.
+	TakeSnapshot func(effect.Catalog, *state.State, time.Time) *effect.Snapshot
+
+	// ReadStages makes restorations take in the counts that gateways have reported.
+	ReadStages func(*state.State)
+	// ListUnwatchedStages returns the stages that gateways have to close, for order.Lease.Unwatched.
+	ListUnwatchedStages func() []string
+
+	// ListLostCounts returns why limits lack counts, latest first.
+	ListLostCounts func() []counts.Loss
+	// CountDisplaced returns how many callers of a block have come back under another name.
+	CountDisplaced func(block string) int
+
+	// FindLastStopped returns when a model with an outage was last seen stopped, or the zero time.
+	FindLastStopped func(model string) time.Time
+	// ReadRecoveryProgress returns how far the recovery checks of a failover are.
+	ReadRecoveryProgress func(failover string) outage.Progress
+
+	// FindHolds returns the holds of a request. It is called without locks.
+	FindHolds func(requestID string) []api.HoldStatus
+	// FindStored returns the record that ClickHouse has of a request, or nil. It is called without locks.
+	FindStored func(ctx context.Context, requestID string) (*order.RecordedRequest, error)
+}
+
+// Connect gives the service its dependencies, and fails if one is missing. Call it before the control plane starts.
+func (c *Service) Connect(above Dependencies) error {
+	var missing []string
+	for field, value := range reflect.ValueOf(above).Fields() {
+		if value.IsNil() {
+			missing = append(missing, field.Name)
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("package fleet lacks the dependencies %s; set them in internal/control/assemble.go", strings.Join(missing, ", "))
+	}
+	c.above = above
+	return nil
+}
+
+// Probes returns Dependencies.Probes.
+func (c *Service) Probes() Probes { return c.above.Probes }
+
+// UsageSources returns Dependencies.UsageSources.
+func (c *Service) UsageSources() UsageSources { return c.above.UsageSources }
+
+// Results returns Dependencies.Results. Only package detection adds to them.
+func (c *Service) Results() *sums.Sums { return c.above.Results }

@@ -1,0 +1,45 @@
+// Package fleettest lets a test use package fleet without the services above it.
+package fleettest
+
+import (
+	"context"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/counts"
+	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/sharedjob"
+	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/order"
+)
+
+// NewDependencies returns those of a control plane that has seen no traffic. The test supplies the two that have no
+// such default.
+func NewDependencies(probes fleet.Probes, takeSnapshot func(effect.Catalog, *state.State, time.Time) *effect.Snapshot) fleet.Dependencies {
+	return fleet.Dependencies{
+		Probes:               probes,
+		TakeSnapshot:         takeSnapshot,
+		UsageSources:         noSources{},
+		Results:              new(sums.Sums),
+		SharedJobs:           sharedjob.DecodeBook(nil, time.Time{}),
+		OrderKey:             func() (key order.PublicKey) { return key },
+		ReadStages:           func(*state.State) {},
+		ListUnwatchedStages:  func() []string { return nil },
+		ListLostCounts:       func() []counts.Loss { return nil },
+		CountDisplaced:       func(string) int { return 0 },
+		FindLastStopped:      func(string) time.Time { return time.Time{} },
+		ReadRecoveryProgress: func(string) outage.Progress { return outage.Progress{} },
+		FindHolds:            func(string) []api.HoldStatus { return nil },
+		FindStored:           func(context.Context, string) (*order.RecordedRequest, error) { return nil, nil },
+	}
+}
+
+type noSources struct{}
+
+func (noSources) List(*state.State, time.Time) []api.UsageSource                    { return nil }
+func (noSources) FindSources() map[string][]string                                  { return nil }
+func (noSources) ListConfirmations(*state.State, *state.Record) []api.VerifiedPoint { return nil }
+func (noSources) AddDoubts(*state.State, *fleet.Findings, *state.Record)            {}
