@@ -45,16 +45,22 @@ func TestTestsThatContributingNamesExist(t *testing.T) {
 func TestNamesAreInTheFilesWhereTheGuidesSayTheyAre(t *testing.T) {
 	t.Parallel()
 	pages := manual(t)
-	guides := pages["CONTRIBUTING.md"] + pages["ARCHITECTURE.md"] + strings.ReplaceAll(pages["internal/wire/README.md"], "](../../", "](")
-	places := regexp.MustCompile("`([\\w.]+)` (?:in|of) \\[[^\\]]+\\]\\(([^)]+\\.go)\\)").FindAllStringSubmatch(guides, -1)
-	if len(places) < 10 {
+	for _, guide := range []string{"CONTRIBUTING.md", "ARCHITECTURE.md", "internal/README.md", "internal/wire/README.md"} {
+		t.Run(guide, func(t *testing.T) { checkNamedPlaces(t, pages[guide], filepath.Dir(guide)) })
+	}
+}
+
+// checkNamedPlaces checks that each name in a guide is in the file that the guide links to. The guide is in folder.
+func checkNamedPlaces(t *testing.T, guide, folder string) {
+	places := regexp.MustCompile("`([\\w.]+)` (?:in|of) \\[[^\\]]+\\]\\(([^)]+\\.go)\\)").FindAllStringSubmatch(guide, -1)
+	if len(places) < 3 {
 		t.Fatalf("only %d names with their files", len(places))
 	}
 	for _, place := range places {
 		if strings.HasSuffix(place[1], ".go") {
 			continue
 		}
-		source, err := os.ReadFile(filepath.Join(root, place[2]))
+		source, err := os.ReadFile(filepath.Join(root, folder, place[2]))
 		if err != nil {
 			t.Fatal(err)
 		}
