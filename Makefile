@@ -68,8 +68,8 @@ test-slow: ## a browser, the npm SDKs, real processes and clusters, ClickHouse, 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
 
-test-race: PACKAGES ?= ./internal/gateway ./internal/app/apptest
-test-race: ## the short tests of a whole gateway and a whole installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
+test-race: PACKAGES ?= ./internal/control/... ./internal/gateway ./internal/app/apptest
+test-race: ## the short tests of the control plane, a whole gateway and a whole installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
 	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
 		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
 
@@ -79,7 +79,7 @@ test-stress: ## the tests of make test beside a busy processor, paused at random
 		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
 
 test-release: ## what a release needs besides make check: known vulnerabilities, long runs, more of the race detector, stress, scenarios, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
-	@GO="$(GO)" sh .ci/parts.sh vulncheck test-long "test-race PACKAGES=./internal/control/..." "test-race PACKAGES=./internal/gateway/..." \
+	@GO="$(GO)" sh .ci/parts.sh vulncheck test-long "test-race PACKAGES=./internal/gateway/..." \
 		test-stress test-scenarios fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
 
 USE_LATEST = $(filter-out 0,$(LATEST))
