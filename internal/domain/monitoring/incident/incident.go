@@ -31,6 +31,8 @@ type Incident struct {
 
 	InternalUse bool // it involved the company's own use of a model
 
+	LastTransition Transition
+
 	OpenedAt, ChangedAt, ClosedAt time.Time
 	OpenedBy                      string
 	Closing                       string // reason for closing
@@ -246,6 +248,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		b.add(in, m)
+		in.LastTransition = Transition{m, TransitionOpened}
 		in.Graded = []Graded{{Entry: m.Seq, To: in.Severity, Assumed: in.Assumed}}
 		b.include(in, x.Corrections)
 		for _, k := range cases {

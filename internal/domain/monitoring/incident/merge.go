@@ -61,11 +61,15 @@ func (x *Merged) take(b *Book, m Meta) (func(), error) {
 		if from.Lowered.Worse(into.Lowered) {
 			into.Lowered = from.Lowered
 		}
+		severityBefore := into.Severity
 		if from.Severity.Worse(into.Severity) {
 			into.Severity = from.Severity
 		}
 		if floor := FloorOf(into.Harm); floor.Worse(into.Severity) {
 			into.Severity = floor
+		}
+		if into.Severity != severityBefore {
+			into.LastTransition = Transition{m, TransitionSeverity}
 		}
 		into.Subject.Add(from.Subject)
 		into.Redactions = ListRedactions([]*Incident{into, from})
@@ -175,6 +179,7 @@ func (x *Split) take(b *Book, m Meta) (func(), error) {
 		})
 		from.Splits = append(from.Splits, in.ID)
 		b.add(in, m)
+		in.LastTransition = Transition{m, TransitionSplit}
 		from.entry(m)
 		from.name(m.Seq, in.ID)
 	}, nil

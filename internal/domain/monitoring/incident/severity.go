@@ -174,6 +174,7 @@ func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		}
 		in.Graded = append(in.Graded, Graded{Entry: m.Seq, From: in.Severity, To: next})
 		in.Severity, in.Harm, in.Assumed = next, facts, false
+		in.LastTransition = Transition{m, TransitionSeverity}
 	}, nil
 }
 

@@ -307,6 +307,7 @@ func (b *Book) Open(in *Incident, owners map[string]string, f Facts) []string {
 func (b *Book) end(in *Incident, reason string, m Meta) {
 	b.current.close(in.position, m.At)
 	in.Status, in.Closing, in.ClosedAt = StatusClosed, reason, m.At
+	in.LastTransition = Transition{m, TransitionClosed}
 	for i := range in.Roles {
 		if in.Roles[i].Until.IsZero() {
 			in.Roles[i].Until, in.Roles[i].EndedBy = m.At, m.Actor
@@ -341,6 +342,7 @@ func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 		}
 		in.Status, in.Closing, in.ClosedAt, in.DuplicateOf, in.again = StatusReopened, "", time.Time{}, "", m.At
 		in.moved = m.Seq
+		in.LastTransition = Transition{m, TransitionReopened}
 		b.current.reopen(in)
 		in.Roles = append(in.Roles, RoleHeld{Role: Commander, Operator: who, From: m.At, By: m.Actor})
 	}, nil
