@@ -180,7 +180,9 @@ func TestAlertsHaveNothingPrivate(t *testing.T) {
 		}
 	}
 	for _, d := range declarations {
-		if !reflect.ValueOf(d).Elem().FieldByName("Alert").IsNil() && !played[d.kind()] && !silent(d.kind()) {
+		fields := reflect.ValueOf(d).Elem()
+		hasAlert := !fields.FieldByName("Alert").IsNil() || !fields.FieldByName("StateAlert").IsNil()
+		if hasAlert && !played[d.kind()] && !silent(d.kind()) {
 			t.Errorf("%s has an alert and was not played: add it to laterEntries", d.kind())
 		}
 	}

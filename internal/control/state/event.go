@@ -36,6 +36,10 @@ type Event[Body any] struct {
 	Tell     func(*State, Body) incident.Told               // used instead of Text if the description needs the state or other references
 	Alert    func(s *State, e ledger.Entry, b Body) []Alert // default: none. The state may be newer than the entry
 
+	// StateAlert is like Alert, for alerts that say only how the state of a case or an incident has changed. Chats and
+	// pagers follow that state itself, so these alerts are not among an entry's news.
+	StateAlert func(s *State, e ledger.Entry, b Body) []Alert
+
 	TextAt func(s *State, e ledger.Entry, b Body) string // used instead of Text if the description needs the entry
 }
 
@@ -69,9 +73,8 @@ type Alert struct {
 
 	Action *words.Action // what to do; it can name customers, so not every destination gets its arguments
 
-	IsMinor    bool // it pages nobody, whatever its event
-	Marked     bool // it is about an incident with a marking
-	OnlyGrowth bool // a known problem has grown, which a chat need not be told again
+	IsMinor bool // it pages nobody, whatever its event
+	Marked  bool // it is about an incident with a marking
 
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
@@ -84,7 +87,8 @@ type declared interface {
 	fold(s *State, e decodedEntry, o *order.Order) (apply func(), about Subject, err error)
 	about(e ledger.Entry) (Subject, error)
 	tell(s *State, e ledger.Entry) incident.Told
-	alert(s *State, e ledger.Entry) []Alert
+	listNews(s *State, e ledger.Entry) []Alert
+	listStateAlerts(s *State, e ledger.Entry) []Alert
 }
 
 // declarations has all types of entries. Each is declared next to its fold function.
@@ -180,15 +184,21 @@ func (d *Event[Body]) tell(s *State, e ledger.Entry) incident.Told {
 	return told
 }
 
-func (d *Event[Body]) alert(s *State, e ledger.Entry) []Alert {
-	if d.Alert == nil {
+func (d *Event[Body]) listNews(s *State, e ledger.Entry) []Alert { return d.listAlerts(s, e, d.Alert) }
+
+func (d *Event[Body]) listStateAlerts(s *State, e ledger.Entry) []Alert {
+	return d.listAlerts(s, e, d.StateAlert)
+}
+
+func (d *Event[Body]) listAlerts(s *State, e ledger.Entry, list func(*State, ledger.Entry, Body) []Alert) []Alert {
+	if list == nil {
 		return nil
 	}
 	b, err := d.read(e)
 	if err != nil {
 		return nil
 	}
-	return d.Alert(s, e, b)
+	return list(s, e, b)
 }
 
 // Tell describes an entry in words, with the names of operators. Operators who may read the
@@ -216,13 +226,24 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 
 var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old account may have an id as its name
 
-// Alerts returns the alerts that an entry causes, and those that it ends. The state may be
-// newer than the entry.
+// Alerts returns all alerts that an entry causes or ends, as a webhook gets them. The state may be newer than the entry.
 func (s *State) Alerts(e ledger.Entry) []Alert {
-	if d := events[e.Type]; d != nil {
-		return s.MarkAlerts(append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...))
+	d := events[e.Type]
+	if d == nil {
+		return nil
 	}
-	return nil
+	caseEnds := alertsOf(s.Triage().ListCaseEnds(e.Seq))
+	pageEnds := alertsOf(s.Triage().ListPageEnds(e.Seq))
+	return s.MarkAlerts(slices.Concat(d.listStateAlerts(s, e), d.listNews(s, e), caseEnds, pageEnds))
+}
+
+// ListNews returns the alerts of an entry that cannot be read from the state of a case or an incident.
+func (s *State) ListNews(e ledger.Entry) []Alert {
+	d := events[e.Type]
+	if d == nil {
+		return nil
+	}
+	return s.MarkAlerts(append(d.listNews(s, e), alertsOf(s.Triage().ListPageEnds(e.Seq))...))
 }
 
 func because(reason string) string {

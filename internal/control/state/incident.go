@@ -36,7 +36,7 @@ var incidentEvents = func() (out []declared) {
 				n := b.Names()
 				return Subject{Incidents: n.Incidents, Case: n.Case, Signal: n.Signal}
 			},
-			Tell: func(_ *State, b incident.Event) incident.Told { return b.Tell() }, Alert: alertIncident})
+			Tell: func(_ *State, b incident.Event) incident.Told { return b.Tell() }, StateAlert: alertIncident})
 	}
 	return out
 }()

@@ -19,7 +19,7 @@ var outageEvents = []declared{
 			record := outage.NewRecord(b, s.Outages[b.Model])
 			return func() { s.Outages = copyWith(s.Outages, b.Model, record) }, nil
 		},
-		Alert: func(_ *State, _ ledger.Entry, b outage.Began) []Alert {
+		StateAlert: func(_ *State, _ ledger.Entry, b outage.Began) []Alert {
 			if !b.Resumes {
 				return nil
 			}
@@ -68,7 +68,7 @@ var outageEvents = []declared{
 				s.Triage().EndOutage(b.Case, b.Recovered, metaOf(e))
 			}, nil
 		},
-		Alert: func(_ *State, _ ledger.Entry, b outage.Ended) []Alert {
+		StateAlert: func(_ *State, _ ledger.Entry, b outage.Ended) []Alert {
 			if b.Case == "" || !b.Recovered {
 				return nil
 			}

@@ -20,6 +20,9 @@ var triageEvents = func() (out []declared) {
 			Fold: func(s *State, e ledger.Entry, b triage.Event, _ *order.Order) (func(), error) {
 				return s.Triage().Fold(s.Book(), metaOf(e), b)
 			},
+			StateAlert: func(s *State, _ ledger.Entry, b triage.Event) []Alert {
+				return alertsOf(triage.ListStateMessages(s.Book(), b))
+			},
 			Alert: func(s *State, _ ledger.Entry, b triage.Event) []Alert { return alertsOf(b.Messages(s.Book())) }})
 	}
 	return out
@@ -27,7 +30,7 @@ var triageEvents = func() (out []declared) {
 
 func alertsOf(all []triage.Message) (out []Alert) {
 	for _, m := range all {
-		out = append(out, Alert{Event: m.Event, Key: m.Key, About: m.About, Text: m.Text, Over: m.Over, Page: m.Page, OnlyGrowth: m.OnlyGrowth})
+		out = append(out, Alert{Event: m.Event, Key: m.Key, About: m.About, Text: m.Text, Over: m.Over, Page: m.Page})
 	}
 	return out
 }

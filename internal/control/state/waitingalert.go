@@ -1,7 +1,6 @@
 package state
 
 import (
-	"slices"
 	"strings"
 
 	"andon/internal/control/entry"
@@ -27,27 +26,57 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) []Alert {
 
 // incidentAlerts is the part of alertIncident for one incident that an entry names.
 func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
-	severe := in.Severity == incident.Sev1 || in.Severity == incident.Sev2
-	over := in.Status == incident.StatusClosed || in.MergedInto != ""
+	transition := incident.Transition{Meta: metaOf(e), Type: e.Type}
+	if e.Type == new(incident.Merged).Type() {
+		transition.Type = incident.TransitionClosed
+	}
 	switch {
-	case severe && !over && slices.Contains([]string{"incident.opened", "incident.severity", "incident.reopened", "incident.split"}, e.Type):
-		text := string(in.Severity) + " incident " + in.ID
-		if cause := triage.Cause(s.Book(), in.Cases...); cause != "" && e.Type == "incident.opened" {
-			text += " (" + cause + ")"
-		} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
-			text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
-		}
-		text += map[string]string{"incident.opened": " was opened", "incident.severity": " was set to this severity", "incident.reopened": " was reopened", "incident.split": " was split"}[e.Type]
-		if e.Actor != System {
-			text += " by " + s.DoneBy(e)
-		}
-		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: text + "."}}
-	case e.Type == "incident.severity":
-		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: "Incident " + in.ID + " is now " + string(in.Severity) + ".", Over: true}}
-	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):
-		return []Alert{{Event: alertevent.Incident, Key: in.ID, Text: "Incident " + in.ID + " was closed or merged by " + s.DoneBy(e) + ".", Over: true}}
+	case in.NeedsAlert() && transitionPhrases[transition.Type] != "",
+		transition.Type == incident.TransitionSeverity,
+		transition.Type == incident.TransitionClosed && in.Status == incident.StatusClosed:
+		return []Alert{s.DescribeIncident(in, transition)}
 	}
 	return nil
+}
+
+// transitionPhrases end the alert about an incident that needs one.
+var transitionPhrases = map[string]string{
+	incident.TransitionOpened:   " was opened",
+	incident.TransitionSplit:    " was split",
+	incident.TransitionSeverity: " was set to this severity",
+	incident.TransitionReopened: " was reopened",
+}
+
+// DescribeIncident returns the alert about an incident after a transition, or the end of that alert if the incident
+// needs none now.
+func (s *State) DescribeIncident(in *incident.Incident, transition incident.Transition) Alert {
+	alert := Alert{Event: alertevent.Incident, Key: in.ID, Over: !in.NeedsAlert()}
+	author := s.DoneBy(ledger.Entry{Seq: transition.Seq, Actor: transition.Actor})
+	switch {
+	case transition.Type == incident.TransitionClosed:
+		alert.Text = "Incident " + in.ID + " was closed or merged by " + author + "."
+	case alert.Over:
+		alert.Text = "Incident " + in.ID + " is now " + string(in.Severity) + "."
+	case transition.Actor == System:
+		alert.Text = describeSevere(s, in, transition) + "."
+	default:
+		alert.Text = describeSevere(s, in, transition) + " by " + author + "."
+	}
+	return alert
+}
+
+// describeSevere says what a severe incident is about, and what has happened to it.
+func describeSevere(s *State, in *incident.Incident, transition incident.Transition) string {
+	text := string(in.Severity) + " incident " + in.ID
+	cause := triage.Cause(s.Book(), in.Cases...)
+	models := in.Subject.Models
+	switch {
+	case cause != "" && transition.Type == incident.TransitionOpened:
+		text += " (" + cause + ")"
+	case in.Marking == nil && len(models) > 0:
+		text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
+	}
+	return text + transitionPhrases[transition.Type]
 }
 
 // alertDecision alerts about a decision that has to be made, until it is.

@@ -109,7 +109,7 @@ func (c *Service) pages(ctx context.Context, paused bool) error {
 
 func (c *Service) pagesOf(e ledger.Entry) (out []state.Alert) {
 	return core.Read(c.Core, func(s *state.State) (out []state.Alert) {
-		if !strings.HasPrefix(e.Type, "paging.") && len(s.Triage().Ends(e.Seq)) == 0 {
+		if !strings.HasPrefix(e.Type, "paging.") && len(s.Triage().ListPageEnds(e.Seq)) == 0 {
 			return nil
 		}
 		return slicesx.Filter(s.Alerts(e), func(a state.Alert) bool { return a.Event == alertevent.Page })

@@ -41,11 +41,11 @@ func (e *destination) gatherAccessAlerts(now time.Time) bool {
 			return now.Before(batch.sendAt)
 		}
 		next := e.queue[place]
-		if next.isMarked || next.what.Data.By != first.what.Data.By || batch.size+len(next.text) > maxBatchText {
+		if next.isMarked || next.what.Data.By != first.what.Data.By || batch.size+len(next.source.Text) > maxBatchText {
 			return false
 		}
 		batch.alerts = append(batch.alerts, *next.source)
-		batch.size += len(next.text)
+		batch.size += len(next.source.Text)
 		e.queue = slices.Delete(e.queue, place, place+1)
 	}
 }

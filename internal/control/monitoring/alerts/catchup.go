@@ -9,12 +9,12 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 )
 
-// This file finds the open alerts that a new or re-enabled chat or pager has missed, such as those of incidents. It
-// reads the ledger backward, a chunk at a time, so new alerts do not wait. Cases need no search: see sweepProblems.
+// This file finds the open alerts that a new or re-enabled chat or pager has missed, such as approval requests. It
+// reads the ledger backward, a chunk at a time, so new alerts do not wait. Cases and incidents need no search: see
+// sweepProblems.
 
 // backlog is the progress of that search. It starts again after a restart.
 type backlog struct {
@@ -54,7 +54,7 @@ func (c *Service) catchUp(ctx context.Context, e *destination) error {
 			return err
 		}
 		for _, q := range slices.Backward(all) {
-			if q.event != alertevent.Case && e.backlog.noteAlert(&q) && c.isMissed(e, &q) {
+			if !q.isAboutProblem() && e.backlog.noteAlert(&q) && c.isMissed(e, &q) {
 				q.seq = e.read // The cursor must not go back.
 				e.queue = slices.Insert(e.queue, 0, q)
 			}
@@ -88,9 +88,6 @@ func isStillOpen(s *state.State, q *queued, now time.Time) bool {
 	}
 	_, subject, _ := strings.Cut(data.Key, ":")
 	switch q.event {
-	case alertevent.Incident:
-		in := s.Book().Incident(subject)
-		return in != nil && in.MergedInto == "" && in.Status != incident.StatusResolved && in.Status != incident.StatusClosed
 	case alertevent.Approval:
 		return slices.Contains(s.Open[state.OpenApproval].IDs(), subject)
 	case alertevent.Decision:

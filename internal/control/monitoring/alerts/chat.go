@@ -19,7 +19,7 @@ func (c *Service) reconcileChat(e *destination, p *comparison, check queued) *qu
 		p.told = toldProblem{}
 		return nil
 	}
-	if k := cmp.Or(c.findNewEpisode(e, p, &check), p.findMissedEpisode(&check)); k != nil {
+	if k := cmp.Or(c.findNewEpisode(e, p, &check), p.findMissedEpisode(&check)); k != nil && e.followsEpisode(k) {
 		p.noteAlert(k)
 		return c.describeEpisode(e, p, k, check)
 	}
@@ -66,17 +66,17 @@ func (c *Service) isAnnounced(e *destination, correctionID string) bool {
 // need to know, for example of an agent that a playbook has stopped.
 func (p *comparison) findMissedEpisode(check *queued) *caseProblem {
 	k := p.findCase(check.caseID)
-	if k == nil || !check.isFromLedger() || k.isSilent || k.End == triage.EndClosed || p.told.State != "" {
+	if k == nil || !check.isRecent || k.isSilent || k.End == triage.EndClosed || p.told.State != "" {
 		return nil
 	}
 	return k
 }
 
-// chooseChatEvent returns what a chat gets for an alert of the ledger, or nil. People are not told again of a problem
-// that has only grown, nor of the end of one that they have never heard of.
+// chooseChatEvent returns what a chat gets for an alert of the ledger, or nil. People are not told of the end of a
+// problem that they have never heard of.
 func (c *Service) chooseChatEvent(e *destination, q queued) *queued {
 	data := &q.what.Data
-	if data.Over && !e.open.mayHave(data.Key) || q.onlyGrowth && e.open.has(data.Key) {
+	if data.Over && !e.open.mayHave(data.Key) {
 		return nil
 	}
 	message := c.describeCase(e, q)

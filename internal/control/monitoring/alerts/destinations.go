@@ -189,6 +189,7 @@ func (c *Service) openDestination(settings controlconfig.AlertEndpoint) *destina
 	}
 	e.read = next
 	e.saved = next
+	e.unswept = next
 	c.loadOpenAlerts(e, !known)
 	c.restoreHealth(e)
 	if e.hasLostSecret() {

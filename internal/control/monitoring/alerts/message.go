@@ -81,23 +81,23 @@ type queued struct {
 	seq  uint64
 	what Message
 
-	source     *state.Alert // nil unless it comes from a ledger entry
-	event      string
-	caseID     string // the case that the alert is about, if any
-	canEnd     bool   // a later alert with the same key will end this one
-	isExpiry   bool   // it ends the warning of an expiry, because the correction has expired
-	onlyGrowth bool
-	isMarked   bool
-	isUpdate   bool          // the text has news about a case that its headline lacks
-	text       string        // what the entry says, without additions
-	isHandled  bool          // the alert ends because someone has taken the case, whose problem may continue
-	summary    *floodSummary // the alerts that this one replaces; nil for a single alert
+	source    *state.Alert // nil unless it describes a ledger entry
+	event     string
+	caseID    string // the case that the alert is about, if any
+	canEnd    bool   // a later alert with the same key will end this one
+	isExpiry  bool   // it ends the warning of an expiry, because the correction has expired
+	isMarked  bool
+	isUpdate  bool          // the text has news about a case that its headline lacks
+	isHandled bool          // the alert ends because someone has taken the case, whose problem may continue
+	summary   *floodSummary // the alerts that this one replaces; nil for a single alert
 
 	checked outage.Checked // the result of test requests, if the alert reports one
 	wasHeld bool           // it has waited for the upstream's other models
 	backAt  time.Time      // it names all of the upstream's models that were back by this time
 
-	isCheck      bool        // it stands for whatever the destination has yet to hear about its case
+	isCheck      bool        // it stands for whatever the destination has yet to hear about its case or incident
+	isRecent     bool        // the check is for a change that happened after the previous sweep
+	incidentID   string      // the incident of a check
 	problemID    string      // the problem of which the message tells, if any
 	told         toldProblem // what the destination knows of that problem once it has accepted the message
 	keys         []string    // the pages that the message acknowledges or resolves
@@ -115,6 +115,23 @@ type queued struct {
 	headline  string
 	remark    string
 	linkLabel string
+}
+
+// isAboutProblem reports whether an alert is about a case or an incident, whose end only their state can tell.
+func (q *queued) isAboutProblem() bool {
+	return q.event == alertevent.Case || q.event == alertevent.Incident
+}
+
+// setAlert gives a message the text of an alert.
+func (q *queued) setAlert(a *state.Alert) {
+	q.source = a
+	q.isMarked = a.Marked
+	q.what.Type = nameType(q.event, a.Over)
+	q.what.Data.Over = a.Over
+	q.what.Data.Says = a.Text
+	if a.Over {
+		q.what.Data.Says = "Resolved: " + a.Text
+	}
 }
 
 // newMessage returns a message that comes from no ledger entry.
@@ -155,7 +172,11 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 	}
 	leaf := ledger.LeafHash(data)
 	all := core.Read(c.Core, func(s *state.State) []state.Alert {
-		alerts := slices.DeleteFunc(s.Alerts(*x), func(a state.Alert) bool { return e.skipsGatewayAlert(s, &a) })
+		list := s.Alerts
+		if e.followsProblems() {
+			list = s.ListNews
+		}
+		alerts := slices.DeleteFunc(list(*x), func(a state.Alert) bool { return e.skipsGatewayAlert(s, &a) })
 		return append(alerts, c.listAccessAlerts(s, x, e, alerts)...)
 	})
 	for i, a := range all {
@@ -182,14 +203,12 @@ func (c *Service) listEntryAlerts(ctx context.Context, x *ledger.Entry, e *desti
 
 // composeAlert returns an alert without its ID, and without what describeCase adds.
 func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Alert) queued {
-	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != "", onlyGrowth: a.OnlyGrowth, isMarked: a.Marked, text: a.Text}
-	q.source = a
+	q := queued{seq: x.Seq, event: a.Event, canEnd: a.Key != ""}
 	q.isExpiry = x.Type == entry.TypeExpired && a.Event == alertevent.Ending
-	data := alertData{
+	q.what.Timestamp = x.At.UTC()
+	q.what.Data = alertData{
 		Entry:      new(x.Seq),
 		Key:        keyOf(a, x.Seq),
-		Over:       a.Over,
-		Says:       a.Text,
 		By:         x.Actor,
 		Correction: a.Correction,
 		Filing:     a.Filing,
@@ -199,11 +218,10 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 		Fallback:   a.Failover.Fallback,
 		Cause:      a.Failover.Cause,
 	}
+	q.setAlert(a)
+	data := &q.what.Data
 	if a.IsMinor {
 		data.Severity = incident.Sev4
-	}
-	if a.Over {
-		data.Says = "Resolved: " + a.Text
 	}
 	switch a.Event {
 	case alertevent.Case:
@@ -238,7 +256,6 @@ func (c *Service) composeAlert(ctx context.Context, x *ledger.Entry, a *state.Al
 	case alertevent.Actuator:
 		data.Actuator = a.Key
 	}
-	q.what = Message{Type: nameType(a.Event, a.Over), Timestamp: x.At.UTC(), Data: data}
 	return q
 }
 
@@ -277,7 +294,7 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		} else {
 			q.headline = labelEnd(&summary) + q.headline
 		}
-		q.remark = q.text
+		q.remark = q.source.Text
 		return &q
 	}
 	q.remark = words.Join("\n", "Case "+q.caseID, summary.OutageNote)

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/lib/blob"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/store"
@@ -21,10 +20,10 @@ type openAlerts struct {
 	Keys       []string `json:"keys"`                // oldest first
 	Incomplete bool     `json:"incomplete,omitzero"` // some were forgotten, so any alert may be open
 
-	Problems map[string]toldProblem `json:"problems,omitempty"` // cases, and all that a pager has open; Keys lacks them
+	Problems map[string]toldProblem `json:"problems,omitempty"` // cases, incidents, and all that a pager has open; Keys lacks them
 	Returns  map[string]toldReturn  `json:"returns,omitempty"`  // by upstream
 
-	Unconfirmed map[string]string `json:"unconfirmed,omitempty"` // by key: the case of a trigger that may have arrived
+	Unconfirmed map[string]string `json:"unconfirmed,omitempty"` // by key: the case or incident of a trigger that may have arrived
 
 	Address  string `json:"address,omitempty"` // the destination's digest; "" in a file of release 0.5
 	IsBehind bool   `json:"behind,omitzero"`   // the destination may have missed alerts that are still open
@@ -61,17 +60,17 @@ func (c *Service) loadOpenAlerts(e *destination, isNew bool) {
 	c.saveOpenAlerts(e)
 }
 
-// adoptReleasedAlerts takes over from release 0.5, once the control plane is running.
+// adoptReleasedAlerts takes over from earlier releases, once the control plane is running.
 func (c *Service) adoptReleasedAlerts(e *destination) {
-	if !e.followsProblems() || e.open.Address != "" {
+	if !e.followsProblems() {
 		return
 	}
-	c.adoptCaseAlerts(e)
-	if e.isPager() {
-		c.adoptIncidentPages(e)
+	c.View(e.adoptIncidents)
+	if e.open.Address == "" {
+		c.adoptCaseAlerts(e)
+		e.open.Address = e.digest
+		e.open.hasChanged = true
 	}
-	e.open.Address = e.digest
-	e.open.hasChanged = true
 }
 
 // has reports whether the destination has accepted an alert, and not its end.
@@ -134,7 +133,7 @@ func (e *destination) recordOpen(q *queued) {
 		}
 	case !q.backAt.IsZero():
 		o.recordReturn(q.checked.Provider, toldReturn{BackAt: q.backAt})
-	case q.event != alertevent.Case && !data.Over && (q.canEnd || data.Correction != ""):
+	case !q.isAboutProblem() && !data.Over && (q.canEnd || data.Correction != ""):
 		o.Keys = append(o.Keys, data.Key)
 	}
 	if len(o.Keys) > maxOpenAlerts {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/internal/control/core"
@@ -35,13 +34,8 @@ func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *q
 		p.told.addKey(message.what.Data.Key)
 		return message
 	}
-	unconfirmed := e.open.listUnconfirmed(p, check.caseID)
-	if p.isOver() && (p.told.isLive() || len(unconfirmed) > 0) {
-		if p.told.isLive() {
-			p.told.State = triage.ProblemOver
-		}
-		p.told.Keys = slices.Concat(p.told.Keys, unconfirmed)
-		return e.open.replacePages(p.id, &p.told, nil, check)
+	if p.isOver() {
+		return e.open.resolvePages(p, check)
 	}
 	if !p.told.isLive() {
 		return nil
@@ -81,7 +75,7 @@ func (c *Service) pagesByItself(e *destination, p *comparison, k *caseProblem) b
 	if k.model != "" {
 		kind = problem.Outage
 	}
-	if !kind.Pages || !slices.Contains(e.Events, kind.Event) || incident.Sev3.Worse(k.Severity) {
+	if !kind.Pages || !e.followsEpisode(k) || incident.Sev3.Worse(k.Severity) {
 		return false
 	}
 	hasRoster := slices.Contains(e.Events, alertevent.Page) &&
@@ -129,6 +123,16 @@ func (o *openAlerts) sharePage(p *comparison, k *caseProblem, incidentID string)
 	return true
 }
 
+// resolvePages notes that a problem is over. It returns the event that resolves its pages, or nil if it has none of
+// its own.
+func (o *openAlerts) resolvePages(p *comparison, check queued) *queued {
+	if p.told.isLive() {
+		p.told.State = triage.ProblemOver
+	}
+	p.told.Keys = slices.Concat(p.told.Keys, o.listUnconfirmed(p, &check))
+	return o.replacePages(p.id, &p.told, nil, check)
+}
+
 // replacePages gives a problem other keys. It returns the event that resolves the pages that no problem needs any
 // longer, or nil if there are none.
 func (o *openAlerts) replacePages(id string, told *toldProblem, keys []string, q queued) *queued {
@@ -151,13 +155,19 @@ func (c *Service) choosePagerEvent(e *destination, q queued) *queued {
 	switch {
 	case q.checked.Model != "": // The fallback serves the callers, so a test's result wakes nobody.
 		return nil
+	case q.event == alertevent.Incident && len(told.Keys) > 0: // News adds a line to the page that the state has opened.
+		c.describeSubject(e, &q)
+		data.Key = told.Keys[len(told.Keys)-1]
+		return &q
+	case q.event == alertevent.Incident:
+		return nil
 	case q.caseID != "":
 		return c.chooseCasePage(e, q)
 	case data.Over && isKnown:
 		return e.attachProblem(e.open.replacePages(data.Key, &told, nil, q), data.Key, toldProblem{})
 	case data.Over && e.open.mayHave(data.Key):
 		return &q
-	case data.Over, !q.canEnd, incident.Sev3.Worse(data.Severity), q.onlyGrowth && isKnown, e.hasEndedUnsent(&q):
+	case data.Over, !q.canEnd, incident.Sev3.Worse(data.Severity), e.hasEndedUnsent(&q):
 		return nil
 	}
 	c.describeSubject(e, &q)
@@ -190,7 +200,7 @@ func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued
 			told.IsRelapse = true
 			told.Entry = q.seq
 		}
-		if in := findIncidentOfKey(s, id); in != nil {
+		if in := s.Book().Incident(q.incidentID); in != nil {
 			told.Incident = in.ID
 			cases = slices.Clone(in.Cases)
 			if in.Assumed { // Nobody has chosen its severity, so it must not outrank an outage.
@@ -222,20 +232,11 @@ func (c *Service) choosePage(e *destination, q queued, told toldProblem) *queued
 	return e.attachProblem(&q, id, told)
 }
 
-// findIncidentOfKey returns the incident whose alerts have a key, or nil.
-func findIncidentOfKey(s *state.State, key string) *incident.Incident {
-	id, isIncident := strings.CutPrefix(key, alertevent.Incident+":")
-	if !isIncident {
-		return nil
-	}
-	return s.Book().Incident(id)
-}
-
 // chooseCasePage returns the trigger for a roster's page, or for news that belongs on a case's open page, or nil.
 func (c *Service) chooseCasePage(e *destination, q queued) *queued {
 	p := c.compareProblem(e, q.caseID)
 	k := p.findCase(q.caseID)
-	if k == nil || !k.isLive() {
+	if k == nil || !k.isLive() || q.what.Data.Over { // The page stays open for as long as the problem does.
 		return nil
 	}
 	message := c.describeCase(e, q)
@@ -255,37 +256,24 @@ func (c *Service) chooseCasePage(e *destination, q queued) *queued {
 	return e.attachProblem(message, p.id, p.told)
 }
 
-// adoptIncidentPages notes the severity of the incidents that release 0.5 has paged for, so that a rise pages again.
-func (c *Service) adoptIncidentPages(e *destination) {
-	c.View(func(s *state.State) {
-		e.open.Keys = slices.DeleteFunc(e.open.Keys, func(key string) bool {
-			in := findIncidentOfKey(s, key)
-			if in != nil {
-				e.open.recordProblem(key, toldProblem{State: triage.ProblemOpen, Severity: in.Severity, Incident: in.ID, Keys: []string{key}})
-			}
-			return in != nil
-		})
-	})
-}
-
-// notePossiblePage stores the key of a case's trigger before it is sent. If the response is lost or the process dies,
-// and the problem ends before the next attempt, the page is still resolved.
+// notePossiblePage stores the key of a trigger for a case or an incident before it is sent. If the response is lost or
+// the process dies, and the problem ends before the next attempt, the page is still resolved.
 func (c *Service) notePossiblePage(e *destination, q *queued) {
 	isKnown := e.open.Unconfirmed[q.what.Data.Key] != "" || slices.Contains(e.open.Problems[q.problemID].Keys, q.what.Data.Key)
-	if !e.isPager() || q.told.Case == "" || len(q.keys) > 0 || isKnown {
+	if !e.isPager() || q.told.Case == "" && q.incidentID == "" || len(q.keys) > 0 || isKnown {
 		return
 	}
 	if e.open.Unconfirmed == nil {
 		e.open.Unconfirmed = map[string]string{}
 	}
-	e.open.Unconfirmed[q.what.Data.Key] = q.caseID
+	e.open.Unconfirmed[q.what.Data.Key] = cmp.Or(q.caseID, q.incidentID)
 	e.open.hasChanged = true
 	c.saveOpenAlerts(e)
 }
 
 // listUnconfirmed returns the keys of a problem's triggers that may have arrived.
-func (o *openAlerts) listUnconfirmed(p *comparison, caseID string) []string {
+func (o *openAlerts) listUnconfirmed(p *comparison, check *queued) []string {
 	return slicesx.Filter(slices.Sorted(maps.Keys(o.Unconfirmed)), func(key string) bool {
-		return o.Unconfirmed[key] == caseID || p.findCase(o.Unconfirmed[key]) != nil
+		return o.Unconfirmed[key] == cmp.Or(check.caseID, check.incidentID) || p.findCase(o.Unconfirmed[key]) != nil
 	})
 }

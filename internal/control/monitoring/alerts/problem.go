@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/alertevent"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/slicesx"
@@ -24,7 +25,7 @@ const maxQuietProblemAge = 7 * 24 * time.Hour
 type toldProblem struct {
 	Case     string            `json:"case,omitempty"`     // the case that the latest alert named; "" for an incident or an automatic failover
 	Episodes map[string]int    `json:"episodes,omitempty"` // the latest known episode of each case
-	Entry    uint64            `json:"entry,omitzero"`     // the entry that caused the latest alert
+	Entry    uint64            `json:"entry,omitzero"`     // the entry that began the episode or transition of the latest alert
 	State    string            `json:"state,omitempty"`
 	End      string            `json:"end,omitempty"`
 	Severity incident.Severity `json:"severity,omitempty"`
@@ -54,9 +55,15 @@ func (t *toldProblem) noteEpisode(k *caseProblem) {
 // caseProblem is the state of one case.
 type caseProblem struct {
 	triage.Problem
-	model         string // the failing model, if the case is about an outage
-	fallbackFails bool
-	isSilent      bool // a mute or the alert about its incident replaces the episode's alert
+	model           string // the failing model, if the case is about an outage
+	fallbackFails   bool
+	isSilent        bool // a mute or the alert about its incident replaces the episode's alert
+	worsensIncident bool // the episode is also news about the case's incident
+}
+
+// followsEpisode reports whether the destination has subscribed to the alert about a case's current episode.
+func (r *receiver) followsEpisode(k *caseProblem) bool {
+	return slices.Contains(r.Events, alertevent.Case) || k.worsensIncident && slices.Contains(r.Events, alertevent.Incident)
 }
 
 // isLive reports whether the harm may be going on.
@@ -111,11 +118,13 @@ func (c *Service) compareProblem(e *destination, caseID string) *comparison {
 				continue
 			}
 			record := s.FindOutageOfCase(id)
+			in := s.Book().Incident(found.Incident)
 			p.cases = append(p.cases, caseProblem{
-				Problem:       found,
-				model:         record.Model,
-				fallbackFails: record.FallbackFails,
-				isSilent:      found.IsMuted || found.Episode == 1 && triage.NeverAlerts(s.Book(), s.Book().Case(id)),
+				Problem:         found,
+				model:           record.Model,
+				fallbackFails:   record.FallbackFails,
+				isSilent:        found.IsMuted || found.Episode == 1 && triage.NeverAlerts(s.Book(), s.Book().Case(id)),
+				worsensIncident: in != nil && found.Episode > 1 && (in.IsSevere() || found.Began == triage.BeganWorse),
 			})
 		}
 	})
@@ -174,7 +183,7 @@ func (p *comparison) findNewIncident() *caseProblem {
 
 // findNewEpisode returns a case that needs an alert, or nil. It notes the episodes that an earlier alert covers.
 func (c *Service) findNewEpisode(e *destination, p *comparison, check *queued) *caseProblem {
-	isOnTime := check.isFromLedger() && p.now.Sub(check.what.Timestamp) < time.Minute || len(e.open.listUnconfirmed(p, check.caseID)) > 0
+	isOnTime := check.isRecent && p.now.Sub(check.what.Timestamp) < time.Minute || len(e.open.listUnconfirmed(p, check)) > 0
 	for i := range p.cases {
 		k := &p.cases[i]
 		switch {

@@ -46,7 +46,8 @@ type destination struct {
 
 	sweptAt       time.Time            // when all problems were last checked
 	sweptSize     uint64               // how many entries had been read then
-	refusedChecks map[string]time.Time // by case: when a message about it was dropped
+	unswept       uint64               // cases and incidents that changed with this entry or later have no check yet
+	refusedChecks map[string]time.Time // by key: when a message about it was dropped
 	backlog       *backlog             // nil unless the destination is catching up
 
 	open  *openAlerts
@@ -150,6 +151,7 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 // discardQueue drops the alerts of a disabled destination. A chat or a pager catches up when it is enabled again.
 func (e *destination) discardQueue() {
 	e.queue = nil
+	e.unswept = e.read
 	if e.followsProblems() {
 		e.fallBehind()
 	}
@@ -335,7 +337,7 @@ func (c *Service) readEntries(ctx context.Context, from, to uint64) ([]ledger.En
 // listDueAlerts returns what an entry adds to a destination's queue. An entry that causes a panic is skipped.
 func (c *Service) listDueAlerts(ctx context.Context, x *ledger.Entry, e *destination) (all []queued, err error) {
 	c.Guard.Do("an alert of an entry", func() { all, err = c.listEntryAlerts(ctx, x, e) })
-	return e.replaceStateAlerts(x, all), err
+	return all, err
 }
 
 // collectAlerts fills an endpoint's queue from the ledger.
@@ -375,6 +377,9 @@ func (c *Service) saveCursor(e *destination) {
 	next := e.read
 	if len(e.queue) > 0 {
 		next = e.queue[0].seq
+	}
+	if e.followsProblems() {
+		next = min(next, e.unswept)
 	}
 	if next == e.saved {
 		return

@@ -4,22 +4,19 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/alertevent"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 	"andon/internal/lib/slicesx"
-	"andon/ledger"
 )
 
-// This file brings chats and pagers into line with the problems. Their queues hold no message about a case's state,
-// but only a request to check it. The message is chosen when it is sent, so it is never out of date.
+// This file brings chats and pagers into line with cases and incidents. A sweep of the state queues a check for each
+// one that a destination knows differently. The message is chosen when it is sent, so it is never out of date.
 
 // sweepPace is how often all problems are checked while the ledger does not grow.
 const sweepPace = 5 * time.Second
@@ -30,108 +27,126 @@ func (r *receiver) isPager() bool { return r.Kind == api.AlertPagerDuty }
 // followsProblems reports whether the destination is told of states instead of every event.
 func (r *receiver) followsProblems() bool { return r.isPager() || r.IsChat() }
 
-// followsCases reports whether the destination has subscribed to cases.
-func (r *receiver) followsCases() bool { return slices.Contains(r.Events, alertevent.Case) }
-
-// replaceStateAlerts removes those of an entry's alerts that only repeat a case's state. An alert that begins an
-// episode becomes a check, so that it keeps its place among the other alerts.
-func (e *destination) replaceStateAlerts(x *ledger.Entry, all []queued) (kept []queued) {
-	if !e.followsProblems() {
-		return all
-	}
-	for _, q := range all {
-		isAboutCase := q.caseID != "" && (q.event == alertevent.Case || e.isPager())
-		switch {
-		case isAboutCase && q.what.Data.Over:
-			continue
-		case isAboutCase && q.event == alertevent.Case:
-			q.isCheck = !q.isUpdate && !hasReason(x, triage.WhyReminder, triage.WhyOverdue)
-		case q.event == alertevent.Incident && e.followsCases() && beginsEpisode(x):
-			continue
-		}
-		kept = append(kept, q)
-	}
-	return kept
+// subject is a case or an incident that may need a message.
+type subject struct {
+	event string // alertevent.Case or alertevent.Incident
+	id    string
+	entry uint64 // The case's episode or the incident's state began with this entry. It is 0 if that is long past.
+	at    time.Time
 }
 
-// isFromLedger reports whether a check replaces the alert with which an episode began.
-func (q *queued) isFromLedger() bool { return q.what.Data.Entry != nil && !q.onlyGrowth }
-
-// beginsEpisode reports whether an entry's alert about an incident says that one of its cases is worse or has recurred.
-func beginsEpisode(x *ledger.Entry) bool {
-	return x.Type == new(incident.SignalReceived).Type() || x.Type == new(incident.SignalRepeated).Type() || hasReason(x, triage.WhyAgain)
-}
-
-// hasReason reports whether an entry records an alert about a case for one of some reasons.
-func hasReason(x *ledger.Entry, reasons ...string) bool {
-	var told triage.Told
-	return x.Type == told.Kind() && json.Unmarshal(x.Body, &told) == nil && slicesx.Overlap(told.Why, reasons)
-}
-
-// sweepProblems queues a check of each problem that the destination knows differently, and forgets those that are over.
+// sweepProblems queues a check of each case and incident that may need a message. What has happened since the last
+// sweep takes its place among the ledger's news, and everything else goes to the end of the queue.
 func (c *Service) sweepProblems(e *destination) {
 	if e.sweptSize == e.read && time.Since(e.sweptAt) < sweepPace {
-		return
-	}
-	ids, isCurrent := c.listCasesToCheck(e)
-	if !isCurrent {
 		return
 	}
 	e.sweptSize = e.read
 	e.sweptAt = time.Now()
 	maps.DeleteFunc(e.refusedChecks, func(_ string, at time.Time) bool { return time.Since(at) >= alertRest })
-	for _, id := range ids {
-		if len(e.queue) >= Queue {
+	for _, x := range core.Read(c.Core, e.listSubjects) {
+		check := c.newCheck(e, x)
+		place := slices.IndexFunc(e.queue, func(q queued) bool { return q.what.Data.Entry != nil && *q.what.Data.Entry >= check.seq })
+		if place < 0 {
+			place = len(e.queue)
+		}
+		if place >= Queue {
+			e.unswept = check.seq
 			return
 		}
-		isQueued := slices.ContainsFunc(e.queue, func(q queued) bool { return q.isCheck && q.caseID == id })
-		if isQueued || !e.refusedChecks[id].IsZero() {
-			continue
-		}
-		check := c.newCaseAlert(e, id)
-		check.isCheck = true
-		p := c.compareProblem(e, id)
-		if c.reconcileProblem(e, p, check) != nil {
-			e.queue = append(e.queue, check)
-		} else if len(e.queue) == 0 && p.canBeForgotten(e) {
-			e.open.recordProblem(p.id, toldProblem{})
+		if check.isRecent || c.needsCheck(e, check) {
+			e.queue = slices.Insert(e.queue, place, check)
 		}
 	}
+	e.unswept = e.read
 	c.queueHeldReturns(e)
 }
 
-// listCasesToCheck returns the cases that may need a message, the most severe first. isCurrent is false if the
-// destination has not read the whole ledger, whose alerts come first.
-func (c *Service) listCasesToCheck(e *destination) (ids []string, isCurrent bool) {
-	var live []triage.Problem
-	c.View(func(s *state.State) {
-		isCurrent = e.read >= s.Size
-		live = listProblems(s)
-	})
-	slices.SortStableFunc(live, func(a, b triage.Problem) int { return cmp.Compare(a.Severity, b.Severity) })
-	isLive := map[string]bool{}
-	for _, p := range live {
-		isLive[p.Case] = true
-		told := e.open.Problems[nameCaseKey(p.Case)]
-		if told.Episodes[p.Case] != p.Episode || told.State != p.State || told.Incident != p.Incident {
-			ids = append(ids, p.Case)
+// listSubjects returns what a sweep looks at: recent changes in their order, then cases by severity, then incidents.
+func (e *destination) listSubjects(s *state.State) (subjects []subject) {
+	told := e.open.Problems
+	problems := slices.Concat(listProblems(s), s.Triage().ListEndedSince(s.Book(), e.unswept))
+	slices.SortStableFunc(problems, func(a, b triage.Problem) int { return cmp.Compare(a.Severity, b.Severity) })
+	isListed := map[string]bool{}
+	for _, p := range problems {
+		isListed[p.Case] = true
+		known := told[nameCaseKey(p.Case)]
+		if known.Episodes[p.Case] != p.Episode || known.State != p.State || p.Incident != "" {
+			subjects = append(subjects, subject{alertevent.Case, p.Case, p.BeganEntry, p.BeganAt})
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(e.open.Problems)) {
-		if caseID := e.open.Problems[id].Case; caseID != "" && !isLive[caseID] {
+	for _, id := range e.open.listOpenSubjects(s) {
+		in := s.Book().Incident(id)
+		switch {
+		case in != nil:
+			subjects = append(subjects, subject{alertevent.Incident, id, in.LastTransition.Seq, in.LastTransition.At})
+		case told[nameIncidentKey(id)].State != "": // A restored backup lacks the incident.
+			subjects = append(subjects, subject{event: alertevent.Incident, id: id})
+		case !isListed[id]:
+			subjects = append(subjects, subject{event: alertevent.Case, id: id})
+		}
+	}
+	subjects = slices.DeleteFunc(subjects, func(x subject) bool { return x.entry >= e.read }) // Earlier news comes first.
+	slices.SortStableFunc(subjects, func(a, b subject) int { return cmp.Compare(e.findPosition(a), e.findPosition(b)) })
+	return subjects
+}
+
+// listOpenSubjects returns the IDs of the cases and incidents of which a destination may have heard, and of the
+// incidents that need an alert.
+func (o *openAlerts) listOpenSubjects(s *state.State) []string {
+	ids := slices.Collect(maps.Values(o.Unconfirmed))
+	for _, key := range slices.Concat(o.Keys, slices.Collect(maps.Keys(o.Problems))) {
+		if id, isIncident := strings.CutPrefix(key, nameIncidentKey("")); isIncident {
+			ids = append(ids, id)
+		} else if caseID := o.Problems[key].Case; caseID != "" {
 			ids = append(ids, caseID)
 		}
 	}
-	return slices.AppendSeq(ids, maps.Values(e.open.Unconfirmed)), isCurrent
+	for _, in := range s.Book().Unclosed() {
+		if in.NeedsAlert() {
+			ids = append(ids, in.ID)
+		}
+	}
+	return slicesx.SortUnique(ids)
 }
 
-// newCaseAlert returns an alert about a case that comes from no ledger entry.
-func (c *Service) newCaseAlert(e *destination, caseID string) queued {
-	q := newMessage(nameType(alertevent.Case, false), c.Cfg.Now(), alertData{By: core.System, Key: nameCaseKey(caseID)})
-	q.seq = e.read // The cursor must not go back.
-	q.event = alertevent.Case
-	q.caseID = caseID
+// findPosition returns where in the ledger the check of a subject belongs. The cursor must not go back, so that is
+// the end unless the subject has changed since the last sweep.
+func (e *destination) findPosition(x subject) uint64 {
+	if x.entry > 0 && x.entry >= e.unswept {
+		return x.entry
+	}
+	return e.read
+}
+
+// newCheck returns the item of a queue that stands for whatever the destination has yet to hear about a subject.
+func (c *Service) newCheck(e *destination, x subject) queued {
+	key := keyOf(&state.Alert{Event: x.event, Key: x.id}, 0)
+	q := newMessage(nameType(x.event, false), c.Cfg.Now(), alertData{By: core.System, Key: key})
+	q.event = x.event
+	q.isCheck = true
+	q.seq = e.findPosition(x)
+	q.isRecent = q.seq < e.read
+	if q.isRecent {
+		q.what.Timestamp = x.at.UTC()
+	}
+	if x.event == alertevent.Case {
+		q.caseID = x.id
+	} else {
+		q.incidentID = x.id
+	}
 	return *q
+}
+
+// needsCheck reports whether a check would send a message, and is neither queued already nor resting after a refusal.
+func (c *Service) needsCheck(e *destination, check queued) bool {
+	key := check.what.Data.Key
+	return e.findCheck(key) == nil && e.refusedChecks[key].IsZero() && c.chooseMessage(e, check) != nil
+}
+
+// findCheck returns the first queued check with a key, or nil.
+func (e *destination) findCheck(key string) *queued {
+	return slicesx.FindPointer(e.queue, func(q *queued) bool { return q.isCheck && q.what.Data.Key == key })
 }
 
 // chooseMessage returns what a destination gets now for an item of its queue, or nil if it gets nothing.
@@ -141,22 +156,28 @@ func (c *Service) chooseMessage(e *destination, q queued) *queued {
 		return c.describeSummary(e, q)
 	case !e.followsProblems():
 		return c.describeCase(e, q)
+	case q.isCheck && q.event == alertevent.Incident:
+		return c.reconcileIncident(e, q)
 	case q.isCheck:
-		return c.reconcileProblem(e, c.compareProblem(e, q.caseID), q)
+		return c.reconcileProblem(e, q)
 	case e.isPager():
 		return c.choosePagerEvent(e, q)
 	}
 	return c.chooseChatEvent(e, q)
 }
 
-// reconcileProblem returns the next message that brings a destination into line with a problem, or nil if it is in line.
-func (c *Service) reconcileProblem(e *destination, p *comparison, check queued) *queued {
+// reconcileProblem returns the next message that brings a destination into line with the problem of a case. It returns
+// nil if the destination is in line, and then forgets a problem that is over.
+func (c *Service) reconcileProblem(e *destination, check queued) *queued {
+	p := c.compareProblem(e, check.caseID)
 	var message *queued
-	switch {
-	case e.isPager():
+	if e.isPager() {
 		message = c.reconcilePager(e, p, check)
-	case e.followsCases():
+	} else {
 		message = c.reconcileChat(e, p, check)
+	}
+	if message == nil && len(e.queue) == 0 && p.canBeForgotten(e) {
+		p.told = toldProblem{}
 	}
 	return e.attachProblem(message, p.id, p.told)
 }

@@ -65,12 +65,12 @@ func (c *Service) overtakeFirst(ctx context.Context, e *destination, cause error
 	return true
 }
 
-// dropFirst gives up on the first alert. The state of a case is offered again later, so that no page stays open.
+// dropFirst gives up on the first alert. The state of a case or an incident is offered again later, so that no page stays open.
 func (c *Service) dropFirst(e *destination, cause error) {
 	first := e.queue[0]
 	c.Log.Error("dropped an alert that the endpoint kept rejecting, because the endpoint accepted the next alert", "endpoint", e.Name, "entry", first.seq, "error", cause)
 	if first.isCheck {
-		e.refusedChecks[first.caseID] = time.Now()
+		e.refusedChecks[first.what.Data.Key] = time.Now()
 	}
 	e.queue = e.queue[1:]
 	e.note(func(p *alertProgress) {

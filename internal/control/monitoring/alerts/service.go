@@ -1,9 +1,13 @@
 // Package alerts sends alerts about ledger entries to webhooks, chats and pagers, and warns of gaps in the on-call
 // rosters.
 //
-// A webhook gets the ledger's events, at least once and in order. A chat or a pager remembers what it has been told,
-// and is brought into line with the state of each problem. Each destination goes at its own pace, so one that is down
-// delays no other and no command. A destination's URL and secret enter no ledger entry, log or response.
+// A webhook gets every alert of the ledger, at least once and in order. A chat or a pager gets only the ledger's news,
+// such as an approval request or a missed deadline. It learns of cases and incidents from their state alone: it
+// remembers what it has been told (open.go), and a sweep queues a check of whatever differs (reconcile.go). The files
+// chat.go, pager.go and incident.go then choose the message.
+//
+// Each destination goes at its own pace, so one that is down delays no other and no command. A destination's URL and
+// secret enter no ledger entry, log or response.
 package alerts
 
 import (

@@ -171,11 +171,12 @@ func nameUpstreamProblem(upstream string) string { return "upstream:" + upstream
 func (c *Service) queueHeldReturns(e *destination) {
 	for name, told := range e.open.Returns {
 		if told.IsHeld && len(e.queue) == 0 && !c.surveyUpstream(name).AwaitsReturns(c.Cfg.Now()) {
-			q := c.newCaseAlert(e, "")
-			q.what.Data.Link = c.Page("")
+			q := newMessage(nameType(alertevent.Case, false), c.Cfg.Now(), alertData{Key: nameCaseKey(""), Link: c.Page("")})
+			q.seq = e.read // The cursor must not go back.
+			q.event = alertevent.Case
 			q.checked = outage.Checked{Provider: name, IsBack: true}
 			q.wasHeld = true
-			e.queue = append(e.queue, q)
+			e.queue = append(e.queue, *q)
 		}
 	}
 }

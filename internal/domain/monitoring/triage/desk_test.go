@@ -70,7 +70,8 @@ func (d *desk) do(actor string, e incident.Event) {
 		d.book.Concern(id, m)
 		d.state.Concerned(d.book, m, id)
 	}
-	d.sent = append(d.sent, d.state.Ends(m.Seq)...)
+	d.sent = append(d.sent, d.state.ListCaseEnds(m.Seq)...)
+	d.sent = append(d.sent, d.state.ListPageEnds(m.Seq)...)
 }
 
 // write applies an event of this package as it is read from its entry.
@@ -86,6 +87,7 @@ func (d *desk) write(e Event) {
 	if e.Text() == "" {
 		d.t.Errorf("%s has no text", e.Kind())
 	}
+	d.sent = append(d.sent, ListStateMessages(d.book, e)...)
 	d.sent = append(d.sent, e.Messages(d.book)...)
 }
 

@@ -21,8 +21,8 @@ type Event interface {
 	Kind() string
 	// Text describes what happened, for those who may read the entry.
 	Text() string
-	// Messages returns the entry's alerts. They can be sent outside the company, so they contain no titles and name
-	// no customers.
+	// Messages returns the entry's alerts, apart from those of ListStateMessages. They can be sent outside the
+	// company, so they contain no titles and name no customers.
 	Messages(b *incident.Book) []Message
 	// prepareChange checks the event and returns apply, which changes the state and cannot fail.
 	prepareChange(s *State, b *incident.Book, m incident.Meta) (apply func(), err error)
@@ -36,8 +36,6 @@ type Message struct {
 	Text  string
 	Over  bool // Over means that the message ends the alert with this Key.
 	Page  *Page
-
-	OnlyGrowth bool // OnlyGrowth means that a known problem has grown, and asks for nothing new.
 }
 
 // These are the values of Message.Event.
@@ -76,6 +74,21 @@ func CaseOf(e Event) string {
 	return ""
 }
 
+// ListStateMessages returns the alerts in which an event says only that a case has grown or recurred.
+func ListStateMessages(b *incident.Book, e Event) []Message {
+	switch e := e.(type) {
+	case *Told:
+		if e.Mute == "" && e.needsOwnAlert() && !e.isAboutDeadline() {
+			return []Message{e.composeMessage(b)}
+		}
+	case *Observed:
+		if e.Alerts {
+			return []Message{{Event: EventCase, Key: e.Case, Text: "Case " + e.Case + " needs attention again, because callers get errors."}}
+		}
+	}
+	return nil
+}
+
 // ListConfidential returns the incidents that a reader must be able to see to get the body of an event.
 func ListConfidential(e Event) []string {
 	if observed, ok := e.(*Observed); ok {
@@ -111,9 +124,9 @@ func (s *State) Fold(b *incident.Book, m incident.Meta, e Event) (apply func(), 
 	}, nil
 }
 
-// Ends returns the messages that end the pages, and the alerts about unattended cases, that a ledger entry has
-// resolved. The entry may have any type.
-func (s *State) Ends(entry uint64) (out []Message) {
+// ListCaseEnds returns the messages that end the alerts about the unattended cases that a ledger entry has resolved.
+// The entry may have any type.
+func (s *State) ListCaseEnds(entry uint64) (out []Message) {
 	for _, id := range paged.Value(&s.endedAlerts, entry) {
 		out = append(out, Message{
 			Event: EventCase,
@@ -122,6 +135,12 @@ func (s *State) Ends(entry uint64) (out []Message) {
 			Text:  "The incident for case " + id + " no longer needs triage.",
 		})
 	}
+	return out
+}
+
+// ListPageEnds returns the messages that end the rosters' pages that a ledger entry has resolved. The entry may have
+// any type.
+func (s *State) ListPageEnds(entry uint64) (out []Message) {
 	for _, key := range paged.Value(&s.endedPages, entry) {
 		id, _, _ := strings.Cut(key, "/")
 		out = append(out, Message{Event: EventPage, Key: key, About: id, Over: true, Text: "Case " + id + " was triaged."})

@@ -115,10 +115,5 @@ func (e *Observed) Text() string {
 	return "the recommended action of case " + e.Case + " was applied"
 }
 
-// Messages returns the alert about a relapse after an assessment.
-func (e *Observed) Messages(*incident.Book) []Message {
-	if !e.Alerts {
-		return nil
-	}
-	return []Message{{Event: EventCase, Key: e.Case, Text: "Case " + e.Case + " needs attention again, because callers get errors."}}
-}
+// Messages returns nothing, because the entry only changes a problem's state.
+func (*Observed) Messages(*incident.Book) []Message { return nil }

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
+	"andon/internal/lib/slicesx"
 )
 
 // These are the states of a Problem.
@@ -103,6 +104,27 @@ func (s *State) ListProblems(b *incident.Book) (problems []Problem) {
 	slices.SortFunc(problems, func(a, b Problem) int {
 		return cmp.Compare(incident.Number(a.Case), incident.Number(b.Case))
 	})
+	return problems
+}
+
+// ListEndedSince returns the problems that are over, although their episode began only with a ledger entry or later.
+// Of the closed cases, it considers only those that were also opened since then.
+func (s *State) ListEndedSince(b *incident.Book, entry uint64) (problems []Problem) {
+	var ids []string
+	for id, cs := range s.open {
+		if cs.problem.BeganEntry >= entry {
+			ids = append(ids, id)
+		}
+	}
+	for position := b.CountCases() - 1; position >= 0 && b.CaseAt(position).Entries[0] >= entry; position-- {
+		ids = append(ids, b.CaseAt(position).ID)
+	}
+	for _, id := range slicesx.SortUnique(ids) {
+		p, _ := s.FindProblem(b, id)
+		if p.State == ProblemOver {
+			problems = append(problems, p)
+		}
+	}
 	return problems
 }
 

@@ -48,8 +48,11 @@ func (t *Told) needsOwnAlert() bool {
 
 // isOnlyGrowth reports whether the event adds nothing to the alert of a signal except that the case has grown.
 func (t *Told) isOnlyGrowth() bool {
-	return !t.hasReason(WhyAgain) && !t.hasReason(WhyReminder) && !t.hasReason(WhyOverdue)
+	return !t.hasReason(WhyAgain) && !t.isAboutDeadline()
 }
+
+// isAboutDeadline reports whether the event says that the case's deadline is near or has passed.
+func (t *Told) isAboutDeadline() bool { return t.hasReason(WhyReminder) || t.hasReason(WhyOverdue) }
 
 // isOnlyRecurrence reports whether the only reason for the event is that the case has recurred.
 func (t *Told) isOnlyRecurrence() bool { return len(t.Why) == 1 && t.Why[0] == WhyAgain }
@@ -69,7 +72,7 @@ func (t *Told) prepareChange(s *State, b *incident.Book, m incident.Meta) (func(
 		return nil, newNotFoundError("Case %q was not found.", t.Case)
 	case t.Mute != "" && mute == nil:
 		return nil, newNotFoundError("Mute %q was not found.", t.Mute)
-	case t.Deadline == nil && (t.hasReason(WhyReminder) || t.hasReason(WhyOverdue)):
+	case t.Deadline == nil && t.isAboutDeadline():
 		return nil, newFieldError("deadline", "A reminder about a case must include the triage deadline.")
 	}
 	return func() {
@@ -158,25 +161,30 @@ func (t *Told) Text() string {
 	return text
 }
 
-// Messages returns the alert about the case or its incident, and the pages.
+// composeMessage returns the alert about the case or its incident.
+func (t *Told) composeMessage(b *incident.Book) Message {
+	m := Message{Event: EventCase, Key: t.Case, Text: t.formatMessage()}
+	if in := b.Root(b.Case(t.Case).Incident); in != nil {
+		m.Text = "Incident " + in.ID + ": " + m.Text
+		if !t.isMinorRecurrence(b) {
+			m.Event = EventIncident
+			m.Key = in.ID
+		}
+	}
+	if t.hasReason(WhyAgain) {
+		m.Text = WithCause(b, t.Case, m.Text)
+	}
+	m.Text += "."
+	return m
+}
+
+// Messages returns the alert about the case's deadline, and the pages.
 func (t *Told) Messages(b *incident.Book) (out []Message) {
 	if t.Mute != "" {
 		return nil
 	}
-	if t.needsOwnAlert() {
-		m := Message{Event: EventCase, Key: t.Case, Text: t.formatMessage(), OnlyGrowth: t.isOnlyGrowth()}
-		if in := b.Root(b.Case(t.Case).Incident); in != nil {
-			m.Text = "Incident " + in.ID + ": " + m.Text
-			if !t.isMinorRecurrence(b) {
-				m.Event = EventIncident
-				m.Key = in.ID
-			}
-		}
-		if t.hasReason(WhyAgain) {
-			m.Text = WithCause(b, t.Case, m.Text)
-		}
-		m.Text += "."
-		out = append(out, m)
+	if t.isAboutDeadline() {
+		out = append(out, t.composeMessage(b))
 	}
 	for i := range t.Pages {
 		if p := &t.Pages[i]; !p.Held {
