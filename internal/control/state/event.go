@@ -65,8 +65,9 @@ type Alert struct {
 
 	Subjects []string // further records that the text describes; their incidents mark the alert, too
 
-	Page  *triage.Page // whom it is for, with alertevent.Page
-	Count int          // of held requests, with alertevent.Hold
+	Page      *triage.Page // whom it is for, with alertevent.Page
+	IsOpening bool         // the page is the first about an episode of its case
+	Count     int          // of held requests, with alertevent.Hold
 
 	Hold     *entry.HoldAlertBody // with the alert that a request is held
 	Failover entry.FailoverBody   // with alertevent.Failover

@@ -30,7 +30,7 @@ var triageEvents = func() (out []declared) {
 
 func alertsOf(all []triage.Message) (out []Alert) {
 	for _, m := range all {
-		out = append(out, Alert{Event: m.Event, Key: m.Key, About: m.About, Text: m.Text, Over: m.Over, Page: m.Page})
+		out = append(out, Alert{Event: m.Event, Key: m.Key, About: m.About, Text: m.Text, Over: m.Over, Page: m.Page, IsOpening: m.IsOpening})
 	}
 	return out
 }

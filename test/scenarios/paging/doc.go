@@ -10,5 +10,6 @@
 //  3. A problem wakes a person once, and again only if it gets worse or comes back.
 //  4. Nothing keeps ringing after an operator has taken the problem.
 //
+// Fixed stories check triggers, and what chats and pagers get after their own downtime or an upgrade.
 // The package also checks that a webhook gets what release 0.5 sent, which testdata/record.sh has recorded.
 package paging

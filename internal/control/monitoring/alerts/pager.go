@@ -25,6 +25,9 @@ const rosterPatience = time.Minute
 // reconcilePager returns the next event about a problem, or nil.
 func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *queued {
 	k := c.findNewEpisode(e, p, &check)
+	if k != nil && e.awaitsIncidentPage(k) {
+		return nil
+	}
 	if k != nil && c.pagesByItself(e, p, k) && !e.open.sharePage(p, k, k.Incident) {
 		p.noteAlert(k)
 		message := c.describeEpisode(e, p, k, check)
@@ -46,16 +49,42 @@ func (c *Service) reconcilePager(e *destination, p *comparison, check queued) *q
 		check.keys = p.told.Keys
 		return &check
 	}
-	if k := p.findNewIncident(); k != nil {
-		p.told.Incident = k.Incident
-		shared := e.open.findPage(p.id, func(other toldProblem) bool {
-			return other.Incident == k.Incident && !p.told.Severity.Worse(other.Severity)
-		})
-		if shared != "" {
-			return e.open.replacePages(p.id, &p.told, []string{shared}, check)
-		}
+	return e.open.joinIncidentPage(p, check)
+}
+
+// awaitsIncidentPage reports whether a new case can share the page that its incident is about to get. A case does not
+// wait for a page that PagerDuty has refused.
+func (e *destination) awaitsIncidentPage(k *caseProblem) bool {
+	check := e.findCheck(nameIncidentKey(k.Incident))
+	return check != nil && check.refusals == 0 && k.isLessSevere && k.Episode == 1 && k.State == triage.ProblemOpen
+}
+
+// joinIncidentPage replaces a problem's pages by another page of its incident, and returns the event that resolves
+// them, or nil. When the problem joins the incident, an equally severe page is enough. Later it takes a more severe one.
+func (o *openAlerts) joinIncidentPage(p *comparison, check queued) *queued {
+	k := slicesx.FindPointer(p.cases, func(k *caseProblem) bool { return k.Incident != "" })
+	if k == nil {
+		return nil
 	}
-	return nil
+	hasJustJoined := p.told.Incident == ""
+	p.told.Incident = k.Incident
+	shared := o.findPage(p.id, func(other toldProblem) bool {
+		if other.Incident != k.Incident {
+			return false
+		}
+		if hasJustJoined {
+			return !p.told.Severity.Worse(other.Severity)
+		}
+		hidesFinding := k.Episode > 1 && other.Entry < p.told.Entry // Someone may have acknowledged the older page.
+		return other.Severity.Worse(p.told.Severity) && !hidesFinding
+	})
+	isShared := o.findPage(p.id, func(other toldProblem) bool {
+		return other.Severity.Worse(p.told.Severity) && slicesx.Overlap(other.Keys, p.told.Keys)
+	}) != ""
+	if shared == "" || isShared && !hasJustJoined {
+		return nil
+	}
+	return o.replacePages(p.id, &p.told, []string{shared}, check)
 }
 
 // canAcknowledgePage reports whether a problem's page should stop escalating now. An assessment is about the whole
@@ -250,6 +279,11 @@ func (c *Service) chooseCasePage(e *destination, q queued) *queued {
 		message = nil
 	default:
 		c.addUpstreamAdvice(e, p, message)
+		isShared := e.open.sharePage(p, k, k.Incident)
+		if isShared && q.source.IsOpening { // The incident's page gets a line that says whom to call.
+			data.Key = p.told.Keys[len(p.told.Keys)-1]
+			break
+		}
 		p.noteAlert(k)
 		p.told.addKey(data.Key)
 	}

@@ -58,6 +58,7 @@ type caseProblem struct {
 	model           string // the failing model, if the case is about an outage
 	fallbackFails   bool
 	isSilent        bool // a mute or the alert about its incident replaces the episode's alert
+	isLessSevere    bool // than its incident
 	worsensIncident bool // the episode is also news about the case's incident
 }
 
@@ -124,6 +125,7 @@ func (c *Service) compareProblem(e *destination, caseID string) *comparison {
 				model:           record.Model,
 				fallbackFails:   record.FallbackFails,
 				isSilent:        found.IsMuted || found.Episode == 1 && triage.NeverAlerts(s.Book(), s.Book().Case(id)),
+				isLessSevere:    in != nil && in.Severity.Worse(found.Severity),
 				worsensIncident: in != nil && found.Episode > 1 && (in.IsSevere() || found.Began == triage.BeganWorse),
 			})
 		}

@@ -36,6 +36,8 @@ type Message struct {
 	Text  string
 	Over  bool // Over means that the message ends the alert with this Key.
 	Page  *Page
+
+	IsOpening bool // IsOpening means that a page is the first about an episode, and not a reminder or an escalation.
 }
 
 // These are the values of Message.Event.

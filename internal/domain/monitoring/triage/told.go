@@ -189,11 +189,12 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	for i := range t.Pages {
 		if p := &t.Pages[i]; !p.Held {
 			out = append(out, Message{
-				Event: EventPage,
-				Key:   p.Key,
-				About: t.Case,
-				Text:  p.prefixRecipient(WithCause(b, t.Case, t.formatMessage())),
-				Page:  p,
+				Event:     EventPage,
+				Key:       p.Key,
+				About:     t.Case,
+				Text:      p.prefixRecipient(WithCause(b, t.Case, t.formatMessage())),
+				Page:      p,
+				IsOpening: t.hasReason(WhyOpened),
 			})
 		}
 	}
