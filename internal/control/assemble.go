@@ -137,6 +137,7 @@ func assemble(cfg core.Config) (*Control, error) {
 		c.triggers.AwaitFiring(id)
 		return c.casework.SummarizeCase(id)
 	}
+	c.alerts.AwaitTriggers = c.triggers.Sync
 	c.alerts.ListUnreachable = c.notices.ListUnreachable
 	c.readiness.ObservePaging = c.alerts.ObservePaging
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL

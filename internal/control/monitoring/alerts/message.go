@@ -98,6 +98,7 @@ type queued struct {
 	isCheck      bool        // it stands for whatever the destination has yet to hear about its case or incident
 	isRecent     bool        // the check is for a change that happened after the previous sweep
 	incidentID   string      // the incident of a check
+	wasCounted   bool        // the triggers have had their turn since the check was queued
 	problemID    string      // the problem of which the message tells, if any
 	told         toldProblem // what the destination knows of that problem once it has accepted the message
 	keys         []string    // the pages that the message acknowledges or resolves

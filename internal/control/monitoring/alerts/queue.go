@@ -121,6 +121,9 @@ func (c *Service) deliverSome(ctx context.Context, e *destination) time.Duration
 	if e.gatherAccessAlerts(time.Now()) {
 		return alertPace
 	}
+	if c.awaitTriggers(ctx, e) {
+		return 0
+	}
 	q := c.prepare(e, 0)
 	if q == nil {
 		return 0

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -147,6 +148,25 @@ func (c *Service) needsCheck(e *destination, check queued) bool {
 // findCheck returns the first queued check with a key, or nil.
 func (e *destination) findCheck(key string) *queued {
 	return slicesx.FindPointer(e.queue, func(q *queued) bool { return q.isCheck && q.what.Data.Key == key })
+}
+
+// maxTriggerWait is the longest that triggers hold back the alert about a case, for example while the disk hangs.
+const maxTriggerWait = 2 * time.Second
+
+// awaitTriggers lets the triggers count a new case's signals first, because they may open an incident whose page
+// replaces the case's. It reports whether it has waited, after which the queue has to be filled again.
+func (c *Service) awaitTriggers(ctx context.Context, e *destination) bool {
+	first := &e.queue[0]
+	if !first.isRecent || first.caseID == "" || first.wasCounted {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxTriggerWait)
+	defer cancel()
+	c.AwaitTriggers(ctx)
+	for i := range e.queue {
+		e.queue[i].wasCounted = true
+	}
+	return true
 }
 
 // chooseMessage returns what a destination gets now for an item of its queue, or nil if it gets nothing.

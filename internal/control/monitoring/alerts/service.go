@@ -56,6 +56,10 @@ type Service struct {
 	// without locks.
 	SummarizeCase func(id string) (triage.Summary, bool)
 
+	// AwaitTriggers waits until the triggers have counted the signals so far, or until the context ends. It is set
+	// before the control plane starts, and called without locks.
+	AwaitTriggers func(context.Context)
+
 	// ListUnreachable returns the plan's contacts without a working channel. It is set before the control plane
 	// starts, and called without locks.
 	ListUnreachable func() []string
