@@ -230,9 +230,14 @@ func TestPrompts_AnAddedLineNeedsNoEarlierText(t *testing.T) {
 
 func TestPrompts_ARollbackSparesAnotherPromptWithTheSameLine(t *testing.T) {
 	t.Parallel()
+	// The similarity of short prompts is estimated with the installation's random key. These words make the other prompt
+	// so different that no key takes it for the changed one's predecessor.
+	const style = " Keep it cheerful, brief and honest, avoid jargon or technical terms, never mention prices, competitors," +
+		" delivery dates, discounts nor legal matters, prefer active verbs over nouns, address readers directly, then end" +
+		" with one friendly question about their plans."
 	for name, c := range map[string]struct{ changed, other string }{
-		"the added line":                 {editedPrompt, "Write an advertisement.\n" + carelessLine + "\nUse no quotation marks."},
-		"the neighbor of a removed line": {firstLine + "\n" + lastLine, titlePrompt + "\n" + firstLine + "\nUse five words."},
+		"the added line":                 {editedPrompt, "Write an advertisement.\n" + carelessLine + "\nUse no quotation marks." + style},
+		"the neighbor of a removed line": {firstLine + "\n" + lastLine, titlePrompt + "\n" + firstLine + "\nUse five words." + style},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runPromptSite(t, 1, "texts", func(s *promptSite) {
