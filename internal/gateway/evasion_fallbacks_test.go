@@ -90,7 +90,7 @@ func TestPlacesOfAFallbackComeBack(t *testing.T) {
 		begun := make(chan struct{}, 16)
 		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "text/event-stream")
-			io.WriteString(w, "data: "+saidPart("x")+"\n\n")
+			io.WriteString(w, "data: "+strings.Replace(saidPart("x"), "sim-large", "sim-small", 1)+"\n\n")
 			w.(http.Flusher).Flush()
 			begun <- struct{}{}
 			if strings.Contains(r.Header.Get("X-How"), "break") {

@@ -178,7 +178,7 @@ func TestWhatWasHeldBackIsNotLetOutLater(t *testing.T) {
 				<-r.Context().Done()
 				return
 			}
-			io.WriteString(w, "data: "+saidPart("of the other")+"\n\ndata: [DONE]\n\n")
+			io.WriteString(w, "data: "+strings.Replace(saidPart("of the other"), "sim-large", b, 1)+"\n\ndata: [DONE]\n\n")
 		})
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, toProvider(pr, ""))

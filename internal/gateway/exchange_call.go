@@ -52,6 +52,8 @@ type call struct {
 	providerChooses bool             // the caller lets the provider choose a fallback; see acceptProviderChoice
 	choices         []*catalog.Model // what the provider may choose from; empty if the gateway removes that option
 
+	responder atomic.Pointer[catalog.Responder] // the model that its response has named; nil: none so far, or no known one
+
 	userAgent string // of the client, which decides how a stream is ended
 
 	state  atomic.Int32

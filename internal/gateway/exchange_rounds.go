@@ -138,6 +138,7 @@ func (r *rounds) register() {
 	c.conn.Store(nil)
 	c.left = nil
 	c.calls.Store(nil)
+	c.responder.Store(nil)
 	c.waitingSince.Store(0)
 	x.g.live.add(c)
 	if x.g.drained.Load() {

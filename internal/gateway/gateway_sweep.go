@@ -140,6 +140,8 @@ type sweeper struct {
 	woken     <-chan struct{} // closed when the told streams are woken
 	flight    snapshot.Flight // the running calls that it counted, before it ended any
 	cuts      map[string]int  // the calls that it ended, by correction; nil if nobody asks
+
+	responseEnds map[responseEnd]*reason // like shared, for calls that end because of their response's model
 }
 
 // undecided ends a call if the decision on it has failed.
@@ -292,7 +294,7 @@ func (s *sweeper) forbids(c *call) *reason {
 		if refused := c.refusedAsAsked(s.rl.Policy, s.now, &s.trial); refused != nil {
 			return &reason{ruleset: s.rl, refused: refused, swept: true}
 		}
-		return nil
+		return s.forbidsResponder(c)
 	case 1:
 		top := v.Refused[0]
 		if s.shared == nil {

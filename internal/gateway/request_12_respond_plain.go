@@ -75,6 +75,10 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		return x.deny(c, why, "")
 	}
 	a.observe()
+	if why, fallback := a.checkModel(); why != nil {
+		conn.Close()
+		return x.deny(c, why, fallback)
+	}
 	a.copyOpening()
 	out, why, fallback := a.screen()
 	if !answered(resp) && x.usesFailover(c) && a.failOver(out, why) {
@@ -114,6 +118,8 @@ func (a *plainAnswer) enough() int {
 	switch {
 	case a.metered, a.retrieved, a.screened, x.signals.readsAnswer(), len(x.signals.trials) > 0, x.hasShadowReview(), a.begins && x.job.kind != job.Response:
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
+	case a.mustReadModel():
+		return maxEvent // Gemini and embeddings name their model last
 	case x.recording.copiesResponse():
 		return maxEvent // a transcript needs all of it
 	case x.rewrite.tokenLimit().rule != nil:

@@ -90,6 +90,9 @@ type relay struct {
 	known    bool // the model of an answer that is fetched again was checked
 
 	pinEvents int // events that were searched for the name of a pinned model
+
+	unnamedEvents int    // events that checkModel has searched; maxUnnamedEvents once it is done
+	fallback      string // the model that may serve instead, if a stop withholds the stream
 }
 
 // run reads and passes on events until the stream is over. It returns what forward returns.
@@ -119,7 +122,7 @@ func (r *relay) run() bool {
 				return false
 			}
 			if why != nil {
-				return r.refuse(why, "")
+				return r.refuse(why, r.fallback)
 			}
 			if corrupt = bad; err == io.EOF && r.sent && !r.filtered && !x.rt.Frames {
 				ready, r.stands = 0, before // the last events go out in one write with the end of the answer
@@ -284,8 +287,9 @@ func (r *relay) check(event, text []byte, isInRun bool) (why *reason) {
 	}
 	if x.rt.Answers && !r.known {
 		r.known, why = x.first(c, &r.framer, event)
+		return why
 	}
-	return why
+	return r.checkModel(event)
 }
 
 // send passes on whole events, or what the filters have released instead. before is the framer's

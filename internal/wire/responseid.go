@@ -59,7 +59,7 @@ func appendShortWord(to []byte, s *scan.Scanner, limit int) []byte {
 	return to
 }
 
-// appendIDAndModel reads an object, or the response that an event wraps.
+// appendIDAndModel reads an object, or the response or session that an event wraps.
 func appendIDAndModel(id, model []byte, s *scan.Scanner) ([]byte, []byte) {
 	var hasID, hasModel bool
 	isObject := s.Object()
@@ -74,7 +74,7 @@ func appendIDAndModel(id, model []byte, s *scan.Scanner) ([]byte, []byte) {
 		case !hasModel && string(name) == "model":
 			model = appendShortWord(model, s, maxResponseModel)
 			hasModel = true
-		case !hasID && (string(name) == "response" || string(name) == "message" || string(name) == "interaction"):
+		case !hasID && (string(name) == "response" || string(name) == "message" || string(name) == "interaction" || string(name) == "session"):
 			isObject = s.Object()
 		default:
 			s.Skip()

@@ -61,6 +61,8 @@ type Catalog struct {
 	sellers     sellers
 	unknown     *Model            // as which unknown names are decided; nil: they are refused
 	digests     map[string]string // of the settings, by their path
+
+	responders atomic.Pointer[map[string]*Responder] // by the name in a response; each map is replaced, never changed
 }
 
 // Source is a configuration that was checked, with what the process has loaded for it.

@@ -41,7 +41,8 @@ type Ruleset struct {
 	Keys        identity.Keys
 	Emergencies int // how many of its corrections are from emergency orders that no order has adopted yet
 
-	IsProvisional bool // it is empty, and lets an observing gateway serve until an order arrives
+	StopsResponses bool // a correction also applies to the model that a response names; see effect.ActsOnResponses
+	IsProvisional  bool // it is empty, and lets an observing gateway serve until an order arrives
 
 	sources  []*correction.Correction // from which Policy was compiled, before observe mode copied them
 	listRefs []order.ListRef          // the state's lists at that time
@@ -124,13 +125,15 @@ func (c *Compiler) Recompile(before *Ruleset, classifiers map[string]filter.Scor
 // those end no request by themselves. masked is the result of MaskedPolicy.
 func ForPreview(policy, masked *correction.Policy) *Ruleset {
 	compiled := map[*correction.Correction]*compiledFilter{}
+	stopsResponses := false
 	policy.Each(func(r *correction.Rule) bool {
+		stopsResponses = stopsResponses || effect.ActsOnResponses(r.Correction)
 		if r.Filter() == nil {
 			compiled[r.Correction] = compileDisabledTools(r)
 		}
 		return true
 	})
-	return &Ruleset{Policy: policy, filters: &filters{byCorrection: compiled}, masked: func() *correction.Policy { return masked }}
+	return &Ruleset{Policy: policy, StopsResponses: stopsResponses, filters: &filters{byCorrection: compiled}, masked: func() *correction.Policy { return masked }}
 }
 
 // compilePolicy returns a ruleset without its filters.
@@ -153,6 +156,7 @@ func (c *Compiler) compilePolicy(o *follow.Ordered, before *Ruleset) (*Ruleset, 
 		listRefs:    state.Lists,
 		replaced:    make(chan struct{}),
 	}
+	r.StopsResponses = slices.ContainsFunc(all, effect.ActsOnResponses)
 	if before.Policy != nil && r.hasSameSources(before) {
 		r.Policy = before.Policy
 		r.masked = before.masked
