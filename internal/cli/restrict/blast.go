@@ -66,7 +66,7 @@ func isAboutUnknownName(w api.Warning) bool {
 func (c *command) printImpact(p *api.Preview, scope *correction.Scope, now time.Time) {
 	if matches := p.Prompt.CountedMatches(); matches != nil { // The other figures cannot show what a filter matches.
 		c.Printf("%s\n", matches.Describe())
-		c.printCoverage(&p.Coverage)
+		c.printCoverage(selectCoverage(p))
 		return
 	}
 	if p.OtherTraffic != "" {
@@ -96,7 +96,7 @@ func (c *command) printImpact(p *api.Preview, scope *correction.Scope, now time.
 	for _, f := range term.Fallen(p.Instead) {
 		c.Printf("With this correction, callers of %s.\n", term.Tidy(f))
 	}
-	c.printCoverage(&p.Coverage)
+	c.printCoverage(selectCoverage(p))
 	c.printUnknown(p.Unknown)
 }
 
@@ -123,7 +123,7 @@ func (c *command) printAgentImpact(p *api.Preview) {
 	for _, f := range term.Fallen(p.Instead) {
 		c.Printf("In these sessions, callers of %s.\n", term.Tidy(f))
 	}
-	c.printCoverage(&p.Coverage)
+	c.printCoverage(selectCoverage(p))
 }
 
 // printImpactSummary says what would have happened to recent requests, and returns the heading for their numbers.

@@ -261,7 +261,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
 		c.Eprintf("Agent sessions: %s\n", term.Tidy(sessions))
 	}
-	if known := cmp.Or(term.Tidy(p.OtherTraffic), coverageLine(&p.Coverage)); known != "" {
+	if known := cmp.Or(term.Tidy(p.OtherTraffic), coverageLine(selectCoverage(&p))); known != "" {
 		c.Eprintf("%s\n", known)
 	}
 	for _, w := range p.Warnings {

@@ -3,6 +3,7 @@ package restrict
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/recordgap"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -40,6 +42,21 @@ func describeUnknownValues(v *api.Coverage) (sentences []string) {
 	return sentences
 }
 
+// withholdsResponses reports whether a stop affects requests by their responses, which the preview has not counted.
+func withholdsResponses(p *api.Preview) bool {
+	return slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "responses_withheld" })
+}
+
+// selectCoverage returns what a preview does not know. A request's unknown version does not spare it from a stop that
+// finds the version in the response.
+func selectCoverage(p *api.Preview) *api.Coverage {
+	coverage := p.Coverage
+	if withholdsResponses(p) {
+		coverage.Dimensions = slicesx.Filter(coverage.Dimensions, func(d api.DimensionView) bool { return d.Dimension != "versions" })
+	}
+	return &coverage
+}
+
 // covered says how much of the traffic is known to a correction that was just made and
 // rests on who calls, or counts by it. It adds to what was done, and is left out where nobody answers
 // in time.
@@ -54,10 +71,10 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 	if err != nil {
 		return
 	}
-	if known := coverageLine(&p.Coverage); known != "" {
+	if known := coverageLine(selectCoverage(&p)); known != "" {
 		c.Printf("%s\n", known)
 	}
-	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 {
+	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && !withholdsResponses(&p) {
 		advice := "Check the names in its scope."
 		if len(p.Coverage.Missing) > 0 {
 			advice = "Other requests may have matched, because " + recordgap.Summarize(p.Coverage.Missing) + "."
