@@ -34,7 +34,7 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := c.buildTree()
-	t.SetUpRoot(andon)
+	t.SetUpRoot(andon, formatEverydayHelp)
 	andon.SetHelpFunc(printHelp)
 	andon.Version = t.Version
 	andon.Flags().BoolP("version", "v", false, "print the version of this program")

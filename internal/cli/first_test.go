@@ -22,11 +22,12 @@ func TestTheFirstPage(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		f := newFake(t)
 		r := f.run(t)
-		r.want(t, 0, "andon stop sim-large", "andon --help")
+		r.want(t, 0, "andon stop sim-large", "andon help --all")
 		examples := 0
 		for line := range strings.Lines(r.out) {
 			example, ok := strings.CutPrefix(line, "  andon ")
-			if !ok {
+			isPlaceholder := strings.HasPrefix(example, "COMMAND ") || strings.HasPrefix(example, "c-12 ")
+			if !ok || isPlaceholder {
 				continue
 			}
 			examples++
@@ -50,7 +51,7 @@ func TestTheFirstPage(t *testing.T) {
 				t.Errorf("andon %s: %v", example, err)
 			}
 		}
-		if examples != 12 {
+		if examples != 5 {
 			t.Errorf("%d examples", examples)
 		}
 		if again := f.run(t, "help"); again.out != r.out {

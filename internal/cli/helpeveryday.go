@@ -7,18 +7,19 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// everydayCommands are those that andon --help lists, in the order in which a newcomer needs them.
+// everydayCommands are those that andon and andon --help list, in the order in which a newcomer needs them.
 var everydayCommands = []struct {
 	title string
 	names []string
 }{
 	{"Set up:", []string{"dev", "config", "serve", "auth", "keys", "alerts"}},
-	{"See what is happening:", []string{"status", "cases", "requests", "agents", "changes", "explain"}},
-	{"Apply a correction:", []string{"stop", "failover", "rollback", "block", "limit", "filter"}},
-	{"Follow up:", []string{"corrections", "incidents", "lift"}},
+	{"See what is happening:", []string{"status", "cases", "requests", "agents", "changes", "explain", "ledger"}},
+	{"Apply a correction:", []string{"stop", "failover", "rollback", "pin", "block", "limit", "disable", "filter"}},
+	{"Follow up:", []string{"corrections", "incidents", "approvals", "notices"}},
+	{"Recover:", []string{"evals", "restore", "lift"}},
 }
 
-// formatEverydayHelp returns what andon --help prints.
+// formatEverydayHelp returns what andon, andon help and andon --help print.
 func formatEverydayHelp(andon *cobra.Command) string {
 	text := andon.Short + ".\n"
 	text += section("Usage:", "  "+andon.Name()+" COMMAND [flags]")

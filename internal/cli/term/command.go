@@ -88,7 +88,8 @@ type Command struct {
 }
 
 // SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
-func (c *Command) SetUpRoot(root *cobra.Command) {
+// formatFirstPage returns what andon prints without a command.
+func (c *Command) SetUpRoot(root *cobra.Command, formatFirstPage func(root *cobra.Command) string) {
 	root.Short = "Restrict or stop a deployed AI model, and manage the incident"
 	root.Example = rootExamples
 	root.SilenceUsage, root.SilenceErrors = true, true
@@ -122,7 +123,7 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 	explainArguments(root)
 	c.readIDs(root)
 	c.addNouns(root)
-	c.addFirstPage(root)
+	c.addFirstPage(root, formatFirstPage)
 	c.addShow(root)
 	c.root = root
 }
