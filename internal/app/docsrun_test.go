@@ -110,6 +110,12 @@ func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all in
 	}))
 	defer ollama.Close()
 	env["OLLAMA_HOST"] = ollama.URL
+	// Without this mock, config init --discover would call the real provider.
+	anthropic := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"data": [{"id": "big"}]}`)
+	}))
+	defer anthropic.Close()
+	env["ANTHROPIC_BASE_URL"] = anthropic.URL
 	for _, c := range commands(text) {
 		line := strings.Join(c.args, " ")
 		if !c.whole || c.args[0] == "status" && slices.Contains(c.args, "--watch") || slices.ContainsFunc(slices.Collect(maps.Keys(elsewhere)), func(begin string) bool { return strings.HasPrefix(line, begin) }) {

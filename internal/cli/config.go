@@ -61,6 +61,7 @@ func (c *command) configCmd() *cobra.Command {
 func (c *command) configInitCmd() *cobra.Command {
 	var file, data, gateway, variables, baseURL, pricesSource string
 	var providers, models []string
+	var discover bool
 	cmd := &cobra.Command{
 		Use: "init", Short: "Create an andon.yaml that is ready to use", Args: cobra.NoArgs,
 		Long: `Create an andon.yaml for the providers whose API keys are in your environment, such as OPENAI_API_KEY.
@@ -70,6 +71,10 @@ provider. An existing file is never overwritten.
 
 If a variable such as OPENAI_BASE_URL is set, the provider gets that address, unless it names this
 gateway.
+
+--discover asks each provider for its models, with its API key. Snapshots and fine-tunes of a listed
+model get no entry, so that a stop of the model covers them. If a provider does not answer, Andon
+warns and writes a few default models. Without --discover, no hosted provider is called.
 
 With several providers, each model of Anthropic and Gemini gets a second entry, NAME-chat, to which
 Chat Completions requests can fail over.
@@ -83,7 +88,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 --prices sets up the prices that spend limits need. Andon checks the table, and saves a copy as
 prices.json beside the configuration. LiteLLM publishes its newest table at:
   ` + setup.PublicPricesURL,
-		Example: "  andon config init\n  andon config init --prices model_prices_and_context_window.json\n  andon config init --provider ollama\n  andon config init --provider vllm --base-url http://gpu-1:8000\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
+		Example: "  andon config init\n  andon config init --discover\n  andon config init --prices model_prices_and_context_window.json\n  andon config init --provider ollama\n  andon config init --provider vllm --base-url http://gpu-1:8000\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if pricesSource == "" && cmd.Flags().Changed("prices") {
 				return term.Usagef("--prices FILE_OR_URL", "The value of --prices is empty.")
@@ -102,6 +107,13 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 				f.AddServer(server)
 			}
 			addressNotes := f.ApplyBaseURLs(found, c.Getenv)
+			var warnings []string
+			if discover {
+				warnings, err = f.DiscoverModels(cmd.Context(), c.Network, found, c.Getenv)
+				if err != nil {
+					return err
+				}
+			}
 			chatEntries := f.AddChatEntries()
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
 			prices, err := c.writeConfigWithPrices(cmd.Context(), file, f, pricesSource)
@@ -109,6 +121,9 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 				return err
 			}
 			c.printAddressNotes(addressNotes, file)
+			for _, warning := range warnings {
+				c.Eprintf("%s %s\n", term.Warning, warning)
+			}
 			if file == "-" {
 				return nil
 			}
@@ -124,13 +139,16 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 			} else {
 				c.Printf("Created %s with these providers: %s.\n", file, strings.Join(f.ProviderNames(), ", "))
 			}
+			if discover {
+				c.printModelCounts(f)
+			}
 			for _, p := range found {
 				if c.Getenv(p.Variables[0]) == "" {
 					c.Printf("Set the environment variable %s before you start Andon.\n", p.Variables[0])
 				}
 			}
 			if len(chatEntries) > 0 {
-				c.Printf("During an outage, Chat Completions requests can fail over to another maker: %s.\n", strings.Join(chatEntries, ", "))
+				c.Printf("During an outage, Chat Completions requests can fail over to another maker: %s.\n", words.Few(chatEntries, 6))
 			}
 			c.printMovedPort(f)
 			c.printPricesSetup(f, prices)
@@ -147,6 +165,7 @@ prices.json beside the configuration. LiteLLM publishes its newest table at:
 	}
 	f := cmd.Flags()
 	f.StringVarP(&file, "file", "f", "andon.yaml", "`file` to write; - prints it")
+	f.BoolVar(&discover, "discover", false, "ask each provider for its models, instead of writing a few defaults")
 	f.StringVar(&gateway, "gateway", "", "configure a separate gateway with this `name`, which joins an existing control plane")
 	f.StringVar(&data, "data", "", "data `folder` to set in the file (default ./andon-data)")
 	f.StringSliceVar(&providers, "provider", nil, "`name` of a provider to add, even if its API key is not set")
@@ -205,6 +224,17 @@ func (c *command) printAddressNotes(notes []string, file string) {
 	}
 	for _, note := range notes {
 		c.Fprintf(out, "%s\n", note)
+	}
+}
+
+// printModelCounts says how many models a new file has for each provider.
+func (c *command) printModelCounts(f *setup.File) {
+	var counts []string
+	for _, provider := range f.ProviderNames() {
+		counts = append(counts, words.Plural(int64(f.CountModels(provider)), "model")+" of "+provider)
+	}
+	if len(counts) > 0 {
+		c.Printf("The file has %s. Callers can use all of them, so remove those that you do not want.\n", words.And(counts))
 	}
 }
 

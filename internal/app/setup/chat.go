@@ -1,7 +1,9 @@
 package setup
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 
 	"andon/internal/gateway/settings"
 )
@@ -45,12 +47,23 @@ func (f *File) AddChatEntries() (names []string) {
 		}
 		f.Upstreams = append(f.Upstreams, chat)
 		for _, m := range f.Models {
-			if m.Upstream == own.Name {
-				entry := settings.Model{Name: m.Name + chatSuffix, Upstream: chat.Name, UpstreamModel: m.Name, SameAs: m.Name}
-				f.Models = append(f.Models, entry)
-				names = append(names, entry.Name)
+			providersName := cmp.Or(m.UpstreamModel, m.Name)
+			if m.Upstream != own.Name || f.lacksChat[own.Name][providersName] {
+				continue
 			}
+			entry := settings.Model{
+				Name:          uniqueName(m.Name+chatSuffix, "-", f.hasModelName),
+				Upstream:      chat.Name,
+				UpstreamModel: providersName,
+				SameAs:        cmp.Or(m.SameAs, m.Name),
+			}
+			f.Models = append(f.Models, entry)
+			names = append(names, entry.Name)
 		}
 	}
 	return names
+}
+
+func (f *File) hasModelName(name string) bool {
+	return slices.ContainsFunc(f.Models, func(m settings.Model) bool { return m.Name == name })
 }

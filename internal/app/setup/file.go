@@ -26,6 +26,8 @@ type File struct {
 	Notes     []string // comments at the top
 	Upstreams []settings.Upstream
 	Models    []settings.Model
+
+	lacksChat map[string]map[string]bool // by provider: its discovered models that generate no text
 }
 
 // New returns a file with these providers, and a few of their models.
@@ -56,6 +58,11 @@ func Packaged() *File {
 func (f *File) ProviderNames() []string {
 	providers := slicesx.Filter(f.Upstreams, func(u settings.Upstream) bool { return !u.ChatOnly })
 	return slicesx.Map(providers, func(u settings.Upstream) string { return u.Name })
+}
+
+// CountModels returns how many entries an upstream has.
+func (f *File) CountModels(upstream string) int {
+	return len(slicesx.Filter(f.Models, func(m settings.Model) bool { return m.Upstream == upstream }))
 }
 
 // UsualGatewayPort is the port on which callers reach the gateway, unless a model server has it.
@@ -179,6 +186,10 @@ func modelFields(m *settings.Model) []field {
 	if len(m.Aliases) > 0 {
 		names := slicesx.Map(m.Aliases, scalar)
 		out = append(out, field{"aliases", "[" + strings.Join(names, ", ") + "]"})
+	}
+	if len(m.Versions) > 0 {
+		versions := slicesx.Map(m.Versions, func(v settings.Version) string { return "{version: " + scalar(v.Version) + "}" })
+		out = append(out, field{"versions", "[" + strings.Join(versions, ", ") + "]"})
 	}
 	if !m.Price.IsZero() {
 		out = append(out, field{"price", formatPrice(reflect.ValueOf(m.Price))})

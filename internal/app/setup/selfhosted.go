@@ -130,8 +130,7 @@ func fetchJSON(ctx context.Context, method, address string, body []byte, result 
 	if err != nil {
 		return err
 	}
-	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	response, err := client.Do(request)
+	response, err := sendWithoutRedirects(http.DefaultTransport, request)
 	if err != nil {
 		return err
 	}
@@ -145,6 +144,15 @@ func fetchJSON(ctx context.Context, method, address string, body []byte, result 
 		return fmt.Errorf("%s did not return the expected JSON, or returned more than 1 MiB", address)
 	}
 	return nil
+}
+
+// sendWithoutRedirects returns a redirect instead of following it, so that a key reaches only the request's own host.
+func sendWithoutRedirects(transport http.RoundTripper, request *http.Request) (*http.Response, error) {
+	client := http.Client{
+		Transport:     transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	return client.Do(request)
 }
 
 // shortName removes the tag that Ollama adds to a name without one.
@@ -176,9 +184,7 @@ func (f *File) AddServer(s Server) {
 	}
 	first, written := len(f.Models), map[string]string{}
 	for _, name := range slicesx.AppendUnique([]string{}, s.Models...) {
-		m := settings.Model{Upstream: s.Kind, Name: uniqueName(name, "-", func(name string) bool {
-			return slices.ContainsFunc(f.Models, func(m settings.Model) bool { return m.Name == name })
-		})}
+		m := settings.Model{Upstream: s.Kind, Name: uniqueName(name, "-", f.hasModelName)}
 		if m.Name != name {
 			m.UpstreamModel = name
 		}
