@@ -22,6 +22,8 @@ var masks = []struct {
 	{regexp.MustCompile(` No requests were running\.| \(now quiet\)`), ""},
 	// A notice has this remark if a minute has ended between its corrections.
 	{regexp.MustCompile(` \(when the first restriction starts; the last starts at [^)]+\)`), ""},
+	// A public key comes first, because one that begins with two digits looks like the end of a time.
+	{regexp.MustCompile(`(andon-ed25519):\S+`), "$1:*"},
 	// Ports, pseudonyms and random IDs.
 	{regexp.MustCompile(`127\.0\.0\.1:\d+|~[0-9a-f]+\b|\br-[0-9a-f]{8}-\w+|\brp-\w+|\w{4}(-\w{4}){5}`), "*"},
 	{regexp.MustCompile(`(revision) \d+`), "$1 *"},

@@ -15,6 +15,7 @@ func TestComparison_IgnoresOnlyWhatVaries(t *testing.T) {
 		{"It began now and\n    lasts.", "It began 12s ago\n    and lasts.", true},
 		{"expires in 6d23h.", "expires in 7d.", true},
 		{"user ~c5f0deaee2318f1e", "user ~132aadc19644bd9b", true},
+		{"Public key: andon-ed25519:…", "Public key: andon-ed25519:92LbGMsTLVMT=", true},
 		{"first\n…\nKey ak_…", "first\nmore\nKey ak_x", true},
 
 		{"Enforced on 1 of 1 gateways in 2.4 ms.", "Enforced on 0 of 1 gateways in 2.4 ms.", false},
