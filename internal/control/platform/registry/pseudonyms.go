@@ -10,7 +10,7 @@ import (
 )
 
 // PseudonymKey returns the id of the gateway's key; "" if it does not report one. Such a gateway
-// gets stand-ins.
+// gets substitutes.
 func (p *Point) PseudonymKey() string {
 	if p.Knows == nil {
 		return ""
