@@ -205,7 +205,7 @@ func (n *ModelNames) know(model, current string, versions ...string) {
 	if current != "" && !slices.Contains(k.Current, current) {
 		k.Current = append(k.Current, current)
 	}
-	for _, v := range append(versions, current) {
+	for _, v := range slices.Concat(versions, []string{current}) { // versions may belong to a gateway's heartbeat.
 		if v != "" && !slices.Contains(k.All, v) {
 			k.All = append(k.All, v)
 		}
