@@ -80,6 +80,7 @@
 // an except match in the same way, but if the scope names the derivative itself, an except for
 // its model does not spare it. A version in a scope also reaches the fine-tunes made from it;
 // in an except it spares only itself. A failover with Scope.OnlyNamed reaches only the entries that it names.
+// A stop also reaches the requests that are sent under one of its covered names (CoveredName).
 //
 // # Values that callers can add
 //
@@ -177,6 +178,10 @@ type Correction struct {
 	// set if there are further descendants, which it does not reach. The control plane sets both.
 	Reached     []Session `json:"reached_sessions,omitempty"`
 	ReachedMore bool      `json:"reached_more,omitzero"`
+
+	// Covers holds the further names whose requests a stop refuses, because the provider answers them with what the
+	// stop's scope has. The control plane sets it.
+	Covers []CoveredName `json:"covers,omitempty"`
 
 	// Needs lists the features that a gateway must have to enforce the correction as it is
 	// meant; see StandIn. The control plane sets it.
@@ -417,6 +422,7 @@ type Request struct {
 
 	Derivative  string // the fine-tune or deployment that was called, if it is not the model itself
 	BaseVersion string // the version of Model that a fine-tune was made from, or that Version (such as -latest) stands for, if known
+	SentAs      string // the name that the provider gets; empty if that is not known
 
 	// ModelUnknown is set for an agent's check that names no model. A scope with models reaches it only with unknown
 	// "include". It is not set for a request that needs no model, such as one that lists files.

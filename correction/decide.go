@@ -249,6 +249,9 @@ func (d *detail) reaches(c *Correction, q *query) bool {
 			return false
 		}
 	}
+	if d.targets != nil && !d.isTarget(c, q) {
+		return false
+	}
 	if d.onlyNamed && !c.Scope.namesEntryOf(q.r) {
 		return false
 	}

@@ -166,6 +166,11 @@ var fields = indexFields([]Field{
 		Name: "reached_more", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, // see reached_sessions
 		Description: "true if the agent sessions in the scope started more sessions than one correction can hold",
 	},
+	{
+		Name: "covers", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
+		standIn:     meaning{NeedsCovers, func(c *Correction) bool { return len(c.Covers) > 0 }, withoutCovers},
+		Description: "further names whose requests a stop refuses, because their latest responses came from the stopped model",
+	},
 })
 
 // indexFields connects each row with the struct field that has its JSON name.

@@ -1,6 +1,10 @@
 package correction
 
-import "andon/internal/lib/field"
+import (
+	"slices"
+
+	"andon/internal/lib/field"
+)
 
 // index finds the rules that may reach a request. Each rule is indexed under all values of one
 // of its dimensions, the most selective one, or is in always.
@@ -108,6 +112,15 @@ type literal struct {
 
 // literals appends all dimensions by which a rule can be indexed, at most numDims.
 func literals(c *Correction, to []literal) []literal {
+	to = appendListed(c, to)
+	if len(c.Covers) > 0 { // Requests for covered names have other models and versions.
+		to = slices.DeleteFunc(to, func(l literal) bool { return l.dim.selectsModel() })
+	}
+	return to
+}
+
+// appendListed appends the dimensions in which a request needs one of the scope's values.
+func appendListed(c *Correction, to []literal) []literal {
 	if c.Kind == Use && c.Params.Basis != inferred {
 		to = append(to, literal{dimNode, []string{FoldUse(c.Params.UseCase)}})
 	}

@@ -50,6 +50,7 @@ var laterMembers = map[string]func(*Correction){
 	"reached_sessions": withSessions,
 	"reached_more":     withSessions,
 	"needs":            withSessions,
+	"covers":           func(c *Correction) { *c = newCoveringStop(Scope{Models: []string{"flash"}}) },
 }
 
 func withSpend(c *Correction) {
@@ -129,6 +130,7 @@ var nestedMembers = map[reflect.Type]string{
 
 	reflect.TypeFor[Instruction](): "add replace unseen",
 	reflect.TypeFor[Replacement](): "old new",
+	reflect.TypeFor[CoveredName](): "model version sent_as",
 }
 
 func TestNestedTypesKeepTheirMembers(t *testing.T) {

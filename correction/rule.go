@@ -24,6 +24,7 @@ type Rule struct {
 type detail struct {
 	reach    []cond    // the other dimensions of the scope; uses first if there is only one
 	first    [1]cond   // stored here so that most rules need one allocation
+	targets  []cond    // of a stop with covered names: its models and versions, which are not in reach
 	when     *whenTree // nil if there is none
 	linked   *linked   // nil if no accounts are linked
 	sessions *sessions // nil if the scope names none
@@ -73,10 +74,16 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 
 	d := detail{share: shareLimit(c.Share), sessions: newSessions(c), onlyNamed: c.CoversOnlyNamedEntries()}
 	r.act = d.setAct(c)
+	if len(c.Covers) > 0 {
+		ls = appendListed(c, nil)
+	}
 	var room [2]cond
 	reach, err := d.setReach(c, settled, ls, lists, room[:0])
 	if err != nil {
 		return err
+	}
+	if len(c.Covers) > 0 {
+		reach = d.separateTargets(reach)
 	}
 	if c.Scope.When != "" {
 		if d.when, err = compileReach(c.Scope.When); err != nil {
@@ -111,7 +118,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 	if d.returned, err = newClauses(c, lists); err != nil {
 		return err
 	}
-	if len(reach) > 0 || d.onlyNamed || d.needed(r.act) {
+	if len(reach)+len(d.targets) > 0 || d.onlyNamed || d.needed(r.act) {
 		own := d
 		own.reach = append(own.first[:0], reach...)
 		r.detail = &own

@@ -293,6 +293,7 @@ func (d describer) describeConditions() (text string) {
 	if rest := d.Scope.Only(TargetDims &^ (DimModels | DimVersions)); rest.Has(AllDims) {
 		text = ", only for requests with " + rest.join(" and ", writeDimension)
 	}
+	text += addPrefix(", including requests for ", joinFew(d.ListCoveredModels()))
 	switch {
 	case d.Scope.Unknown != include:
 	case d.Scope.hasOptionalCondition():

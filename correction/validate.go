@@ -107,6 +107,9 @@ func (c *Correction) check(direct bool) *FieldError {
 	if c.Scope.Unknown != "" && c.allowOnly() {
 		return wrong("scope.unknown", "An allowlist always refuses callers that it cannot identify. Remove the \"unknown\" option.")
 	}
+	if err := c.checkCovers(); err != nil {
+		return err
+	}
 	if err := c.checkQuiet(); err != nil {
 		return err
 	}

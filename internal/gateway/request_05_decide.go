@@ -40,6 +40,9 @@ func (x *exchange) decide(c *call, rl *ruleset.Ruleset, route *effect.Route) (*r
 			return nil, ""
 		}
 	}
+	if refused := x.verdict.Refused; len(refused) > 0 { // A stop covers the name, and the pinned version has no other.
+		return &reason{ruleset: rl, refused: slices.Clone(refused)}, c.model.FallbackFor(refused...)
+	}
 	x.place.inherit(rl, now, &c.req, &x.verdict)
 	if len(c.others) > 0 && !x.job.several() { // the requests of a batch are decided and counted one by one
 		if refused := c.decideOthers(rl, now, false, &x.verdict); refused != nil {

@@ -150,6 +150,9 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if one.ReachedMore { // Validate allows it, since the control plane overwrites it
 		return term.Usagef("", "Remove the field reached_more from the correction, because only the control plane can set it.")
 	}
+	if one.Covers != nil {
+		return term.Usagef("", "Remove the field covers from the correction, because only the control plane can set it.")
+	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.
 	for f, text := range one.Texts() {

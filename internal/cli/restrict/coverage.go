@@ -42,9 +42,9 @@ func describeUnknownValues(v *api.Coverage) (sentences []string) {
 	return sentences
 }
 
-// withholdsResponses reports whether a stop affects requests by their responses, which the preview has not counted.
+// withholdsResponses reports whether a stop affects requests because of the models that their responses name.
 func withholdsResponses(p *api.Preview) bool {
-	return slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "responses_withheld" })
+	return slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "responses_withheld" || w.Code == "name_covered" })
 }
 
 // selectCoverage returns what a preview does not know. A request's unknown version does not spare it from a stop that

@@ -19,6 +19,11 @@ func NewRestriction(s *state.State, r *state.Record) *thread.Restriction {
 	if len(r.History) > 1 && r.Level() == 2 && hasBeenHardStop(s, r) { // Its callers' running requests did not finish.
 		x.Params.Level = "L3"
 	}
+	if len(r.Covers) > 0 { // Customers know the names that they request, and may never have heard of what is behind them.
+		x.Scope = r.WidenScope()
+		x.Scope.Versions = nil
+		x.Covers = nil
+	}
 	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
 	for _, name := range r.Scope.Lists {
 		if l := s.Lists[name]; l != nil {

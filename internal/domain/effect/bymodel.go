@@ -95,6 +95,7 @@ func hasModelExpression(s *correction.Scope) bool {
 func stopModelsOf(c *correction.Correction, isWide bool) correction.Correction {
 	stop := correction.Correction{ID: c.ID, Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Reason: c.Reason}
 	stop.Scope = correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, OnlyNamed: c.Scope.OnlyNamed}
+	stop.Covers = c.Covers
 	stop.Scope.All = len(c.Scope.Models)+len(c.Scope.Versions) == 0
 	hasExpression := hasModelExpression(&c.Scope)
 	stop.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {
@@ -105,6 +106,7 @@ func stopModelsOf(c *correction.Correction, isWide bool) correction.Correction {
 	})
 	if hasExpression && !isWide {
 		stop.Scope = correction.Scope{Models: []string{"no model has this name"}}
+		stop.Covers = nil
 	}
 	return stop
 }

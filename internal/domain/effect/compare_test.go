@@ -43,6 +43,9 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"Acknowledged": {func(c *cor) { c.Acknowledged = acme }, true, All},
 		"Reached":      {func(c *cor) { c.Reached = []correction.Session{{ID: "s"}} }, true, All},
 		"ReachedMore":  {func(c *cor) { c.ReachedMore = true }, true, All},
+		"Covers": {func(c *cor) {
+			c.Covers = []correction.CoveredName{{Model: "old", Version: "old-latest", SentAs: "old"}}
+		}, true, All},
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
 		"RollsBack":    {func(c *cor) { c.RollsBack = "x" }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},

@@ -235,6 +235,7 @@ func modelRule(c *correction.Correction, models correction.Scope, except *correc
 		}
 	case c.Kind == correction.Stop:
 		rule.Params.Level = c.Params.Level
+		rule.Covers = c.Covers
 		if OffersFallback(c) {
 			rule.Params.Cause = c.Params.Cause
 		}

@@ -23,6 +23,11 @@ func NewMatcher(c *correction.Correction, lists correction.Lists) (*Matcher, err
 	if c.Kind == correction.Access {
 		block.Params = c.Params
 	}
+	if len(c.Covers) > 0 { // Only a stop can have them.
+		block.Kind = correction.Stop
+		block.Params = correction.Params{Level: "L3"}
+		block.Covers = c.Covers
+	}
 	for _, stage := range c.Returned {
 		stage.Cap = nil
 		block.Returned = append(block.Returned, stage)

@@ -33,6 +33,7 @@ type Model struct {
 	Derivative  string // The name of the fine-tune or deployment; empty for the base model itself.
 	BaseVersion string // The version that a fine-tune was made from, or another name of Version.
 	Tuned       bool   // Whether it is a fine-tune.
+	SentAs      string // The name that the provider gets. Empty if it is not known, as in the control plane.
 
 	Former *correction.FormerName // What an earlier release called it; nil if that is the same.
 
@@ -61,6 +62,7 @@ type Model struct {
 func (m *Model) Describe(q *correction.Request) {
 	q.Model, q.Version, q.Derivative, q.BaseVersion = m.Base, m.Version, m.Derivative, m.BaseVersion
 	q.Former = m.Former
+	q.SentAs = m.SentAs
 	if q.Features &^= correction.FineTuneServe; m.Tuned {
 		q.Features |= correction.FineTuneServe
 	}
@@ -70,6 +72,7 @@ func (m *Model) Describe(q *correction.Request) {
 func (m Model) AtVersion(version string) Model {
 	if version != m.Version {
 		m.Version = version
+		m.SentAs = ""
 		m.BaseVersion = m.SentVersions[version]
 		m.Upstream = cmp.Or(m.Upstreams[version], m.Upstream)
 		m.Former = m.Former.AtVersion(version)

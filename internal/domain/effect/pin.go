@@ -15,7 +15,8 @@ type PinObstacle struct {
 }
 
 // ObstacleTo returns what keeps the callers of a pin from its version. A gateway decides on the version that was
-// asked for before it follows a pin, so a stop of the current version is an obstacle too.
+// asked for before it follows a pin, so a stop of the current version is an obstacle too. A name
+// that a stop only covers is none, because the pin replaces that name.
 //
 // org narrows the callers to one organization, unless it is empty. A correction other than a stop counts only if
 // it refuses all of the callers.
@@ -63,7 +64,7 @@ func (f *Forecast) noteRefusers(m Model, o *PinObstacle) (refusesAll bool) {
 	f.world.Policy.Decide(&t.Request, f.world.Now, &t.Verdict)
 	for _, r := range t.Verdict.Refused {
 		p := f.byRule[r.Correction.ID]
-		if r.Correction.Params.Pin != "" || !p.certain && r.Correction.Kind != correction.Stop {
+		if r.Correction.Params.Pin != "" || CoversNameOf(r.Correction, &m) || !p.certain && r.Correction.Kind != correction.Stop {
 			continue
 		}
 		if refusesAll = refusesAll || p.certain; !slices.Contains(o.IDs, p.ids[0]) {

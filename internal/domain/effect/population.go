@@ -66,6 +66,9 @@ func OuterScope(c *correction.Correction) *correction.Scope {
 
 // directScope is OuterScope without linked accounts.
 func directScope(c *correction.Correction) *correction.Scope {
+	if len(c.Covers) > 0 {
+		return new(c.WidenScope())
+	}
 	if !allowsOnly(c) && !c.Params.Disables() && c.Kind != correction.Use {
 		return &c.Scope
 	}
@@ -252,6 +255,9 @@ func (p *Population) refusedInScopeOf(c *correction.Correction) Extent {
 // the population.
 func (p *Population) IsWithin(c *correction.Correction) bool {
 	scope := directScope(c)
+	if len(c.Covers) > 0 { // A covered name is only a part of its entry's requests.
+		scope = &c.Scope
+	}
 	onOtherList := func(name string) bool { return !slices.Contains(scope.Lists, name) }
 	switch {
 	case hasShare(c),

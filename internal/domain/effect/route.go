@@ -85,6 +85,9 @@ func (w *World) Next(r *Route, v *correction.Verdict) Step {
 	if len(v.Pins) > 0 {
 		pin = v.Pins[0]
 	}
+	if !v.Allowed() && w.leaveCoveredName(r, v) {
+		return Step{Kind: ChangeVersion, Pin: pin}
+	}
 	if !v.Allowed() {
 		return Step{Kind: Refuse, Pin: pin, Refused: v.Refused, Fallback: r.Model.FallbackFor(v.Refused...)}
 	}

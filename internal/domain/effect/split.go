@@ -57,5 +57,6 @@ func splitConditions(s correction.Scope) (models, callers correction.Scope, mixe
 func (p *Population) onAnyModel() *Population {
 	c, split := *p.of, splitByModel(p.of)
 	c.Scope, c.Except = split.callers, split.callerExcept
+	c.Covers = nil
 	return p.models.AffectedBy(&c)
 }

@@ -10,24 +10,31 @@ import (
 // Undoes reports whether a correction may let a caller reach a version that another correction keeps from them.
 // If the scopes do not decide that, the answer is yes.
 //
-// Only a pin can undo another pin, because only there does one correction outrank the other. Refusals add up, and a
-// request that a pin or a fallback has moved is decided again where it arrives. Shares, stages and the other pin's
-// expiry are ignored, because anyone may tighten those later.
+// Only a pin can undo anything: it can outrank another pin, or send requests under a name that a stop does not cover.
+// Otherwise refusals add up, and a request that a pin or a fallback has moved is decided again where it arrives. Shares,
+// stages and the other correction's expiry are ignored, because anyone may tighten those later.
 func (c Catalog) Undoes(next, other *correction.Correction) bool {
 	version := next.Params.Pin
 	switch {
-	case version == "", other.Params.Pin == "", other.Params.Pin == version:
+	case version == "", other.Params.Pin == "" && len(other.Covers) == 0, other.Params.Pin == version:
 		return false
 	case next.Mode == correction.Shadow, other.Mode == correction.Shadow, next.ID == other.ID:
 		return false
 	case !next.ExpiresAt.IsZero() && next.ExpiresAt.Before(other.StartsAt):
 		return false
+	case len(other.Covers) > 0:
+		return c.uncovers(next, other)
 	case !c.mayPinSameModel(next, other), c.AffectedBy(other).hasNoneOf(correction.DimVersions, []string{version}):
 		return false
 	}
+	return c.mayShareCallers(next, other) && outranks(next, other)
+}
+
+// mayShareCallers reports whether two corrections can apply to the same caller, whatever their models are.
+func (c Catalog) mayShareCallers(next, other *correction.Correction) bool {
 	callers := *c.AffectedBy(next).onAnyModel().of
 	callers.Scope.Attributes = nil // An API key can have several values of one attribute.
-	return c.AffectedBy(other).onAnyModel().Overlaps(&callers) && outranks(next, other)
+	return c.AffectedBy(other).onAnyModel().Overlaps(&callers)
 }
 
 // mayPinSameModel reports whether two pins can meet at one model. Pins of two deployments meet in a failover.

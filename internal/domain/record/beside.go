@@ -68,7 +68,7 @@ func (p *plan) stand(b Beside, lists correction.Lists) (err error) {
 }
 
 func namesVersions(c *correction.Correction) bool {
-	if len(c.Scope.Versions) > 0 || correction.WhenAsks(c.Scope.When, "versions") {
+	if len(c.Scope.Versions)+len(c.Covers) > 0 || correction.WhenAsks(c.Scope.When, "versions") {
 		return true
 	}
 	for _, s := range c.Except.Alternatives() {
@@ -114,7 +114,11 @@ func (w *worker) pinned(q *correction.Request, p *profile, e impact) impact {
 		return e
 	}
 	defer asked.Describe(q)
-	if route.Model.Describe(q); !own {
+	route.Model.Describe(q)
+	if effect.CoversNameOf(&w.p.c, &asked) { // A pinned request is sent under another name.
+		return w.ask(q, p)
+	}
+	if !own {
 		return max(e, w.ask(q, p))
 	}
 	w.p.beside.Decide(q, w.p.now, v)

@@ -133,6 +133,7 @@ func (m *Model) Facts() effect.Model {
 		Derivative:  m.Derivative,
 		BaseVersion: cmp.Or(m.baseVersion, m.sentVersion),
 		Tuned:       m.isTuned,
+		SentAs:      m.UpstreamModel,
 		Former:      m.former,
 		Fallback:    m.Fallback,
 		API:         api,

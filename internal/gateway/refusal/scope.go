@@ -17,7 +17,8 @@ func Scope(c *correction.Correction, requested []effect.Model) string {
 	for i := range requested {
 		m := &requested[i]
 		names := listNames(m)
-		if slicesx.Overlap(c.Scope.Models, names) { // The caller need not know which model a fine-tune was made from.
+		// The caller need not know which model a fine-tune was made from, or which one is behind a covered name.
+		if slicesx.Overlap(c.Scope.Models, names) || effect.CoversNameOf(c, m) {
 			shown.Scope.Models = slicesx.AppendUnique(shown.Scope.Models, Printable(m.Name))
 		}
 		own := slicesx.Filter(c.Scope.Versions, func(version string) bool { return slices.Contains(names, version) })

@@ -94,6 +94,7 @@ type hosted struct {
 	mu      sync.Mutex
 	form    form
 	aliases map[string]string
+	count   int // of the provider's requests
 }
 
 func runHosted(t *testing.T, config string, aliases map[string]string, test func(h *hosted)) {
@@ -123,6 +124,7 @@ func (h *hosted) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		request.Model = match[1]
 	}
 	h.mu.Lock()
+	h.count++
 	f := h.form
 	name := cmp.Or(h.aliases[request.Model], request.Model)
 	h.mu.Unlock()
@@ -138,6 +140,18 @@ func (h *hosted) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		fmt.Fprint(w, strings.NewReplacer("NAME", name, "TEXT", "This is "+name+".").Replace(part))
 	}
+}
+
+func (h *hosted) moveAlias(alias, model string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.aliases[alias] = model
+}
+
+func (h *hosted) countRequests() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.count
 }
 
 // begin sends a customer's request, and returns when the response's head has arrived.

@@ -142,12 +142,13 @@ func (w *world) deployVersion(version string) {
 	time.Sleep(reactionTime)
 }
 
+var operatorToken = regexp.MustCompile(`op_\S+`)
+
 func (w *world) enrollOperators() {
-	token := regexp.MustCompile(`op_\S+`)
 	for _, o := range operators {
-		invitation := token.FindString(w.runAsAdministrator("operators", "create", o.name, "--role", o.role))
+		invitation := operatorToken.FindString(w.runAsAdministrator("operators", "create", o.name, "--role", o.role))
 		output, _ := w.in.RunCommandAs(invitation, "operators", "enroll")
-		w.tokens[o.name] = token.FindString(output)
+		w.tokens[o.name] = operatorToken.FindString(output)
 		if w.tokens[o.name] == "" {
 			w.t.Fatalf("cannot enroll %s:\n%s", o.name, output)
 		}

@@ -16,7 +16,7 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// pinRequest is the payload of an approval request for a pin that undoes other pins.
+// pinRequest is the payload of an approval request for a pin that undoes other corrections.
 type pinRequest struct {
 	Correction  correction.Correction `json:"correction"`
 	Undoes      []string              `json:"undoes"`

@@ -51,11 +51,11 @@ func ListLiftQuestions(s *state.State, ids ...string) []authority.Question {
 	})
 }
 
-// undoError refuses a pin because of the pins that it would undo.
+// undoError refuses a pin because of the corrections that it would undo.
 type undoError struct {
 	problem *api.Problem
 	pin     correction.Correction
-	undone  []string // All pins that it would undo. It is nil if an approval would not help.
+	undone  []string // All corrections that it would undo. It is nil if an approval would not help.
 }
 
 // Error returns the text of the problem.
@@ -64,7 +64,7 @@ func (e *undoError) Error() string { return e.problem.Error() }
 // Unwrap returns the problem, which is what the API reports.
 func (e *undoError) Unwrap() error { return e.problem }
 
-// IsUndoRefused reports whether an error refuses a pin only because of the pins that it would undo.
+// IsUndoRefused reports whether an error refuses a pin only because of the corrections that it would undo.
 func IsUndoRefused(err error) bool {
 	_, isRefused := errors.AsType[*undoError](err)
 	return isRefused
@@ -84,7 +84,7 @@ func findApprovable(err error) *undoError {
 func (c *Service) checkUndoing(s *state.State, op *state.Operator, next *correction.Correction, approved []string) error {
 	undone := ListUndone(c.registry.Catalog(), s, c.EarliestNow(), *next)
 	explain := func(id string) string {
-		return "The pin to version " + next.Params.Pin + " counts as a lift of correction " + id + ", which keeps that version from some of the same callers. "
+		return "The pin to version " + next.Params.Pin + " counts as a lift of correction " + id + ", " + describeUndoneEffect(s.Correction(id)) + ". "
 	}
 	for _, id := range undone {
 		if err := c.checkLiftable(s, op, id); err != nil {
@@ -107,8 +107,19 @@ func (c *Service) checkUndoing(s *state.State, op *state.Operator, next *correct
 	return nil
 }
 
+// describeUndoneEffect returns a clause that says what a pin would take away from a correction.
+func describeUndoneEffect(r *state.Record) string {
+	if len(r.Covers) > 0 {
+		return "which refuses the requests that the pin would send to that version"
+	}
+	return "which keeps that version from some of the same callers"
+}
+
 // checkLiftable returns an error if anything other than the approval rules keeps an operator from lifting a correction.
 func (c *Service) checkLiftable(s *state.State, op *state.Operator, id string) error {
+	if len(s.Correction(id).Covers) > 0 { // The criteria are about the stopped model, and that stays stopped.
+		return op.MayCall(ops.LiftCorrection.Spec)
+	}
 	now := c.EarliestNow()
 	return cmp.Or(op.MayCall(ops.LiftCorrection.Spec), core.RequireCriteria(s, id, now), core.RequireMetCriteria(s, id, now, ""))
 }
@@ -149,6 +160,10 @@ func (c *Service) describeUndoing(s *state.State, made *entry.CreatedBody, unmet
 	for _, id := range ListUndone(c.registry.Catalog(), s, c.EarliestNow(), made.Correction) {
 		change := api.ActChange{What: api.ChangeChanges, Subject: id, Now: s.Title(&s.Correction(id).Correction), Unmet: unmet(id)}
 		change.Then = "callers who also match the new pin no longer get this version"
+		if covered := s.Correction(id).ListCoveredModels(); len(covered) > 0 {
+			change.Then = "callers who match the new pin can use " + words.Few(covered, 3) + " again, at the pinned version"
+			change.Unmet = nil
+		}
 		if slices.Contains(made.Replaces, id) {
 			change.What = api.ChangeEnds
 			change.Then = "replaced by the new pin, and does not return when that ends"

@@ -23,7 +23,7 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		return nil
 	}
 	var out []api.HeldDependant
-	for _, d := range p.DependantsOf(cor.Scope.Models, nil) {
+	for _, d := range p.DependantsOf(cor.WidenScope().Models, nil) {
 		if !d.HoldDown {
 			continue
 		}
@@ -41,7 +41,7 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		switch {
 		case f == nil:
 			h.Why = "the plan has no fallback model for this system"
-		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, f.Model):
+		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.WidenScope().Models, f.Model):
 			h.Why = f.Model + " is also stopped"
 		case cor.Except != nil && (cor.Except.Or != nil || !effect.OnlyOrgs(cor.Except)):
 			h.Why = "the stop has its own exceptions"

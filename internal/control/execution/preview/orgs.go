@@ -68,7 +68,7 @@ func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) 
 	if err != nil {
 		return nil, err
 	}
-	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, scopeModels: cor.Scope.Models}
+	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, scopeModels: cor.WidenScope().Models}
 	o.addCounts(&m)
 	if stored.isShortened { // The gateways' own records may reach further back.
 		recent, err := c.countWith(ctx, cor, c.askForAllOrgs, storedPart{})

@@ -29,7 +29,7 @@ const (
 // records that gateways have lost no longer matter.
 func (c *Service) addUsers(ctx context.Context, o *Orgs, cor *correction.Correction, since time.Time) {
 	judge := c.newRowJudge(cor)
-	if judge == nil && o.Complete && !o.Unsure && len(o.Gaps) == 0 && len(cor.Scope.Models) <= 1 {
+	if judge == nil && o.Complete && !o.Unsure && len(o.Gaps) == 0 && len(o.scopeModels) <= 1 {
 		return
 	}
 	named := effect.OuterScope(cor).Orgs

@@ -19,6 +19,7 @@ func (c *Service) Validate(cor *correction.Correction) error {
 	if err := checkPatterns(cor, c.Cfg.Now()); err != nil {
 		return err
 	}
+	c.refreshResponses(*cor)
 	return c.checkDetector(cor)
 }
 
@@ -38,6 +39,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		return cor, err
 	}
 	c.sessions.Reach(&cor)
+	cor.Covers = nil
 	if err := cor.Validate(now); err != nil {
 		return cor, err
 	}
@@ -50,6 +52,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if err := c.completeFailover(&cor); err != nil {
 		return cor, err
 	}
+	c.coverNames(&cor, now)
 	if err := core.Read(c.Core, func(s *state.State) error { return c.fleet.CheckDeploymentFailover(s, &cor) }); err != nil {
 		return cor, err
 	}

@@ -42,6 +42,8 @@ type Service struct {
 	lastRecorded time.Time // when the ledger or the signal log was last written before this start
 	startedAt    time.Time
 
+	latest latestNames
+
 	moving sync.RWMutex // Readers hold it, so that no row moves from its hour to its day meanwhile.
 
 	writing  sync.Mutex // It guards the fields below, and is taken after moving and before the state's lock.

@@ -32,13 +32,18 @@ func (c *Service) catchUp(ctx context.Context) (progress, error) {
 	target := c.signals.Last()
 	var reached progress
 	for isDone := false; !isDone; {
+		var added []usagetable.Row
 		err := c.changeTable(ctx, func(change *usagetable.Change) error {
+			if err := c.loadLatest(ctx); err != nil {
+				return err
+			}
 			c.noteDeletedSignals()
 			records, err := c.readSignals()
 			if err != nil {
 				return err
 			}
-			change.Add = buildRows(records)
+			added = buildRows(records)
+			change.Add = added
 			c.noteGaps(records)
 			isDone = len(records) == 0 || c.progress.Signal >= target
 			reached = c.progress
@@ -48,6 +53,7 @@ func (c *Service) catchUp(ctx context.Context) (progress, error) {
 		if err != nil {
 			return reached, err
 		}
+		c.latest.add(added)
 	}
 	return reached, nil
 }
@@ -152,6 +158,7 @@ func (c *Service) saveChange(ctx context.Context, change usagetable.Change) erro
 
 // tidy deletes the rows that are past their retention period, and adds old hours to their days.
 func (c *Service) tidy(ctx context.Context) error {
+	c.latest.forgetBefore(c.findOldestHourly())
 	for _, hours := range []int64{usagetable.Day, usagetable.Hour} {
 		for {
 			hasChanged, err := c.tidyPage(ctx, hours)

@@ -74,8 +74,10 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 	for _, t := range listTargets(g, &c.Scope) {
 		var q correction.Request
 		t.describeModel(&q)
+		isOutside := p.models.Applies(&q) == effect.None
 		switch {
-		case p.models.Applies(&q) == effect.None:
+		case isOutside && slices.Contains(c.ListCoveredModels(), t.entry.Name): // Whether it is served depends on pins.
+		case isOutside:
 			p.otherTargets = append(p.otherTargets, t)
 		case c.IsSpendLimit() && t.entry.Price.IsFree(): // A free model is always served.
 		case c.Params.Pin == "" || !t.isFineTune: // A pin does not apply to a fine-tune.

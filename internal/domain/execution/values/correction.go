@@ -68,6 +68,7 @@ func ListCorrection(c correction.Correction) (rows Rows) {
 	} else {
 		rows.addText("Scope", c.Scope.String())
 	}
+	rows.addText("Covered names", strings.Join(c.ListCoveredModels(), ", "))
 	limits := effect.DescribeLimits(&c)
 	rows.addText("Exceptions", limits.Exceptions)
 	rows.addText("Current scope", limits.CurrentScope)
