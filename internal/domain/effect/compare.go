@@ -45,7 +45,9 @@ func Compare(models Catalog, a, b *correction.Correction) Relation {
 func DoesAlready(models Catalog, existing, next correction.Correction, now time.Time) bool {
 	startsLater := existing.StartsAt.After(now) && existing.StartsAt.After(next.StartsAt)
 	endsEarlier := !existing.ExpiresAt.IsZero() && (next.ExpiresAt.IsZero() || next.ExpiresAt.After(existing.ExpiresAt))
-	return !startsLater && !endsEarlier && haveSameEffect(models, &existing, &next)
+	isUncovered := func(name correction.CoveredName) bool { return !slices.Contains(existing.Covers, name) }
+	coversLess := slices.ContainsFunc(next.Covers, isUncovered)
+	return !startsLater && !endsEarlier && !coversLess && haveSameEffect(models, &existing, &next)
 }
 
 func haveSameEffect(models Catalog, a, b *correction.Correction) bool {

@@ -207,11 +207,11 @@ models:
   - {name: legacy-chat, surfaces: [api], owner: safety}
 authority:
   - {name: small, acts: [tighten], roles: [administrator]}
-  - {name: large, acts: [tighten], share_over: 0.5, roles: [administrator], approvals: 1}
-  - {name: lift, acts: [loosen], roles: [administrator], approvals: 1}
+  - {name: large, acts: [tighten], share_over: 0.5, roles: [administrator], approvals: 1, approvers: [administrator]}
+  - {name: lift, acts: [loosen], roles: [administrator], approvals: 1, approvers: [administrator]}
 `
 
-func TestCoveredCallers_CountForApprovalsAndNotices(t *testing.T) {
+func TestCoveredCallers_CountForApprovals(t *testing.T) {
 	const snapshot = "legacy-chat-2025-01-01"
 	config := strings.Replace(hostedConfig, "{name: legacy-chat,", "{name: legacy-chat, versions: [{version: "+snapshot+"}],", 1)
 	runHosted(t, config, listMovedAliases(), func(h *hosted) {
@@ -224,13 +224,13 @@ func TestCoveredCallers_CountForApprovalsAndNotices(t *testing.T) {
 		h.run("plan apply " + folder)
 		h.useModel("acme", "legacy-chat", "flash", 20)
 		h.useModel("globex", "spare", "spare", 5)
-		h.expectOutput(h.run("stop flash --fallback none"), "rule large")
+		h.expectOutput(h.run("stop flash --fallback none"), "needs confirmation")
 
 		time.Sleep(time.Hour) // For a while, an operator may undo their own correction alone.
 		output, _ := h.RunCommand("pin", "legacy-chat", snapshot, "--reason", "test")
 		h.expectOutput(output, "a-1")
 		h.expectSent("acme", "legacy-chat", "", false)
-		output, _ = h.RunCommandAs(operatorToken.FindString(enrolled), "approvals", "approve", "a-1", "--reason", "test", "--yes")
+		output, _ = h.RunCommandAs(operatorToken.FindString(enrolled), "approvals", "approve", "a-1", "--reason", "test")
 		h.t.Log(output)
 		h.expectSent("acme", "legacy-chat", snapshot, true)
 	})
