@@ -42,7 +42,7 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 			continue
 		}
 		for _, org := range t.Orgs {
-			if effect.AffectsOrg(cor, org, s.OrgOfKey) && mayUseAny(p, org, cor.Scope.Models) {
+			if effect.AffectsOrg(cor, org, s.OrgOfKey) && mayUseAny(p, org, cor.WidenScope().Models) {
 				out = append(out, api.TermsWord{Org: org, Word: clause.Word, Notice: clause.Notice, Section: clause.Section, Terms: t.Name, Source: t.Source})
 			}
 		}

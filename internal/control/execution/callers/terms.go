@@ -164,7 +164,7 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 					continue
 				}
 				touches := len(r.Scope.Models) == 0
-				for _, m := range r.Scope.Models {
+				for _, m := range r.WidenScope().Models {
 					if known := p.Model(m); known != nil && slices.Contains(d.Models, known.Name) {
 						touches = true
 					}

@@ -33,7 +33,8 @@ func (c *Service) Instead(cor *correction.Correction) (out []api.Instead) {
 	callers := snapshot.ForecastRefused(cor)
 	for _, m := range models.Sorted() {
 		groups := insteadOf(m, everyone, callers)
-		if len(groups) == 1 && (len(cor.Scope.Versions) == 0 || m.Derivative != "") {
+		isEntry := len(cor.Scope.Versions) == 0 || m.Derivative != "" || effect.CoversNameOf(cor, m)
+		if len(groups) == 1 && isEntry {
 			groups[0].Versions = nil
 		}
 		for _, x := range groups {

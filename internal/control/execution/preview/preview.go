@@ -82,7 +82,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 // plan. It uses the keys' current attributes, not those at the time of the calls.
 func (c *Service) criticality(m *Merged, cor *correction.Correction) {
 	c.View(func(s *state.State) {
-		planned := core.Planned(s).DependantsOf(cor.Scope.Models, nil)
+		planned := core.Planned(s).DependantsOf(cor.WidenScope().Models, nil)
 		for _, r := range m.keys {
 			if k := s.Keys[r.Name]; k != nil {
 				for _, a := range k.Attributes {

@@ -28,7 +28,7 @@ func noticeWarnings(models effect.Catalog, s *state.State, cor *correction.Corre
 	}
 	timed := *cor
 	timed.AppliedAt = cmp.Or(cor.AppliedAt, now).Add(-noticeSlack) // a preview has not been applied
-	for _, d := range core.Planned(s).DependantsOf(cor.Scope.Models, nil) {
+	for _, d := range core.Planned(s).DependantsOf(cor.WidenScope().Models, nil) {
 		affected := slices.ContainsFunc(d.Orgs, func(org string) bool { return effect.AffectsOrg(cor, org, s.OrgOfKey) })
 		if d.Notice == 0 || !affected || core.GivesNotice(&timed, d.Notice) || AreAlreadyStopped(models, s, cor, d.Orgs, now) {
 			continue

@@ -130,7 +130,7 @@ func warnOfDetours(names *registry.ModelNames, sightings change.Sightings, stop 
 		warnings = append(warnings, warn("name_covered", "covers",
 			"The stop also refuses requests for %s, because the last %d responses all came from the stopped model. "+
 				"To serve these callers again, pin another version or lift the stop.",
-			words.Few(covered, shownLinked), usage.LatestResponses))
+			words.AndFew(covered, shownLinked), usage.LatestResponses))
 	}
 	var requested, responded []string
 	for _, d := range newStopJudge(names, *stop).listDetours(sightings) {
@@ -144,5 +144,5 @@ func warnOfDetours(names *registry.ModelNames, sightings change.Sightings, stop 
 	}
 	return append(warnings, warn("responses_withheld", "scope",
 		"Requests for %s have been answered by %s. This stop withholds such responses, but the provider still bills them, and previews do not count them.",
-		words.Few(requested, shownLinked), words.Few(responded, shownLinked)))
+		words.AndFew(requested, shownLinked), words.AndFew(responded, shownLinked)))
 }

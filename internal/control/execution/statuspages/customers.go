@@ -113,6 +113,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			whole.Correction = preview.WithDependants(s, r, now)
 			whole.Scope.Models = told.Scope.Models
 			whole.Scope.Versions = told.Scope.Versions
+			whole.Covers = nil // Other customers may use those names.
 			x := restriction(&whole, page.Org, terms, now)
 			if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
 				x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
@@ -186,13 +187,13 @@ func listUnannounced(s *state.State, ns []*notice.Notice) (ids []string) {
 		for _, access := range n.Shown.Access {
 			unexplained[access.Model] = !access.IsFull() && !slices.ContainsFunc(n.Corrections, func(id string) bool {
 				r := s.Correction(id)
-				return r != nil && !r.EndRecorded() && slices.Contains(r.Scope.Models, access.Model)
+				return r != nil && !r.EndRecorded() && slices.Contains(r.WidenScope().Models, access.Model)
 			})
 		}
 	}
 	for _, linked := range in.Corrections {
 		r := s.Correction(linked.ID)
-		if r == nil || r.EndRecorded() || !slices.ContainsFunc(r.Scope.Models, func(model string) bool { return unexplained[model] }) {
+		if r == nil || r.EndRecorded() || !slices.ContainsFunc(r.WidenScope().Models, func(model string) bool { return unexplained[model] }) {
 			continue
 		}
 		if core.NewRestriction(s, r).DecidesAccess() {
