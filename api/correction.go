@@ -405,7 +405,12 @@ type Warning struct {
 
 	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
 	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
+
+	Action *Action `json:"action,omitempty"` // a command that helps
 }
+
+// WarningResponsesWithheld is the code of the warning that a stop withholds responses, which the provider still bills.
+const WarningResponsesWithheld = "responses_withheld"
 
 // IsAboutPromise reports whether a warning is about contract terms or promised notice, and not about an effect.
 func (w Warning) IsAboutPromise() bool { return w.Code == "terms" || w.Code == "dependant_notice" }

@@ -57,6 +57,8 @@ func olderScripts(dir string, variables ...string) testscript.Params {
 	p.Cmds["find"] = cmdFind
 	p.Cmds["reviewer"] = cmdReviewer
 	p.Cmds["check-tool"] = cmdCheckTool
+	p.Cmds["aliasing"] = cmdAliasing
+	p.Cmds["follow-doubt"] = cmdFollowDoubt
 	return p
 }
 

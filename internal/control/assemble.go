@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/execution/probes"
+	"andon/internal/control/execution/responses"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/execution/sealing"
 	"andon/internal/control/execution/sessions"
@@ -106,6 +107,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.statusPages = statuspages.New(k, c.callers, c.fleet, c.preview)
 	c.measures = measures.New(k, c.fleet, c.traffic)
 	c.probes = probes.New(k, c.fleet, c.registry, c.namedlist, c.preview)
+	c.responses = responses.New(k, c.fleet, c.registry, c.signals)
 	c.drills = drills.New(k, c.fleet, c.registry, c.probes, c.preview, c.casework.Inbox)
 	c.evaluations = evaluations.New(k, c.correct, c.fleet, c.registry, c.probes, c.casework, c.transcripts)
 	c.casework.AuthorizeDownload = c.evaluations.AuthorizeDownload
@@ -160,6 +162,7 @@ func (c *Control) connectFleet() error {
 	return c.fleet.Connect(fleet.Dependencies{
 		Probes:               c.probes,
 		UsageSources:         c.sources,
+		Responses:            c.responses,
 		Results:              c.detection.Results(),
 		SharedJobs:           c.callers.SharedJobs(),
 		OrderKey:             c.trust.OrderKey,

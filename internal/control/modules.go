@@ -28,6 +28,7 @@ func (c *Control) allModules() []core.Module {
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),
+		c.responses.Module(),
 		c.related.Module(),
 		c.trust.Module(),
 		c.sessions.Module(),

@@ -31,6 +31,7 @@ import (
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/execution/probes"
+	"andon/internal/control/execution/responses"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/execution/sealing"
 	"andon/internal/control/execution/sessions"
@@ -114,6 +115,7 @@ type Control struct {
 	statusPages  *statuspages.Service
 	measures     *measures.Service
 	probes       *probes.Service
+	responses    *responses.Service
 	filings      *filings.Service
 	reviews      *afteractions.Service
 	drills       *drills.Service

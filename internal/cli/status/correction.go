@@ -48,7 +48,7 @@ func (c *command) showCorrection(ctx context.Context, cl *term.Client, id string
 		c.PrintResumedSessions(v.PausedSessions)
 	}
 	for _, w := range v.OtherWarnings() {
-		c.PrintWarning("%s", term.Prose(w.Detail))
+		c.PrintWarning("%s", term.DescribeWarning(w))
 	}
 	if !v.CurrentStatus.Ended() && ready.HasOlderPatterns(&v.Params) {
 		c.PrintHint("This filter has an older version of the built-in rules. %s.", problem.RenewalAdvice)

@@ -23,3 +23,11 @@ func DescribeDoubt(d api.Doubt) Text {
 	}
 	return Textf("%s Run: %s", text, d.Action)
 }
+
+// DescribeWarning returns the text of a warning, and its command if it has one.
+func DescribeWarning(w api.Warning) Text {
+	if w.Action.Command() == "" {
+		return TextOf(Prose(w.Detail))
+	}
+	return Textf("%s Run: %s", Prose(w.Detail), w.Action)
+}

@@ -65,6 +65,8 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 		must(t, ready.Add(v.Params.Filter, []string{"sql"}))
 		v.ReviewBy = earlier
 		v.Warnings = []api.Warning{{Code: "spares_nobody", Detail: "The exception exempts nobody."}}
+		v.Warnings = append(v.Warnings, api.Warning{Code: api.WarningResponsesWithheld, Detail: "It has withheld 5 responses."})
+		v.Assessment = &api.Assessment{Verdict: api.VerdictFailed, Doubts: []api.Doubt{{Code: api.DoubtStoppedModelServed, Text: "A caller has got it."}}}
 		v.CurrentStatus.Lifted = request.Query.Has("lapsed")
 	case *api.Witnesses:
 		fork := addTo(&r.Forks)

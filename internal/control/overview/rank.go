@@ -24,7 +24,8 @@ func (m *maker) setRank(item *api.WaitingItem, rank problem.Rank) {
 // addOwnProblems adds the items about the control plane and the gateways.
 func (m *maker) addOwnProblems() {
 	out := m.out
-	out.Waiting = slices.Concat(m.listFaults(), out.Waiting, m.gateways(), problem.FindInFleet(out.Points, m.listCheckable()))
+	checkable := m.listCheckable()
+	out.Waiting = slices.Concat(m.listFaults(), out.Waiting, m.gateways(), problem.FindInFleet(out.Points, checkable), m.listResponseProblems(checkable))
 	if out.Trouble != "" {
 		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: problem.Control.Name, Late: true, Says: out.Trouble})
 	}

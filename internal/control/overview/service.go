@@ -103,17 +103,21 @@ func (c *Service) standing(op *state.Operator, id string) *correction.Correction
 	})
 }
 
-// listCheckable returns the unended corrections that have a filter or an ineffective exception, without the rest of
-// their views. A short overview lists only the newest corrections, but must find the problems of all.
+// listCheckable returns the unended corrections that have a filter, a warning or a leak, without the rest of their
+// views. A short overview lists only the newest corrections, but must find the problems of all.
 func (c *Service) listCheckable(op *state.Operator) []api.Correction {
 	return core.Read(c.Core, func(s *state.State) (out []api.Correction) {
 		early := c.EarliestNow()
 		for _, r := range c.Unended(s) {
 			c.YieldReadLock()
-			warnings := c.fleet.UnsparedUsers(s, &r.Correction)
-			isCheckable := r.Params.Filter != nil || len(warnings) > 0
+			warnings := slices.Concat(c.fleet.UnsparedUsers(s, &r.Correction), c.fleet.Responses().ListAdvice(s, r))
+			var assessment *api.Assessment
+			if s.HasLeak(r.ID) {
+				assessment = c.fleet.Assess(s, r)
+			}
+			isCheckable := r.Params.Filter != nil || len(warnings) > 0 || assessment != nil
 			if isCheckable && !r.Status(early).Ended() && !s.HiddenFrom(op, r.ID) {
-				out = append(out, api.Correction{Correction: r.Correction, Warnings: warnings})
+				out = append(out, api.Correction{Correction: r.Correction, Warnings: warnings, Assessment: assessment})
 			}
 		}
 		return out

@@ -43,12 +43,13 @@ type alertState struct {
 
 	ReviewDoubts     map[ReviewDoubtKey]entry.ReviewDoubtBody // the doubts about session filters that are not settled
 	FailingFallbacks map[string]bool                          // the failovers with an open alert about their fallback
+	Leaks            map[entry.LeakKey]entry.LeakBody         // the leaks of stops that are not settled
 
 	Added map[string]entry.AlertDestinationBody // the destinations that administrators have added, by name
 }
 
 var alertEvents = []declared{
-	holdAlerted, holdEnded, sessionPaused, filterDoubted, filterSettled, fallbackFailing, fallbackSettled,
+	holdAlerted, holdEnded, sessionPaused, filterDoubted, filterSettled, fallbackFailing, fallbackSettled, stopLeaked, stopSettled,
 	&Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
 			return []Alert{{Event: alertevent.Gateway, Text: makeSentence(entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text()), Key: b.About}}

@@ -82,6 +82,8 @@ func laterEntries() []string {
 		`hold.ended {"id":"h-1","gateway":"gw-1","request_id":"r-1","correction":"c-1","outcome":"timed_out","closes_alert":true}`,
 		`filter.doubted {"correction":"c-1","code":"unreviewed","counts":{"passed":1},"gateways":["gw-1"]}`,
 		`fallback.failing {"correction":"c-1","doubt":"d"}`,
+		`stop.leaked {"correction":"c-1","model":"m","responder":"MARKER","gateways":["gw-1"]}`,
+		`stop.settled {"correction":"c-1","model":"m","cause":"quiet"}`,
 		`fallback.settled {"correction":"c-1"}`,
 		`usage_source.unexplained {"usage_source":"own","correction":"c-1","origin":"ignored_key","detail":"d"}`,
 		`usage_source.settled {"usage_source":"own","correction":"c-1","origin":"ignored_key","detail":"d"}`,

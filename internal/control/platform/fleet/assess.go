@@ -116,6 +116,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 		since := findCountingStart(&r.Correction, s.Correction)
 		addCountDoubts(&found, &r.Correction, losses, since, c.EarliestNow())
 	}
+	c.above.Responses.AddDoubts(s, &found, r, enforcing)
 	c.above.UsageSources.AddDoubts(s, &found, r)
 	addVersionDoubts(s, &found, r, c.EarliestNow())
 	addNewModelDoubts(&found, r, enforcing)

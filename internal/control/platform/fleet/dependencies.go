@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/effect"
@@ -22,6 +23,7 @@ import (
 type Dependencies struct {
 	Probes       Probes
 	UsageSources UsageSources
+	Responses    Responses
 
 	// Results has the sums of what callers got.
 	Results *sums.Sums
@@ -54,6 +56,14 @@ type Dependencies struct {
 	FindStored func(ctx context.Context, requestID string) (*order.RecordedRequest, error)
 }
 
+// Responses is package responses, which knows what providers' responses have shown about stops.
+type Responses interface {
+	// AddDoubts adds the reasons to believe that a stop's callers get the stopped model under another name.
+	AddDoubts(s *state.State, found *Findings, r *state.Record, enforcing []*registry.Point)
+	// ListAdvice returns a warning for each model whose responses a stop keeps withholding.
+	ListAdvice(s *state.State, r *state.Record) []api.Warning
+}
+
 // Connect gives the service its dependencies, and fails if one is missing. Call it before the control plane starts.
 func (c *Service) Connect(above Dependencies) error {
 	var missing []string
@@ -74,6 +84,9 @@ func (c *Service) Probes() Probes { return c.above.Probes }
 
 // UsageSources returns Dependencies.UsageSources.
 func (c *Service) UsageSources() UsageSources { return c.above.UsageSources }
+
+// Responses returns Dependencies.Responses.
+func (c *Service) Responses() Responses { return c.above.Responses }
 
 // Results returns Dependencies.Results. Only package detection adds to them.
 func (c *Service) Results() *sums.Sums { return c.above.Results }

@@ -100,10 +100,12 @@ func (c *Service) addReachDoubts(s *state.State, found *Findings, r *state.Recor
 	if !c.IsActiveStop(r, unreached.DoubtLevel) || r.KeptBy != "" { // Partners were asked with the original stop.
 		return
 	}
-	for _, d := range c.listServedDerivatives(s, r) {
+	planned := c.listServedDerivatives(s, r)
+	for _, d := range planned {
 		text := "Gateways still serve " + d.Name + ", which your plan lists as a derivative of " + d.Of + ". Stop it too, or set its base in the gateway configuration."
 		found.Add(api.DoubtDerivativeServed, text, suggestStop(s, r, d.Name))
 	}
+	c.addNamesakeDoubts(s, found, r, planned)
 	for _, host := range unreached.ListHosts(&r.Correction, core.Planned(s)) {
 		row, isAwaited := describePartner(s, r, host)
 		if isAwaited {

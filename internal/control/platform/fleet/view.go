@@ -59,7 +59,7 @@ func (c *Service) view(s *state.State, r *state.Record, effect func(*state.Recor
 		v.SessionReviews = &v.Hits.Reviews
 	}
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = append(c.UnsparedUsers(s, &r.Correction), WarnOfRevokedAdvice(s, r)...)
+		v.Warnings = slices.Concat(c.UnsparedUsers(s, &r.Correction), WarnOfRevokedAdvice(s, r), c.above.Responses.ListAdvice(s, r))
 		v.Unenforced = v.Effect.Limited > 0 && c.IsUnenforceable(s, &r.Correction)
 	}
 	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(s.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })

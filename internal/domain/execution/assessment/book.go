@@ -54,7 +54,7 @@ func Conclude(doubts ...api.DoubtCode) Finding {
 
 // IsFailure reports whether a doubt makes the verdict failed.
 func IsFailure(code api.DoubtCode) bool {
-	return code == api.DoubtProbeFailed || code == api.DoubtSourceBypassed
+	return code == api.DoubtProbeFailed || code == api.DoubtSourceBypassed || code == api.DoubtStoppedModelServed
 }
 
 // IsVerified reports whether the verdict is verified.
@@ -193,7 +193,7 @@ func (b *Book) EndProbeFailure(e ledger.Entry, id string) {
 }
 
 func (b *Book) add(e ledger.Entry, id string, change Change) {
-	change.IsTooWide = change.IsTooWide && !slices.Contains(change.Doubts, api.DoubtSourceBypassed)
+	change.IsTooWide = change.IsTooWide && !slicesx.Overlap(change.Doubts, []api.DoubtCode{api.DoubtSourceBypassed, api.DoubtStoppedModelServed})
 	last := b.Of(id).Last()
 	if last.Equal(change.Finding) && last.IsTooWide == change.IsTooWide {
 		return

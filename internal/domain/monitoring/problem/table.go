@@ -168,6 +168,16 @@ var (
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.ExceptFromCorrection.Spec,
 		InWatch: true,
 	})
+	Leak = declare(Kind{
+		Name: "leak", Rank: RankFailed, Noun: "failed stop", Icon: "shield",
+		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.CreateCorrection.Spec,
+		Event: alertevent.Probe, Pages: true,
+	})
+	Withheld = declare(Kind{
+		Name: "withheld", Rank: RankOther, Noun: "costly stop", Icon: "shield",
+		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.CreateCorrection.Spec,
+		InWatch: true,
+	})
 	OlderRules = declare(Kind{
 		Name: "older-rules", Rank: RankChore, Noun: "outdated filter", Icon: "shield",
 		List: words.ListCorrections.With(), Page: "/corrections", link: kinds.Correction.Link, HandledBy: ops.CreateCorrection.Spec,

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/counts"
 	"andon/internal/domain/effect"
@@ -23,6 +24,7 @@ func NewDependencies(probes fleet.Probes, takeSnapshot func(effect.Catalog, *sta
 		Probes:               probes,
 		TakeSnapshot:         takeSnapshot,
 		UsageSources:         noSources{},
+		Responses:            noResponses{},
 		Results:              new(sums.Sums),
 		SharedJobs:           sharedjob.DecodeBook(nil, time.Time{}),
 		OrderKey:             func() (key order.PublicKey) { return key },
@@ -43,3 +45,8 @@ func (noSources) List(*state.State, time.Time) []api.UsageSource                
 func (noSources) FindSources() map[string][]string                                  { return nil }
 func (noSources) ListConfirmations(*state.State, *state.Record) []api.VerifiedPoint { return nil }
 func (noSources) AddDoubts(*state.State, *fleet.Findings, *state.Record)            {}
+
+type noResponses struct{}
+
+func (noResponses) AddDoubts(*state.State, *fleet.Findings, *state.Record, []*registry.Point) {}
+func (noResponses) ListAdvice(*state.State, *state.Record) []api.Warning                      { return nil }
