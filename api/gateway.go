@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -30,6 +31,8 @@ type Model struct {
 	Aliases  []string          `json:"aliases,omitempty"`  // other names that callers can use for it
 	Versions map[string]string `json:"versions,omitempty"` // versions, by the names that callers can use
 
+	Served []ServedVersion `json:"served,omitempty"` // the names that its responses gave today and yesterday (UTC), most frequent first
+
 	SameAs      string   `json:"same_as,omitempty"`      // the model that this entry serves; a correction on that name applies to this entry too
 	StoppedWith []string `json:"stopped_with,omitempty"` // models that a stop of this one includes, because they ask the same server for the same model
 
@@ -41,6 +44,20 @@ type Model struct {
 	Simulated bool `json:"-"` // the built-in simulator serves it; only the control plane knows this
 
 	Routes []ModelRoute `json:"routes,omitempty"` // those that its callers use, the most recently used first; missing: not known
+}
+
+// ServedVersion is a name that a provider's responses have given for a model.
+type ServedVersion struct {
+	Version  string `json:"version"`  // a version of the model, or another name if the provider has substituted a model
+	Requests int64  `json:"requests"` // it is 0 until gateways have reported their totals
+}
+
+// String returns the name with its count, such as "big-2026-01-01 (12 requests)".
+func (v ServedVersion) String() string {
+	if v.Requests == 0 {
+		return v.Version
+	}
+	return v.Version + " (" + words.Plural(v.Requests, "request") + ")"
 }
 
 // Point is a gateway with its current state.

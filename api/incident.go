@@ -279,6 +279,8 @@ type IncidentCorrection struct {
 	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
 
+	ServesFix bool `json:"serves_fix,omitzero"` // it is a pin to a tested fix, without which callers could get a faulty version
+
 	PartOf string `json:"part_of,omitempty"` // of the stop of a dependent system: its main stop, as long as both act alike
 }
 

@@ -208,7 +208,7 @@ func (r *Restoration) Live() bool { return r.State != "done" && r.State != "abor
 func (in *Incident) DefaultRestored(live []Restoration) (ids []string) {
 	for _, c := range in.Corrections {
 		isTaken := slices.ContainsFunc(live, func(r Restoration) bool { return slices.Contains(r.Corrections, c.ID) })
-		if c.Status.EnforcedOrSuspended() && !isTaken && c.KeptBy == "" {
+		if c.Status.EnforcedOrSuspended() && !isTaken && c.KeptBy == "" && !c.ServesFix {
 			ids = append(ids, c.ID)
 		}
 	}

@@ -188,6 +188,7 @@ type ModelNames struct {
 	FailsOverIfWithdrawn bool `json:"fails_over_if_withdrawn,omitzero"` // it has on_withdrawn: fallback; older gateways do not say
 
 	Upstream string `json:"upstream,omitempty"` // the name of its upstream; older gateways do not send it
+	OnAzure  bool   `json:"on_azure,omitzero"`  // its upstream takes the names of deployments, and not of versions; older gateways do not say
 
 	VersionPrices map[string]*Price `json:"version_prices,omitempty"` // of the listed versions whose price is not Price; older gateways do not send them
 }

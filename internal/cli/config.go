@@ -21,10 +21,9 @@ import (
 
 // The verbs of the hints in this package.
 var (
-	serve        = words.NewVerb("installation.serve", "serve")
-	runDemo      = words.NewVerb("installation.run_demo", "demo")
-	printConfig  = words.NewVerb("config.print", "config", "print")
-	reloadConfig = words.NewVerb("config.reload", "config", "reload")
+	serve       = words.NewVerb("installation.serve", "serve")
+	runDemo     = words.NewVerb("installation.run_demo", "demo")
+	printConfig = words.NewVerb("config.print", "config", "print")
 )
 
 func (c *command) configCmd() *cobra.Command {

@@ -97,7 +97,7 @@ func notReloaded(runs string, err error) error {
 	}
 	var hint term.Text
 	if refused.Unset != "" {
-		hint = term.Textf("If the variable is set in this shell, run: %s", reloadConfig.With("--env", refused.Unset))
+		hint = term.Textf("If the variable is set in this shell, run: %s", words.ReloadConfig.With("--env", refused.Unset))
 	}
 	return term.Usagef(hint, "The configuration was not reloaded, because it has errors:\n%s", refused.Why)
 }

@@ -13,6 +13,7 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -287,8 +288,12 @@ func (d *newCorrectionPage) addOptions(x *correctionField) {
 			if m.Name == d.read("model") && m.Version != "" {
 				x.Help = "The default version is " + m.Version + "."
 				x.offer(slices.Sorted(maps.Values(m.Versions))...)
+				for _, served := range slicesx.Filter(m.Served, func(v api.ServedVersion) bool { return v.Version != m.Name }) {
+					x.offer(served.Version)
+				}
 			}
 		}
+		x.offer(x.Value) // An incident's next step can name a snapshot that only an eval has requested.
 	case "window":
 		if d.read("metric") == "concurrent" {
 			x.Options = []choice{{x.Value, "At any time"}}

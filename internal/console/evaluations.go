@@ -124,7 +124,7 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 func (d *evalsData) offerVersions(models []api.Model) {
 	d.Models = slicesx.Map(models, func(m api.Model) string { return m.Name })
 	model := slicesx.Find(models, func(m api.Model) bool { return m.Name == d.Draft.Get("model") })
-	if model.Version == "" {
+	if model.Version == "" || len(model.Versions) == 0 { // Without configured versions, each run names its snapshot.
 		return
 	}
 	others := slicesx.Filter(slicesx.SortUnique(slices.Collect(maps.Values(model.Versions))), func(name string) bool { return name != model.Version })

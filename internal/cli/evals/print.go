@@ -70,11 +70,12 @@ func (c *command) printAdvice(ctx context.Context, v *api.EvaluationView) {
 
 // warnWithoutVersion warns of an eval that cannot tell the old model from a fix, while it can still be replaced.
 func (c *command) warnWithoutVersion(v *api.EvaluationView) {
-	if v.IncidentVersion != "" || len(v.Keep) > 0 || len(v.Results) > 0 {
+	if v.IncidentVersion != "" || v.FixVersion != "" || len(v.Keep) > 0 || len(v.Results) > 0 {
 		return
 	}
 	c.PrintWarning("Model %s has no version, so this eval cannot pass after you deploy a fixed one. "+
-		"Before you run it, set the model's version in the gateway's configuration, and create the eval again with that version as its incident version.", v.Model)
+		"Before you run it, create it again with the faulty dated snapshot as its incident version. "+
+		"If the provider has no such snapshots, first add this to the model in the gateway's configuration: version: NAME", v.Model)
 }
 
 // lacksFix reports whether the latest run found no fix to test, and nothing has changed since.
@@ -166,7 +167,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 		}
 	}
 	if lacksFix(v) {
-		c.Printf("Deploy a fixed model version, and the eval runs again.\n")
+		c.Printf("Name the fix with --fix-version, or deploy a fixed model version, and the eval runs again.\n")
 		c.Printf("If callers already have the fix, or the eval is wrong, replace it: create it again with the same name and a --reason, and name the faulty version as its incident version.\n")
 		c.Printf("A correction, such as an instruction, counts as the fix only if the eval's file lists it under fix.keep.\n")
 	}

@@ -363,6 +363,9 @@ func pinVerb() *verb {
 "andon models". VERSION can be "previous", which means the only other version, or the next lower
 one if the names differ only in their numbers.
 
+VERSION can also be a dated snapshot that is not configured, if an earlier response or an eval has
+shown that the provider has it.
+
 A pin permanently replaces an earlier pin with the same scope. If pins with different scopes match
 a request, the newest pin applies. Fine-tunes keep their own version. A pin does not override a
 stop.

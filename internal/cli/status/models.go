@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -20,13 +21,15 @@ func (c *command) modelsCmd() *cobra.Command {
 		Long: `List the models that you can restrict with corrections.
 
 The list has these columns:
-  VERSION         the version that is served by default
+  VERSION         the version that is served by default, as configured or as responses name it
   OTHER VERSIONS  versions that you can roll back to with "andon pin"
   FALLBACK        the model that serves requests while this one is stopped or has failed over
   BASE            the model that this one was derived from
   ALIASES         other names that callers can use
   ON STALE        what a gateway does after it loses the control plane: hold (keep its last
-                  policy), refuse or fallback; mixed means that gateways differ`,
+                  policy), refuse or fallback; mixed means that gateways differ
+
+Below the list are the versions that providers' responses have named today and yesterday.`,
 		Example: "  andon models",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Run(c.Command, cmd, ops.Call(ops.ListModels), c.printModels)
@@ -55,6 +58,7 @@ func (c *command) printModels(l *api.ModelList) error {
 	}
 	term.Table(c.Stdout, rows)
 	for _, m := range l.Models {
+		c.printServed(&m)
 		if m.Outage != nil {
 			c.Printf("%s.\n", m.Outage.Says)
 		}
@@ -71,6 +75,18 @@ func (c *command) printModels(l *api.ModelList) error {
 		}
 	}
 	return nil
+}
+
+// printServed says which versions have responded for a model, unless that is only the one that was requested.
+func (c *command) printServed(m *api.Model) {
+	if len(m.Served) == 0 {
+		return
+	}
+	first := m.Served[0].Version
+	if len(m.Served) == 1 && (first == m.Name || first == m.Version && m.Versions[first] != "") {
+		return
+	}
+	c.Printf("Responses of %s today and yesterday named %s.\n", term.Tidy(m.Name), term.Tidy(words.And(slicesx.Map(m.Served, api.ServedVersion.String))))
 }
 
 func (c *command) retryModelCmd() *cobra.Command {

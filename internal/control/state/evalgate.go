@@ -70,11 +70,39 @@ func (s *State) listExpectedLifts(eval *evaluation.Case) (ids []string) {
 	}
 	isStopped := slices.ContainsFunc(s.Unended, func(r *Record) bool { return r.StopsModel(eval.Model) && len(r.Scope.Versions) == 0 })
 	for _, r := range s.Unended {
-		if r.Params.Pin != "" && !isStopped || s.Book().Root(s.Book().IncidentOf(r.ID)) == root {
+		isExpected := r.Params.Pin != "" && !isStopped || s.Book().Root(s.Book().IncidentOf(r.ID)) == root
+		if isExpected && !s.ServesFix(r) {
 			ids = append(ids, r.ID)
 		}
 	}
 	return ids
+}
+
+// ServesFix reports whether a correction is a pin to a version that has passed an eval, while callers could get a
+// faulty version without it. Nothing may suggest lifting such a pin.
+func (s *State) ServesFix(r *Record) bool {
+	return !r.EndRecorded() && s.FindEvalOfFix(&r.Correction) != nil
+}
+
+// FindEvalOfFix returns the eval for which a pin serves the fix, or nil. See ServesFix.
+func (s *State) FindEvalOfFix(pin *correction.Correction) *evaluation.Case {
+	version := pin.Params.Pin
+	if version == "" || pin.Mode == correction.Shadow {
+		return nil
+	}
+	isPass := func(v *evaluation.VersionResult) bool { return v.Version == version && !v.HasFailed() }
+	for _, eval := range slices.Backward(s.Evaluations.All()) {
+		if !slices.Contains(pin.Scope.Models, eval.Model) || !slices.ContainsFunc(eval.ListVersionResults(), isPass) {
+			continue
+		}
+		current := s.FindCurrentVersion(eval)
+		// Runs under an observed pin request the version by name, so they say nothing about the model's own name.
+		isDefaultTested := eval.FindPass(current) != nil && (current != version || !pin.Params.Observed)
+		if !isDefaultTested && s.FindFault(eval.Model, version, nil) == nil {
+			return eval
+		}
+	}
+	return nil
 }
 
 // GateTargets combines the gates of the versions that callers will get. It holds only if all of them do.

@@ -67,7 +67,8 @@ func (s *State) noteOverriddenEvals(r *recovery.Record, overridden []recovery.Un
 }
 
 // ListDefaultVersions returns the versions that the callers of some corrections may get for a model's own name once
-// those have ended: the pinned ones, and those that gateways last reported as current.
+// those have ended: the pinned ones, those that gateways last reported as current, and the versions of incidents that
+// the provider may still serve for them.
 func (s *State) ListDefaultVersions(model string, ending []string) (versions []string) {
 	pins := s.ListStayingPins(model, ending)
 	for _, pin := range pins {
@@ -77,10 +78,21 @@ func (s *State) ListDefaultVersions(model string, ending []string) (versions []s
 		for _, gateway := range s.Points {
 			if slices.Contains(gateway.Models, model) {
 				versions = append(versions, gateway.Current[model])
+				versions = append(versions, s.listVersionsBehind(model, gateway.Current[model])...)
 			}
 		}
 	}
 	return slicesx.SortUnique(versions)
+}
+
+// listVersionsBehind returns the versions of incidents that requests for a configured version may still get.
+func (s *State) listVersionsBehind(model, configured string) (versions []string) {
+	for _, eval := range s.Evaluations.All() {
+		if eval.Model == model && eval.MayServeIncident(configured) {
+			versions = append(versions, eval.IncidentVersion)
+		}
+	}
+	return versions
 }
 
 // ListStayingPins returns the active pins of a model that may apply to the callers of some corrections once those have

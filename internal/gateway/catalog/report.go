@@ -115,6 +115,7 @@ func (m *Model) describeEntry() order.ModelNames {
 		NoUpstream: m.Endpoint == NoUpstream,
 		CallersKey: m.Endpoint != NoUpstream && !m.SendsCredentials() && m.Catalog.Settings.Identity.Mode != "keys",
 		Former:     m.former,
+		OnAzure:    m.Endpoint.isAzure,
 
 		ChatOnly:       m.IsChatOnly(),
 		IgnoresSchemas: m.Endpoint.IgnoresSchemas,

@@ -13,6 +13,9 @@ func NewVerb(name Verb, command ...string) Verb {
 	return name
 }
 
+// ReloadConfig applies an edit of the configuration.
+var ReloadConfig = NewVerb("config.reload", "config", "reload")
+
 // Corrections.
 var (
 	Stop             = NewVerb("correction.stop", "stop")

@@ -94,6 +94,7 @@ func (c *Service) ApplyRequested(cl *core.Call, origin Origin) (api.Correction, 
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
 	cor.Counter = v.Counter     // set if the correction continues the counts of a limit that it replaces
 	cor.Covers = v.Covers
+	cor.Params.Observed = v.Params.Observed
 	stored := cor
 	stored.ID = id
 	v.Named = named

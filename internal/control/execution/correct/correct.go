@@ -147,12 +147,12 @@ func (c *Service) checkSubstitutes(cor *correction.Correction, how Created) erro
 }
 
 func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
-	if (cor.RollsBack != "" || cor.Params.Observed) && !how.IsRollback {
+	if (cor.RollsBack != "" || cor.Params.Observed && !c.preview.PinsKnownSnapshot(&cor)) && !how.IsRollback {
 		return "", nil, api.BadField("rolls_back", "Only a rollback can set rolls_back and params.observed. Remove them, or see: andon rollback --help")
 	}
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
-		next.Incident = cmp.Or(next.Incident, c.findIncidentOfEarlierFailover(s, op, &next))
+		next.Incident = cmp.Or(next.Incident, c.findIncidentOfEarlierFailover(s, op, &next), findIncidentOfFix(s, op, next))
 		err = CheckIncident(s, op, &next)
 	}
 	if err == nil {

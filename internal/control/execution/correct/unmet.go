@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -233,4 +234,18 @@ func holdChanges(s *state.State, op *state.Operator, gate EvalGate, e *recovery.
 			Then: "does not wait for these conditions of the playbook"})
 	}
 	return changes
+}
+
+// findIncidentOfFix returns the open incident whose tested fix a new pin serves, or "". That incident then gives the pin
+// an owner when it is closed.
+func findIncidentOfFix(s *state.State, op *state.Operator, pin correction.Correction) string {
+	eval := s.FindEvalOfFix(&pin)
+	if eval == nil || !SeesEval(s, op, eval) {
+		return ""
+	}
+	pin.Incident = eval.Incident
+	if CheckIncident(s, op, &pin) != nil {
+		return ""
+	}
+	return pin.Incident
 }

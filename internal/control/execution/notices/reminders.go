@@ -61,8 +61,10 @@ func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now
 		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":
-			text = "Is correction " + what + " still needed? Its reminder date has passed.\nTo keep it: " + words.Command("corrections", "extend", id, "--remind-in", "24h", "--reason", "TEXT") +
-				"\nTo lift it: " + words.Command("lift", id, "--reason", "TEXT")
+			text = "Is correction " + what + " still needed? Its reminder date has passed.\nTo keep it: " + words.Command("corrections", "extend", id, "--remind-in", "24h", "--reason", "TEXT")
+			if !s.ServesFix(r) {
+				text += "\nTo lift it: " + words.Command("lift", id, "--reason", "TEXT")
+			}
 		case "ending":
 			at := b.Ending[max(0, slices.IndexFunc(b.Ending, func(x entry.Ending) bool { return x.ID == id }))].At
 			text = "Correction " + what + " expires at " + at.UTC().Format("15:04 UTC") + ".\nTo keep it: " + words.Command("corrections", "extend", id, "--for", "2h", "--reason", "TEXT")

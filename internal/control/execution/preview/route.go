@@ -49,6 +49,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if _, err := c.registry.NameModels(&cor); err != nil {
 		return cor, err
 	}
+	cor.Params.Observed = cor.Params.Observed || c.PinsKnownSnapshot(&cor)
 	if err := c.completeFailover(&cor); err != nil {
 		return cor, err
 	}

@@ -16,14 +16,16 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
 // CheckVersion returns an error for a pin to a version that none of the model's gateways has, because the pin
-// would refuse every request. It accepts any version while no connected gateway serves the model.
+// would refuse every request. It accepts a snapshot that is known to exist, and any version while no connected gateway
+// serves the model.
 func (c *Service) CheckVersion(cor *correction.Correction) error {
-	if cor.Params.Pin == "" || cor.Params.Observed {
+	if cor.Params.Pin == "" || cor.Params.Observed || c.PinsKnownSnapshot(cor) {
 		return nil
 	}
 	return core.Read(c.Core, func(s *state.State) error {
@@ -38,7 +40,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 			if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 				continue
 			}
-			advice := cmp.Or(c.registry.SuggestRollback(s, m), registry.DescribeVersions(live, m))
+			advice := c.adviseOnUnknownVersion(s, m, cor.Params.Pin)
 			p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request. %s", strconv.Quote(api.Short(cor.Params.Pin)), m, advice))
 			p.Detail = cmp.Or(describeAwaitedGateways(live, "version "+strconv.Quote(api.Short(cor.Params.Pin))+" of "+m), p.Detail)
 			p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
@@ -46,6 +48,55 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 		}
 		return nil
 	})
+}
+
+// adviseOnUnknownVersion returns sentences that say how a version that no gateway has can be pinned.
+func (c *Service) adviseOnUnknownVersion(s *state.State, model, version string) string {
+	names := c.registry.ModelNamesLocked()
+	configure := words.Capital(names.ExplainConfiguring(model, version))
+	switch {
+	case names.CanSelectSnapshot(model, version):
+		return "No response or eval has shown that the provider has this snapshot. Check the name, or test it with an eval first. " + configure
+	case names.IsDatedSnapshot(model, version):
+		return configure
+	}
+	return cmp.Or(c.registry.SuggestRollback(s, model), registry.DescribeVersions(c.registry.Live(), model))
+}
+
+// PinsKnownSnapshot reports whether a correction pins one model to a dated snapshot that is not configured, and a
+// response has shown that the provider has it. The caller must not hold mu.
+func (c *Service) PinsKnownSnapshot(cor *correction.Correction) bool {
+	if cor.Params.Pin == "" || len(cor.Scope.Models) != 1 {
+		return false
+	}
+	model := cor.Scope.Models[0]
+	version := cor.Params.Pin
+	isTested := func(v *evaluation.VersionResult) bool { return v.HasName(version) }
+	isRolledBackTo := func(r *state.Record) bool {
+		return r.Params.Observed && r.Params.Pin == version && slices.Contains(r.Scope.Models, model)
+	}
+	return core.Read(c.Core, func(s *state.State) bool {
+		if !c.registry.ModelNamesLocked().CanSelectSnapshot(model, version) {
+			return false
+		}
+		return c.fleet.HasResponded(model, version) || slices.ContainsFunc(s.ListVersionResults(model), isTested) || slices.ContainsFunc(s.Unended, isRolledBackTo)
+	})
+}
+
+// warnOfOtherSellers names the entries that a pin to an unconfigured snapshot covers, although their providers may have
+// other IDs for it. A rollback has tested those.
+func warnOfOtherSellers(names *registry.ModelNames, cor *correction.Correction) (warnings []api.Warning) {
+	if !cor.Params.Observed || cor.RollsBack != "" {
+		return nil
+	}
+	for _, m := range names.Catalog.Sorted() {
+		_, isConfigured := names.Catalog.Pinned(m, cor.Params.Pin)
+		if m.Name != m.Base && !m.Tuned && !isConfigured && slices.Contains(cor.Scope.Models, m.Base) {
+			detail := "The pin also covers " + m.Name + ", whose requests may fail. " + words.Capital(names.ExplainConfiguring(m.Name, cor.Params.Pin))
+			warnings = append(warnings, api.Warning{Code: "unknown_version", Field: "params.pin", Detail: detail})
+		}
+	}
+	return warnings
 }
 
 // besidePins warns about what happens to calls that two pins apply to.
@@ -133,5 +184,5 @@ func versionWarnings(n *registry.ModelNames, cor *correction.Correction) (out []
 	for at, s := range cor.Except.Alternatives() {
 		check("except"+at, s)
 	}
-	return out
+	return append(out, warnOfOtherSellers(n, cor)...)
 }

@@ -133,7 +133,7 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 		if len(s.ListBypasses(r, now)) > 0 { // Lifting a stop is no remedy for a bypass, so no step may suggest it.
 			h.Kept = true
 		}
-		h.Kept = h.Kept || stopsReplacedVersion(s, in, r)
+		h.Kept = h.Kept || stopsReplacedVersion(s, in, r) || s.ServesFix(r)
 		h.NoCriteria = s.LacksCriteria(r, now)
 		h.MeetCriterion = suggestEvidence(s, r)
 		h.HasBindingCriteria = h.MeetCriterion != nil && s.HasBindingCriteria(r)

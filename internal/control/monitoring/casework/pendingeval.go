@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"time"
 
 	"andon/api"
@@ -41,6 +42,10 @@ func hasPassed(s *state.State, eval *evaluation.Case, version string) bool {
 // DescribePendingEval says what keeps an eval from passing for a version that callers will get.
 func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.EvalTarget, now time.Time) *incident.PendingEval {
 	pending := &incident.PendingEval{ID: eval.ID, Model: eval.Model, Running: eval.Open() != nil, Pin: target.Pin}
+	if in := s.Book().Root(eval.Incident); in.Status != incident.StatusClosed {
+		pending.Open = in.ID
+	}
+	pending.IsExercise = s.InExercise(eval.Incident)
 	candidate := eval.Candidate(target.Version)
 	last := eval.FindResult(candidate)
 	switch {
@@ -51,19 +56,28 @@ func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.Eva
 		pending.FixVersion = target.Version
 	case candidate != target.Version && hasPassed(s, eval, candidate):
 		pending.Undeployed = candidate
-	case eval.HasFailed(candidate):
+	case eval.HasFailed(candidate), candidate == "" && last != nil && last.Fix.FailedAs != "":
 		pending.Failed = true
 		for _, result := range s.ListVersionResults(eval.Model) {
 			if result.Version != target.Version && hasPassed(s, eval, result.Version) {
 				pending.Undeployed = result.Version
 			}
 		}
-		if eval.IncidentVersion != "" {
+		if eval.IncidentVersion != "" || len(eval.Keep) == 0 {
 			pending.FixVersion = incident.AnyVersion
 		}
-	case last != nil && last.Fix.OtherVersion > 0:
+	case last == nil:
+	case last.Fix.OtherVersion > 0:
 		pending.FixVersion = candidate
 		pending.IsMisrouted = true
+	case evaluation.IsFixMissing(last):
+		pending.FixVersion = incident.AnyVersion
+		pending.Untestable = "the provider has no version named " + candidate
+	case evaluation.HasBlankFix(last):
+		pending.FixVersion = incident.AnyVersion
+		pending.Untestable = "the responses of " + cmp.Or(candidate, eval.Model) + " are blank"
+	default:
+		pending.FileChange = evaluation.DescribeFileChange(last)
 	}
 	if stop := s.FindStopBlockingEval(eval); stop != nil {
 		pending.BlockedBy = stop.ID
@@ -96,7 +110,8 @@ func (c *Service) setNextFix(v *api.IncidentRow) {
 }
 
 // NameNextFix completes a step that runs an eval without a fix to test. It names the newest untested version that
-// gateways offer, if that is newer than the incident's. The caller holds the core's lock.
+// gateways offer, if that is newer than the incident's. If no gateway can request one of the run's versions, the step
+// becomes the edit of the configuration. The caller holds the core's lock.
 func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 	if !step.Action.Is(words.RunEval) {
 		return
@@ -112,5 +127,15 @@ func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 	lacksFix := eval.Candidate(s.FindCurrentVersion(eval)) == eval.IncidentVersion && len(eval.Keep) == 0
 	if fix != "" && (suggested == incident.AnyVersion || lacksFix && suggested == "") {
 		step.Action = incident.SuggestEvalRun(step.Action.ID, fix, step.Action.Has("lower-stop"))
+	}
+	needed := []string{eval.IncidentVersion}
+	if !step.Action.Has("fix-version") { // A version that a step names is configured, pinned or still to be chosen.
+		needed = append(needed, eval.Candidate(s.FindCurrentVersion(eval)))
+	}
+	for _, version := range needed {
+		if c.registry.NeedsConfiguring(eval.Model, version) {
+			*step = words.Step{Says: c.registry.ModelNamesLocked().ExplainConfiguring(eval.Model, version), Action: words.ReloadConfig.With()}
+			return
+		}
 	}
 }

@@ -126,7 +126,7 @@ func stillInForce(all []api.IncidentCorrection) []string {
 	const named = 5
 	var ids []string
 	for _, x := range all {
-		if x.Status.Active() && x.PartOf == "" && x.KeptBy == "" {
+		if x.Status.Active() && x.PartOf == "" && x.KeptBy == "" && !x.ServesFix {
 			ids = append(ids, x.ID)
 		}
 	}
@@ -165,6 +165,7 @@ func (c *Service) addContents(s *state.State, v *api.Incident, r incident.Reader
 			whole := preview.WithDependants(s, rec, early)
 			x.Kind = string(rec.Kind)
 			x.KeptBy = rec.KeptBy
+			x.ServesFix = s.ServesFix(rec)
 			x.Says = s.Title(&whole) + Inactive(&rec.Correction, early)
 			x.State = rec.StateAt(early)
 			x.Status = rec.Status(early)

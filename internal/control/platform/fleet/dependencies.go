@@ -50,6 +50,8 @@ type Dependencies struct {
 	// ReadRecoveryProgress returns how far the recovery checks of a failover are.
 	ReadRecoveryProgress func(failover string) outage.Progress
 
+	// CountServed returns how many responses since a time have given each name, by entry. It is called without locks.
+	CountServed func(ctx context.Context, since time.Time) map[string]map[string]int64
 	// FindHolds returns the holds of a request. It is called without locks.
 	FindHolds func(requestID string) []api.HoldStatus
 	// FindStored returns the record that ClickHouse has of a request, or nil. It is called without locks.

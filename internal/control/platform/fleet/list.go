@@ -82,6 +82,9 @@ func (c *Service) dropPoint(s *state.State, name string) {
 func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 	models := c.registry.Models()
 	list := api.ModelList{Models: []api.Model{}}
+	now := c.Cfg.Now()
+	yesterday := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, -1)
+	served := c.above.CountServed(cl.R.Context(), yesterday)
 	c.View(func(s *state.State) {
 		live := c.registry.Live()
 		failovers := c.Failovers(s)
@@ -94,10 +97,10 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 				m.Outage = c.viewOutage(s, cl.Op, record)
 			}
 			for _, p := range live {
-				if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
-					m.Version = v[0]
-				}
+				m.Version = cmp.Or(m.Version, p.FindConfiguredVersion(name))
 			}
+			m.Served = c.viewServed(&m, served[name], yesterday)
+			m.Version = c.FindDefaultVersion(name, m.Version, now)
 			list.Models = append(list.Models, m)
 		}
 	})

@@ -1,9 +1,11 @@
 package fleet
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
@@ -13,6 +15,47 @@ import (
 // The caller holds the core's lock.
 func (c *Service) FindServed(model, version string) *change.Sighting {
 	return c.sightings.FindLatest(model, version)
+}
+
+// FindDefaultVersion returns the version that callers got at a time if they named only the model and no pin applied. That
+// is the snapshot that responses named, or else configured, which is the model's version in the configuration of that
+// time. The caller holds the core's lock.
+func (c *Service) FindDefaultVersion(model, configured string, at time.Time) string {
+	names := c.registry.ModelNamesLocked()
+	if configured != "" && !names.IsDatedSnapshot(model, configured) { // No response can contradict a mere label.
+		return configured
+	}
+	for _, seen := range slices.Backward(c.sightings) {
+		isDefault := seen.Model == model && seen.Version == configured && seen.Requested != configured
+		if isDefault && !seen.MovedAt.After(at) {
+			version, _ := names.FindSnapshot(model, seen.Name)
+			return cmp.Or(version, configured)
+		}
+	}
+	return configured
+}
+
+// HasResponded reports whether a response of a model has named a version. The caller holds the core's lock.
+func (c *Service) HasResponded(model, version string) bool {
+	return slices.ContainsFunc(c.sightings, func(seen change.Sighting) bool { return seen.Model == model && seen.Name == version })
+}
+
+// maxServedNames limits api.Model.Served, because a router can respond with any number of names.
+const maxServedNames = 32
+
+// viewServed returns api.Model.Served from the counts by name. The latest name is added if the counts lack it, because
+// gateways report it before their totals. The caller holds the core's lock.
+func (c *Service) viewServed(m *api.Model, counts map[string]int64, since time.Time) (served []api.ServedVersion) {
+	for name, requests := range counts {
+		served = append(served, api.ServedVersion{Version: name, Requests: requests})
+	}
+	if latest := c.FindServed(m.Name, m.Version); latest != nil && !latest.At.Before(since) && counts[latest.Name] == 0 {
+		served = append(served, api.ServedVersion{Version: latest.Name})
+	}
+	slices.SortFunc(served, func(a, b api.ServedVersion) int {
+		return cmp.Or(cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.Version, b.Version))
+	})
+	return served[:min(len(served), maxServedNames)]
 }
 
 // Sightings returns the versions that providers have named. The caller holds the core's lock, and does not change the

@@ -145,7 +145,7 @@ func sameNames(a, b []order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && a.CallersKey == b.CallersKey && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
 			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
 			maps.EqualFunc(a.VersionPrices, b.VersionPrices, samePrice) &&
-			a.Upstream == b.Upstream && a.ChatOnly == b.ChatOnly && a.IgnoresSchemas == b.IgnoresSchemas &&
+			a.Upstream == b.Upstream && a.OnAzure == b.OnAzure && a.ChatOnly == b.ChatOnly && a.IgnoresSchemas == b.IgnoresSchemas &&
 			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream && reflect.DeepEqual(a.Former, b.Former) &&
 			a.FailsOverIfFailing == b.FailsOverIfFailing && a.FailsOverIfWithdrawn == b.FailsOverIfWithdrawn
 	})

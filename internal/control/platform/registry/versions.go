@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/slicesx"
+	"andon/order"
 )
 
 // ListNewerVersions returns the configured versions of a model whose names differ from a version's only in higher
@@ -44,6 +45,18 @@ func (c *Service) CurrentVersions() map[string][]string {
 		}
 	}
 	return versions
+}
+
+// FindConfiguredVersion returns the version that the gateway's configuration gives a model, or "". The caller holds mu.
+func (p *Point) FindConfiguredVersion(model string) string {
+	i := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model })
+	if i >= 0 && (p.names[i].Current != "" || p.names[i].Wire != "") {
+		return p.names[i].Current
+	}
+	if listed := p.Versions[model]; len(listed) > 0 { // An earlier release only lists it first.
+		return listed[0]
+	}
+	return ""
 }
 
 // VersionsOf returns the versions to which the gateway can pin a model. The caller holds mu.

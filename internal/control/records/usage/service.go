@@ -43,6 +43,7 @@ type Service struct {
 	startedAt    time.Time
 
 	latest latestNames
+	served servedCache
 
 	moving sync.RWMutex // Readers hold it, so that no row moves from its hour to its day meanwhile.
 

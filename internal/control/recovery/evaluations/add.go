@@ -201,7 +201,9 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 	if err != nil && (f.IncidentVersion == "" || f.Fix.Version != "") {
 		return newCase{}, refused("The eval was not created, because Andon cannot tell which model version callers get: "+err.Error()+".", "Try again when all gateways serve the same version. To check: andon gateways")
 	}
-	b.Served, b.IncidentVersion = m.Current, cmp.Or(f.IncidentVersion, m.Current)
+	b.Served = m.Current
+	b.IncidentVersion = f.IncidentVersion
+	c.completeVersions(s, in, &b)
 	drafts, err := casework.Draft(s, op, &incident.On[incident.Attached]{Incident: in.ID, Step: file}, now)
 	added.drafts = append(drafts, core.Draft{Kind: evaluation.TypeAdded, Body: b})
 	return added, err

@@ -13,7 +13,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
@@ -104,7 +103,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	x.FixVersion = c.chooseFix(s, k, x.FixVersion)
 	if x.FixVersion != "" && x.FixVersion == k.IncidentVersion && len(k.Keep) == 0 {
 		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because "+x.FixVersion+" is the version that caused the incident.",
-			registry.DescribeVersions(c.registry.Live(), k.Model))
+			"Name another version, or a dated snapshot of "+k.Model+". To list the versions: "+words.ListModels.With().Command())
 	}
 	b, err := findBudget(s, k, x)
 	if err != nil {
@@ -112,7 +111,11 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	}
 	p, err := c.prepare(s, k, f, x.FixVersion)
 	if err != nil {
-		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", "To see which models and versions the gateways serve: andon models")
+		hint := "To see which models and versions the gateways serve: andon models"
+		if p.survey != nil && c.registry.NeedsConfiguring(k.Model, p.fix) {
+			hint = words.Capital(c.registry.ModelNamesLocked().ExplainConfiguring(k.Model, p.fix))
+		}
+		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", hint)
 	}
 	if failure := k.FindFailure(p.fix, p.setup); failure != nil {
 		problem := api.NewProblem("evaluation_refused", "Eval "+k.ID+" sent nothing, because this fix has already failed: "+failure.Summary(k.ID)+".")

@@ -79,7 +79,11 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		prompts = p.prompts
 		job.Standard = k.Standard(k.AskedRate, s.PlannedFailureRate(k.Incident))
 		failure = k.FindFailure(p.fix, p.setup)
-		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup, IsPinned: p.isPinned}}}, nil
+		started := evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup, IsPinned: p.isPinned}
+		if k.Open().FixVersion == "" {
+			started.Candidate = p.fix
+		}
+		return []core.Draft{{Kind: evaluation.TypeStarted, Body: started}}, nil
 	})
 	if err != nil {
 		return unknown(err)
@@ -156,6 +160,7 @@ func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
 	j.EarlierPass = k.FindEarlierPass(p.fix)
 	j.PassBehindAlias = k.FindPassBehindAlias(p.fix, p.setup)
 	j.FixIsObserved = p.isObserved
+	j.OldIsObserved = p.isOldObserved
 	// If the fix is only a correction, it must get the same requests that reproduced the incident.
 	j.FixIsCurrent = j.Fix.Version == p.model.Current && j.Fix.Version != j.Old.Version && !p.isObserved
 	if k.ReusesBaseline(k.Open().FixVersion) || k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {

@@ -35,9 +35,7 @@ func (c *Service) served(model string) (m order.ModelNames, err error) {
 			continue
 		}
 		n := p.Names()[i]
-		if n.Current == "" && n.Wire == "" && len(p.Versions[model]) > 0 { // an earlier release lists it first
-			n.Current = p.Versions[model][0]
-		}
+		n.Current = p.FindConfiguredVersion(model)
 		gatewaysOf[n.Current] = append(gatewaysOf[n.Current], p.Gateway)
 		if by == nil || cmp.Or(cmp.Compare(n.Wire, m.Wire), cmp.Compare(by.Gateway, p.Gateway)) > 0 { // always the same one, and one that names the wire
 			m, by = n, p
@@ -61,12 +59,6 @@ func describeVersions(gatewaysOf map[string][]string) string {
 		parts = append(parts, cmp.Or(version, "an unnamed version")+" on "+words.AndFew(gateways, maxNamed))
 	}
 	return strings.Join(parts, "; ")
-}
-
-// has reports whether a gateway can call a version of a model.
-func has(p *registry.Point, model, version string) bool {
-	return slices.Contains(p.Versions[model], version) ||
-		slices.ContainsFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model && n.Current == version })
 }
 
 // policyNow returns the corrections in force as if each reached its whole scope, so that neither a share nor
@@ -105,11 +97,12 @@ type survey struct {
 	policy   *correction.Policy
 	now      correction.Span
 
-	fix        string // the version to test
-	isPinned   bool   // a pin gives callers the fix
-	isObserved bool   // that pin uses the provider's own name
-	names      evaluation.Names
-	clamps     []string // the corrections in keep that limit the output
+	fix           string // the version to test
+	isPinned      bool   // a pin gives callers the fix
+	isObserved    bool   // the fix is requested by the provider's own name
+	isOldObserved bool   // the same for the incident's version
+	names         evaluation.Names
+	clamps        []string // the corrections in keep that limit the output
 }
 
 // decide decides a request of order.EvalOrg for a version of the case's model.
@@ -154,7 +147,7 @@ func (c *Service) survey(s *state.State, k *evaluation.Case, fix string) (w *sur
 		w.fallback, _ = c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
 		w.setup.FallbackVersion = w.fallback.Current
 	}
-	w.setup.OldServed = slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return has(p, k.Model, k.IncidentVersion) })
+	w.setup.OldServed = slices.ContainsFunc(c.registry.Live(), func(p *registry.Point) bool { return c.registry.CanRequest(p, k.Model, k.IncidentVersion) })
 	c.surveyVersions(s, k, w)
 	return w, nil
 }
@@ -178,6 +171,12 @@ func (c *Service) surveyVersions(s *state.State, k *evaluation.Case, w *survey) 
 	}
 	w.setup.Sources = evaluation.JoinSources(reports, w.fix)
 	w.setup.OldSources = evaluation.JoinSources(reports, k.IncidentVersion)
+	names := c.registry.ModelNamesLocked()
+	w.isOldObserved = names.CanSelectSnapshot(k.Model, k.IncidentVersion)
+	if names.CanSelectSnapshot(k.Model, w.fix) {
+		w.isObserved = true
+		w.setup.Sources = evaluation.ByOwnName
+	}
 	pass := k.FindPass(w.fix)
 	seen := c.fleet.FindServed(k.Model, w.fix)
 	if pass != nil && seen != nil && seen.At.After(pass.EndedAt) && w.names.Contradicts(pass, seen.Name) {
@@ -189,11 +188,7 @@ func (c *Service) surveyVersions(s *state.State, k *evaluation.Case, w *survey) 
 // callers another version than the current one. It returns "" for the case's Candidate.
 func (c *Service) chooseFix(s *state.State, k *evaluation.Case, given string) string {
 	if given != "" {
-		scope := correction.Scope{Models: []string{k.Model}}
-		if meant := c.registry.ModelNamesLocked().VersionMeant(&scope, &scope, given); len(meant) == 1 {
-			return meant[0].Version
-		}
-		return given
+		return c.nameVersion(k.Model, given)
 	}
 	current := s.FindCurrentVersion(k)
 	target := s.ListEvalTargets(k, current, nil)[0]
@@ -215,9 +210,11 @@ func (c *Service) gatewayFor(s *state.State, k *evaluation.Case, w *survey, dete
 		met  func(*registry.Point) bool
 	}{
 		{" serves " + words.Join(" as a version of ", w.fix, k.Model), func(p *registry.Point) bool {
-			return has(p, k.Model, w.fix) || w.isObserved && slices.Contains(p.Models, k.Model)
+			return c.registry.CanRequest(p, k.Model, w.fix) || w.isObserved && slices.Contains(p.Models, k.Model)
 		}},
-		{" that serves the fix also serves " + k.IncidentVersion, func(p *registry.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
+		{" that serves the fix also serves " + k.IncidentVersion, func(p *registry.Point) bool {
+			return !w.setup.OldServed || c.registry.CanRequest(p, k.Model, k.IncidentVersion)
+		}},
 		{" that serves these model versions is new enough to run evals", func(p *registry.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
 		{" that could run the eval has the detector " + detector, func(p *registry.Point) bool { return detector == "" || p.HasDetector(detector) }},
 		{" that could run the eval enforces the corrections in fix.keep yet", func(p *registry.Point) bool { return p.Revision >= least }},

@@ -206,6 +206,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return n
 	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && returning == nil:
 		return f.verifyAndRestore(in, lift)
+	case in.Status == StatusContained && in.Kind == Real && lift.Action == nil && f.PendingEval != nil && f.PendingEval.Undeployed != "":
+		return f.PendingEval.Suggest() // Only faulty versions are stopped, so a pin alone gives access back.
 	case in.Status == StatusContained && in.Kind == Real && returning != nil && returning.Running:
 		says := "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
 		return newStep("restoration.read", says, words.ShowRestoration.On(returning.Restoration).Switch("follow"))

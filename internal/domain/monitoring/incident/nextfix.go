@@ -14,6 +14,7 @@ const AnyVersion = "VERSION"
 type PendingEval struct {
 	ID      string
 	Model   string
+	Open    string // its incident, if that can take a pin
 	Running bool
 	Failed  bool
 	Exempt  []string // corrections that its next run is already exempt from
@@ -23,6 +24,9 @@ type PendingEval struct {
 	Pin         string // the pin that gives callers FixVersion, if any
 	IsMisrouted bool   // the provider responded with another version than FixVersion
 	Undeployed  string // a version that has passed, but that callers do not get yet
+	Untestable  string // why its fix cannot pass, although it has not failed
+	FileChange  string // what must change in its file before it can pass
+	IsExercise  bool   // its incident must not change what callers get
 }
 
 // Suggest returns the next step toward a pass.
@@ -31,6 +35,13 @@ func (e *PendingEval) Suggest() NextStep {
 	switch {
 	case e.Running:
 		return newStep("evaluation.read", "eval "+e.ID+" is still testing the fix", words.ShowEval.On(e.ID).Switch("follow"))
+	case e.Undeployed != "" && !e.IsExercise:
+		pin := words.Pin.New().Operand("model", e.Model).Operand("version", e.Undeployed)
+		says = e.Undeployed + " has passed, so pin it as the version that callers of " + e.Model + " get"
+		return newStep("correction.create", says, pin.OptionalFlag("incident", e.Open).Flag("reason", "passed eval "+e.ID))
+	case e.FileChange != "" && e.Open != "":
+		says = "eval " + e.ID + " cannot pass with its file, so " + e.FileChange + ", and create the eval again"
+		return newStep("evaluation.add", says, words.CreateEval.On(e.Open).Operand("file", "FILE"))
 	case e.Undeployed != "":
 		says = "deploy " + e.Undeployed + ", which has passed: make it the version of " + e.Model + " in the gateways' configuration, and reload them"
 		return newStep("evaluation.read", says, words.ShowEval.On(e.ID))
@@ -40,10 +51,12 @@ func (e *PendingEval) Suggest() NextStep {
 		return n
 	case e.Pin != "":
 		says = "pin " + e.Pin + " gives callers " + e.FixVersion + ", so test that version or lift the pin"
+	case e.Untestable != "":
+		says = e.Untestable + ", so test another version"
 	case e.IsMisrouted:
 		says = "the provider responded with another version, so first check the upstream_model of " + cmp.Or(e.FixVersion, e.Model)
 	case e.Failed && e.FixVersion != "":
-		says = "eval " + e.ID + " failed, so test another version that is in the gateways' configuration"
+		says = "eval " + e.ID + " failed, so test another version"
 	case e.Failed:
 		says = "eval " + e.ID + " failed, so run it again after you have changed the fix"
 	}

@@ -58,7 +58,7 @@ type Case struct {
 	failed map[failedSetup]string
 
 	chosenFix   string // the version that the file or an operator last named as the fix
-	chosenWhile string // the version that callers got at that time
+	chosenWhile string // the configured version at that time
 
 	failures map[testedFix]*Failure // shared by all cases
 	versions []*VersionResult
@@ -181,7 +181,7 @@ func (k *Book) Start(_ ledger.Entry, b Started) (apply func(), err error) {
 			c.chosenFix = r.FixVersion
 			c.chosenWhile = b.Setup.Version
 		}
-		r.FixVersion = cmp.Or(r.FixVersion, c.Candidate(b.Setup.Version))
+		r.FixVersion = cmp.Or(r.FixVersion, b.Candidate, c.findLegacyCandidate(b.Setup.Version))
 	}, nil
 }
 

@@ -37,8 +37,11 @@ func (r Ref) Incidents() []string { return []string{r.Incident} }
 // Added adds a case, after the entry that attaches its file.
 type Added struct {
 	api.EvaluationCase
-	Served   string `json:"served,omitempty"`   // the version that callers got at that time
+	Served   string `json:"served,omitempty"`   // the model's configured version at that time
 	Replaces string `json:"replaces,omitempty"` // a case of the same name that is not Decided
+
+	// BehindAlias says that the provider may serve IncidentVersion to requests for Served, which is then only a label.
+	BehindAlias bool `json:"behind_alias,omitzero"`
 
 	Recorded RecordedUsers `json:"recorded,omitzero"` // of a case with From
 	Test     string        `json:"test,omitempty"`    // a digest of its requests and judge; release 0.4 and earlier stored none
@@ -125,6 +128,8 @@ type Started struct {
 	Setup   api.EvaluationSetup `json:"setup"`
 
 	IsPinned bool `json:"pinned,omitzero"` // a pin gives callers the tested version, so it does not become the Candidate
+
+	Candidate string `json:"candidate,omitempty"` // the tested version, if the request named none; release 0.6 and earlier stored none
 }
 
 // Text describes the entry.

@@ -18,12 +18,13 @@ const (
 )
 
 // Candidate returns the version that is tested as the fix while callers get served: the one that the file or an
-// operator named last, until another version is served.
+// operator named last. Deploying a version names it too, unless it is the one that caused the incident.
 func (c *Case) Candidate(served string) string {
-	if c.chosenFix != "" && served == c.chosenWhile {
-		return c.chosenFix
+	isNewDeployment := served != c.chosenWhile && served != c.IncidentVersion && served != ""
+	if isNewDeployment {
+		return served
 	}
-	return served
+	return cmp.Or(c.chosenFix, served)
 }
 
 // findEnded returns the newest matching result that is no longer open, or nil.
@@ -66,7 +67,7 @@ func (c *Case) Gate(now api.EvaluationSetup, lifts []string, planned plan.Failur
 		return No, summary
 	}
 	if awaitsFix && c.FindPass(candidate) != nil {
-		return Unknown, "the eval passed on version " + candidate + ", but callers get " + now.Version
+		return Unknown, "the eval passed on version " + candidate + ", but callers get " + cmp.Or(now.Version, "whichever version the provider chooses")
 	}
 	if summary, hasFailed := c.explainFailure(now.Version, now); hasFailed {
 		return No, summary

@@ -18,3 +18,9 @@ func (c *Case) stopsVersions(stop *correction.Correction) bool {
 	isOfModel := len(stop.Scope.Models) == 0 || slices.Contains(stop.Scope.Models, c.Model)
 	return stop.Level() > 0 && isOfModel && len(stop.Scope.Versions) > 0
 }
+
+// MayServeIncident reports whether requests for a configured version, or for a model without one, may still get the
+// version that caused the incident from the provider.
+func (c *Case) MayServeIncident(configured string) bool {
+	return c.BehindAlias && configured == c.Served && c.FindPass(configured) == nil
+}

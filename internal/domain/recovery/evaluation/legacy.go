@@ -12,3 +12,12 @@ func QualifyUsage(summary string) string {
 	}
 	return ""
 }
+
+// findLegacyCandidate returns the version that a run without Started.Candidate has tested. Release 0.6 and earlier
+// dropped the chosen fix whenever the configured version changed.
+func (c *Case) findLegacyCandidate(served string) string {
+	if c.chosenFix != "" && served == c.chosenWhile {
+		return c.chosenFix
+	}
+	return served
+}

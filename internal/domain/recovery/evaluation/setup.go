@@ -13,6 +13,10 @@ import (
 // sourceChanged is why a result is out of date once gateways send its version's requests elsewhere.
 const sourceChanged = "the version's upstream or upstream_model changed"
 
+// ByOwnName is api.EvaluationSetup.Sources for a snapshot that is not configured. It differs from every configured
+// source, so the pass does not carry over to an entry that gets the snapshot's label but still requests an alias.
+const ByOwnName = "snapshot"
+
 // JoinSources returns api.EvaluationSetup.Sources for a version, from the gateways' reports of its model.
 func JoinSources(reports []order.ModelNames, version string) string {
 	var gateways []string

@@ -15,6 +15,7 @@ import (
 
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/order"
@@ -89,6 +90,9 @@ func (v *version) checkVersion(o *outcome, path string, a answer) error {
 	if named == "" && o.failed && v.isTested && v.EarlierPass != nil && v.Names.Contradicts(v.EarlierPass, name) {
 		named = name // The provider's alias has moved, which is no fault of the version that passed.
 	}
+	if named == "" && v.as.Observed { // The provider was asked for its own name, so any other name is another version.
+		named = name
+	}
 	if named == "" || named == v.expected {
 		o.servedAs = append(o.servedAs, name)
 		return nil
@@ -98,6 +102,9 @@ func (v *version) checkVersion(o *outcome, path string, a answer) error {
 	}
 	if !v.isTested {
 		return nil
+	}
+	if v.isAliasOf(named) {
+		return restricted{errNoFix}
 	}
 	o.otherVersion++
 	return restricted{errors.New(explainOtherVersion(named))}
@@ -162,17 +169,30 @@ func (v *version) judge(ctx context.Context, request int, a answer) (failed bool
 	path := v.Calls[request].Path
 	said := sample.ReadAnswer(path, a.body)
 	switch {
+	case a.status == http.StatusNotFound && v.as.Observed:
+		return false, restricted{fmt.Errorf("%s; check the name, or if the provider uses another ID such as an Azure deployment, add this to model %s in the gateways' configuration: "+
+			"versions: [{version: %s, upstream_model: ID}]", evaluation.NotServed, v.as.Model, v.as.Version)}
 	case a.status != http.StatusOK && !said.Refused:
 		return false, explainStatus(v.Calls[request], a)
 	case said.Text == "" && said.Tools == nil && !said.Refused:
-		return false, errors.New("the responses contain no text or tool calls; a reasoning model may need a larger max_tokens in the eval file")
+		return false, errNoContent
 	}
+	failed, err = v.applyJudge(ctx, request, a, said)
+	isBlank := strings.TrimSpace(said.Text) == "" && said.Tools == nil && !said.Refused
+	if isBlank && !failed && err == nil { // White space can be the fault, but it cannot show a fix.
+		return false, errNoContent
+	}
+	return failed, err
+}
+
+// applyJudge reports whether the judge of the eval file rejects an answer.
+func (v *version) applyJudge(ctx context.Context, request int, a answer, said sample.Said) (failed bool, err error) {
 	f := v.File.Judge.AsFilter()
 	if f == nil {
 		return v.File.Fails(request, said)
 	}
 	var verdict call.Judged
-	question := call.JudgeAsk{Filter: *f, Path: path, Answer: a.body}
+	question := call.JudgeAsk{Filter: *f, Path: v.Calls[request].Path, Answer: a.body}
 	if body := v.Calls[request].Body; len(body) <= call.MaxJudgedRequest {
 		question.Request = body
 	}

@@ -3,7 +3,7 @@
 //
 // Guarantees:
 //   - A run counts only if the version that was asked for has answered and the judge has given a verdict.
-//     Errors, refusals by other corrections and empty answers never count as passed. Neither does a response of the
+//     Errors, refusals by other corrections and answers of only white space never count as passed. Neither does a response of the
 //     fix that was cut off or names another known version, but it still fails if it is bad.
 //   - The number of runs is fixed before the fix gets its first call, and any failure fails the fix.
 //   - No call is sent unless what is left of the bounds covers the most that its tokens can cost.
@@ -45,7 +45,8 @@ type Job struct {
 
 	Standard      evaluation.Standard
 	FixIsCurrent  bool // the model's name stands for the fix, so the fix is requested by that name, as callers do
-	FixIsObserved bool // the fix is a version of the provider that only a pin names
+	FixIsObserved bool // the fix is not configured, so it is requested by the provider's own name
+	OldIsObserved bool // the same for the old version
 
 	Names       evaluation.Names
 	EarlierPass *api.EvaluationResult // of the fix's version, or nil
@@ -111,7 +112,7 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 	g := t.planFix()
 	k.Needed = g.runs
 	if k.Fix.Version == k.Old.Version && len(t.Keep) == 0 { // more runs could only pass by chance
-		return evaluation.Failed, "there is no fix to test, because callers still get the version that caused the incident"
+		return evaluation.Failed, errNoFix.Error()
 	}
 	if t.confirmPass(ctx, g) {
 		return evaluation.Passed, "those runs were before the deployment, and the provider now responds with the same version"
@@ -120,6 +121,10 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 		t.count(ctx, &k.Fix, g)
 	}
 	switch {
+	case t.isAliasOf(k.Fix.FailedAs), k.Fix.Why == errNoFix.Error():
+		k.Fix = t.Job.Fix // Those responses were not of a fix.
+		k.Fix.FailedAs = k.Old.Version
+		return evaluation.Failed, errNoFix.Error()
 	case k.Fix.FailedAs != "":
 		return evaluation.Failed, explainOtherVersion(k.Fix.FailedAs)
 	case k.Fix.Failed > 0:
@@ -135,6 +140,11 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 		return evaluation.Passed, "a larger max_tokens in the eval file gives whole responses"
 	}
 	return evaluation.Passed, ""
+}
+
+// isAliasOf reports whether the fix is only the model's own name, and a response has named the old version.
+func (j *Job) isAliasOf(named string) bool {
+	return j.Fix.Version == "" && len(j.Keep) == 0 && named != "" && named == j.Old.Version
 }
 
 // confirmPass reports whether PassBehindAlias still counts, and then takes its counts. Otherwise the runs that it has
@@ -173,7 +183,7 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, g goal) erro
 	k := &t.EvaluationCounts
 	v := &version{Job: t.Job, fix: g.isFix, expected: n.Version, as: order.Evaluation{Model: n.Model, Version: n.Version}}
 	v.isTested = n == &k.Fix
-	v.as.Observed = v.isTested && t.FixIsObserved
+	v.as.Observed = v.isTested && t.FixIsObserved || n == &k.Old && t.OldIsObserved
 	if v.isTested && t.FixIsCurrent { // At the provider, the model's name may still lead to the old version.
 		v.as.Version = ""
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"andon/api"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 )
 
@@ -12,6 +13,12 @@ const keptNames = 8
 
 // errCutOff is the error for a response that the judge has seen only a part of.
 var errCutOff = errors.New("its responses end at the output token limit, so the judge cannot see them whole; raise max_tokens in the eval file, and create the eval again")
+
+// errNoFix is the error for a run in which the fix is the old version.
+var errNoFix = errors.New("there is no fix to test, because callers still get the version that caused the incident")
+
+// errNoContent is the error for a response in which the judge could find nothing.
+var errNoContent = errors.New(evaluation.NoContent + "; a reasoning model may need a larger max_tokens in the eval file")
 
 // explainOtherVersion says what to do about responses that name another version than the fix.
 func explainOtherVersion(version string) string {
