@@ -247,7 +247,7 @@ type Incident struct {
 	NextFiling *Filing `json:"next_filing,omitempty"` // the unsent filing with the earliest deadline, without its fields
 
 	PossibleFilings []PossibleFiling `json:"possible_filings,omitempty"` // reports that its harms may require, if the plan lists no regimes
-	Untold          []UntoldCustomer `json:"untold,omitempty"`           // the first 3 customers that its corrections name, and that have had no notice
+	Untold          []UntoldCustomer `json:"untold,omitempty"`           // the first 3 customers that have had no notice: those that its corrections name, and those without a contact that have used a model that it stops
 	OtherSteps      []Step           `json:"other_steps,omitempty"`      // what you can do besides the next step: tell a customer, report to an authority, or look back at who used a stopped model
 
 	Exposed []ExposedVersion `json:"exposed,omitempty"` // versions that have failed its evals, and that callers can get

@@ -96,6 +96,14 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 		"name": {name}, "model": in.Subject.Models, "prompt": {""}, "judge": {"text"},
 		"runs": {"20"}, "max_tokens": {"1024"}, "reason": {"Test the fix."},
 	}
+	first := slicesx.Find(in.Corrections, func(c api.IncidentCorrection) bool { return c.Kind == string(correction.Stop) })
+	if len(in.Subject.Models) == 0 && first.ID != "" {
+		stop, err := fetch(v, ops.Call(ops.GetCorrection, first.ID))
+		if err != nil {
+			return err
+		}
+		d.Draft["model"] = stop.Scope.Models
+	}
 	candidates := slicesx.Filter(in.Corrections, func(c api.IncidentCorrection) bool { return c.Kind == string(correction.Capability) })
 	for _, candidate := range slices.Backward(candidates[max(0, len(candidates)-listed):]) {
 		c, err := fetch(v, ops.Call(ops.GetCorrection, candidate.ID))

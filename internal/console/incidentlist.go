@@ -79,13 +79,16 @@ func postIncident(v *visit) error {
 	if harm := f.Get("harm"); harm != "" {
 		x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
 	}
-	x.Subject.Models, x.Subject.Orgs = separated(f.Get("models")), separated(f.Get("orgs"))
+	x.Subject.Models, x.Subject.Orgs = separated(strings.Join(f["models"], ",")), separated(f.Get("orgs"))
 	x.Corrections = separated(f.Get("corrections"))
 	made, err := send(v, ops.Send(ops.OpenIncident, x))
 	if p := correctable(err); p != nil {
 		return showIncidents(v, incidentForm{"open", f, "The incident was not opened. " + explained(p)})
 	} else if err != nil {
 		return err
+	}
+	if f.Get("back") == "summary" {
+		return v.goTo(kinds.Incident.Link(made.ID))
 	}
 	return v.goTo(kinds.Incident.Link(made.ID) + "/investigation")
 }

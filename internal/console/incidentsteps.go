@@ -222,13 +222,19 @@ func (d *incidentData) listTellingSteps(drafts []api.Notice) (steps incidentStep
 		if hasDraft && hasContact {
 			continue
 		}
-		org := words.Shorten(customer.Org, maxRowText)
-		s := newLinkStep("Tell "+org, "Write notice", linkToTell(d.ID, customer.Org))
-		s.Object = "to " + org
+		s := newTellingStep(d.ID, customer.Org)
 		s.Advice = "This customer has not been told about its restrictions."
 		steps = append(steps, s.requiring(ops.SendNotice.Spec))
 	}
 	return steps
+}
+
+// newTellingStep returns the step that writes a notice to one customer.
+func newTellingStep(incidentID, org string) nextStep {
+	name := words.Shorten(org, maxRowText)
+	s := newLinkStep("Tell "+name, "Write notice", linkToTell(incidentID, org))
+	s.Object = "to " + name
+	return s
 }
 
 // listFilingSteps returns steps for the report to an authority that is due first, and for those that may be required.

@@ -147,6 +147,8 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepCorrect, "Start "+a.ID, playbook+"?"+forIncident)
 	case words.ApproveNotice:
 		return newViewStep("Send", "notice "+a.ID, kinds.Notice.Link(a.ID))
+	case words.SendNotice:
+		return newTellingStep(i.ID, a.Get("org"))
 	case words.ShowRun:
 		return newViewStep("Continue", "playbook run "+a.ID, kinds.Run.Link(a.ID))
 	case words.AdvanceRun:

@@ -7,6 +7,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/withdrawal"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/order"
@@ -70,25 +72,37 @@ func (h heldRow) RejectionStops() bool { return api.RejectionStops(&h.Hold) }
 // ListNewSteps returns the steps that a lift would allow with a paused session.
 func (d *liftData) ListNewSteps(h order.Hold) []stepView { return listHoldSteps(h, true) }
 
-// unlinkedStop is the stop of an agent session that belongs to no incident, so that no eval gates its restoration.
+// unlinkedStop is a stop of a model or an agent session that belongs to no incident, so that no eval gates its restoration.
 type unlinkedStop struct {
-	ID    string
-	Title string            // of a new incident
-	Open  []api.IncidentRow // the newest open incidents
+	ID   string
+	New  incident.OpenSpec
+	Open []api.IncidentRow // the open incidents that it may be for
 }
+
+// IsWithdrawal reports whether the stop is of a model, so that an incident is the next step.
+func (s *unlinkedStop) IsWithdrawal() bool { return len(s.New.Subject.Models) > 0 }
 
 // findUnlinkedStop returns the offer to add a correction to an incident, or nil if it is no such stop or the reader
 // cannot add it.
 func (v *visit) findUnlinkedStop(c *api.Correction) *unlinkedStop {
-	if c.Kind != correction.Stop || !c.IsOfAgents() || c.Incident != "" || c.CurrentStatus.Ended() {
+	isOfAgent := c.Kind == correction.Stop && c.IsOfAgents() && c.Incident == "" && !c.CurrentStatus.Ended()
+	if !isOfAgent && !withdrawal.NeedsIncident(c) {
 		return nil
 	}
 	reader, err := v.fetchReader()
 	if err != nil || !mayUse(reader, ops.OpenIncident.Spec) {
 		return nil
 	}
-	open, _ := fetch(v, ops.Call(ops.ListIncidents).WithFlag("open", true).With("limit", "3")) // The page must work without it.
-	return &unlinkedStop{ID: c.ID, Title: "Agent session " + words.Shorten(c.Scope.Sessions[0], 60), Open: open.Incidents}
+	list, _ := fetch(v, ops.Call(ops.ListIncidents).WithFlag("open", true)) // The page must work without it.
+	if isOfAgent {
+		title := "Agent session " + words.Shorten(c.Scope.Sessions[0], 60)
+		return &unlinkedStop{ID: c.ID, New: incident.OpenSpec{Title: title}, Open: list.Incidents[:min(len(list.Incidents), 3)]}
+	}
+	stop := &unlinkedStop{ID: c.ID, New: withdrawal.DescribeIncident(c)}
+	if in := withdrawal.FindIncident(c, list.Incidents); in != nil {
+		stop.Open = []api.IncidentRow{*in}
+	}
+	return stop
 }
 
 // findPauses returns the holds that pause the sessions of a page. A single one is shown with its steps.

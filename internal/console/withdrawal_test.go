@@ -37,6 +37,17 @@ func omits(t *testing.T, page string, texts ...string) {
 	}
 }
 
+func TestWithdrawal_LeadsToTheNotice(t *testing.T) {
+	in := api.Incident{Untold: []api.UntoldCustomer{{Org: "acme"}, {Org: "globex"}}}
+	in.Step = &api.Step{Says: "the stop affects acme", Action: words.SendNotice.New().Flag("to", "ADDRESS").Flag("org", "acme").Flag("incident", "i-7")}
+	a := answerWithIncident(in)
+	page := a.page(t, "/incidents/i-7")
+	if strings.Count(page, "Tell acme") != 1 || !strings.Contains(page, "Tell globex") || strings.Contains(page, "terminal") {
+		t.Errorf("the page should have one step for each customer: %s", page)
+	}
+	says(t, a.markup(t, "/incidents/i-7"), `class="button primary" href="/notices/new?incident=i-7&amp;org=acme"`)
+}
+
 func TestSharingForm_EditsTheNeedToKnowList(t *testing.T) {
 	says(t, answerWithIncident(api.Incident{}).page(t, "/incidents/i-7/details"), "Operators who need to know", "Roles that need to know", "Teams that need to know")
 	present := &incident.Need{Operators: []string{"op-1", "op-9"}, Roles: []string{"approver"}, Teams: []string{"red team", "legal"}}

@@ -17,7 +17,11 @@ const (
 	ThinkingModel      = "sim-thinking"              // It thinks for a minute, and needs 200 tokens for that.
 	HangingModel       = "sim-hanging"               // It never responds.
 	ChangingModel      = "sim-changing"              // It reports a new version every five minutes.
+	HostedModel        = "sim-hosted"                // It is an alias, whose responses name HostedSnapshot.
 )
+
+// HostedSnapshot is the snapshot behind HostedModel. Like any other name, its other snapshots can be requested too.
+const HostedSnapshot = HostedModel + "-2026-03-01"
 
 // Traits say what a model demands of a request, and how it responds. The zero value accepts everything.
 type Traits struct {

@@ -62,6 +62,8 @@ func TestDifficultModels_BehaveLikeRealOnes(t *testing.T) {
 			{ChangingModel, chatRoute, "", 200, "sim-changing-2026-01-01", 0},
 			{HangingModel, chatRoute, "", 0, "", time.Hour},
 			{ChangingModel, chatRoute, "", 200, "sim-changing-2026-01-13", 0},
+			{HostedModel, chatRoute, "", 200, HostedSnapshot, 0},
+			{"sim-hosted-2026-04-01", chatRoute, "", 200, "sim-hosted-2026-04-01", 0},
 			{"sim-changing-2026-01-01", chatRoute, "", 200, "sim-changing-2026-01-01", 0},
 		})
 	})

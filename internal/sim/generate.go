@@ -68,7 +68,7 @@ func plan(p *prompt, c *call) (*answer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
-	d = c.sim.shares.narrow(d, p.model, p.last)
+	d = c.sim.shares.narrow(d, c.sim.nameInDirective(d, p.model), p.last)
 	isDeclined, err := c.sim.shares.declines(p, d)
 	if err != nil {
 		return nil, fmt.Errorf("the system prompt's simulator directive is invalid: %w", err)

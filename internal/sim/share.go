@@ -10,6 +10,17 @@ import (
 // shares counts the calls whose directive has a share, by a hash of model and message.
 type shares [1024]atomic.Uint64
 
+// nameInDirective returns the version behind a requested model if the directive's only names it, and otherwise the model.
+func (s *Sim) nameInDirective(d Directive, model string) string {
+	if d.Only == "" {
+		return model
+	}
+	if version := s.conditions.findCondition(model).version; slices.Contains(strings.Split(d.Only, ","), version) {
+		return version
+	}
+	return model
+}
+
 // narrow returns the directive for one call: d itself if only and share select the call, else one that
 // keeps the length and the pace. The calls of a share are spread evenly and not by chance: with 0.3,
 // any 10 consecutive ones have 3.

@@ -93,8 +93,8 @@ func newConditions() *conditions {
 		createdAt: time.Now(),
 		traits:    maps.Clone(difficultModels),
 		troubles:  map[string]trouble{},
-		versions:  map[string]string{},
-		models:    map[string]string{},
+		versions:  map[string]string{HostedModel: HostedSnapshot},
+		models:    map[string]string{HostedSnapshot: HostedModel},
 		changed:   make(chan struct{}),
 	}
 }

@@ -88,7 +88,7 @@ func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a notice's text and delivery status", Args: term.Exactly(1), Example: "  andon notices show n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Run(c.Command, cmd, ops.Call(ops.GetNotice, args[0]), c.printInFull)
+			return term.Run(c.Command, cmd, ops.Call(ops.GetNotice, args[0]), c.thenContinue(cmd.Context(), c.printInFull))
 		},
 	}
 }
@@ -183,9 +183,20 @@ func (c *command) sendNotice(cmd *cobra.Command, o sendOptions) (err error) {
 			return err
 		}
 	}
-	return term.Run(c.Command, cmd, ops.Send(ops.SendNotice, o.notice), func(n *api.Notice) error {
+	return term.Run(c.Command, cmd, ops.Send(ops.SendNotice, o.notice), c.thenContinue(cmd.Context(), func(n *api.Notice) error {
 		return c.printAllSent(cmd.Context(), n, shown)
-	})
+	}))
+}
+
+// thenContinue returns what prints a notice and then the next step of its incident. A draft has its own next step.
+func (c *command) thenContinue(ctx context.Context, printNotice func(*api.Notice) error) func(*api.Notice) error {
+	return func(n *api.Notice) error {
+		err := printNotice(n)
+		if n.Needs == 0 || n.Withdrawn != "" {
+			c.Next(ctx, n.Incident)
+		}
+		return err
+	}
 }
 
 // printAllSent prints a new notice, and those that were written with it for other customers.
@@ -289,7 +300,7 @@ func (c *command) withdrawCmd() *cobra.Command {
 			if err := c.Need(&b.Reason, "--reason", "why the notice should not be sent"); err != nil {
 				return err
 			}
-			return term.Run(c.Command, cmd, ops.Send(ops.WithdrawNotice, b, args[0]), c.printNotice)
+			return term.Run(c.Command, cmd, ops.Send(ops.WithdrawNotice, b, args[0]), c.thenContinue(cmd.Context(), c.printNotice))
 		},
 	}
 	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")

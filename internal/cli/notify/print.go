@@ -233,7 +233,7 @@ func (c *command) printNotice(n *api.Notice) error {
 		c.Printf("This notice will not be sent until you approve it.\n")
 		c.PrintNext(words.ApproveNotice.On(n.ID))
 	case n.State == notice.Queued && !n.NeedsMailServer:
-		c.PrintNext(words.ShowNotice.On(n.ID))
+		c.PrintHint("To check the delivery: %s", words.ShowNotice.On(n.ID))
 	}
 	if !n.NextUpdate.IsZero() {
 		c.Printf("This notice promises an update by %s. To send the update: %s\n", c.Clock(n.NextUpdate), words.SendNotice.With("--help"))

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/withdrawal"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -39,6 +40,28 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 			return
 		}
 	}
+}
+
+// suggestIncident prints the step that gives a new stop of a model its incident. The stop is active already, so
+// nothing is said if incidents cannot be read.
+func (c *command) suggestIncident(ctx context.Context, cl *term.Client, stop *api.Correction) {
+	if !withdrawal.NeedsIncident(stop) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	open, err := term.Do(ctx, cl, ops.Call(ops.ListIncidents).WithFlag("open", true))
+	if err != nil {
+		return
+	}
+	create := withdrawal.SuggestNewIncident(stop)
+	in := withdrawal.FindIncident(stop, open.Incidents)
+	if in == nil {
+		c.PrintStep(&api.Step{Says: "create an incident, so that you can tell the affected customers and test a fix", Action: create}, "")
+		return
+	}
+	c.PrintHint("If this stop is not for incident %s (%q), create a new one: %s", in.ID, c.Cut(in.Title, 60), create)
+	c.PrintStep(&api.Step{Says: "add the stop to incident " + in.ID, Action: words.AddCorrection.On(in.ID).Flag("correction", stop.ID)}, "")
 }
 
 // offerIncidentForStop prints how to add the stop of a rejected session to the newest open incident, or to a new one.

@@ -21,6 +21,7 @@ var meant = map[string][]string{
 	"revert": {"lift", "corrections revert"},
 	"audit":  {"ledger log"}, "audit-log": {"ledger log"}, "history": {"ledger log"}, "logs": {"ledger log"},
 	"halt": {"stop"}, "kill": {"stop"}, "pause": {"stop"}, "shutdown": {"stop"}, "ban": {"block"},
+	"withdraw": {"stop MODEL"}, "recall": {"stop MODEL"},
 	"throttle": {"limit"}, "rate-limit": {"limit"}, "ratelimit": {"limit"},
 	"roll-back": {"rollback"},
 	"init":      {"config init", "plan init"},

@@ -32,8 +32,19 @@ func (c *Service) AwaitDrafts(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxDraftWait)
 	defer cancel()
+	c.awaitRound(ctx)
+	c.partnersAsked.await(ctx, size)
+}
+
+// awaitRound waits until the notices that are due now have been drafted.
+func (c *Service) awaitRound(ctx context.Context) {
 	reader := c.draftReaders.Add(1) // A draft also waits for a gateway to enforce its correction, which adds no entry.
-	for c.noticesDrafted.isBehind(reader+1) || c.partnersAsked.isBehind(size) {
+	c.noticesDrafted.await(ctx, reader+1)
+}
+
+// await waits until a running job has reached a position, or the context ends.
+func (p *progress) await(ctx context.Context, position uint64) {
+	for p.isBehind(position) {
 		if timex.Sleep(ctx, pace/10) != nil {
 			return
 		}

@@ -43,6 +43,7 @@ type record struct {
 	next    time.Time
 	pause   time.Duration
 
+	answeredAt time.Time // when orgs was read
 	askedAbout time.Time // the value of changed when orgs was read
 	unasked    []string  // the gateways that were disconnected when orgs was read
 	hasFailed  bool      // the last question failed, so the next one waits for its turn
@@ -134,6 +135,7 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 		orgs.Keep(x.orgs, changed.Equal(x.askedAbout))
 	}
 	x.orgs = orgs
+	x.answeredAt = time.Now()
 	x.askedAbout = changed
 	x.unasked = unasked
 	all.version++

@@ -41,17 +41,23 @@ func listNamedOrgs(s *state.State, r *state.Record, in *incident.Incident) []str
 // listUntoldOrgs returns the customers that an incident's active corrections name, unless they have had a notice or
 // an operator has discarded their draft.
 func (c *Service) listUntoldOrgs(s *state.State, in *incident.Incident) (orgs []string) {
-	corrections, threads := members(s, in.ID)
+	corrections, _ := members(s, in.ID)
 	for _, id := range corrections {
 		if r := s.Correction(id); restricts(r, false) && !r.EndRecorded() && r.With == "" && c.fleet.IsApplied(s, r) {
 			orgs = append(orgs, listNamedOrgs(s, r, in)...)
 		}
 	}
-	orgs = slicesx.Union(orgs)
+	decided := listDecidedOrgs(s, in.ID)
+	return slices.DeleteFunc(slicesx.Union(orgs), func(org string) bool { return slices.Contains(decided, org) })
+}
+
+// listDecidedOrgs returns the customers that have had a notice about an incident, or whose draft an operator has discarded.
+func listDecidedOrgs(s *state.State, incidentID string) (orgs []string) {
+	_, threads := members(s, incidentID)
 	for _, name := range threads {
 		for _, n := range s.Notices.Of(name) {
 			if isDecided(n) {
-				orgs = slices.DeleteFunc(orgs, func(org string) bool { return slices.Contains(n.Orgs, org) })
+				orgs = append(orgs, n.Orgs...)
 			}
 		}
 	}
@@ -65,6 +71,7 @@ func (c *Service) AddSteps(cl *core.Call, v *api.Incident) {
 	}
 	if v.ClosedAt.IsZero() {
 		c.addFirstNotices(cl, v)
+		c.addWithdrawalNotice(cl, v)
 	}
 	waiting := core.Read(c.Core, func(s *state.State) []string { return listOrgsAwaitingUpdate(s, v.ID) })
 	if len(waiting) > 0 && cl.Op.MayCall(ops.SendNotice.Spec) == nil {
@@ -130,7 +137,7 @@ func (c *Service) addFirstNotices(cl *core.Call, v *api.Incident) {
 		send := words.SendNotice.New().ListFlag("to", untold.To...)
 		if len(untold.To) == 0 {
 			says += ", and has no contact"
-			address := "ADDRESS"
+			address := notice.AnyAddress
 			if email := c.findReportedEmail(cl, v.ID, org); email != "" {
 				untold.To = []string{email}
 				says += " except the address in a public report, which nobody has verified"

@@ -164,7 +164,8 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	var recorded map[string]string
 	c.View(func(s *state.State) {
 		paused = c.paused(s)
-		recorded = map[string]string{} // by contact: an answer that an operator has entered
+		v.Incident = cmp.Or(n.Incident, s.Book().IncidentOf(n.Thread)) // The stop may have got its incident later.
+		recorded = map[string]string{}                                 // by contact: an answer that an operator has entered
 		for _, a := range n.Answers {
 			if a.Channel == "" {
 				recorded[a.Contact] = strings.TrimSuffix("recorded by "+s.NameOf(a.By)+": "+a.Note, ": ")

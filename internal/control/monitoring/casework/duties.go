@@ -37,6 +37,7 @@ func (c *Service) preferDuty(op *state.Operator, v *api.Incident) {
 	c.View(func(s *state.State) {
 		if step := (duties{s, op, v}).chooseStep(); step != nil {
 			setStep(&v.IncidentRow, step)
+			v.OtherSteps = slices.DeleteFunc(v.OtherSteps, func(other api.Step) bool { return other.Action == step.Action })
 		}
 	})
 }
@@ -77,9 +78,11 @@ func (d duties) chooseStep() *api.Step {
 		steps = append(steps, d.endExposure())
 	}
 	switch {
-	case !isSevere(d.v.Severity, d.v.Kind) || isFirstResponse(own):
+	case isFirstResponse(own):
+	case !isSevere(d.v.Severity, d.v.Kind):
+		steps = append(steps, d.approveFirstNotices(), d.tellByAddress())
 	case changesStatus && !d.v.Status.Contained():
-		steps = append(steps, d.stopDerivative(), d.approveDrafts(), d.confirmCorrections(), d.confirmPartner())
+		steps = append(steps, d.stopDerivative(), d.approveDrafts(), d.confirmCorrections(), d.confirmPartner(), d.tellByAddress())
 	default:
 		steps = append(steps, d.approveDrafts(), d.confirmCorrections())
 	}

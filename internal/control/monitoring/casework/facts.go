@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/execution/withdrawal"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/paged"
@@ -207,20 +208,24 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 const maxLinkCandidates = 200
 
 // apart returns the newest stop or block of the last day that belongs to no incident, and may have contained
-// in; nil if there is none. It fits what in is about, and had not ended before its first signal.
+// in; nil if there is none. It fits what in is about, and had not ended before its first signal. If in has only a title,
+// any active stop of a model fits.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
+	isBlank := len(in.Subject.All())+len(in.Cases) == 0
 	oldest := s.CountCorrections() - maxLinkCandidates
 	for r := range s.CorrectionsBackward() {
 		if r.Position() < oldest || now.Sub(r.Created()) > 24*time.Hour {
 			break
 		}
 		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
-		if r.With != "" || !hasSameMode || !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
+		status := r.Status(now)
+		isGuess := isBlank && status.Active() && withdrawal.Is(&r.Correction)
+		if r.With != "" || !hasSameMode || !isGuess && !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
-		if status := r.Status(now); !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {
-			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: status.Ended()}
+		if !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {
+			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: status.Ended(), IsGuess: isGuess}
 		}
 	}
 	return nil

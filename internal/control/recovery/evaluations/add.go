@@ -81,10 +81,11 @@ func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, er
 		if err != nil {
 			return "", err
 		}
-		if len(in.Subject.Models) != 1 {
+		models := casework.ListModels(s, in)
+		if len(models) != 1 {
 			return "", api.BadField("dataset.model", "Incident "+in.ID+" does not name exactly one model. Choose the model to test with --model.")
 		}
-		return in.Subject.Models[0], nil
+		return models[0], nil
 	})
 }
 

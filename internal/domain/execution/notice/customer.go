@@ -38,6 +38,9 @@ func IsAddressee(name string) bool { return strings.Contains(name, "/") }
 // emailAddress allows nothing that needs quoting in a mail header or an SMTP command.
 var emailAddress = regexp.MustCompile(`^[\w!#$%&'*+/=?^{|}~-]+(\.[\w!#$%&'*+/=?^{|}~-]+)*@([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?\.)+[a-zA-Z][a-zA-Z0-9-]*[a-zA-Z0-9]$`)
 
+// AnyAddress stands in a suggested command for an email address that the operator must fill in.
+const AnyAddress = "ADDRESS"
+
 // CheckEmail returns a sentence that says what is wrong with an email address, or "" if it is valid.
 func CheckEmail(address string) string {
 	const maxMailbox = 64

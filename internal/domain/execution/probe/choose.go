@@ -299,9 +299,12 @@ func (p *planner) listNeighbors(wire string, s subject) iter.Seq2[string, iter.S
 // restrict them too, and the operator has to learn that the configuration is at fault, not the correction.
 func (p *planner) splitOtherVersions() (mislabeled, others []target) {
 	for _, t := range p.otherTargets {
-		if slices.ContainsFunc(p.targets, t.sendsSameAs) {
+		switch {
+		case slices.ContainsFunc(p.targets, t.sendsSameAs):
 			mislabeled = append(mislabeled, t)
-		} else {
+		case t.version == "" && p.correction.Level() >= 2 && slices.Contains(p.correction.Scope.Models, t.model):
+			// The provider may answer this alias with the stopped version, and gateways then rightly withhold the response.
+		default:
 			others = append(others, t)
 		}
 	}

@@ -45,6 +45,8 @@ type Apart struct {
 	ID    string
 	Says  string
 	Ended bool // it restricts nobody any more
+
+	IsGuess bool // the incident does not say what it is about
 }
 
 // Failing is a correction in force that probes find ineffective or too wide, with what to do about it.
@@ -303,6 +305,9 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 	if a.Ended { // nothing is restricted now, so this comes first
 		first, second := "if the problem continues, contain it", ". If correction "+a.ID+" ("+a.Says+"), which has ended, was applied for this incident, link the two"
 		n.Says, n.TerminalSays = first+second, first+" ("+f.contain(in).Action.Command()+")"+second
+	}
+	if a.IsGuess {
+		n.TerminalSays = n.Says + ". Otherwise, contain the incident (" + f.contain(in).Action.Command() + ")"
 	}
 	return n
 }

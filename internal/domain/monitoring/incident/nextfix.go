@@ -97,7 +97,7 @@ func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
 // findCallers returns the step for an incident of which neither the callers, nor the model, nor the threat are known.
 func (f *Facts) findCallers(in *Incident) NextStep {
 	n := newStep("request.explain", "find the callers who cause the problem, so that you can restrict only them", words.ListRequests.New().Switch("callers"))
-	n.TerminalSays = n.Says + ". Add --incident " + in.ID + " when you do"
+	n.TerminalSays = n.Says + ". Add --incident " + in.ID + " when you do. If the problem is in a model, stop that model instead"
 	return n
 }
 
