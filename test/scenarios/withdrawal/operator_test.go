@@ -14,8 +14,9 @@ import (
 type operator struct{ name, role string }
 
 var (
-	responder = operator{"safety-1", "responder"}
-	operators = []operator{responder, {"commander-1", "commander"}, {"approver-1", "approver"}, {"approver-2", "approver"}}
+	onlyOperator = operator{role: "administrator"} // of an installation without a plan
+	responder    = operator{"safety-1", "responder"}
+	operators    = []operator{responder, {"commander-1", "commander"}, {"approver-1", "approver"}, {"approver-2", "approver"}}
 )
 
 // The lines of a command's output that operators read.
@@ -46,7 +47,12 @@ func (w *world) runStep(s step) string {
 
 // tryStep runs a command that may be refused, and returns its output.
 func (w *world) tryStep(s step) string {
-	output, _ := w.in.RunCommandAs(w.tokens[s.operator.name], s.args...)
+	var output string
+	if s.operator == onlyOperator {
+		output, _ = w.in.RunCommand(s.args...)
+	} else {
+		output, _ = w.in.RunCommandAs(w.tokens[s.operator.name], s.args...)
+	}
 	w.t.Logf("$ andon %s  # %s\n%s", words.Quote(s.args...), s.operator.name, output)
 	return output
 }
@@ -64,6 +70,9 @@ func (w *world) readNextStep(reader operator, output string) (step, bool) {
 
 // findActor returns the operator whom an output names for its next step, or else its reader.
 func findActor(reader operator, output string) operator {
+	if reader == onlyOperator {
+		return reader
+	}
 	named := strings.FieldsFunc(actorLine.FindString(output), func(r rune) bool { return strings.ContainsRune(" ,.", r) })
 	for _, o := range operators {
 		if slices.Contains(named, o.name) || slices.Contains(named, o.role) {
@@ -79,6 +88,7 @@ func (w *world) fillPlaceholders(args []string) (filled []string) {
 	answers := strings.NewReplacer(
 		"TEXT", "as suggested",
 		"FILE", w.locateEval(),
+		"ADDRESS", "desk@example.com",
 		"CHOICE", "take it away",
 		"VERSION", w.versions[len(w.versions)-1],
 	)

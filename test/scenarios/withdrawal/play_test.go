@@ -152,7 +152,7 @@ func (p *play) disturbStage() bool {
 		}
 		p.expectNoFaultyVersion()
 		p.t.Log("The provider moves its alias back.")
-		p.provider.moveAlias(p.deployed)
+		p.provider.moveAlias(providerAlias, p.deployed)
 	}
 	return true
 }
@@ -160,7 +160,7 @@ func (p *play) disturbStage() bool {
 // moveAliasToTarget moves the alias to a faulty version, and gives Andon the time to notice it.
 func (p *play) moveAliasToTarget() {
 	p.t.Logf("The provider moves its alias to %s.", p.target)
-	p.provider.moveAlias(p.target)
+	p.provider.moveAlias(providerAlias, p.target)
 	p.sendTraffic(reactionTime)
 }
 

@@ -83,16 +83,20 @@ func (s *scenario) listKinds() []string {
 	return []string{string(s.pin), string(s.move), fmt.Sprint("faulty fixes: ", len(s.fixes)-1)}
 }
 
+// listSeeds returns the seeds that the flags ask for, or else a sample.
+func listSeeds(sample []uint64) (seeds []uint64) {
+	if *firstSeed == 0 {
+		return sample
+	}
+	for i := range *seedCount {
+		seeds = append(seeds, *firstSeed+i)
+	}
+	return seeds
+}
+
 func TestWithdrawal(t *testing.T) {
 	t.Parallel()
-	seeds := sample
-	if *firstSeed != 0 {
-		seeds = nil
-		for i := range *seedCount {
-			seeds = append(seeds, *firstSeed+i)
-		}
-	}
-	for _, seed := range seeds {
+	for _, seed := range listSeeds(sample) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			t.Parallel()
 			s := chooseScenario(seed)
@@ -104,12 +108,17 @@ func TestWithdrawal(t *testing.T) {
 
 func TestSample_CoversEveryKind(t *testing.T) {
 	t.Parallel()
+	expectEveryKind(t, sample, func(seed uint64) []string { return chooseScenario(seed).listKinds() })
+}
+
+// expectEveryKind checks that a sample has each feature of the first 100 seeds.
+func expectEveryKind(t *testing.T, sample []uint64, listKinds func(seed uint64) []string) {
 	var covered []string
 	for _, seed := range sample {
-		covered = append(covered, chooseScenario(seed).listKinds()...)
+		covered = append(covered, listKinds(seed)...)
 	}
 	for seed := uint64(1); seed <= 100; seed++ {
-		for _, kind := range chooseScenario(seed).listKinds() {
+		for _, kind := range listKinds(seed) {
 			if !slices.Contains(covered, kind) {
 				t.Errorf("the sample lacks %q; add a seed that has it, such as %d", kind, seed)
 				covered = append(covered, kind)

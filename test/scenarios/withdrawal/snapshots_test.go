@@ -89,7 +89,7 @@ func (h *hosted) editModel(settings string) {
 func TestSnapshots_TwoFixesNeedNoEditOfTheConfiguration(t *testing.T) {
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
 		h.stopAndCreateEval("", "")
-		h.expectCommand(0, "evals show ev-1", "Old version", faultySnapshot)
+		h.expectCommand(0, "evals show ev-1", "Old version", faultySnapshot, "next: andon evals run ev-1 --fix-version VERSION")
 		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+firstFix,
 			"the old version ("+faultySnapshot+") failed 20 of 20", "next: andon evals run ev-1 --fix-version VERSION")
 		h.expectCommand(0, "evals run ev-1 --reason test --fix-version "+secondFix, "next: andon pin gpt-x "+secondFix+" --incident i-1")
@@ -107,7 +107,7 @@ func TestSnapshots_TwoFixesNeedNoEditOfTheConfiguration(t *testing.T) {
 		}
 		h.expectCommand(0, "restorations show rs-1", faultySnapshot+" stays stopped", firstFix+" stays stopped")
 		h.expectCommand(0, "incidents status i-1 resolved", "next: andon incidents close i-1 resolved --owner c-2=")
-		h.expectCommand(0, "incidents close i-1 resolved --owner c-2=admin")
+		h.expectCommand(0, "incidents close i-1 resolved --owner c-2=first")
 		h.RestartControl()
 		time.Sleep(48 * time.Minute)
 		for _, command := range []string{"status", "incidents show i-1", "evals show ev-1", "corrections show c-2"} {
@@ -208,19 +208,19 @@ func TestSnapshots_NoOtherNameIsTestedOrPinned(t *testing.T) {
 		h.stopAndCreateEval("", "")
 		for _, name := range []string{"gpt-y", "gpt-x-turbo", "gpt-x-mini-2026-01-01", "gpt-x-latest", "ft:gpt-x:acme::1"} {
 			h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+name, "versions: [{version: "+name+"}]")
-			h.expectCommand(1, "pin gpt-x "+name+" --reason test", "No gateway has version")
+			h.expectCommand(2, "pin gpt-x "+name+" --reason test", "No gateway has version")
 		}
-		h.expectCommand(1, "evals run ev-1 --reason test --fix-version gpt-x-mini", "is listed as a model of its own")
+		h.expectCommand(1, "evals run ev-1 --reason test --fix-version gpt-x-mini", "as a model of its own")
 	})
 }
 
 func TestSnapshots_APinNeedsProof(t *testing.T) {
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
 		const pin = "pin gpt-x " + olderSnapshot + " --reason test"
-		h.expectCommand(1, pin, "No response or eval has shown", "versions: [{version: "+olderSnapshot+"}]")
+		h.expectCommand(2, pin, "No response or eval has shown", "versions: [{version: "+olderSnapshot+"}]")
 		body := map[string]any{"kind": "capability", "reason": "test", "scope": map[string]any{"models": []string{"gpt-x"}},
 			"params": map[string]any{"pin": olderSnapshot, "observed": true}}
-		if err := h.Operator.Do(t.Context(), "POST", "/corrections", nil, body, nil); err == nil {
+		if err := h.Operator.Do(h.t.Context(), "POST", "/corrections", nil, body, nil); err == nil {
 			t.Error("params.observed replaces the proof")
 		}
 		h.expectCommand(0, pin+" --org globex --unknown-version")
@@ -238,8 +238,9 @@ func TestSnapshots_AnAnswerOfAnotherSnapshotIsNoPass(t *testing.T) {
 		h.mu.Lock()
 		h.aliases[secondFix] = olderSnapshot
 		h.mu.Unlock()
-		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+secondFix, "the provider responded with version "+olderSnapshot)
-		h.expectCommand(1, "pin gpt-x "+secondFix+" --reason test", "No response or eval has shown")
+		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+secondFix, "the provider responded with version "+olderSnapshot,
+			"next: andon evals run ev-1 --fix-version VERSION")
+		h.expectCommand(2, "pin gpt-x "+secondFix+" --reason test", "No response or eval has shown")
 	})
 }
 
@@ -256,7 +257,7 @@ func TestSnapshots_AzureNeedsADeployment(t *testing.T) {
 		}
 		h.expectCommand(0, "incidents show i-1", yaml, "next: andon config reload")
 		h.expectCommand(1, "evals run ev-1 --reason test", "Azure serves one version per deployment", yaml)
-		h.expectCommand(1, "pin gpt-x "+faultySnapshot+" --reason test", "Azure serves one version per deployment")
+		h.expectCommand(2, "pin gpt-x "+faultySnapshot+" --reason test", "Azure serves one version per deployment")
 
 		h.mu.Lock()
 		h.aliases["fixed"] = secondFix

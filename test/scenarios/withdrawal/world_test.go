@@ -83,13 +83,14 @@ type world struct {
 func startWorld(t *testing.T, s *scenario) *world {
 	w := &world{
 		t:        t,
-		provider: &provider{failsEvery: s.failsEvery, aliased: dangerousVersion, asked: map[string]int{}},
+		provider: newProvider(s.failsEvery),
 		folder:   t.TempDir(),
 		tokens:   map[string]string{},
 		apiKeys:  map[string]string{},
 		versions: []string{oldVersion, dangerousVersion},
 		deployed: dangerousVersion,
 	}
+	w.provider.moveAlias(providerAlias, dangerousVersion)
 	w.serveHTTP("lab", ":80", w.provider)
 	w.serveHTTP(apptest.ControlHost, contactsAddress, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	w.in = apptest.Start(t, apptest.Options{Gateways: 2, Config: w.formatConfig(), Log: io.Discard})
@@ -137,7 +138,7 @@ func (w *world) offerVersion(version string) {
 func (w *world) deployVersion(version string) {
 	w.t.Logf("%s is now deployed.", version)
 	w.deployed = version
-	w.provider.moveAlias(version)
+	w.provider.moveAlias(providerAlias, version)
 	w.in.RollOut(w.formatConfig())
 	time.Sleep(reactionTime)
 }
@@ -180,18 +181,23 @@ func (w *world) runAsAdministrator(args ...string) string {
 var servedVersion = regexp.MustCompile(`This is (\S+?)\.`)
 
 // requestModel returns the version or model that answers a customer's request for a name, or "" if it is refused.
-func (w *world) requestModel(org, name string) string {
-	body := fmt.Sprintf(`{"model":%q,"messages":[{"role":"user","content":"Hello"}]}`, name)
-	response, err := w.in.SendRequest(w.t.Context(), w.apiKeys[org], "/v1/chat/completions", body)
-	w.failOnError(err)
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	w.failOnError(err)
-	match := servedVersion.FindSubmatch(text)
+func (w *world) requestModel(org, name string) string { return w.sendPrompt(org, name, "Hello", false) }
+
+// sendPrompt is requestModel with another prompt, or for a stream.
+func (w *world) sendPrompt(org, name, prompt string, isStream bool) string {
+	match := servedVersion.FindStringSubmatch(readBody(w.beginPrompt(org, name, prompt, isStream)))
 	if match == nil {
 		return ""
 	}
-	return string(match[1])
+	return match[1]
+}
+
+// beginPrompt returns when the head of the response has arrived.
+func (w *world) beginPrompt(org, name, prompt string, isStream bool) *http.Response {
+	body := fmt.Sprintf(`{"model":%q,"stream":%t,"messages":[{"role":"user","content":%q}]}`, name, isStream, prompt)
+	response, err := w.in.SendRequest(w.t.Context(), w.apiKeys[org], "/v1/chat/completions", body)
+	w.failOnError(err)
+	return response
 }
 
 func (w *world) failOnError(err error) {

@@ -130,6 +130,8 @@ func checkNew(b *api.NewNotice) error {
 		return api.BadField("to", fmt.Sprintf("A notice can name at most %d email addresses. Add contacts for your customers, and send it to the audience customers.", notice.MaxAddresses))
 	case len(b.To) == 0 && b.Incident == "" && b.Replaces == "":
 		return api.BadField("to", "The notice needs recipients. Name an email address, a contact or an audience.", notice.Addressable...)
+	case slices.Contains(b.To, notice.AnyAddress):
+		return api.BadField("to", "The notice was not sent, because "+notice.AnyAddress+" is only a placeholder. Replace it with the customer's email address.")
 	case b.Org != "" && !slices.ContainsFunc(b.To, isEmail):
 		return api.BadField("org", "An organization says whose email address the notice goes to, so name an address too.")
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
@@ -60,7 +59,7 @@ func (c *Service) addLeakDoubt(s *state.State, found *fleet.Findings, r *state.R
 		" on " + words.And(leak.Gateways) + ", most recently at " + leak.EndedAt.Format("15:04 UTC") + "."
 	isOlder := func(gateway string) bool {
 		p := c.registry.Points[gateway]
-		return p != nil && !checksResponses(p)
+		return p != nil && !p.ChecksResponses()
 	}
 	if slices.ContainsFunc(leak.Gateways, isOlder) {
 		text += " A gateway of release 0.6 or earlier does not check responses."
@@ -71,7 +70,7 @@ func (c *Service) addLeakDoubt(s *state.State, found *fleet.Findings, r *state.R
 // addUncheckedDoubtsLocked adds a doubt for each route that has led to a stopped model, if an older gateway serves it.
 // This warns before the first leak, and of callers about whom records say too little.
 func (c *Service) addUncheckedDoubtsLocked(s *state.State, found *fleet.Findings, r *state.Record, isOpen func(route) bool) {
-	older := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return !checksResponses(p) && !p.Observes })
+	older := slicesx.Filter(c.registry.Ordered(), func(p *registry.Point) bool { return !p.ChecksResponses() && !p.Observes })
 	if len(older) == 0 {
 		return
 	}
@@ -128,10 +127,4 @@ func (c *Service) explainUnnamedLocked(way route, enforcing []*registry.Point) (
 // recordsNames reports whether a gateway records the names in responses. That came with the feature in release 0.5.
 func recordsNames(p *registry.Point) bool {
 	return slices.Contains(p.Features, order.FeatureAgentTools)
-}
-
-// checksResponses reports whether a gateway withholds the responses of stopped models. That came with the feature in
-// release 0.7.
-func checksResponses(p *registry.Point) bool {
-	return slices.Contains(p.Features, correction.NeedsCovers)
 }

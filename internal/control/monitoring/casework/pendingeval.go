@@ -66,7 +66,13 @@ func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.Eva
 		if eval.IncidentVersion != "" || len(eval.Keep) == 0 {
 			pending.FixVersion = incident.AnyVersion
 		}
+	case last == nil && len(eval.Keep) == 0 && eval.MayServeIncident(candidate):
+		pending.FixVersion = incident.AnyVersion
+		pending.IsAlias = true
 	case last == nil:
+	case last.Fix.OtherVersion > 0 && last.Setup.Sources == evaluation.ByOwnName: // No setting could change that.
+		pending.FixVersion = incident.AnyVersion
+		pending.Untestable = "the provider answers requests for " + candidate + " with another version"
 	case last.Fix.OtherVersion > 0:
 		pending.FixVersion = candidate
 		pending.IsMisrouted = true

@@ -25,7 +25,7 @@ func (c *Service) reportFaultyResponses(ctx context.Context, v *versions) error 
 	c.View(func(s *state.State) {
 		now = c.Cfg.Now()
 		for _, e := range c.fleet.ListFaultyResponses(s, nil, v.checked) {
-			if !e.IsExempt && !isInStage(s, &e) {
+			if !e.IsExempt && !isInStage(s, &e) && !isKnownAndWithheld(s, &e) {
 				signals = append(signals, casework.Incoming{SignalSpec: describeFaultyResponse(s, &e)})
 			}
 		}
@@ -52,6 +52,13 @@ func isInStage(s *state.State, e *fleet.Exposure) bool {
 	return false
 }
 
+// isKnownAndWithheld reports whether a stop withholds the response, and the provider already responded so during the
+// incident. An alias that moves to a stopped version afterwards is news, because its callers lose the model again.
+func isKnownAndWithheld(s *state.State, e *fleet.Exposure) bool {
+	resolved, isResolved := s.Book().Root(e.Fault.Incident).Time("resolved_at")
+	return e.IsWithheld && (!isResolved || !e.Sighting.MovedAt.After(resolved.Value))
+}
+
 // describeFaultyResponse returns the signal for a faulty response. It has the marking of the eval that the version failed.
 func describeFaultyResponse(s *state.State, e *fleet.Exposure) incident.SignalSpec {
 	view := e.View(s)
@@ -63,6 +70,9 @@ func describeFaultyResponse(s *state.State, e *fleet.Exposure) incident.SignalSp
 	}
 	seen := e.Sighting
 	advice := "Stop the version that gateways ask for, or pin the model to a version that the provider does not change."
+	if e.IsWithheld {
+		advice = "A stop withholds these responses, so their callers are refused or get a fallback. Pin the model to a version that is not stopped."
+	}
 	if e.IsMislabeled() {
 		advice = "The provider has served what it was asked for. Stop the faulty version, correct upstream_model, and reload the configuration."
 	}

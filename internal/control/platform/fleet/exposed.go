@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/change"
@@ -28,6 +29,11 @@ type Exposure struct {
 	Gateways []string // that ask for the faulty version under another label, so that the provider is not at fault
 
 	IsRequestable bool // Ordinary callers can ask for it, whichever way Offer describes.
+
+	// IsWithheld says that gateways still send the requests of Sighting, but a stop keeps the responses from ordinary
+	// callers. IsWithheldFromAll says that the stop has no exceptions either.
+	IsWithheld        bool
+	IsWithheldFromAll bool
 }
 
 // ListReachable returns the versions of a model that some caller can get once some corrections have ended, sorted.
@@ -80,11 +86,22 @@ func (c *Service) listExposures(s *state.State, ending []string) []Exposure {
 			candidates = append(candidates, e)
 		}
 	}
-	return c.selectReachable(s, candidates, ending)
+	var exposures, exempt []Exposure
+	for _, e := range c.selectReachable(s, candidates, ending) {
+		switch {
+		case e.IsWithheldFromAll:
+		case e.IsWithheld || e.IsExempt:
+			e.IsExempt = true
+			exempt = append(exempt, e)
+		default:
+			exposures = append(exposures, e)
+		}
+	}
+	return append(exposures, exempt...)
 }
 
 // ListFaultyResponses returns the faulty versions with which providers have responded since a time, although gateways
-// asked for another version. It has only those that callers can get once some corrections have ended.
+// asked for another version. It has only those whose requests gateways still send once some corrections have ended.
 func (c *Service) ListFaultyResponses(s *state.State, ending []string, since time.Time) []Exposure {
 	return c.selectReachable(s, c.listFaultyResponses(s, ending, since), ending)
 }
@@ -153,7 +170,7 @@ func (e *Exposure) findRequested() (model, version string) {
 	return e.Fault.Model, e.Version
 }
 
-// selectReachable asks the evaluator which candidates callers can get, and how. Those of exempt callers come last.
+// selectReachable asks the evaluator which candidates callers can reach, and how.
 func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending []string) []Exposure {
 	if len(candidates) == 0 {
 		return nil
@@ -161,8 +178,9 @@ func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending 
 	snapshot := c.takeSnapshotWithout(s, ending)
 	unlisted := c.listUnlistedVersions(candidates)
 	ofAnyone := snapshot.ListOffers(unlisted...)
-	listOrdinary := sync.OnceValue(func() []effect.Offer { return snapshot.WithoutExemptCallers().ListOffers(unlisted...) })
-	var open, exempt []Exposure
+	strict := snapshot.WithoutExemptCallers()
+	listOrdinary := sync.OnceValue(func() []effect.Offer { return strict.ListOffers(unlisted...) })
+	var reachable []Exposure
 	for _, e := range candidates {
 		model, version := e.findRequested()
 		offers := snapshot.Models.SelectOffers(ofAnyone, model, version)
@@ -172,14 +190,31 @@ func (c *Service) selectReachable(s *state.State, candidates []Exposure, ending 
 		if ordinary := snapshot.Models.SelectOffers(listOrdinary(), model, version); len(ordinary) > 0 {
 			e.Offer = ordinary[0]
 			e.IsRequestable = slices.ContainsFunc(ordinary, func(o effect.Offer) bool { return o.Asked.Version == e.Version })
-			open = append(open, e)
 		} else {
 			e.Offer = offers[0]
 			e.IsExempt = true
-			exempt = append(exempt, e)
 		}
+		responders := c.listCheckedResponders(e.Sighting)
+		e.IsWithheld = strict.WithholdsFromAll(responders)
+		e.IsWithheldFromAll = e.IsWithheld && snapshot.WithholdsFromAll(responders)
+		reachable = append(reachable, e)
 	}
-	return append(open, exempt...)
+	return reachable
+}
+
+// listCheckedResponders returns the models that the response of a sighting stands for. It returns none if seen is nil,
+// or if some gateway would pass that response on unchecked.
+func (c *Service) listCheckedResponders(seen *change.Sighting) []effect.Model {
+	if seen == nil {
+		return nil
+	}
+	passesUnchecked := func(p *registry.Point) bool { return slices.Contains(p.Models, seen.Model) && !p.ChecksResponses() }
+	if slices.ContainsFunc(c.registry.Live(), passesUnchecked) {
+		return nil
+	}
+	names := c.registry.ModelNamesLocked()
+	entry := names.Catalog.Model(seen.Model)
+	return names.ListResponders(entry.AtVersion(seen.Version), seen.Requested, seen.Name)
 }
 
 // listUnlistedVersions returns the candidates that gateways forward although they are not configured, because their

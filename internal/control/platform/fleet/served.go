@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/change"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -19,20 +20,28 @@ func (c *Service) FindServed(model, version string) *change.Sighting {
 
 // FindDefaultVersion returns the version that callers got at a time if they named only the model and no pin applied. That
 // is the snapshot that responses named, or else configured, which is the model's version in the configuration of that
-// time. The caller holds the core's lock.
+// time. If an alias was split between snapshots, it returns the newest, because that one is being rolled out. The caller
+// holds the core's lock.
 func (c *Service) FindDefaultVersion(model, configured string, at time.Time) string {
 	names := c.registry.ModelNamesLocked()
 	if configured != "" && !names.IsDatedSnapshot(model, configured) { // No response can contradict a mere label.
 		return configured
 	}
-	for _, seen := range slices.Backward(c.sightings) {
-		isDefault := seen.Model == model && seen.Version == configured && seen.Requested != configured
-		if isDefault && !seen.MovedAt.After(at) {
+	defaults := slicesx.Filter(c.sightings, func(seen change.Sighting) bool {
+		return seen.Model == model && seen.Version == configured && seen.Requested != configured && !seen.MovedAt.After(at)
+	})
+	if len(defaults) == 0 {
+		return configured
+	}
+	movedAt := defaults[len(defaults)-1].MovedAt
+	newest := ""
+	for i, seen := range defaults {
+		if i == len(defaults)-1 || seen.At.After(movedAt) {
 			version, _ := names.FindSnapshot(model, seen.Name)
-			return cmp.Or(version, configured)
+			newest = max(newest, version)
 		}
 	}
-	return configured
+	return cmp.Or(newest, configured)
 }
 
 // HasResponded reports whether a response of a model has named a version. The caller holds the core's lock.

@@ -43,7 +43,7 @@ func (n *ModelNames) ExplainConfiguring(entry, version string) string {
 	_, hasOwnEntry := n.Models[version]
 	switch {
 	case hasOwnEntry:
-		return version + " is listed as a model of its own, so it is no version of " + entry + ". Name another version"
+		return "the configuration lists " + version + " as a model of its own, so it is not a version of " + entry + ". Name another version"
 	case n.isOnAzure(entry):
 		return "Azure serves one version per deployment, so a name cannot select " + version + ". Deploy that version in Azure, " + add + ", upstream_model: DEPLOYMENT}]"
 	case n.Models[entry].SameAs != "":
@@ -51,7 +51,7 @@ func (n *ModelNames) ExplainConfiguring(entry, version string) string {
 	case n.CanSelectSnapshot(entry, version):
 		return "to use " + version + " anyway, " + add + "}]"
 	}
-	return version + " is neither configured nor a dated snapshot of " + entry + ". If the provider has it, " + add + "}]"
+	return "the version " + version + " is neither configured nor a dated snapshot of " + entry + ". If the provider has it, " + add + "}]"
 }
 
 // CanRequest reports whether a gateway can send an eval's request to a version of a model. The version is "" for a

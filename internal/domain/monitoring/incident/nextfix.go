@@ -26,6 +26,7 @@ type PendingEval struct {
 	Undeployed  string // a version that has passed, but that callers do not get yet
 	Untestable  string // why its fix cannot pass, although it has not failed
 	FileChange  string // what must change in its file before it can pass
+	IsAlias     bool   // no fix is named, and the model's name last led to the version that caused the incident
 	IsExercise  bool   // its incident must not change what callers get
 }
 
@@ -37,7 +38,7 @@ func (e *PendingEval) Suggest() NextStep {
 		return newStep("evaluation.read", "eval "+e.ID+" is still testing the fix", words.ShowEval.On(e.ID).Switch("follow"))
 	case e.Undeployed != "" && !e.IsExercise:
 		pin := words.Pin.New().Operand("model", e.Model).Operand("version", e.Undeployed)
-		says = e.Undeployed + " has passed, so pin it as the version that callers of " + e.Model + " get"
+		says = "version " + e.Undeployed + " has passed, so pin " + e.Model + " to it"
 		return newStep("correction.create", says, pin.OptionalFlag("incident", e.Open).Flag("reason", "passed eval "+e.ID))
 	case e.FileChange != "" && e.Open != "":
 		says = "eval " + e.ID + " cannot pass with its file, so " + e.FileChange + ", and create the eval again"
@@ -51,6 +52,8 @@ func (e *PendingEval) Suggest() NextStep {
 		return n
 	case e.Pin != "":
 		says = "pin " + e.Pin + " gives callers " + e.FixVersion + ", so test that version or lift the pin"
+	case e.IsAlias:
+		says = "test the dated snapshot that has the fix, or name no version if the provider has already moved " + e.Model + " to it"
 	case e.Untestable != "":
 		says = e.Untestable + ", so test another version"
 	case e.IsMisrouted:

@@ -107,6 +107,9 @@ func (v *version) checkVersion(o *outcome, path string, a answer) error {
 		return restricted{errNoFix}
 	}
 	o.otherVersion++
+	if v.as.Observed {
+		return restricted{errors.New("the provider responded with version " + named)}
+	}
 	return restricted{errors.New(explainOtherVersion(named))}
 }
 
