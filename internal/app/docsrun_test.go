@@ -62,7 +62,7 @@ func TestCommandsOfPagesRun(t *testing.T) {
 	delete(pages, tutorialPage) // TestTutorial_WorksAsWritten runs it in a shell
 	for _, guide := range []string{
 		"survive-a-provider-outage", "stop-a-runaway-agent", "investigate-abuse", "go-to-production", "withdraw-a-dangerous-model",
-		"roll-back-a-bad-release",
+		"roll-back-a-bad-release", "rehearse-a-withdrawal",
 	} {
 		delete(pages, "docs/guides/"+guide+".md") // followGuide runs these in a shell
 	}

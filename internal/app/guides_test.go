@@ -81,18 +81,24 @@ var reportFormLine = regexp.MustCompile(`Report form +(\S+)`)
 // serveForGuide starts a mock provider, and runs andon serve with a configuration such as guideConfig.
 func serveForGuide(t *testing.T, config string) *guideSite {
 	t.Helper()
+	return startForGuide(t, "unset ANDON_SIM_LISTEN; andon serve", config)
+}
+
+// startForGuide is serveForGuide with another command that starts Andon.
+func startForGuide(t *testing.T, command, config string) *guideSite {
+	t.Helper()
 	bin := findProgram(t)
 	g := &guideSite{t: t, provider: startMockProvider(t), dir: t.TempDir()}
 	g.writeFile("andon.yaml", strings.ReplaceAll(config, "PROVIDER", g.provider.url))
 	g.shell = openShell(t, bin, g.dir)
-	openShell(t, bin, g.dir).run("unset ANDON_SIM_LISTEN; andon serve >serve.log 2>&1 &")
+	openShell(t, bin, g.dir).run(command + " >serve.log 2>&1 &")
 	var log string
 	started := retryUntil(t, func() bool {
 		log = g.shell.run("cat serve.log")
 		return strings.Contains(log, "Operator token") && strings.Contains(g.shell.run("andon status"), "1 of 1")
 	})
 	if !started {
-		t.Fatalf("andon serve did not start:\n%s", log)
+		t.Fatalf("Andon did not start:\n%s", log)
 	}
 	var process running.Process
 	err := json.Unmarshal([]byte(g.mustRun("cat andon-data/running.json")), &process)

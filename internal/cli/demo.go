@@ -16,8 +16,9 @@ Andon verifies the block, notifies the customer, tests a fix, restores access an
 With --agent, Andon instead pauses a coding agent before a dangerous command, and an operator stops the
 agent and reads its transcript. The model and the detector follow a script.
 
-With --rehearse, you handle an incident yourself. Andon sets up everything for the guide "Withdraw a
-dangerous model": the plan, five operators, simulated models and traffic. It runs until you press Ctrl-C.
+With --rehearse, you handle an incident yourself. Andon sets up everything for the guide "Rehearse a
+withdrawal with a team": the plan, five operators, simulated models and traffic. It runs until you press
+Ctrl-C.
 
 The demo runs in a temporary folder and needs no network. It ignores andon.yaml and the ANDON_
 variables. In a terminal, it keeps running at the end until you press Enter. If one of its checks

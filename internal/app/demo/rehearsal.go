@@ -238,7 +238,7 @@ func (r *rehearsal) printInstructions() {
 	r.printLiteral("Console   " + r.consoleURL)
 	r.printLiteral("Gateway   " + r.gateways[0] + " (the API keys are in keys.txt)")
 	r.printLiteral("Webhooks  " + r.sinkURL + "/_sink/requests")
-	r.printText(`Run this in another terminal, and then follow the guide "Withdraw a dangerous model" there:`)
+	r.printText(`Run this in another terminal, and then follow the guide "Rehearse a withdrawal with a team" there:`)
 	r.printLiteral(". " + quoteForShell(r.scriptFile()))
 	r.printText("To act as another operator, run for example:")
 	r.printLiteral("become commander-1")

@@ -81,6 +81,7 @@ func members(s *state.State, root string) (corrections, threads []string) {
 			corrections = append(corrections, r.Held...)
 		}
 	}
+	corrections = slicesx.Filter(corrections, func(id string) bool { return !isPinOfStoppedModel(s, id, corrections) })
 	return byNumber(corrections), slicesx.Union(threads)
 }
 

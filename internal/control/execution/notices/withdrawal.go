@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/withdrawal"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -66,6 +67,25 @@ func (c *Service) listWithdrawals(s *state.State, incidentID string) (stops []*t
 		}
 	}
 	return stops
+}
+
+// isPinOfStoppedModel reports whether a correction pinned a model to a tested fix, while one of some other corrections
+// stopped the whole model. Its customers get access back with that fix, so the pin is no restriction to tell them about.
+func isPinOfStoppedModel(s *state.State, id string, others []string) bool {
+	pin := s.Correction(id)
+	if pin == nil || pin.Params.Pin == "" || len(pin.Scope.Models) != 1 {
+		return false
+	}
+	model := pin.Scope.Models[0]
+	isPass := func(v *evaluation.VersionResult) bool { return v.Version == pin.Params.Pin && !v.HasFailed() }
+	return slices.ContainsFunc(s.ListVersionResults(model), isPass) && slices.ContainsFunc(others, func(other string) bool {
+		stop := s.Correction(other)
+		if stop == nil || !withdrawal.Is(&stop.Correction) || !stop.StopsModel(model) || len(stop.Scope.Versions) > 0 {
+			return false
+		}
+		endedBefore := stop.EndRecorded() && stop.History[len(stop.History)-1].Entry < pin.History[0].Entry
+		return stop.Position() < pin.Position() && !endedBefore
+	})
 }
 
 // addWithoutAddress adds the customers whom some stops affect, and who have had no notice because they have no contact.
