@@ -88,6 +88,9 @@ func (c *Service) ConfigureMail(server *channel.SMTP) error {
 		sender.Mail = mailer
 	}
 	c.sender.Store(&sender)
+	if c.outbox != nil && sender.Mail != nil {
+		c.outbox.RetryMail()
+	}
 	return nil
 }
 

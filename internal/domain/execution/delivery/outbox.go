@@ -22,6 +22,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/store"
@@ -166,6 +167,18 @@ func (o *Outbox) Close() error {
 	}
 	o.mu.Unlock()
 	return o.Sync()
+}
+
+// RetryMail attempts the waiting emails at once, for example because the mail server has changed.
+func (o *Outbox) RetryMail() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.lanes {
+		if l.key.kind == channel.Email && l.stopTimer() {
+			o.ready(l)
+		}
+	}
+	o.pump()
 }
 
 // Pause stops further attempts, or lets them go on.

@@ -202,6 +202,18 @@ func TestRetryAfterIsHonouredAlsoWhenANewMessageComes(t *testing.T) {
 	})
 }
 
+func TestRetryMail_SendsWhatWaitsForItsNextAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(t)
+		o.refuse("a1", &channel.Failure{Cause: "no mail server is configured", After: time.Hour})
+		o.release(notice.Written{Exercise: true}, 2, "a") // Only the email gets an exercise.
+		o.refuse("", nil)
+		o.after(time.Minute)
+		o.RetryMail()
+		o.after(0, "n-1 a1")
+	})
+}
+
 func TestOnly410SwitchesAChannelOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newOffice(t)
