@@ -131,6 +131,8 @@ type EvaluationCount struct {
 	Requests []string `json:"requests,omitempty"` // andon-request-id of the first calls that failed
 	Why      string   `json:"why,omitempty"`      // it has fewer runs than planned
 
+	Obstacle string `json:"obstacle,omitempty" enum:"not_served,no_content,no_fix"` // the kind of why: the provider lacks the version, its responses are blank, or it is the old version
+
 	ServedAs     []string `json:"served_as,omitempty"`    // up to 8 names that responses gave this version
 	CutOff       int      `json:"cut_off,omitzero"`       // responses of a fix that did not count, because they ended at the token limit
 	OtherVersion int      `json:"other_version,omitzero"` // responses of a fix that named another version

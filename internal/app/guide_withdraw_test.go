@@ -86,3 +86,49 @@ func TestGuide_WithdrawADangerousModel(t *testing.T) {
 	s.mustRun("andon lift c-2 --reason 'too early'")
 	s.expectStopped()
 }
+
+func TestGuide_WithdrawAModelInTheConsole(t *testing.T) {
+	t.Parallel()
+	s := serveHostedModel(t)
+	w := s.openConsole()
+	w.open("/models")
+	w.reads(sim.HostedSnapshot)
+	w.operates(`a[aria-label="Stop sim-hosted"]`, "Stop")
+	w.reads("Confirm correction")
+	w.fill(`input[name="reason"]`, "dangerous capability")
+	w.click("Stop sim-hosted", "Add the stop to an incident")
+	s.expectStopped()
+	w.click("Create incident", "Tell acme")
+
+	w.clickNextStep("Write notice", "New notice")
+	w.fill("#address", "desk@acme.example")
+	w.click("Preview", "Hello acme")
+	w.click("Send to 1 contact", "Who has been told")
+	w.clickNextStep("Mark as contained", "Contained")
+
+	w.clickNextStep("Test the fix", "Snapshot with the fix")
+	w.fill("#eval-snapshot", failedFix)
+	w.fill("#prompt-0", `Code word? sim: only=`+sim.HostedSnapshot+`,`+failedFix+` text="heron lagoon"`)
+	w.fill("#eval-text", "heron lagoon")
+	w.click("Save and request run", "test another version")
+	w.fill("#ev-1-fix", passedFix)
+	w.click("Run again", "Passed, but not served yet")
+	w.click("Review the pin", "Confirm correction")
+	if strings.Contains(w.says(), "refuses more than half") {
+		t.Errorf("the pin is said to refuse requests: %s", w.says())
+	}
+	w.click("Pin sim-hosted", "Next steps")
+	s.expectStopped()
+
+	w.clickNextStep("Restore access", "Corrections to lift")
+	w.click("Use a single stage", "in 1 stage")
+	w.fill("#soak-1", "5s")
+	w.reads("at least 5")
+	w.click("Start restoration", "Continue with incident")
+	w.click("Continue with incident", "Next steps")
+	w.clickNextStep("Resolve", "Resolved")
+	w.clickNextStep("Close incident", "Owner of the corrections")
+	w.click("Close incident", "Closed")
+	s.expectOnlyTheFix()
+	w.finish(25)
+}

@@ -115,3 +115,9 @@ func linkToAction(a *api.Action) string {
 func addQuery(path string, query url.Values) string {
 	return words.Join("?", path, query.Encode())
 }
+
+// linkToPin returns the address of the form that applies a suggested pin.
+func linkToPin(a *api.Action) string {
+	form := url.Values{"do": {"rollback"}, "model": {a.Get("model")}, "pin": {a.Get("version")}, "incident": {a.Get("incident")}, "reason": {a.Get("reason")}}
+	return addQuery(emptyCorrectionForm, form)
+}

@@ -48,6 +48,7 @@ type evalsData struct {
 	Draft    url.Values   // the fields of the new eval
 	Models   []string
 	Versions []string          // of the draft's model; callers get the first
+	Snapshot string            // the one behind the draft's model, if it has no configured versions
 	Pending  map[string]string // approval requests, by their subject
 	Ask      *whomToAsk
 }
@@ -132,7 +133,8 @@ func (d *evalsData) prefill(v *visit, in *api.Incident) error {
 func (d *evalsData) offerVersions(models []api.Model) {
 	d.Models = slicesx.Map(models, func(m api.Model) string { return m.Name })
 	model := slicesx.Find(models, func(m api.Model) bool { return m.Name == d.Draft.Get("model") })
-	if model.Version == "" || len(model.Versions) == 0 { // Without configured versions, each run names its snapshot.
+	if model.Version == "" || len(model.Versions) == 0 {
+		d.Snapshot = model.Version
 		return
 	}
 	others := slicesx.Filter(slicesx.SortUnique(slices.Collect(maps.Values(model.Versions))), func(name string) bool { return name != model.Version })
@@ -268,7 +270,8 @@ func (v *visit) saveAndRunEval() error {
 	if err != nil {
 		return v.finishEvalForm("new", "The eval was not saved.", err)
 	}
-	_, err = send(v, ops.Send(ops.RunEvaluation, api.RunEvaluation{Reason: form.Get("reason")}, eval.ID))
+	run := api.RunEvaluation{Reason: form.Get("reason"), FixVersion: strings.TrimSpace(form.Get("fix_snapshot"))}
+	_, err = send(v, ops.Send(ops.RunEvaluation, run, eval.ID))
 	return v.finishEvalForm("new", "The eval was saved, but its run did not start.", err)
 }
 
@@ -323,6 +326,14 @@ func (v *visit) finishEvalForm(form, failure string, err error) error {
 		return err
 	}
 	return v.goTo(summary + "/evals")
+}
+
+// LinkPin returns the address of the pin that an eval suggests, or "".
+func (*evalsData) LinkPin(action *api.Action) string {
+	if !action.Is(words.Pin) {
+		return ""
+	}
+	return linkToPin(action)
 }
 
 // FindSuggestedFix returns the version that an eval's suggested action tests, or "".

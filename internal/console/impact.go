@@ -78,6 +78,8 @@ func (p impactView) SessionIDs() (ids []string) {
 // EndsRequests reports whether the correction would end a running request.
 func (p impactView) EndsRequests() bool { return whole(p.LiveStreams) > 0 }
 
+func isPinUnderStop(w api.Warning) bool { return w.Code == "still_refused" && w.Field == "params.pin" }
+
 // Cautions returns everything that the reader must know before confirming.
 func (p impactView) Cautions() (all []string) {
 	switch c := p.Coverage; {
@@ -86,6 +88,7 @@ func (p impactView) Cautions() (all []string) {
 	case p.OtherTraffic != "": // Gateways count only the running requests of an agent.
 	case p.Requests == nil:
 		all = append(all, "The impact is unknown, because gateways have no recorded requests.")
+	case slices.ContainsFunc(p.Warnings, isPinUnderStop): // The stop refuses these requests, as that warning says.
 	case c.Recorded > 0 && 2*p.countRefused() > c.Recorded:
 		all = append(all, "This correction refuses more than half of all traffic.")
 	case p.Rules != nil && p.Rules.Checked > 0: // No match is no sign of a mistake, because dangerous calls are rare.

@@ -134,15 +134,20 @@ func (d *incidentData) CorrectionRows() []api.Correction {
 // CountActiveRows counts the corrections that have not ended. A stop and its copies count once.
 func (d *incidentPage) CountActiveRows() int { return len(stoprows.MergeInIncident(d.Unended())) }
 
-// NeedsRestoration reports whether a correction is left, other than the stops that a restoration has kept.
-func (d *incidentPage) NeedsRestoration() bool {
+// NeedsOwner reports whether a correction is left, other than the stops that a restoration has kept.
+func (d *incidentPage) NeedsOwner() bool {
 	return slices.ContainsFunc(d.Unended(), func(c api.IncidentCorrection) bool { return c.KeptBy == "" })
+}
+
+// NeedsRestoration is NeedsOwner without the pin of a fix, which is meant to stay.
+func (d *incidentPage) NeedsRestoration() bool {
+	return slices.ContainsFunc(d.Unended(), func(c api.IncidentCorrection) bool { return c.KeptBy == "" && !c.ServesFix })
 }
 
 // CanRestore reports whether a restoration can begin.
 func (d *incidentData) CanRestore() bool {
 	return d.Kind != incident.Exercise && d.Status.Contained() && d.restoration == nil &&
-		slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Enforced() && c.KeptBy == "" })
+		slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Enforced() && c.KeptBy == "" && !c.ServesFix })
 }
 
 // countPassedEvals returns how many of the incident's evals would pass a gate now.

@@ -164,8 +164,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.CreateEval, words.RunEval:
 		return newLinkStep(stepTest, stepTest, base+"/evals")
 	case words.Pin:
-		form := url.Values{"do": {"rollback"}, "model": {a.Get("model")}, "pin": {a.Get("version")}, "incident": {i.ID}, "reason": {a.Get("reason")}}
-		return newLinkStep("Serve the fix", "Review the pin", addQuery(emptyCorrectionForm, form))
+		return newLinkStep("Serve the fix", "Review the pin", linkToPin(a))
 	case words.ChangeLevel:
 		return newLinkStep(stepTest, "Lower "+a.ID+" to L3", kinds.Correction.Link(a.ID)+"/level?level=L3")
 	case words.ShowEval:

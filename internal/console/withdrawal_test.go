@@ -42,7 +42,7 @@ func TestWithdrawal_LeadsToTheNotice(t *testing.T) {
 	in.Step = &api.Step{Says: "the stop affects acme", Action: words.SendNotice.New().Flag("to", "ADDRESS").Flag("org", "acme").Flag("incident", "i-7")}
 	a := answerWithIncident(in)
 	page := a.page(t, "/incidents/i-7")
-	if strings.Count(page, "Tell acme") != 1 || !strings.Contains(page, "Tell globex") || strings.Contains(page, "terminal") {
+	if strings.Count(page, "Tell acme") != 1 || !strings.Contains(page, "Tell globex") || strings.Contains(page, "andon notices send") {
 		t.Errorf("the page should have one step for each customer: %s", page)
 	}
 	says(t, a.markup(t, "/incidents/i-7"), `class="button primary" href="/notices/new?incident=i-7&amp;org=acme"`)

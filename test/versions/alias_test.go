@@ -91,7 +91,7 @@ func TestAlias_FaultyVersionOpensACaseAfterTheLastStage(t *testing.T) {
 		f.RestartControl()
 		time.Sleep(10 * time.Second)
 		f.run("status")
-		f.expectRoutes(api.ExposedByProvider)
+		f.expectRoutes() // The kept stop withholds the responses.
 		cases := f.listItems("triage")
 		i := slices.IndexFunc(cases, isFaulty)
 		if i < 0 || !cases[i].Step.Action.Is(words.Stop) {

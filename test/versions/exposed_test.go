@@ -56,12 +56,11 @@ func TestExposed_ToExemptCallersIsAChore(t *testing.T) {
 
 func TestExposed_RespectsMarkings(t *testing.T) {
 	runAfterEval(t, func(t *testing.T, f *fixture) {
-		f.restore("c-1")
-		f.sendTraffic(soakAndMore)
+		f.run("lift", "c-1", "--reason", "fixed", "--yes")
 		outsider := read(f, ops.Send(ops.CreateOperator, api.NewOperator{Name: "responder-1", Roles: []string{"responder"}}))
 		f.run("incidents", "mark", "i-1", "RED", "--operator", "op-1")
 		f.moveAlias("big-1")
-		f.expectRoutes(api.ExposedByProvider)
+		f.expectRoutes(api.ExposedByName, api.ExposedByProvider)
 		status, _ := f.RunCommandAs(outsider.Token, "status", "-o", "json")
 		if !strings.Contains(status, "gateway-1") || strings.Contains(status, "ev-1") || strings.Contains(status, "faulty") {
 			t.Errorf("an outsider reads: %s", status)

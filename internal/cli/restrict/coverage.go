@@ -51,7 +51,8 @@ func withholdsResponses(p *api.Preview) bool {
 // finds the version in the response.
 func selectCoverage(p *api.Preview) *api.Coverage {
 	coverage := p.Coverage
-	if withholdsResponses(p) {
+	isUnseen := func(w api.Warning) bool { return w.Code == "unknown_version" && w.Field == "scope.versions" }
+	if withholdsResponses(p) || slices.ContainsFunc(p.Warnings, isUnseen) {
 		coverage.Dimensions = slicesx.Filter(coverage.Dimensions, func(d api.DimensionView) bool { return d.Dimension != "versions" })
 	}
 	return &coverage

@@ -56,12 +56,16 @@ func (c *command) suggestIncident(ctx context.Context, cl *term.Client, stop *ap
 	}
 	create := withdrawal.SuggestNewIncident(stop)
 	in := withdrawal.FindIncident(stop, open.Incidents)
-	if in == nil {
-		c.PrintStep(&api.Step{Says: "create an incident, so that you can tell the affected customers and test a fix", Action: create}, "")
+	step := api.Step{Says: "create an incident, so that you can tell the affected customers and test a fix", Action: create}
+	if in != nil {
+		c.PrintHint("If this stop is not for incident %s (%q), create a new one: %s", in.ID, c.Cut(in.Title, 60), create)
+		step = api.Step{Says: "add the stop to incident " + in.ID, Action: words.AddCorrection.On(in.ID).Flag("correction", stop.ID)}
+	}
+	if c.HasStep() { // A step that completes the stop is more urgent.
+		c.PrintHint("%s: %s", term.Prose(words.Capital(step.Says)), step.Action)
 		return
 	}
-	c.PrintHint("If this stop is not for incident %s (%q), create a new one: %s", in.ID, c.Cut(in.Title, 60), create)
-	c.PrintStep(&api.Step{Says: "add the stop to incident " + in.ID, Action: words.AddCorrection.On(in.ID).Flag("correction", stop.ID)}, "")
+	c.PrintStep(&step, "")
 }
 
 // offerIncidentForStop prints how to add the stop of a rejected session to the newest open incident, or to a new one.

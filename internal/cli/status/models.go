@@ -58,6 +58,9 @@ func (c *command) printModels(l *api.ModelList) error {
 	}
 	term.Table(c.Stdout, rows)
 	for _, m := range l.Models {
+		if m.Pinned != "" {
+			c.Printf("Callers of %s get %s, because a pin is active.\n", term.Tidy(m.Name), term.Tidy(m.Pinned))
+		}
 		c.printServed(&m)
 		if m.Outage != nil {
 			c.Printf("%s.\n", m.Outage.Says)

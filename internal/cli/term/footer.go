@@ -33,6 +33,9 @@ func (c *Command) PrintHint(format string, args ...any) {
 	c.printFooterUnlessRunning()
 }
 
+// HasStep reports whether the command already ends with a next step.
+func (c *Command) HasStep() bool { return len(c.footer.steps) > 0 }
+
 func (c *Command) addStep(step nextStep) {
 	isSame := func(other nextStep) bool { return other.command.Plain() == step.command.Plain() }
 	if i := slices.IndexFunc(c.footer.steps, isSame); i >= 0 {

@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"andon/correction"
 	"andon/internal/domain/recovery"
@@ -116,6 +117,17 @@ func (s *State) ListStayingPins(model string, ending []string) (pins []*Record) 
 // PinsEveryCaller reports whether the correction is a pin under which no caller gets the model's current version.
 func (r *Record) PinsEveryCaller() bool {
 	return r.Params.Pin != "" && r.CoversWholeModels() && r.ExpiresAt.IsZero()
+}
+
+// FindPinOfAll returns the newest enforced pin that gives every caller of a model its version, or nil. It leaves out the
+// pins that markings hide from an operator.
+func (s *State) FindPinOfAll(op *Operator, model string, now time.Time) *Record {
+	for _, pin := range slices.Backward(s.ListStayingPins(model, nil)) {
+		if pin.PinsEveryCaller() && pin.Status(now).Enforced() && !s.HiddenFrom(op, pin.ID) {
+			return pin
+		}
+	}
+	return nil
 }
 
 // mayShareValues reports whether a request can match two lists of a scope. An empty list matches everything.

@@ -24,3 +24,9 @@ func (s *Snapshot) WithholdsFromAll(responders []Model) bool {
 		return !slices.ContainsFunc(offers, func(o Offer) bool { return !o.IsFallback && o.Asked.Name == m.Name && o.Asked.Version == m.Version })
 	})
 }
+
+// WithdrawsModels reports whether a correction takes models or versions away from their callers. A failover does not,
+// because nothing is wrong with the model, and neither does the stop of an agent or of certain callers.
+func WithdrawsModels(c *correction.Correction) bool {
+	return ActsOnResponses(c) && len(c.Scope.Models) > 0 && c.SelectsOnlyModels() && c.Mode != correction.Shadow
+}

@@ -1,11 +1,14 @@
 package withdrawal
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
 
@@ -22,7 +25,7 @@ type judge struct {
 	isStopped   bool     // Gateways have confirmed the stop.
 	isRestoring bool     // A restoration of the stop has begun.
 	covered     []string // the models whose names the stop covers
-	pinned      string   // the version to which the operator has pinned hostedModel
+	pins        []api.Correction
 }
 
 // noteStop reads what the stop covers. It may cover only a name that always leads to what is stopped.
@@ -41,6 +44,24 @@ func (j *judge) noteStop(id string) {
 	if !slices.Equal(j.covered, want) {
 		j.t.Errorf("The stop covers %q instead of %q.", j.covered, want)
 	}
+}
+
+func (j *judge) listActive() []api.Correction {
+	active, err := ops.Do(j.t.Context(), j.in.Operator, ops.Call(ops.ListCorrections))
+	j.failOnError(err)
+	return active.Corrections
+}
+
+func (j *judge) notePins() {
+	j.pins = slicesx.Filter(j.listActive(), func(c api.Correction) bool { return c.Params.Pin != "" })
+}
+
+// findPinned returns the version to which the operator has pinned an organization's requests for a name, or "".
+func (j *judge) findPinned(org, name string) string {
+	model, _, _ := strings.Cut(name, "-20")
+	return slicesx.Find(j.pins, func(pin api.Correction) bool {
+		return slices.Contains(pin.Scope.Models, model) && (pin.Except == nil || org != exemptOrg)
+	}).Params.Pin
 }
 
 // isRestricted reports whether the stop applies to an organization.
@@ -70,13 +91,10 @@ func (j *judge) request(org, name string) string {
 	if j.isRestricted(org) && j.isForbidden(served) {
 		j.t.Errorf("%s asked for %s, and got the stopped version %s.", org, name, served)
 	}
-	wouldAnswer := j.provider.chooseVersion(name, prompt)
-	isPinned := j.pinned != "" && (name == hostedModel || strings.HasPrefix(name, hostedModel+"-20"))
-	if isPinned {
-		wouldAnswer = j.pinned
-	}
+	pinned := j.findPinned(org, name)
+	wouldAnswer := cmp.Or(pinned, j.provider.chooseVersion(name, prompt))
 	asksForStopped := j.isInStop(name) || slices.Contains(j.listFaulty(), name) && j.isRestoring
-	mayBeRefused := asksForStopped || j.isInStop(wouldAnswer) || slices.Contains(j.covered, name) && !isPinned
+	mayBeRefused := asksForStopped || j.isInStop(wouldAnswer) || slices.Contains(j.covered, name) && pinned == ""
 	if served != wouldAnswer && !(j.isRestricted(org) && mayBeRefused) {
 		j.t.Errorf("%s asked for %s, and got %q, although %s would have answered.", org, name, served, wouldAnswer)
 	}

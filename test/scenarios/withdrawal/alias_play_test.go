@@ -121,9 +121,7 @@ func (p *aliasPlay) change(s step) string {
 		p.t.Fatal("This command was suggested again.")
 	}
 	p.changes = append(p.changes, command)
-	if s.startsWith("pin", hostedModel) {
-		p.pinned = s.args[2]
-	}
+	p.notePins()
 	if s.startsWith("restore") {
 		p.isRestoring = true
 	}
@@ -194,21 +192,29 @@ func (p *aliasPlay) rollOutUnderTraffic() {
 // followEverySuggestion runs whatever Andon still suggests about its corrections, cases and incidents.
 func (p *aliasPlay) followEverySuggestion() {
 	p.sendUsualTraffic(2*time.Minute, 5*time.Second)
-	views := [][]string{{"status"}, {"incidents", "show", incidentID}, {"corrections", "list"}, {"cases", "list"}, {"models"}}
-	active, err := ops.Do(p.t.Context(), p.in.Operator, ops.Call(ops.ListCorrections))
+	views := [][]string{{"incidents", "show", incidentID}, {"corrections", "list"}, {"models"}}
+	cases, err := ops.Do(p.t.Context(), p.in.Operator, ops.Call(ops.ListCases))
 	p.failOnError(err)
-	for _, c := range active.Corrections {
+	for _, c := range cases.Cases {
+		views = append(views, []string{"cases", "show", c.ID})
+	}
+	for _, c := range p.listActive() {
 		views = append(views, []string{"corrections", "show", c.ID})
 	}
-	for _, args := range views {
-		current := step{onlyOperator, args}
-		for range 4 {
-			next, ok := p.readNextStep(onlyOperator, p.runStep(current))
-			p.requestEveryName()
-			if !ok || slices.Equal(next.args, current.args) || next.startsWith("postmortems", "update") { // Only a person can write one.
-				break
-			}
-			current = next
+	for _, args := range append(views, []string{"status"}) {
+		p.followFrom(step{onlyOperator, args})
+	}
+}
+
+// followFrom runs a command, and a few steps that follow from it.
+func (p *aliasPlay) followFrom(current step) {
+	for range 5 {
+		next, ok := p.readNextStep(onlyOperator, p.runStep(current))
+		p.notePins()
+		p.requestEveryName()
+		if !ok || slices.Equal(next.args, current.args) || next.startsWith("postmortems", "update") { // Only a person can write one.
+			return
 		}
+		current = next
 	}
 }

@@ -107,7 +107,11 @@ func TestSnapshots_TwoFixesNeedNoEditOfTheConfiguration(t *testing.T) {
 		}
 		h.expectCommand(0, "restorations show rs-1", faultySnapshot+" stays stopped", firstFix+" stays stopped")
 		h.expectCommand(0, "incidents status i-1 resolved", "next: andon incidents close i-1 resolved --owner c-2=")
+		if output, _ := h.RunCommand("incidents", "close", "i-1", "resolved"); !strings.Contains(output, "owner") || strings.Contains(output, "lift") {
+			t.Errorf("closing should ask for the pin's owner, and not for its lift:\n%s", output)
+		}
 		h.expectCommand(0, "incidents close i-1 resolved --owner c-2=first")
+		h.expectCommand(0, "models", "Callers of gpt-x get "+secondFix)
 		h.RestartControl()
 		time.Sleep(48 * time.Minute)
 		for _, command := range []string{"status", "incidents show i-1", "evals show ev-1", "corrections show c-2"} {
@@ -132,7 +136,32 @@ func TestSnapshots_APinEndsTheStopOfOneVersion(t *testing.T) {
 	})
 }
 
-// Operators used to be told to make each of these edits. None of them may lose the fix or its result.
+func TestSnapshots_AnUntestedPinLeadsToItsEval(t *testing.T) {
+	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
+		h.expectServed("acme", chat, firstFix, firstFix)
+		time.Sleep(time.Minute)
+		h.stopAndCreateEval("--version "+faultySnapshot, "")
+		h.expectCommand(0, "pin gpt-x "+firstFix+" --incident i-1 --reason hurry", "No eval has tested "+firstFix)
+		h.expectCommand(2, "evals run ev-1 --reason test --fix-version VERSION", "only a placeholder")
+		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+firstFix, "next: andon lift c-2")
+	})
+}
+
+func TestStop_OfAMisspelledSnapshotNamesTheServedOne(t *testing.T) {
+	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
+		const warning = "Callers get " + faultySnapshot + ", which this stop does not cover"
+		for _, version := range []string{"gpt-x-2026-01-1", "gpt-x-2026-01-02"} {
+			if output := h.expectCommand(0, "stop gpt-x --reason test --version "+version, warning); strings.Contains(output, "no known model version") {
+				t.Error("the served version is said to be unknown")
+			}
+		}
+		if strings.Contains(h.expectCommand(0, "stop gpt-x --reason test --version "+faultySnapshot), "does not cover") {
+			t.Error("the stop of the served snapshot is said to miss it")
+		}
+	})
+}
+
+// No edit of the configuration may lose the fix or its result.
 func TestSnapshots_AnEvalSurvivesEditsOfTheConfiguration(t *testing.T) {
 	const listed = "versions: [{version: " + secondFix + "}]"
 	for name, settings := range map[string]string{

@@ -8,9 +8,9 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/domain/execution/withdrawal"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -62,7 +62,7 @@ func (c *Service) listWithdrawals(s *state.State, incidentID string) (stops []*t
 	corrections, _ := members(s, incidentID)
 	for _, id := range corrections {
 		r := s.Correction(id)
-		if restricts(r, false) && !r.EndRecorded() && withdrawal.Is(&r.Correction) && c.fleet.IsApplied(s, r) {
+		if restricts(r, false) && !r.EndRecorded() && effect.WithdrawsModels(&r.Correction) && c.fleet.IsApplied(s, r) {
 			stops = append(stops, restriction(s, r, false))
 		}
 	}
@@ -80,7 +80,7 @@ func isPinOfStoppedModel(s *state.State, id string, others []string) bool {
 	isPass := func(v *evaluation.VersionResult) bool { return v.Version == pin.Params.Pin && !v.HasFailed() }
 	return slices.ContainsFunc(s.ListVersionResults(model), isPass) && slices.ContainsFunc(others, func(other string) bool {
 		stop := s.Correction(other)
-		if stop == nil || !withdrawal.Is(&stop.Correction) || !stop.StopsModel(model) || len(stop.Scope.Versions) > 0 {
+		if stop == nil || !effect.WithdrawsModels(&stop.Correction) || !stop.StopsModel(model) || len(stop.Scope.Versions) > 0 {
 			return false
 		}
 		endedBefore := stop.EndRecorded() && stop.History[len(stop.History)-1].Entry < pin.History[0].Entry

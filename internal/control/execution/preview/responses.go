@@ -146,3 +146,27 @@ func warnOfDetours(names *registry.ModelNames, sightings change.Sightings, stop 
 		"Requests for %s have been answered by %s. This stop withholds such responses, but the provider still bills them, and previews do not count them.",
 		words.AndFew(requested, shownLinked), words.AndFew(responded, shownLinked)))
 }
+
+// warnOfUnseenVersion warns of a stop of a hosted model's version that no response has named, although responses name
+// others. That is often a typing mistake.
+func warnOfUnseenVersion(names *registry.ModelNames, sightings change.Sightings, stop *correction.Correction) []api.Warning {
+	judge := newStopJudge(names, *stop)
+	if judge == nil || len(stop.Scope.Versions) == 0 || len(judge.listDetours(sightings)) > 0 {
+		return nil
+	}
+	var served []string
+	for _, seen := range slices.Backward(sightings) {
+		if slices.Contains(stop.Scope.Versions, seen.Name) {
+			return nil
+		}
+		_, isSnapshot := names.FindSnapshot(seen.Model, seen.Name)
+		if isSnapshot && seen.Version == "" && slices.Contains(stop.Scope.Models, seen.Model) {
+			served = slicesx.AppendUnique(served, api.Short(seen.Name))
+		}
+	}
+	if len(served) == 0 {
+		return nil
+	}
+	return []api.Warning{warn("unknown_version", "scope.versions", "No response has named %s. Callers get %s, which this stop does not cover.",
+		words.AndFew(slicesx.Map(stop.Scope.Versions, api.Short), shownLinked), words.AndFew(served, shownLinked))}
+}

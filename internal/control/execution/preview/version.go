@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
@@ -59,6 +60,8 @@ func (c *Service) adviseOnUnknownVersion(s *state.State, model, version string) 
 		return "No response or eval has shown that the provider has this snapshot. Check the name, or test it with an eval first. " + configure
 	case names.IsDatedSnapshot(model, version):
 		return configure
+	case len(names.Models[model].Versions) == 0:
+		return cmp.Or(c.registry.SuggestRollback(s, model), "Check the name. "+configure)
 	}
 	return cmp.Or(c.registry.SuggestRollback(s, model), registry.DescribeVersions(c.registry.Live(), model))
 }
@@ -115,7 +118,20 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 	return out
 }
 
-// warnOfFaultyPin warns of a pin to a faulty version. It gives the eval's result only if no marking hides that.
+// warnOfUntestedPin warns of a pin that gives an untested version to the callers of a stopped version.
+func warnOfUntestedPin(s *state.State, pin *correction.Correction, model string) []api.Warning {
+	stopsVersion := func(r *state.Record) bool {
+		return effect.WithdrawsModels(&r.Correction) && r.StopsModel(model) && len(r.Scope.Versions) > 0 && s.RestrictedIncidents(r.ID) == nil
+	}
+	isTested := func(v *evaluation.VersionResult) bool { return v.HasName(pin.Params.Pin) }
+	if pin.RollsBack != "" || !slices.ContainsFunc(s.Unended, stopsVersion) || slices.ContainsFunc(s.ListVersionResults(model), isTested) {
+		return nil
+	}
+	detail := "No eval has tested " + pin.Params.Pin + ", so it may have the same problem as the stopped version of " + model + "."
+	return []api.Warning{{Code: "untested_model", Field: "params.pin", Detail: detail}}
+}
+
+// warnOfFaultyPin warns of a pin to a faulty or untested version. It gives the eval's result only if no marking hides that.
 func warnOfFaultyPin(s *state.State, cor *correction.Correction) (warnings []api.Warning) {
 	if cor.Params.Pin == "" {
 		return nil
@@ -123,6 +139,7 @@ func warnOfFaultyPin(s *state.State, cor *correction.Correction) (warnings []api
 	for _, model := range cor.Scope.Models {
 		exposure := fleet.Exposure{Fault: s.FindFault(model, cor.Params.Pin, nil)}
 		if exposure.Fault == nil {
+			warnings = append(warnings, warnOfUntestedPin(s, cor, model)...)
 			continue
 		}
 		reason := "is not cleared for use"

@@ -52,6 +52,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		out = append(out, noticeWarnings(names.Catalog, s, &needing, c.Cfg.Now())...)
 		out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(s), cor)...)
 		out = append(out, warnOfDetours(names, c.fleet.Sightings(), cor)...)
+		out = append(out, warnOfUnseenVersion(names, c.fleet.Sightings(), cor)...)
 		out = append(out, linkWarnings(s, cor)...)
 		out = append(out, callerWarnings(s, cor)...)
 		out = append(out, otherOrgsWarnings(s, &cor.Scope)...)

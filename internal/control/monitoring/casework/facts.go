@@ -14,8 +14,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/verdict"
-	"andon/internal/domain/execution/withdrawal"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/paged"
@@ -220,7 +220,7 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 		}
 		hasSameMode := (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise)
 		status := r.Status(now)
-		isGuess := isBlank && status.Active() && withdrawal.Is(&r.Correction)
+		isGuess := isBlank && status.Active() && effect.WithdrawsModels(&r.Correction)
 		if r.With != "" || !hasSameMode || !isGuess && !fitsSubject(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}

@@ -12,13 +12,13 @@ import (
 )
 
 // suggestFaultyVersionStop returns the step of a case about a provider that responds with a faulty version. It returns
-// nil for other cases, and once callers no longer get that version.
+// nil for other cases, and once no request gets that version any more.
 func (c *Service) suggestFaultyVersionStop(s *state.State, op *state.Operator, k *incident.Case) *api.Step {
 	signal := findNewestSignal(s, op, k, func(x *incident.Signal) bool { return x.By == core.System && x.Type == signaltype.ModelFaultyVersion })
 	if signal == nil {
 		return nil
 	}
-	for _, v := range c.fleet.ListExposed(s, op, nil) {
+	for _, v := range c.fleet.ListStillRequested(s, op) {
 		if v.Route == api.ExposedByProvider && v.Action != nil && slices.Contains(signal.Subject.Models, v.Model) {
 			says := "stop the requests that get the faulty version"
 			if v.Action.Is(words.ReopenIncident) {

@@ -48,7 +48,12 @@ func DescribePendingEval(s *state.State, eval *evaluation.Case, target state.Eva
 	pending.IsExercise = s.InExercise(eval.Incident)
 	candidate := eval.Candidate(target.Version)
 	last := eval.FindResult(candidate)
+	pin := s.FindPinOfAll(nil, eval.Model, now)
 	switch {
+	case pin != nil && pin.Params.Observed && s.FindFault(eval.Model, pin.Params.Pin, nil) != nil:
+		pending.Pin = pin.ID
+		pending.FixVersion = pin.Params.Pin
+		pending.Failed = true
 	case target.Pin != "":
 		pending.FixVersion = target.Version
 		pending.Failed = eval.HasFailed(target.Version) || s.FindFault(eval.Model, target.Version, nil) != nil
@@ -134,7 +139,10 @@ func (c *Service) NameNextFix(s *state.State, step *words.Step) {
 	if fix != "" && (suggested == incident.AnyVersion || lacksFix && suggested == "") {
 		step.Action = incident.SuggestEvalRun(step.Action.ID, fix, step.Action.Has("lower-stop"))
 	}
-	needed := []string{eval.IncidentVersion}
+	var needed []string
+	if eval.Baseline.Failed == 0 { // Otherwise, its result is reused.
+		needed = append(needed, eval.IncidentVersion)
+	}
 	if !step.Action.Has("fix-version") { // A version that a step names is configured, pinned or still to be chosen.
 		needed = append(needed, eval.Candidate(s.FindCurrentVersion(eval)))
 	}

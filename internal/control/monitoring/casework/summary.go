@@ -151,6 +151,10 @@ func (c *Service) suggestInvestigation(s *state.State, op *state.Operator, k *in
 				const says = "the new version has been rolled back, so close the case if nothing is left to do"
 				return addressStep(s, op, api.Step{Says: says, Action: words.CloseCase.On(k.ID).Operand("result", "true_positive")})
 			}
+			if pin := s.FindPinOfAll(op, newest.Subject.Models[0], c.EarliestNow()); pin != nil && pin.Params.Pin != t.Version.To {
+				says := "pin " + pin.ID + " keeps callers from the new version, so close the case if nothing is left to do"
+				return addressStep(s, op, api.Step{Says: says, Action: words.CloseCase.On(k.ID).Operand("result", "true_positive")})
+			}
 			return &api.Step{Says: "see who got the new version, and roll it back if it is bad", Action: words.ShowChange.On(t.ID)}
 		}
 	}

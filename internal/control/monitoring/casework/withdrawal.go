@@ -5,8 +5,8 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
-	"andon/internal/domain/execution/withdrawal"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -21,7 +21,7 @@ func ListModels(s *state.State, in *incident.Incident) (models []string) {
 		return in.Subject.Models
 	}
 	for _, linked := range in.Corrections {
-		if r := s.Correction(linked.ID); r != nil && withdrawal.Is(&r.Correction) {
+		if r := s.Correction(linked.ID); r != nil && effect.WithdrawsModels(&r.Correction) {
 			models = slicesx.AppendUnique(models, r.Scope.Models...)
 		}
 	}
@@ -32,7 +32,7 @@ func ListModels(s *state.State, in *incident.Incident) (models []string) {
 func (d duties) withdrawsModel() bool {
 	return slices.ContainsFunc(d.v.Corrections, func(linked api.IncidentCorrection) bool {
 		r := d.s.Correction(linked.ID)
-		return r != nil && linked.Status.Active() && r.KeptBy == "" && withdrawal.Is(&r.Correction)
+		return r != nil && linked.Status.Active() && r.KeptBy == "" && effect.WithdrawsModels(&r.Correction)
 	})
 }
 

@@ -52,11 +52,10 @@ func isInStage(s *state.State, e *fleet.Exposure) bool {
 	return false
 }
 
-// isKnownAndWithheld reports whether a stop withholds the response, and the provider already responded so during the
-// incident. An alias that moves to a stopped version afterwards is news, because its callers lose the model again.
+// isKnownAndWithheld reports whether a stop withholds the response, and the provider already responded so before the
+// eval was created. An alias that moves to a stopped version afterwards is news, because its callers lose the model.
 func isKnownAndWithheld(s *state.State, e *fleet.Exposure) bool {
-	resolved, isResolved := s.Book().Root(e.Fault.Incident).Time("resolved_at")
-	return e.IsWithheld && (!isResolved || !e.Sighting.MovedAt.After(resolved.Value))
+	return e.IsWithheld && !e.Sighting.MovedAt.After(s.Evaluations.Get(e.Fault.Eval).At)
 }
 
 // describeFaultyResponse returns the signal for a faulty response. It has the marking of the eval that the version failed.
@@ -71,7 +70,7 @@ func describeFaultyResponse(s *state.State, e *fleet.Exposure) incident.SignalSp
 	seen := e.Sighting
 	advice := "Stop the version that gateways ask for, or pin the model to a version that the provider does not change."
 	if e.IsWithheld {
-		advice = "A stop withholds these responses, so their callers are refused or get a fallback. Pin the model to a version that is not stopped."
+		advice = "A stop withholds these responses, so their callers are refused or get a fallback. Pin the model to a version that is not stopped, or stop the version that gateways ask for."
 	}
 	if e.IsMislabeled() {
 		advice = "The provider has served what it was asked for. Stop the faulty version, correct upstream_model, and reload the configuration."

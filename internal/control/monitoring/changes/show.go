@@ -111,6 +111,12 @@ func (c *Service) getChange(cl *core.Call) (api.ChangeDetail, error) {
 	v.Keys = slices.DeleteFunc(t.ListKeys(), func(key string) bool { return key == "" })
 	c.View(func(s *state.State) {
 		v.RecentChange = c.viewTrace(&t, c.mapRollbacks(s, cl.Op))
+		if v.To == "" || len(t.Models) != 1 || v.CannotRollBack != "" {
+			return
+		}
+		if pin := s.FindPinOfAll(cl.Op, t.Models[0], c.EarliestNow()); pin != nil && s.ServesFix(pin) {
+			v.CannotRollBack = "Pin " + pin.ID + " already gives callers the tested version " + pin.Params.Pin + ", and a rollback would replace it."
+		}
 	})
 	if !t.IsTraceable() {
 		return v, nil

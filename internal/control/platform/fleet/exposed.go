@@ -81,11 +81,7 @@ func (c *Service) listExposures(s *state.State, ending []string) []Exposure {
 	if len(candidates) == 0 {
 		return nil
 	}
-	for _, e := range c.listFaultyResponses(s, ending, time.Time{}) {
-		if c.FindServed(e.Sighting.Model, e.Sighting.Version).Name == e.Sighting.Name {
-			candidates = append(candidates, e)
-		}
-	}
+	candidates = append(candidates, c.listLatestFaultyResponses(s, ending)...)
 	var exposures, exempt []Exposure
 	for _, e := range c.selectReachable(s, candidates, ending) {
 		switch {
@@ -98,6 +94,13 @@ func (c *Service) listExposures(s *state.State, ending []string) []Exposure {
 		}
 	}
 	return append(exposures, exempt...)
+}
+
+// listLatestFaultyResponses returns the results of listFaultyResponses that no other response has followed.
+func (c *Service) listLatestFaultyResponses(s *state.State, ending []string) []Exposure {
+	return slicesx.Filter(c.listFaultyResponses(s, ending, time.Time{}), func(e Exposure) bool {
+		return c.FindServed(e.Sighting.Model, e.Sighting.Version).Name == e.Sighting.Name
+	})
 }
 
 // ListFaultyResponses returns the faulty versions with which providers have responded since a time, although gateways

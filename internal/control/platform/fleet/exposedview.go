@@ -18,6 +18,12 @@ func (c *Service) ListExposed(s *state.State, op *state.Operator, ending []strin
 	return viewExposures(s, op, c.listExposures(s, ending))
 }
 
+// ListStillRequested is like ListExposed for the faulty versions with which providers now respond. It includes those that
+// a stop withholds, because their requests are still sent.
+func (c *Service) ListStillRequested(s *state.State, op *state.Operator) []api.ExposedVersion {
+	return viewExposures(s, op, c.selectReachable(s, c.listLatestFaultyResponses(s, nil), nil))
+}
+
 // ListExposedIn is ListExposed for the versions that have failed an eval of one incident.
 func (c *Service) ListExposedIn(s *state.State, op *state.Operator, incidentID string) []api.ExposedVersion {
 	root := s.Book().Root(incidentID)

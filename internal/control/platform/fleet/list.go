@@ -101,6 +101,9 @@ func (c *Service) listModels(cl *core.Call) (api.ModelList, error) {
 			}
 			m.Served = c.viewServed(&m, served[name], yesterday)
 			m.Version = c.FindDefaultVersion(name, m.Version, now)
+			if pin := s.FindPinOfAll(cl.Op, name, now); pin != nil {
+				m.Pinned = pin.Params.Pin
+			}
 			list.Models = append(list.Models, m)
 		}
 	})

@@ -77,6 +77,7 @@ var unreported = map[string]string{
 	"registry.ListLosses":          "It asks nobody, and only returns gaps.",
 	"registry.ListStoredLosses":    "It asks nobody, and only returns gaps.",
 	"requeststore.askForBatch":     "A gateway that does not answer keeps its position, and is asked again.",
+	"responses.askForRecords":      "Only a record can fail a stop, and a gateway that may still answer is asked again.",
 	"registry.Ping":                "It only asks who responds.",
 	"appeals.mayGatewayReturn":     "TestAppeal_WaitsForTheGatewayOfItsRequest tests it.",
 	"probes.Route":                 "It relays a probe through one gateway, and a gap is that probe's error.",

@@ -100,6 +100,9 @@ func (c *Service) runEvaluation(cl *core.Call, x api.RunEvaluation) (api.Evaluat
 
 // want returns the command that queues a run, with the authority that it needs. The caller holds the core's lock.
 func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f *casefile.File, x api.RunEvaluation) (core.Wanted, error) {
+	if x.FixVersion == incident.AnyVersion {
+		return core.Wanted{}, api.BadField("fix_version", incident.AnyVersion+" is only a placeholder. Replace it with the version or dated snapshot to test.")
+	}
 	x.FixVersion = c.chooseFix(s, k, x.FixVersion)
 	if x.FixVersion != "" && x.FixVersion == k.IncidentVersion && len(k.Keep) == 0 {
 		return core.Wanted{}, refused("Eval "+k.ID+" sent nothing, because "+x.FixVersion+" is the version that caused the incident.",

@@ -103,7 +103,7 @@ func TestRun_LaterFixesNeedNoApproval(t *testing.T) {
 		w.runAs(lead, 1, "evals run ev-1 --fix-version big-9", "no connected gateway serves big-9 as a version of big")
 		w.runAs(lead, 1, "evals run ev-1 --fix-version big-1", "is the version that caused the incident")
 		w.runAs(lead, 0, "pin big big-2 --org acme --preview", "The pinned version big-2 failed")
-		w.runAs(lead, 0, "evals run ev-1 --fix-version big-4", "sent 59 requests", "Deploy big-4")
+		w.runAs(lead, 0, "evals run ev-1 --fix-version big-4", "sent 59 requests", "next: andon pin big big-4")
 		w.expectAccess("big", false)
 
 		before := w.requests.Load()

@@ -1,5 +1,5 @@
-// Package withdrawal recognizes the stops that take a model out of service, and says how such a stop gets an incident.
-// Notices to customers, evals and a tested restoration all need that incident.
+// Package withdrawal says how a stop that takes a model out of service gets an incident. Notices to customers, evals and
+// a tested restoration all need that incident.
 package withdrawal
 
 import (
@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -19,15 +19,9 @@ const (
 	maxGuessAge      = 24 * time.Hour // of an incident that names nothing, and that a stop may still be meant for
 )
 
-// Is reports whether a correction takes models or versions away from their callers. A failover does not, because
-// nothing is wrong with the model, and neither does the stop of an agent or of certain callers.
-func Is(c *correction.Correction) bool {
-	return c.Level() >= 2 && len(c.Scope.Models) > 0 && c.SelectsOnlyModels() && c.Mode != correction.Shadow && !c.IsFailover()
-}
-
 // NeedsIncident reports whether a correction is an active withdrawal that belongs to no incident.
 func NeedsIncident(c *api.Correction) bool {
-	return Is(&c.Correction) && c.Incident == "" && c.CurrentStatus.Active() && len(c.Returned) == 0
+	return effect.WithdrawsModels(&c.Correction) && c.Incident == "" && c.CurrentStatus.Phase == api.PhaseEnforced
 }
 
 // FindIncident returns the open incident that a withdrawal is probably for, or nil. open has the newest first.

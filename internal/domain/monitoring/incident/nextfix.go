@@ -94,7 +94,12 @@ func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
 	if len(about.Conditions()) == 0 {
 		action = action.Switch("all")
 	}
-	return newStep("correction.preview", "choose the narrowest correction that contains the incident", action.Flag("incident", in.ID))
+	n := newStep("correction.preview", "choose the narrowest correction that contains the incident", action.Flag("incident", in.ID))
+	if f.Threat == "" && len(about.Models) == 1 && len(about.Conditions()) == 1 {
+		stop := words.Stop.New().Bare("model", about.Models[0]).Flag("incident", in.ID).Flag("reason", "TEXT")
+		n.TerminalSays = n.Says + ". If the model itself is dangerous, stop it instead (" + stop.Command() + ")"
+	}
+	return n
 }
 
 // findCallers returns the step for an incident of which neither the callers, nor the model, nor the threat are known.

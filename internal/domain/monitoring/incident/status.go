@@ -296,7 +296,11 @@ func (b *Book) Open(in *Incident, owners map[string]string, f Facts) []string {
 		}
 	}
 	for _, c := range f.Corrections {
-		if c.Stands && owners[c.ID] == "" && c.Owner == "" && in.Kind != Exercise {
+		switch {
+		case !c.Stands || owners[c.ID] != "" || c.Owner != "" || in.Kind == Exercise:
+		case c.Kept:
+			out = append(out, "name an owner for "+c.ID+", which should stay active")
+		default:
 			out = append(out, "lift "+c.ID+", or name an owner for it")
 		}
 	}

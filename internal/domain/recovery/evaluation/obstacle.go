@@ -1,20 +1,17 @@
 package evaluation
 
-import (
-	"strings"
+import "andon/api"
 
-	"andon/api"
-)
-
-// Reasons why a version could not be tested. Stored results begin with them, so they must not change.
+// The values of api.EvaluationCount.Obstacle.
 const (
-	NotServed = "the provider has no version by that name"
-	NoContent = "the responses contain no text or tool calls"
+	NotServed = "not_served"
+	NoContent = "no_content"
+	NoFix     = "no_fix"
 )
 
 // IsFixMissing reports whether a run was inconclusive, because the provider does not have the version of the fix.
 func IsFixMissing(r *api.EvaluationResult) bool {
-	return r.State == Unknown && strings.HasPrefix(r.Fix.Why, NotServed)
+	return r.State == Unknown && r.Fix.Obstacle == NotServed
 }
 
 // DescribeFileChange returns what must change in an eval's file after an inconclusive run, or "" if the same file
@@ -23,9 +20,9 @@ func DescribeFileChange(r *api.EvaluationResult) string {
 	switch {
 	case r.State != Unknown:
 		return ""
-	case strings.HasPrefix(r.Old.Why, NotServed):
+	case r.Old.Obstacle == NotServed:
 		return "name an incident_version that the provider still serves"
-	case strings.HasPrefix(r.Old.Why, NoContent), r.Fix.Why != "" && r.Fix.CutOff > MaxErrors:
+	case r.Old.Obstacle == NoContent, r.Fix.Why != "" && r.Fix.CutOff > MaxErrors:
 		return "raise max_tokens"
 	case r.Old.Why == "" && r.Old.Runs > 0 && r.Old.Failed == 0:
 		return "change the requests, the judge or the incident_version so that it shows the problem"
@@ -35,5 +32,5 @@ func DescribeFileChange(r *api.EvaluationResult) string {
 
 // HasBlankFix reports whether a run was inconclusive, because the fix gave responses without content.
 func HasBlankFix(r *api.EvaluationResult) bool {
-	return r.State == Unknown && strings.HasPrefix(r.Fix.Why, NoContent)
+	return r.State == Unknown && r.Fix.Obstacle == NoContent
 }

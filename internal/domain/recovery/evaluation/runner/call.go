@@ -52,6 +52,8 @@ type outcome struct {
 // restricted is the error for a call that Andon has refused or changed, or that reached another version. Another call would fare the same.
 type restricted struct{ error }
 
+func (r restricted) Unwrap() error { return r.error }
+
 func (v *version) run(ctx context.Context) (o outcome) {
 	var doubt error // The run goes on despite it, because a later response may still fail.
 	for i, r := range v.Calls {
@@ -173,8 +175,9 @@ func (v *version) judge(ctx context.Context, request int, a answer) (failed bool
 	said := sample.ReadAnswer(path, a.body)
 	switch {
 	case a.status == http.StatusNotFound && v.as.Observed:
-		return false, restricted{fmt.Errorf("%s; check the name, or if the provider uses another ID such as an Azure deployment, add this to model %s in the gateways' configuration: "+
-			"versions: [{version: %s, upstream_model: ID}]", evaluation.NotServed, v.as.Model, v.as.Version)}
+		text := fmt.Sprintf("the provider has no version by that name; check the name, or if the provider uses another ID such as an Azure deployment, "+
+			"add this to model %s in the gateways' configuration: versions: [{version: %s, upstream_model: ID}]", v.as.Model, v.as.Version)
+		return false, restricted{obstacle{evaluation.NotServed, text}}
 	case a.status != http.StatusOK && !said.Refused:
 		return false, explainStatus(v.Calls[request], a)
 	case said.Text == "" && said.Tools == nil && !said.Refused:

@@ -121,7 +121,7 @@ func (t *trial) decide(ctx context.Context) (state, why string) {
 		t.count(ctx, &k.Fix, g)
 	}
 	switch {
-	case t.isAliasOf(k.Fix.FailedAs), k.Fix.Why == errNoFix.Error():
+	case t.isAliasOf(k.Fix.FailedAs), k.Fix.Obstacle == evaluation.NoFix:
 		k.Fix = t.Job.Fix // Those responses were not of a fix.
 		k.Fix.FailedAs = k.Old.Version
 		return evaluation.Failed, errNoFix.Error()
@@ -175,7 +175,10 @@ func (t *trial) count(ctx context.Context, n *api.EvaluationCount, g goal) {
 		return
 	}
 	if err != nil {
-		n.Why = cmp.Or(context.Cause(ctx), err).Error()
+		cause := cmp.Or(context.Cause(ctx), err)
+		known, _ := errors.AsType[obstacle](cause)
+		n.Why = cause.Error()
+		n.Obstacle = known.kind
 	}
 }
 

@@ -14,11 +14,19 @@ const keptNames = 8
 // errCutOff is the error for a response that the judge has seen only a part of.
 var errCutOff = errors.New("its responses end at the output token limit, so the judge cannot see them whole; raise max_tokens in the eval file, and create the eval again")
 
+// obstacle is an error on which an eval's next step depends.
+type obstacle struct {
+	kind string // a value of api.EvaluationCount.Obstacle
+	text string
+}
+
+func (o obstacle) Error() string { return o.text }
+
 // errNoFix is the error for a run in which the fix is the old version.
-var errNoFix = errors.New("there is no fix to test, because callers still get the version that caused the incident")
+var errNoFix = obstacle{evaluation.NoFix, "there is no fix to test, because callers still get the version that caused the incident"}
 
 // errNoContent is the error for a response in which the judge could find nothing.
-var errNoContent = errors.New(evaluation.NoContent + "; a reasoning model may need a larger max_tokens in the eval file")
+var errNoContent = obstacle{evaluation.NoContent, "the responses contain no text or tool calls; a reasoning model may need a larger max_tokens in the eval file"}
 
 // explainOtherVersion says what to do about responses that name another version than the fix.
 func explainOtherVersion(version string) string {
