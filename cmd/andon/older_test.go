@@ -58,6 +58,7 @@ func olderScripts(dir string, variables ...string) testscript.Params {
 	p.Cmds["reviewer"] = cmdReviewer
 	p.Cmds["check-tool"] = cmdCheckTool
 	p.Cmds["aliasing"] = cmdAliasing
+	p.Cmds["call-often"] = cmdCallOften
 	p.Cmds["follow-doubt"] = cmdFollowDoubt
 	return p
 }

@@ -24,6 +24,13 @@ func cmdAliasing(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[0], server.URL)
 }
 
+// call-often MODEL: sends enough requests for a stop to cover the model's name.
+func cmdCallOften(ts *testscript.TestScript, _ bool, args []string) {
+	for range 25 {
+		cmdCall(ts, false, []string{"200", args[0]})
+	}
+}
+
 // follow-doubt ID: runs the stop that the first doubt about a correction suggests.
 func cmdFollowDoubt(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(ts.Exec("andon", "corrections", "show", args[0], "-o", "json"))

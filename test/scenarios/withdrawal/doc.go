@@ -18,6 +18,6 @@
 //
 //  1. After the stop, no restricted customer gets content of a stopped version, in a stream or otherwise.
 //  2. No request is refused that a version outside the stop would have answered, except under a covered name.
-//  3. No suggested command fails or is suggested again, and at most 12 commands change something.
+//  3. No suggested command fails or is suggested again, and one of them tells a customer.
 //  4. Customers get the good fix after the incident is closed, and still after every suggestion has been followed.
 package withdrawal

@@ -273,6 +273,19 @@ func TestSnapshots_AnAnswerOfAnotherSnapshotIsNoPass(t *testing.T) {
 	})
 }
 
+func TestEval_WhiteSpaceIsNoPass(t *testing.T) {
+	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
+		h.stopAndCreateEval("", "")
+		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+firstFix) // Later runs reuse the old version's result.
+		blank := chat
+		blank.response = []string{strings.Replace(chat.response[0], "TEXT", ` \n\t`, 1)}
+		h.mu.Lock()
+		h.form = blank
+		h.mu.Unlock()
+		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+secondFix, "was inconclusive", "responses of "+secondFix+" are blank")
+	})
+}
+
 func TestSnapshots_AzureNeedsADeployment(t *testing.T) {
 	const host = "acme.openai.azure.com"
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
