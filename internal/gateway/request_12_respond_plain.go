@@ -74,8 +74,9 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.deny(c, why, "")
 	}
+	why, fallback := a.checkModel()
 	a.observe()
-	if why, fallback := a.checkModel(); why != nil {
+	if why != nil {
 		conn.Close()
 		return x.deny(c, why, fallback)
 	}

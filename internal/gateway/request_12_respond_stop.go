@@ -44,11 +44,11 @@ func (a *plainAnswer) checkModel() (why *reason, fallback string) {
 	return why, fallback
 }
 
-// checkModel returns why a stop withholds a stream, if the event is the first that names the stream's model.
+// checkModel returns why a stop withholds a stream. It decides that at the first event that names the stream's model.
 func (r *relay) checkModel(event []byte) *reason {
 	x := r.x
 	if r.unnamedEvents == maxUnnamedEvents || !x.mayNameModel(r.c) {
-		return nil
+		return r.withheld
 	}
 	data, hasData := r.framer.Data(event, x.scratch[:0])
 	if !hasData {
@@ -59,9 +59,8 @@ func (r *relay) checkModel(event []byte) *reason {
 		return nil
 	}
 	r.unnamedEvents = maxUnnamedEvents
-	why, fallback := x.decideResponse(r.c)
-	r.fallback = fallback
-	return why
+	r.withheld, r.fallback = x.decideResponse(r.c)
+	return r.withheld
 }
 
 // noteResponder stores the model that a response or an event names in the call. It reports whether there was a name.
@@ -97,6 +96,7 @@ func (x *exchange) decideResponse(c *call) (why *reason, fallback string) {
 	if len(stops.refused) == 0 {
 		return nil, ""
 	}
+	x.restoration.checked = false // The response is not of what a stage has given back, so no judge may count it.
 	return &reason{ruleset: rl, refused: stops.refused, varies: true}, c.findResponseFallback(stops.refused)
 }
 

@@ -91,8 +91,9 @@ type relay struct {
 
 	pinEvents int // events that were searched for the name of a pinned model
 
-	unnamedEvents int    // events that checkModel has searched; maxUnnamedEvents once it is done
-	fallback      string // the model that may serve instead, if a stop withholds the stream
+	unnamedEvents int     // events that checkModel has searched; maxUnnamedEvents once it is done
+	withheld      *reason // why a stop withholds the stream
+	fallback      string  // the model that may then serve instead
 }
 
 // run reads and passes on events until the stream is over. It returns what forward returns.
@@ -237,6 +238,9 @@ func (r *relay) frame(size int) (ready, end int, why *reason, corrupt error) {
 // it belongs to a sieve.Run, and nil otherwise.
 func (r *relay) observe(event, text, runData []byte) bool {
 	x := r.x
+	if x.restoration.checked {
+		r.checkModel(event) // Even the first event can have content, which a stage must not judge if it is withheld.
+	}
 	if x.signals.readsAnswer() {
 		x.signals.tapEvent(r.c, &r.framer, event)
 	}

@@ -51,8 +51,12 @@ func (c *command) printModels(l *api.ModelList) error {
 	for _, m := range l.Models {
 		others := slices.Sorted(maps.Values(m.Versions))
 		others = slices.DeleteFunc(slices.Compact(others), func(v string) bool { return v == m.Version })
+		version := m.Version
+		if m.Pinned != "" && len(m.Versions) == 0 { // Since the pin, no response has shown what the alias leads to.
+			version = m.Pinned
+		}
 		rows = append(rows, []string{
-			m.Name, term.Dash(m.Version), c.Cut(term.Dash(strings.Join(others, " ")), 60), term.Dash(m.Fallback),
+			m.Name, term.Dash(version), c.Cut(term.Dash(strings.Join(others, " ")), 60), term.Dash(m.Fallback),
 			term.Dash(m.Base), c.Cut(term.Dash(strings.Join(m.Aliases, " ")), 60), term.Dash(m.OnStale),
 		})
 	}

@@ -70,12 +70,6 @@ func (h *hosted) createSnapshotEval(lines string) string {
 	return h.expectCommand(0, "evals create i-1 "+path)
 }
 
-func (h *hosted) pointAliasAt(snapshot string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.aliases["gpt-x"] = snapshot
-}
-
 // addSettings returns hostedConfig with further settings of gpt-x.
 func addSettings(settings string) string {
 	return strings.Replace(hostedConfig, "{name: gpt-x, ", "{name: gpt-x, "+settings+", ", 1)
@@ -122,6 +116,33 @@ func TestSnapshots_TwoFixesNeedNoEditOfTheConfiguration(t *testing.T) {
 		h.expectServed("globex", chat, "gpt-x", secondFix)
 		h.expectServed("globex", chat, faultySnapshot, "")
 		h.expectServed("globex", chat, firstFix, "")
+	})
+}
+
+func TestRestoration_JudgesNoWithheldResponse(t *testing.T) {
+	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
+		h.moveAlias("legacy-chat", faultySnapshot)
+		for range 25 { // The stop covers the name, so its callers are part of the stage.
+			h.expectServed("acme", chat, "legacy-chat", faultySnapshot)
+		}
+		time.Sleep(time.Minute)
+		h.stopAndCreateEval("", "")
+		h.expectCommand(0, "evals run ev-1 --reason test --fix-version "+secondFix)
+		h.expectCommand(0, "pin gpt-x "+secondFix+" --reason passed")
+		h.expectCommand(0, "restore i-1 --preview", "Callers of legacy-chat do not return")
+		h.expectCommand(0, "restore i-1 --stages 100% --soak 1m --reason fixed")
+		for range 30 {
+			time.Sleep(4 * time.Second)
+			h.expectServed("acme", chat, "gpt-x", secondFix)
+			h.expectServed("acme", chat, "legacy-chat", "")
+			h.expectServed("acme", chatStream, "legacy-chat", "")
+		}
+		h.expectCommand(0, "restorations show rs-1", "rs-1 is done")
+
+		const stop = "stop legacy-chat --fallback gpt-x --incident i-1"
+		h.expectCommand(0, "status", stop)
+		h.expectCommand(0, stop+" --reason suggested")
+		h.expectServed("acme", chat, "legacy-chat", secondFix)
 	})
 }
 
@@ -201,7 +222,7 @@ func TestSnapshots_TheAliasIsAFixOnlyAfterItHasMoved(t *testing.T) {
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
 		h.stopAndCreateEval("", "")
 		h.expectCommand(1, "evals run ev-1 --reason test", "there is no fix to test", "next: andon evals run ev-1 --fix-version VERSION")
-		h.pointAliasAt(secondFix)
+		h.moveAlias("gpt-x", secondFix)
 		h.expectCommand(0, "evals run ev-1 --reason test", "next: andon restore i-1")
 	})
 }
@@ -224,7 +245,7 @@ func TestSnapshots_TheOldVersionIsFromTheStartOfTheIncident(t *testing.T) {
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
 		h.expectCommand(0, "incidents create trouble --model gpt-x --severity SEV-3")
 		time.Sleep(time.Minute)
-		h.pointAliasAt(secondFix)
+		h.moveAlias("gpt-x", secondFix)
 		h.expectServed("acme", chat, "gpt-x", secondFix)
 		time.Sleep(time.Minute)
 		h.createSnapshotEval("")
@@ -264,9 +285,7 @@ func TestSnapshots_APinNeedsProof(t *testing.T) {
 func TestSnapshots_AnAnswerOfAnotherSnapshotIsNoPass(t *testing.T) {
 	runWithFaultyAlias(t, hostedConfig, func(h *hosted) {
 		h.stopAndCreateEval("", "")
-		h.mu.Lock()
-		h.aliases[secondFix] = olderSnapshot
-		h.mu.Unlock()
+		h.moveAlias(secondFix, olderSnapshot)
 		h.expectCommand(1, "evals run ev-1 --reason test --fix-version "+secondFix, "the provider responded with version "+olderSnapshot,
 			"next: andon evals run ev-1 --fix-version VERSION")
 		h.expectCommand(2, "pin gpt-x "+secondFix+" --reason test", "No response or eval has shown")
@@ -301,9 +320,7 @@ func TestSnapshots_AzureNeedsADeployment(t *testing.T) {
 		h.expectCommand(1, "evals run ev-1 --reason test", "Azure serves one version per deployment", yaml)
 		h.expectCommand(2, "pin gpt-x "+faultySnapshot+" --reason test", "Azure serves one version per deployment")
 
-		h.mu.Lock()
-		h.aliases["fixed"] = secondFix
-		h.mu.Unlock()
+		h.moveAlias("fixed", secondFix)
 		h.RollOut(onAzure.Replace(addSettings(strings.Replace(yaml, "DEPLOYMENT", "fixed", 1))))
 		time.Sleep(time.Minute)
 		h.expectCommand(0, "evals run ev-1 --reason test", "next: andon pin gpt-x "+secondFix)

@@ -99,11 +99,27 @@ func (c *Service) adviseLocked(s *state.State, stop *state.Record, way route, w 
 		" to requests for " + c.describeRoute(way) + ", because they came from " + api.Short(w.name) + ". The provider still bills them."
 	action, caveat := c.suggestStop(s, stop, way)
 	remedy := "Stop " + c.describeRoute(way) + " too, so that these requests are not sent."
-	if version := c.choosePinLocked(s, way); version != "" {
+	if fixed := c.findFixedModel(s, stop, way); fixed != "" {
+		action, caveat = fleet.AddSameCallers(s, stop, words.Stop.New().Bare("model", way.model).Flag("fallback", fixed))
+		remedy = "Stop " + api.Short(way.model) + " with the fallback " + api.Short(fixed) + ", so that its callers get the tested fix."
+	} else if version := c.choosePinLocked(s, way); version != "" {
 		action, caveat = fleet.AddSameCallers(s, stop, words.Pin.New().Operand("model", way.model).Operand("version", version))
 		remedy = "Pin " + api.Short(way.model) + " to " + api.Short(version) + ", which is not stopped, or stop " + api.Short(way.model) + " too."
 	}
 	return api.Warning{Code: api.WarningResponsesWithheld, Detail: words.Join(" ", text, remedy, caveat), Action: action}
+}
+
+// findFixedModel returns the stop's model if a route is another name for it, and a pin serves its tested fix. Otherwise
+// it returns "".
+func (c *Service) findFixedModel(s *state.State, stop *state.Record, way route) string {
+	if len(stop.Scope.Models) != 1 || len(stop.Scope.Versions) == 0 || stop.Scope.Models[0] == way.model || c.findOtherVersion(way) != "" {
+		return ""
+	}
+	model := stop.Scope.Models[0]
+	if pin := s.FindPinOfAll(nil, model, c.EarliestNow()); pin == nil || !s.ServesFix(pin) {
+		return ""
+	}
+	return model
 }
 
 // choosePinLocked returns a version of a route's model that is neither stopped nor faulty, or "" if none is known. It

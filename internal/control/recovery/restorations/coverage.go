@@ -74,6 +74,7 @@ func (c *Service) warnOfKnownFaults(s *state.State, op *state.Operator, r *recov
 	if !r.Live() && len(active) > 0 { // A revert has undone the restoration.
 		return warnings
 	}
+	warnings = append(warnings, c.warnOfNamesLeftBehind(s, op, r, kept)...)
 	return append(warnings, c.warnOfFaultyVersions(s, op, r, kept)...)
 }
 

@@ -2,6 +2,7 @@ package restorations
 
 import (
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/execution/correct"
@@ -80,6 +81,21 @@ func (c *Service) warnOfFaultyVersions(s *state.State, op *state.Operator, r *re
 				detail += " To stop it: " + exposed.Action.Command()
 			}
 			warnings = slicesx.AppendUnique(warnings, api.Warning{Code: "untested_model", Detail: detail})
+		}
+	}
+	return warnings
+}
+
+// warnOfNamesLeftBehind names the other models whose callers do not get access back, because the provider answers them
+// with a version that stays stopped.
+func (c *Service) warnOfNamesLeftBehind(s *state.State, op *state.Operator, r *recovery.Record, kept []api.KeptStop) (warnings []api.Warning) {
+	for _, e := range c.fleet.ListFaultyResponses(s, r.Corrections, time.Time{}) {
+		seen := e.Sighting
+		isLatest := c.fleet.FindServed(seen.Model, seen.Version).Name == seen.Name
+		isVisible := op == nil || e.IsVisibleTo(s, s.ReaderOf(op))
+		if isLatest && isVisible && seen.Model != e.Fault.Model && isListed(kept, e.Fault.Model, e.Version) {
+			detail := "Callers of " + seen.Model + " do not return, because the provider answers them with " + e.Version + ", which stays stopped."
+			warnings = slicesx.AppendUnique(warnings, api.Warning{Code: api.WarningResponsesWithheld, Detail: detail})
 		}
 	}
 	return warnings

@@ -58,6 +58,8 @@ func NameCorrection(c *correction.Correction) string {
 		name = "a block"
 	case c.Params.Filter != nil:
 		name = "a filter"
+	case c.Params.Pin != "":
+		name = "a version pin"
 	}
 	if c.Params.Filter.UsesFingerprint() {
 		name = "a prompt filter"
