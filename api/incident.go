@@ -203,6 +203,9 @@ type IncidentRow struct {
 	Scopes []incident.Subject `json:"scopes,omitempty"` // scopes that together cover the subject of each signal, the narrowest first; missing: subject is that scope, or the incident is closed
 
 	Agent *CaseAgent `json:"agent,omitempty"` // the agent session that step stops
+
+	MatchingRequests *MatchingRequests `json:"matching_requests,omitempty"` // missing: it has no subject or is closed. A list may lack it for a moment after a change
+	NoSubject        bool              `json:"no_subject,omitzero"`         // Andon cannot tell whether the harm goes on, because it does not know the incident's requests
 }
 
 // About returns the scopes to propose for an incident. Its subject merges those of its signals, so as one
@@ -326,6 +329,8 @@ type TriageCase struct {
 	Outage        *Outage          `json:"outage,omitempty"`         // the outage that opened it, unless the model has had a later one
 
 	Problem *CaseProblem `json:"problem,omitempty"` // whether it needs attention now; missing for an exercise
+
+	MatchingRequests *MatchingRequests `json:"matching_requests,omitempty"` // missing: it has no subject or is closed. In lists, only for the five most severe cases
 
 	Evidence *CaseEvidence `json:"evidence,omitempty"` // not in lists
 

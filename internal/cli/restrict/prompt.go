@@ -139,7 +139,7 @@ func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *a
 	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
 		return false
 	}
-	filter := term.FilterContent.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
+	filter := words.Filter.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
 	if len(v.Scope.Users) < 2 {
 		c.PrintHint("To block the prompt for other users too: %s", filter)
 		return false

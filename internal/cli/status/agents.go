@@ -389,11 +389,11 @@ func areMatchesHeld(s *api.Agent, holds []order.Hold) bool {
 
 func (c *command) suggestHolds(tool *order.ToolTotal, key string) {
 	const reason = "an agent ran dangerous commands"
-	dangerous := term.FilterContent.With(key, "--ready", strings.Join(tool.Patterns, ","), "--action", "hold", "--reason", reason)
+	dangerous := words.Filter.With(key, "--ready", strings.Join(tool.Patterns, ","), "--action", "hold", "--reason", reason)
 	c.PrintHint("To hold such calls of this API key for your decision: %s", dangerous)
 	if api.CanHoldTool(tool.Name) {
 		args := slices.Concat([]string{key}, words.Flag("tool", tool.Name), []string{"--action", "hold", "--reason", reason})
-		c.PrintHint("To hold every call to the tool: %s", term.FilterContent.With(args...))
+		c.PrintHint("To hold every call to the tool: %s", words.Filter.With(args...))
 	}
 }
 

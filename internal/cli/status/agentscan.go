@@ -216,7 +216,7 @@ func (c *command) suggestFilter(findings []*agentlog.Finding) {
 		c.Printf("With your agents connected to Andon, this filter holds future dangerous calls for your approval.\n")
 		sets = ready.Names
 	}
-	c.PrintNext(term.FilterContent.With("--ready", strings.Join(sets, ","), "--action", "hold", "--all", "--reason", "dangerous commands"))
+	c.PrintNext(words.Filter.With("--ready", strings.Join(sets, ","), "--action", "hold", "--all", "--reason", "dangerous commands"))
 }
 
 // formatCount is words.Plural with separators, as in "2,707 tool calls".

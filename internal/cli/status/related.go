@@ -270,7 +270,7 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 		c.PrintHint("To include callers who share only widespread traits: %s", l.command(since, "--common"))
 	}
 	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
-		c.PrintHint("To preview blocking this prompt: %s", term.FilterContent.With("--like", l.Like.Like, "--all", "--preview"))
+		c.PrintHint("To preview blocking this prompt: %s", words.Filter.With("--like", l.Like.Like, "--all", "--preview"))
 	}
 	if text != nil && text.Included && !text.Minority { // A later search must include the text even if it adds no caller now.
 		l.Common = false

@@ -30,7 +30,6 @@ var (
 	RevokeKey         = words.NewVerb("key.revoke", "keys", "revoke")
 	DiffPlan          = words.NewVerb("plan.diff", "plan", "diff")
 	ErasePersonalData = words.NewVerb("ledger.erase", "ledger", "erase")
-	FilterContent     = words.NewVerb("correction.filter", "filter")
 	ListCallerLists   = words.NewVerb("list.list", "callers", "lists")
 	ListSignals       = words.NewVerb("signal.list", "signals", "list")
 	ListUseCases      = words.NewVerb("use_case.list", "callers", "use-cases")

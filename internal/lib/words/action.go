@@ -12,6 +12,7 @@ type Action struct {
 	Values []NamedValue `json:"values,omitempty"` // Read them with Get, List and Has.
 	Args   []string     `json:"args,omitempty"`   // The same values as arguments of the command.
 	Roles  []string     `json:"roles,omitempty"`
+	Counts *Counts      `json:"counts,omitempty"` // Counts is missing unless Andon has tried the action on recent requests.
 }
 
 // Verb names what an action does. It is part of the API and never changes, even if its command is renamed.

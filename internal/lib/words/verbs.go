@@ -21,6 +21,7 @@ var (
 	Stop             = NewVerb("correction.stop", "stop")
 	Failover         = NewVerb("correction.failover", "failover")
 	Block            = NewVerb("correction.block", "block")
+	Filter           = NewVerb("correction.filter", "filter")
 	Pin              = NewVerb("correction.pin", "pin")
 	Rollback         = NewVerb("change.roll_back", "rollback")
 	ApplyCorrection  = NewVerb("correction.apply", []string{}...) // Its arguments begin with the command, such as "disable".
