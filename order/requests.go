@@ -149,6 +149,8 @@ type RequestsAsk struct {
 	Export map[string]ExportPlace `json:"export,omitempty"`
 
 	Compare *CompareAsk `json:"compare,omitzero"` // asks for a Comparison instead of requests
+
+	Matching *MatchingAsk `json:"matching,omitzero"` // replaces the rest of the question; it needs FeatureMatching
 }
 
 // Start returns the time from which a complete answer needs records; zero if the question has no start.
@@ -219,6 +221,8 @@ type Requests struct {
 	Unchecked *int64 `json:"unchecked,omitzero"`
 
 	Comparison *Comparison `json:"comparison,omitzero"` // if it was asked for
+
+	Matching *Matching `json:"matching,omitzero"` // if it was asked for
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

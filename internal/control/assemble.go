@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/monitoring/caseevidence"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/changes"
+	"andon/internal/control/monitoring/containment"
 	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
@@ -33,6 +34,7 @@ import (
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/sources"
+	"andon/internal/control/monitoring/subjects"
 	"andon/internal/control/monitoring/triggers"
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/platform/fleet"
@@ -98,6 +100,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.registry, c.trust)
 	c.casework = casework.New(k, c.fleet, c.registry, c.operators, c.signals)
 	c.casework.Sessions = c.sessions
+	c.containment = containment.New(k, c.registry, c.related, subjects.Reader{Core: k, Signals: c.signals})
+	c.casework.Containments = c.containment
+	c.related.ChooseStepAfterSearch = c.casework.ChooseStepAfterSearch
 	c.caseEvidence = &caseevidence.Service{Core: k, Changes: c.changes, Fleet: c.fleet, Registry: c.registry, Signals: c.signals, Transcripts: c.transcripts}
 	c.casework.DescribeEvidence = c.caseEvidence.DescribeEvidence
 	c.changes.Inbox = c.casework.Inbox

@@ -40,6 +40,7 @@ func (c *Control) allModules() []core.Module {
 		c.readiness.Module(),
 		oversight.New(c.Core, c.fleet, c.registry, c.readiness, c.measures, c.reviews, c.filings, legalOrders).Module(),
 		c.casework.Module(),
+		c.containment.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),
 		c.detection.Module(),

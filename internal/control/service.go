@@ -40,6 +40,7 @@ import (
 	"andon/internal/control/monitoring/caseevidence"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/changes"
+	"andon/internal/control/monitoring/containment"
 	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
@@ -108,6 +109,7 @@ type Control struct {
 	detection    *detection.Service
 	sources      *sources.Service
 	related      *related.Service
+	containment  *containment.Service
 	intake       *intake.Service
 	reports      *reports.Service
 	peers        *peers.Service

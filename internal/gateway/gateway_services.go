@@ -91,7 +91,7 @@ func (g *Gateway) openServices() error {
 
 // openAgent reads the stored orders, and prepares to follow the control plane.
 func (g *Gateway) openAgent() error {
-	abilities := append(slices.Clip(features), order.FeatureCutoffs, order.FeaturePromptSamples,
+	abilities := append(slices.Clip(features), order.FeatureCutoffs, order.FeaturePromptSamples, order.FeatureMatching,
 		order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
 		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs)

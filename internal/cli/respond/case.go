@@ -122,7 +122,7 @@ func (c *command) showCase(cmd *cobra.Command, id string) error {
 		c.printExplanation(cmd, v)
 		c.printCaseEvidence(cmd.Context(), v)
 		namesRequest := c.printCaseReports(cmd, v)
-		if namesRequest && v.Status == incident.CaseNew && (v.Step == nil || v.Step.Action.Is(words.ShowCase, words.OpenIncident)) {
+		if namesRequest && v.Status == incident.CaseNew && v.MatchingRequests == nil && (v.Step == nil || v.Step.Action.Is(words.ShowCase, words.OpenIncident)) {
 			v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 		}
 		c.printCaseTimeline(v)
@@ -181,6 +181,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	if v.Problem != nil {
 		row("Problem", v.Problem.Says)
 	}
+	row("Requests", v.MatchingRequests.Describe())
 	row("Incident", v.Incident)
 	if origin := v.Key.DescribeOrigin(); origin == "" {
 		row("Grouped by", v.Key.Group)

@@ -93,6 +93,10 @@ func (p incidentPage) addStatus() {
 	if v.Kind == incident.Exercise {
 		p.row("Type", "EXERCISE (no requests are refused)")
 	}
+	p.row("Requests", v.MatchingRequests.Describe())
+	if v.NoSubject && !v.Status.Contained() {
+		p.row("Requests", api.NoSubjectText)
+	}
 }
 
 func (p incidentPage) addCorrections() {

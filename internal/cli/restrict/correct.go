@@ -331,12 +331,13 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
-	needsFilter := c.suggestPromptFilter(ctx, cl, &v, flags.withCommon)
+	c.explainPromptFilter(&v, flags.withCommon)
 	if !c.SuggestRestoration(ctx, cl, &v) {
 		c.suggestIncident(ctx, cl, &v)
 	}
-	if !needsFilter { // Otherwise, the incident is not contained yet.
-		c.Next(ctx, v.Incident)
+	c.Next(ctx, v.Incident)
+	if v.Incident == "" && (v.Kind == correction.Access || v.Params.Filter.UsesFingerprint()) {
+		c.NextOfCase(ctx, v.ID)
 	}
 	return err
 }

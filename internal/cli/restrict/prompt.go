@@ -11,7 +11,6 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
-	"andon/internal/ops"
 )
 
 // promptPreviewTime bounds a preview that the operator has not asked for. It takes several rounds with the gateways.
@@ -125,46 +124,12 @@ func (c *command) offerCommonText(cmd *cobra.Command, p *api.PromptPreview) {
 	c.PrintStep(&api.Step{Says: "Block variants anyway, if these requests are abusive", Action: c.addCommonFlag(cmd)}, "")
 }
 
-// suggestPromptFilter follows a new correction with the filter that would complete it, if there is one. withCommon is
-// the same command with --common.
-// It reports whether it has made that filter the next step.
-func (c *command) suggestPromptFilter(ctx context.Context, cl *term.Client, v *api.Correction, withCommon *words.Action) bool {
+// explainPromptFilter says what a new filter for a prompt does not match. withCommon is the same command with --common.
+func (c *command) explainPromptFilter(v *api.Correction, withCommon *words.Action) {
 	if v.Params.Filter.UsesFingerprint() {
 		c.Printf("%s\n", systemPromptLimit)
 	}
 	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == api.WarningCommonText }) {
 		c.PrintHint("To block variants anyway: %s", withCommon)
 	}
-	blocksUsers := v.BlocksUsers()
-	if !blocksUsers || v.Mode == correction.Shadow || v.Incident == "" || !canFilterPrompt(ctx, cl, v.Incident) {
-		return false
-	}
-	filter := words.Filter.With("--like", v.Incident, "--all", "--incident", v.Incident, "--reason", v.Reason, "--preview")
-	if len(v.Scope.Users) < 2 {
-		c.PrintHint("To block the prompt for other users too: %s", filter)
-		return false
-	}
-	c.PrintStep(&api.Step{Says: "Block the prompt too, so that other users cannot send it", Action: filter}, "")
-	return true
-}
-
-// canFilterPrompt reports whether an incident has no filter yet, and names a request whose prompt this operator can filter.
-func canFilterPrompt(ctx context.Context, cl *term.Client, id string) bool {
-	ctx, cancel := context.WithTimeout(ctx, promptPreviewTime)
-	defer cancel()
-	in, err := term.Do(ctx, cl, ops.Call(ops.GetIncident, id))
-	mayBeFilter := func(c api.IncidentCorrection) bool {
-		return c.Kind == string(correction.Capability) && !c.Status.Ended()
-	}
-	if err != nil || len(in.Cases) == 0 || slices.ContainsFunc(in.Corrections, mayBeFilter) {
-		return false
-	}
-	filter := correction.Filter{Like: id, Detector: correction.DetectorFingerprint, Direction: "input", Action: "block"}
-	d := &term.Draft{Params: term.Params{"filter": filter}}
-	d.Kind = correction.Capability
-	d.Scope.All = true
-	d.Incident = id
-	d.Reason = "preview"
-	p, err := fetchPreview(ctx, cl, d)
-	return err == nil && p.Prompt != nil && p.Prompt.FromRequest && (p.Command == nil || p.Command.Problem == nil)
 }

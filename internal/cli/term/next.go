@@ -35,6 +35,27 @@ func (c *Command) Next(ctx context.Context, incidents ...string) {
 	c.PrintStep(open[0].Step, open[0].NextStep)
 }
 
+// NextOfCase prints the next step of the open case whose requests a correction without an incident restricts. The
+// correction is active already, so nothing is said if cases cannot be read.
+func (c *Command) NextOfCase(ctx context.Context, correctionID string) {
+	const maxCases = 5 // The control plane counts the requests of only so many.
+	if c.Output == "json" || c.asked == nil || c.HasStep() {
+		return
+	}
+	open, err := Do(ctx, c.asked, ops.Call(ops.ListCases).With("status", "open").With("order", "urgent").With("exercise", "false"))
+	if err != nil {
+		return
+	}
+	counted := slices.DeleteFunc(open.Cases, func(k api.TriageCase) bool { return k.MatchingRequests == nil })
+	for _, listed := range counted[:min(len(counted), maxCases)] {
+		k, err := Do(ctx, c.asked, ops.Call(ops.GetTriageCase, listed.ID))
+		if err == nil && k.MatchingRequests != nil && slices.Contains(k.MatchingRequests.Corrections, correctionID) {
+			c.PrintStep(k.Step, k.NextStep)
+			return
+		}
+	}
+}
+
 // FetchStep returns the next step of an incident. It returns nil if there is none, or if it cannot be read.
 func (c *Command) FetchStep(ctx context.Context, incident string) *api.Step {
 	v, err := Fetch(ctx, c, ops.Call(ops.GetIncident, incident))
@@ -76,6 +97,9 @@ func newNextStep(step *api.Step) nextStep {
 		if clause != "" {
 			next.reasons = append(next.reasons, Textf("%s.", Prose(words.Capital(clause))))
 		}
+	}
+	if counts := step.Action.Counts.Describe(); counts != "" {
+		next.reasons = append(next.reasons, TextOf(counts))
 	}
 	return next
 }

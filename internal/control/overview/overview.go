@@ -50,6 +50,8 @@ type maker struct {
 
 	ranks map[itemKey]problem.Rank // of the items whose rank differs from that of their kind
 
+	assumed map[itemKey]bool // the items whose severity Andon only assumes
+
 	sharedOutages map[itemKey]*api.Outage // of the items whose problem affects several models of a provider
 }
 
@@ -294,8 +296,12 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		Chore:    i.Status == incident.StatusResolved && i.Again == "",
 	}
 	mayLackCorrections := i.OpenedAt.Before(m.incompleteUntil) // The recovered ones may be containing it.
-	if i.Again != "" || !i.Status.Contained() && i.InForce == 0 && !mayLackCorrections {
+	isObserved := i.Again != "" || i.MatchingRequests.IsHarming() && !i.Status.Contained()
+	if isObserved || !i.Status.Contained() && i.InForce == 0 && !mayLackCorrections {
 		m.noteHarm(&t)
+	}
+	if i.Assumed && i.Again == "" {
+		m.noteAssumed(&t)
 	}
 	if i.Kind == incident.Exercise {
 		t.Title = "EXERCISE: " + about
@@ -305,7 +311,7 @@ func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 		step := *i.Step
 		step.Again = "" // Says has it
 		t.Step, t.Effect = &step, t.Says+"; next: "+step.Line()
-		if step.Who == "" && !step.Action.Is(words.FindRelated) { // only the incident's own view checks that a report names a request
+		if step.Who == "" {
 			action = step.Action
 		}
 	}

@@ -13,6 +13,14 @@ type itemKey struct{ kind, id string }
 // noteHarm records that the harm of an item is still going on.
 func (m *maker) noteHarm(item *api.WaitingItem) { m.setRank(item, problem.RankHarm) }
 
+// noteAssumed records that nobody has rated an item, so that harm which Andon observes comes before it.
+func (m *maker) noteAssumed(item *api.WaitingItem) {
+	if m.assumed == nil {
+		m.assumed = map[itemKey]bool{}
+	}
+	m.assumed[itemKey{item.Kind, item.ID}] = true
+}
+
 // setRank gives an item another rank than its kind has.
 func (m *maker) setRank(item *api.WaitingItem, rank problem.Rank) {
 	if m.ranks == nil {
@@ -65,7 +73,8 @@ func (m *maker) rankItems() {
 		rankOfA := m.findRank(&a)
 		order := cmp.Compare(rankOfA, m.findRank(&b))
 		if order == 0 && rankOfA == problem.RankHarm {
-			order = cmp.Compare(rateHarm(&a), rateHarm(&b))
+			isRated := func(item *api.WaitingItem) int { return first(!m.assumed[itemKey{item.Kind, item.ID}]) }
+			order = cmp.Or(cmp.Compare(isRated(&a), isRated(&b)), cmp.Compare(rateHarm(&a), rateHarm(&b)))
 		}
 		return cmp.Or(order, cmp.Compare(positions[a.Kind], positions[b.Kind]), compareWithinKind(&a, &b))
 	})

@@ -22,7 +22,8 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	assessed, err := read(m, ops.Call(ops.ListCases).With("status", "triaged").With("exercise", "false").With("limit", "500"))
 	for _, k := range assessed.Cases {
 		isStopped := k.Outage != nil && k.Outage.State == api.OutageStopped
-		if k.Problem.IsOngoing() || k.Worse || k.Outage.IsFailing() || isStopped || k.Outage.IsBack() {
+		needsCorrection := k.Step != nil && k.Step.Action.Is(words.Block, words.Filter)
+		if k.Problem.IsOngoing() || needsCorrection || k.Worse || k.Outage.IsFailing() || isStopped || k.Outage.IsBack() {
 			out = append(out, m.newCaseItem(&k))
 		}
 	}
@@ -117,6 +118,8 @@ func isHarming(k *api.TriageCase) bool {
 	switch {
 	case k.Outage != nil:
 		return k.Outage.State == api.OutageFailing
+	case k.MatchingRequests.IsHarming() && k.Step != nil && k.Step.Action.Is(words.Block, words.Filter):
+		return true
 	case k.Quiet, k.Problem.IsOver():
 		return false
 	case len(k.Agents) > 0:
@@ -132,7 +135,9 @@ func findCaseRoute(id string, action *api.Action) string {
 	switch {
 	case action.Is(words.Lift):
 		return ops.LiftCorrection.Spec.RequestLine(action.ID)
-	case action.Is(words.Failover, words.Stop):
+	case action.Is(words.OpenIncident):
+		return ops.OpenIncident.Spec.RequestLine()
+	case action.Is(words.Failover, words.Stop, words.Block, words.Filter):
 		return ops.CreateCorrection.Spec.RequestLine()
 	case action.Is(words.Rollback):
 		return ops.CreateRollback.Spec.RequestLine()

@@ -65,14 +65,9 @@ func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview
 		return nil, err
 	}
 	k := p.Gateway.Catalog()
-	beside := record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice, AllOrgs: ask.AllOrgs, Cutoff: ask.Cutoffs[p.Name]}
-	_, endpoints := p.Gateway.Endpoints()
-	beside.HooksPrecheck = slices.ContainsFunc(endpoints, func(e order.Endpoint) bool { return e.IsHook() && e.Precheck })
-	var lists correction.Lists
-	if active := p.Gateway.Ruleset(); active != nil {
-		beside.Policy = active.Policy
-		lists = active.Lists.Policy()
-	}
+	beside, lists := p.describeActive(k)
+	beside.AllOrgs = ask.AllOrgs
+	beside.Cutoff = ask.Cutoffs[p.Name]
 	now, _ := p.Clock.Span()
 	out, err := p.Recorder.PreviewBeside(c, beside, lists, now)
 	if err != nil {
@@ -101,6 +96,25 @@ func (p *Previewer) compute(data []byte, ask *order.PreviewsAsk) (*order.Preview
 		}
 	})
 	return out, nil
+}
+
+// CountMatching counts the recorded requests of a case or an incident, and what corrections do to them.
+func (p *Previewer) CountMatching(q *order.MatchingAsk, findSent func(*order.MatchedPrompt) record.SentPrompts) (*order.Matching, error) {
+	beside, lists := p.describeActive(p.Gateway.Catalog())
+	now, _ := p.Clock.Span()
+	return p.Recorder.CountMatching(q, record.MatchingContext{Beside: beside, Lists: lists, Now: now, FindSent: findSent})
+}
+
+// describeActive returns the models, endpoints, corrections and lists with which the gateway decides requests now.
+func (p *Previewer) describeActive(k *catalog.Catalog) (beside record.Beside, lists correction.Lists) {
+	beside = record.Beside{Models: k.Evaluated, Channel: p.Gateway.Channel(), Unpriced: k.LacksPrice}
+	_, endpoints := p.Gateway.Endpoints()
+	beside.HooksPrecheck = slices.ContainsFunc(endpoints, func(e order.Endpoint) bool { return e.IsHook() && e.Precheck })
+	if active := p.Gateway.Ruleset(); active != nil {
+		beside.Policy = active.Policy
+		lists = active.Lists.Policy()
+	}
+	return beside, lists
 }
 
 func (p *Previewer) countRunning(q *correction.Request, out *order.Preview) {

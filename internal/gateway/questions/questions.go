@@ -125,7 +125,7 @@ func (r *Responder) respondWithPreview(m bus.Msg) {
 const maxFileSearches = 16
 
 // newRequestsHandler returns the handler of order.SubjectRequests. The bus delivers one message at a time, so a search
-// with a budget runs beside it. Otherwise it would delay the questions that a preview asks.
+// with a budget and a count of matching requests run beside it. Otherwise they would delay the questions of a preview.
 func (r *Responder) newRequestsHandler() func(bus.Msg) {
 	var running atomic.Int32
 	return func(m bus.Msg) {
@@ -133,7 +133,7 @@ func (r *Responder) newRequestsHandler() func(bus.Msg) {
 		if json.Unmarshal(m.Data, q) != nil {
 			return
 		}
-		if q.BudgetMS == 0 || running.Load() >= maxFileSearches {
+		if q.BudgetMS == 0 && q.Matching == nil || running.Load() >= maxFileSearches {
 			q.BudgetMS = 0
 			send(m, r.ListRequests(q))
 			return
@@ -161,6 +161,8 @@ func (r *Responder) ListRequests(q *order.RequestsAsk) *order.Requests {
 func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 	place, isExported := q.Export[r.Name]
 	switch {
+	case q.Matching != nil:
+		return r.countMatching(q.Matching)
 	case q.Prompts != nil && q.Prompts.Samples != nil:
 		samples, next := r.Prompts.ListSamples(q.Prompts.Samples.After[r.Name])
 		return &order.Requests{Prompts: &order.Prompts{Samples: samples, Next: next}}
@@ -180,6 +182,16 @@ func (r *Responder) findRequests(q *order.RequestsAsk) *order.Requests {
 		return r.Recorder.Requests(q)
 	}
 	return &order.Requests{}
+}
+
+// countMatching joins the fingerprints of prompts to the records.
+func (r *Responder) countMatching(q *order.MatchingAsk) *order.Requests {
+	findSent := func(prompt *order.MatchedPrompt) record.SentPrompts { return r.Traits.FindSent(prompt) }
+	counts, err := r.Previews.CountMatching(q, findSent)
+	if err != nil {
+		return &order.Requests{Why: err.Error()}
+	}
+	return &order.Requests{Matching: counts}
 }
 
 // respondWithTraffic counts the recent traffic, or delivers its totals to the control plane.

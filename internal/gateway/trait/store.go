@@ -162,6 +162,7 @@ func (s *Store) Add(c Call, body Body) {
 	}
 	if !s.queue.Add(&call) {
 		s.lost.Add(1)
+		s.skippedAt.Store(c.End.UnixMilli())
 	}
 }
 

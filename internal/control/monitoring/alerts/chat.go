@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/control/state"
@@ -41,14 +42,36 @@ func (c *Service) reconcileChat(e *destination, p *comparison, check queued) *qu
 	}
 	k := p.findAcknowledged()
 	if k == nil {
-		return nil
+		return c.describeLateAction(e, p, check)
 	}
 	p.told.State = triage.ProblemAcknowledged
 	if k.Correction == "" { // A button assesses the case a moment before the problem names the correction.
 		summary, _ := c.SummarizeCase(k.Case)
 		k.Correction = summary.Stop
 	}
+	p.told.Correction = k.Correction
 	if e.board == nil && c.isAnnounced(e, k.Correction) {
+		return nil
+	}
+	return c.describeProgress(e, p, k, check, handledLabel, c.describeResponse(e, k))
+}
+
+// maxActionAge is how long it is still news that someone has applied a case's action.
+const maxActionAge = 10 * time.Minute
+
+// describeLateAction returns the message that someone has applied a case's action after the chat heard of the case's
+// assessment, or nil.
+func (c *Service) describeLateAction(e *destination, p *comparison, check queued) *queued {
+	k := p.findCase(p.told.Case)
+	if k == nil || k.Correction == "" || p.told.Correction != "" || p.upstream != nil || p.now.Sub(k.RespondedAt) > maxActionAge {
+		return nil
+	}
+	p.told.Correction = k.Correction
+	switch {
+	case e.board != nil: // The app's message has a line for the correction.
+		e.board.noteCorrection(k.Case, k.Correction)
+		return nil
+	case c.isAnnounced(e, k.Correction):
 		return nil
 	}
 	return c.describeProgress(e, p, k, check, handledLabel, c.describeResponse(e, k))
@@ -92,6 +115,7 @@ var episodeReasons = map[string]string{
 	triage.BeganFinding:  "it has a new finding",
 	triage.BeganRelapse:  "callers are getting errors",
 	triage.BeganReopened: "it was reopened",
+	triage.BeganServed:   triage.StillServed,
 }
 
 // describeEpisode returns the alert with which an episode begins, for a chat or a pager.
@@ -146,8 +170,12 @@ func (c *Service) describeEnd(e *destination, p *comparison, k *caseProblem, che
 	switch {
 	case k.End == triage.EndAssessed, k.End == triage.EndClosed:
 		text = cmp.Or(c.describeResponse(e, k), text)
-	case p.told.State == triage.ProblemOpen:
+	case p.told.State == triage.ProblemOpen, p.upstream == nil && k.Correction != "" && p.told.Correction == "":
 		text = words.Join(" ", c.describeResponse(e, k), text)
+	}
+	p.told.Correction = cmp.Or(k.Correction, p.told.Correction)
+	if e.board != nil && k.Correction != "" {
+		e.board.noteCorrection(k.Case, k.Correction)
 	}
 	p.told.State = triage.ProblemOver
 	p.told.End = k.End

@@ -115,6 +115,7 @@ type queued struct {
 	label     string // how the headline begins, if it reports progress
 	headline  string
 	remark    string
+	advice    string // the recommended action with its counts
 	linkLabel string
 }
 
@@ -310,8 +311,14 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	}
 	q.linkLabel = summary.Label
 	data.Action = summary.Step.Action
+	counts := data.Action.Counts // They name no caller.
 	if !e.getsDetails(&summary) {
 		data.Action = data.Action.Verb.With()
+	}
+	if counts != nil && !summary.Marked {
+		data.Action = new(*data.Action)
+		data.Action.Counts = counts
+		q.advice = summary.DescribeAdvice()
 	}
 	return &q
 }

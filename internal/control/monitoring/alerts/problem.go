@@ -31,6 +31,8 @@ type toldProblem struct {
 	Severity incident.Severity `json:"severity,omitempty"`
 	Incident string            `json:"incident,omitempty"`
 
+	Correction string `json:"correction,omitempty"` // the correction that has carried out the case's action in this episode
+
 	// Keys are those of the open pages, oldest first. Problems can share a page, which ends with the last of them.
 	Keys []string `json:"keys,omitempty"`
 
@@ -210,6 +212,7 @@ func (p *comparison) noteAlert(k *caseProblem) {
 	p.told.Entry = k.BeganEntry
 	p.told.State = triage.ProblemOpen
 	p.told.End = ""
+	p.told.Correction = ""
 	p.told.IsRelapse = k.Began == triage.BeganRelapse
 	p.told.Incident = k.Incident
 	if p.upstream != nil {

@@ -128,6 +128,7 @@ func (r *receiver) makeCard(q *queued) *channel.Card {
 		}
 		q = new(*q) // A pager still needs the key and the severity, to wake someone and to end the page.
 		q.remark = ""
+		q.advice = ""
 		q.linkLabel = ""
 	}
 	return &channel.Card{
@@ -139,7 +140,7 @@ func (r *receiver) makeCard(q *queued) *channel.Card {
 		Resolves:  data.Over,
 		Urgency:   cmp.Or(urgencies[data.Severity], channel.Info),
 		Title:     channel.Defuse(r.formatTitle(q)),
-		Text:      channel.Defuse(q.remark),
+		Text:      channel.Defuse(words.Join("\n", q.remark, q.advice)),
 		Link:      data.Link,
 		LinkLabel: channel.Defuse(cmp.Or(q.linkLabel, generalLinkLabel)),
 	}

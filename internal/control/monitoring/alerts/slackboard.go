@@ -118,6 +118,14 @@ func (b *board) noteAlert(caseID string) {
 	})
 }
 
+// noteCorrection shows on a case's message the correction that has carried out its action.
+func (b *board) noteCorrection(caseID, correctionID string) {
+	b.change(caseID, func(m *caseMessage) {
+		m.Correction = correctionID
+		m.IsFinal = false
+	})
+}
+
 // noteProgress shows on the messages of a problem's cases who has taken it, or how it has ended.
 func (b *board) noteProgress(q *queued) {
 	for caseID := range q.told.Episodes {

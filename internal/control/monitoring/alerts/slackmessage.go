@@ -139,6 +139,8 @@ func (c *Service) composeCaseCard(e *destination, caseID string, summary *triage
 	q.what.Data = alertData{Severity: summary.Severity, Link: c.Page(caseID), Over: label != ""}
 	q.remark = words.Join("\n", cmp.Or(m.Note, "Case "+caseID), c.describeApplied(cmp.Or(summary.Stop, m.Correction)), summary.OutageNote)
 
+	q.advice = summary.DescribeAdvice()
+
 	var buttons []channel.Button
 	if m.ApplyButton != "" {
 		q.remark = words.Join("\n", q.remark, describeButton(e, summary))

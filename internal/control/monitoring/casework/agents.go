@@ -1,15 +1,12 @@
 package casework
 
 import (
-	"cmp"
 	"slices"
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 )
@@ -105,57 +102,6 @@ func suggestForAgents(s *state.State, caseID string, agents []api.CaseAgent, isS
 		next.Action = newest.Session().StopAction()
 	}
 	return next
-}
-
-// preferAgentStop replaces the containment of an incident that consists of one agent's case. The general step would
-// block the whole API key. The agent is nil unless the step stops it. The caller holds no lock.
-func (c *Service) preferAgentStop(op *state.Operator, incidentID string, step *api.Step) (*api.Step, *api.CaseAgent) {
-	if step == nil || step.Repairs != "" || !step.Action.Is(words.Block, words.Suggest, words.FindRelated) {
-		return step, nil
-	}
-	var caseID string
-	c.View(func(s *state.State) {
-		in := s.Book().Root(incidentID)
-		if in != nil && in.Kind == incident.Real && len(in.Cases) == 1 && len(s.Book().Family(in.ID)) == 1 {
-			incidentID = in.ID
-			caseID = in.Cases[0]
-		}
-	})
-	agents, isShared := c.listAgents(op, caseID)
-	if isShared || len(agents) == 0 {
-		return step, nil
-	}
-	if agents[0].Stopped {
-		link := core.Read(c.Core, func(s *state.State) *api.Step { return suggestLinkingStop(s, op, incidentID, &agents[0]) })
-		return cmp.Or(link, step), nil
-	}
-	stop := agents[0].Session().StopAction()
-	next := incident.NextStep{Permission: ops.CreateCorrection.Spec.Permission.Name}
-	next.Says = "contain the incident by stopping the agent"
-	next.Action = stop.Flag("incident", incidentID)
-	return core.Read(c.Core, func(s *state.State) *api.Step { return stepFor(s, op, next) }), &agents[0]
-}
-
-// suggestLinkingStop returns the step that adds an agent's own stop to an incident. It returns nil if there is no such
-// stop, or if the stop already belongs to an incident.
-func suggestLinkingStop(s *state.State, op *state.Operator, incidentID string, agent *api.CaseAgent) *api.Step {
-	stop := findAgentStop(s, agent)
-	if stop == "" || s.Book().IncidentOf(stop) != "" {
-		return nil
-	}
-	next := incident.NextStep{Permission: ops.DescribeIncident.Spec.Permission.Name}
-	next.Says = "correction " + stop + " has already stopped the agent, so link it to this incident"
-	next.Action = words.AddCorrection.On(incidentID).Flag("correction", stop)
-	return stepFor(s, op, next)
-}
-
-// setAgentStop applies preferAgentStop to an incident.
-func (c *Service) setAgentStop(op *state.Operator, v *api.IncidentRow) {
-	step, agent := c.preferAgentStop(op, v.ID, v.Step)
-	if step != v.Step {
-		setStep(v, step)
-		v.Agent = agent
-	}
 }
 
 // findAgentStop returns the ID of the newest stop that names a stopped agent's session. It returns "" if a wider

@@ -93,8 +93,9 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 		return list, nil
 	})
 	for i := range listed.Incidents {
-		c.setAgentStop(cl.Op, &listed.Incidents[i])
-		c.setNextFix(&listed.Incidents[i])
+		row := &listed.Incidents[i]
+		c.addContainment(cl.Op, row, c.Containments.Find(cl.R.Context(), row.ID))
+		c.setNextFix(row)
 	}
 	return listed, err
 }
@@ -102,7 +103,7 @@ func (c *Service) readIncidentPage(cl *core.Call, fits func(*incident.Incident) 
 // shownRow is rowOf without incidents that the reader may not see.
 func (c *Service) shownRow(s *state.State, op *state.Operator, in *incident.Incident) api.IncidentRow {
 	v := rowOf(s, op, in, c.EarliestNow())
-	setStep(&v, c.preferCaseStep(s, op, in.ID, v.Step))
+	setStep(&v, c.preferOutageStep(s, op, in.ID, v.Step))
 	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}

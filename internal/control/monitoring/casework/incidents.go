@@ -38,14 +38,17 @@ func (c *Service) readIncident(cl *core.Call, id string, warnings ...string) (ap
 		}
 		v := c.viewIncident(s, cl.Op, in)
 		v.Excluded = predictExclusion(s, cl.Op, in)
-		v.Step = c.preferCaseStep(s, cl.Op, in.ID, v.Step)
+		v.Step = c.preferOutageStep(s, cl.Op, in.ID, v.Step)
 		return v, nil
 	})
 	if err != nil {
 		return api.Incident{}, err
 	}
-	setStep(&v.IncidentRow, c.skipEmptySearch(cl.R.Context(), cl.Op, id, v.Step))
-	c.setAgentStop(cl.Op, &v.IncidentRow)
+	setStep(&v.IncidentRow, v.Step)
+	c.addContainment(cl.Op, &v.IncidentRow, c.Containments.Await(cl.R.Context(), id))
+	if v.Status == incident.StatusContained && v.MatchingRequests.IsHarming() {
+		v.Warnings = append(v.Warnings, "The incident is marked as contained, but its corrections still let matching requests through. "+v.MatchingRequests.Describe())
+	}
 	c.setNextFix(&v.IncidentRow)
 	if isSevere(v.Severity, v.Kind) && len(v.Corrections) > 0 && v.ClosedAt.IsZero() {
 		c.AwaitDrafts(cl.R.Context())

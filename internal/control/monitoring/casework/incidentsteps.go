@@ -184,6 +184,16 @@ func (c *Service) sinceContained(s *state.State, _ *state.Operator, in *incident
 // failing when the failover ended, counts only if nothing else does.
 func findContainedAt(s *state.State, in *incident.Incident, now time.Time) time.Time {
 	all := factsOf(s, in, now)
+	if len(in.Relapses) > 0 { // Its earlier corrections were not enough.
+		relapsedAt := in.Relapses[len(in.Relapses)-1].ServedAt
+		newest := now
+		for _, h := range all.Corrections {
+			if h.Stands && h.Since.After(relapsedAt) {
+				newest = h.Since
+			}
+		}
+		return newest
+	}
 	helpful := all
 	helpful.Corrections = slicesx.Filter(all.Corrections, func(h incident.Held) bool { return !hasFailingFallback(s, h.ID) })
 	return cmp.Or(helpful.Since(in), all.Since(in))

@@ -21,6 +21,9 @@ import (
 // maxProblemChanges is how many entries one round writes. Later rounds write the rest.
 const maxProblemChanges = 500
 
+// maxAssessedAge is how long after its assessment Andon still notices who applies a case's action.
+const maxAssessedAge = 24 * time.Hour
+
 // watchedProblem is a problem as a round has read it.
 type watchedProblem struct {
 	triage.Problem
@@ -91,6 +94,7 @@ func (c *Service) listWatchedProblems(s *state.State) (watched []watchedProblem)
 			problems = append(problems, p)
 		}
 	}
+	problems = append(problems, s.Triage().ListAssessed(b, c.Cfg.Now().Add(-maxAssessedAge))...)
 	for _, p := range problems {
 		c.YieldReadLock()
 		k := b.Case(p.Case)
@@ -103,7 +107,7 @@ func (c *Service) listWatchedProblems(s *state.State) (watched []watchedProblem)
 			}
 		case p.Harm == triage.HarmAgent && isOpen && len(s.Unended) == 0:
 			continue
-		case p.Harm == triage.HarmUnobservable && isOpen:
+		case p.Harm == triage.HarmUnobservable && (isOpen || p.End == triage.EndAssessed):
 			w.seen = c.observeAction(s, k)
 			if w.seen.By == "" {
 				continue
@@ -142,17 +146,20 @@ func (c *Service) observeAgents(w *watchedProblem) (seen triage.Observation) {
 	return seen
 }
 
-// observeAction returns who has carried out the action of a case about a bypass, a change or a faulty version. Other
-// cases recommend nothing that changes traffic. The caller holds mu.
+// observeAction returns who has carried out the action of a case about a prompt, a bypass, a change or a faulty version.
+// Other cases recommend nothing that changes traffic. The caller holds mu.
 func (c *Service) observeAction(s *state.State, k *incident.Case) (seen triage.Observation) {
-	if k.OpenedBy != core.System || len(k.Signals) == 0 {
+	if len(k.Signals) == 0 {
 		return seen
 	}
+	measured := c.Containments.Peek(k.ID)
 	signal := s.Book().Signal(k.Signals[len(k.Signals)-1])
 	models := signal.Subject.Models
 	var isAction func(*state.Record) bool
 	switch {
-	case signal.By != core.System || len(models) == 0:
+	case measured != nil && measured.HasPrompt && k.IsOpen():
+		isAction = func(r *state.Record) bool { return slices.Contains(measured.Unlinked, r.ID) }
+	case k.OpenedBy != core.System || signal.By != core.System || len(models) == 0:
 		return seen
 	case defaultcase.IsBypass(signal.By, signal.Type):
 		if command := s.Actuators.Records[c.fleet.FindActuator(models)]; command.Desired == api.ActuatorDisabled {

@@ -83,7 +83,7 @@ func (c *Service) listCases(cl *core.Call) (api.TriageCaseList, error) {
 	})
 	for i := range list.Cases {
 		if k := &list.Cases[i]; k.IsOpen() {
-			c.recommendAction(cl.R.Context(), cl.Op, k)
+			c.recommendAction(cl.R.Context(), cl.Op, k, true)
 		}
 	}
 	return list, err

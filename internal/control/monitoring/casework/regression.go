@@ -27,17 +27,3 @@ func (c *Service) suggestRollback(s *state.State, op *state.Operator, k *inciden
 	}
 	return addressStep(s, op, api.Step{Says: "roll the change back, unless the rise is intended", Action: words.Rollback.On(t.ID)})
 }
-
-// preferCaseStep replaces the general step of an incident that began as a bad release or an outage. The caller holds mu.
-func (c *Service) preferCaseStep(s *state.State, op *state.Operator, incidentID string, step *api.Step) *api.Step {
-	in := s.Book().Root(incidentID)
-	isContainment := step != nil && step.Action.Is(words.Suggest, words.Block, words.Stop, words.FindRelated, words.ListRequests)
-	if isContainment && in != nil && len(in.Cases) > 0 && len(in.Corrections) == 0 {
-		rollback := c.suggestRollback(s, op, s.Book().Case(in.Cases[0]))
-		if rollback != nil && rollback.Action.Is(words.Rollback) {
-			rollback.Action = rollback.Action.Flag("incident", in.ID)
-			return rollback
-		}
-	}
-	return c.preferOutageStep(s, op, incidentID, step)
-}

@@ -43,6 +43,9 @@ type Service struct {
 	// AddSteps has the functions with which other services add their steps to an incident. They are called without locks.
 	AddSteps []func(*core.Call, *api.Incident)
 
+	// Containments measures cases and incidents. It has to be set before the routes are served.
+	Containments Containments
+
 	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
 	AwaitDrafts func(context.Context)
 }

@@ -101,34 +101,41 @@ func (c *Service) describeCase(ctx context.Context, op *state.Operator, id strin
 	if err != nil {
 		return api.TriageCase{}, err
 	}
-	c.recommendAction(ctx, op, &v)
+	c.recommendAction(ctx, op, &v, false)
 	return v, nil
 }
 
 // recommendAction sets the step of a case, which is the narrowest action that helps, and the agents that the case is
 // about. A case in an incident has the incident's step, and a closed case has none. The caller holds no lock.
-func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *api.TriageCase) {
+func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *api.TriageCase, isListed bool) {
 	if v.Outage.IsBack() { // The headline must not contradict the action.
 		v.Title = outage.BackHeadline(v.Outage.Model)
 	}
 	isShared := c.addAgents(op, v)
-	v.Step = core.Read(c.Core, func(s *state.State) *api.Step {
+	id, whole := c.findCaseContainment(ctx, v, isListed)
+	c.View(func(s *state.State) {
 		k := s.Book().Case(v.ID)
+		shown := concealContainment(s, op, id, whole)
+		if shown != nil {
+			v.MatchingRequests = shown.Matching
+		}
 		switch {
 		case !v.IsOpen():
-			ofIncident := c.preferCaseStep(s, op, k.Incident, nextOf(s, op, k, c.EarliestNow()))
-			return c.suggestForBypass(s, op, k, ofIncident)
+			ofIncident := nextOf(s, op, k, c.EarliestNow())
+			if shown != nil && k.Incident != "" {
+				ofIncident = stepFor(s, op, c.chooseIncidentStep(s, s.Book().Root(k.Incident), shown))
+			}
+			v.Step = c.suggestForBypass(s, op, k, c.preferOutageStep(s, op, k.Incident, ofIncident))
+			return
 		case v.Outage != nil && v.Outage.Step != nil:
-			return addressStep(s, op, *v.Outage.Step)
+			v.Step = addressStep(s, op, *v.Outage.Step)
 		case len(v.Agents) > 0:
-			return addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
+			v.Step = addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
+		default:
+			v.Step = cmp.Or(suggestForPrompt(s, op, k, shown), c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k)))
 		}
-		return c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k))
+		addCounts(v.Step, shown)
 	})
-	if v.Incident != "" {
-		v.Step = c.skipEmptySearch(ctx, op, v.Incident, v.Step)
-		v.Step, _ = c.preferAgentStop(op, v.Incident, v.Step)
-	}
 	v.NextStep = v.Step.Line()
 }
 

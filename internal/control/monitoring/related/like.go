@@ -254,7 +254,7 @@ func (c *Service) findRelatedCallers(cl *core.Call, x api.Like) (api.RequestList
 		v.Total += m.Requests
 	}
 	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
-	v.Like.Step = c.chooseStep(cl.Op, q.like, found, v.Like.CommonText)
+	v.Like.Step = c.chooseStep(cl.R.Context(), cl.Op, q.like, found)
 	return v, nil
 }
 

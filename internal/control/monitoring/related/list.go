@@ -121,7 +121,7 @@ func (c *Service) createLists(cl *core.Call, x api.NewLikeList, w *search) (api.
 	}
 	if len(lists) == 0 {
 		detail := fmt.Sprintf("No list was created, because the search found no caller with a user ID or an API key (callers found: %d).", len(found))
-		return api.LikeLists{}, c.addNextStep(api.NewProblem("not_found", detail), cl.Op, w.like)
+		return api.LikeLists{}, c.addNextStep(cl.R.Context(), api.NewProblem("not_found", detail), cl.Op, w.like)
 	}
 	overturned, err := c.lists.Create(cl, x.Reason, lists...)
 	if err != nil {

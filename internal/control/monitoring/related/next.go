@@ -1,7 +1,7 @@
 package related
 
 import (
-	"slices"
+	"context"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -15,28 +15,15 @@ import (
 // maxNamedUsers is the most users that a suggested command names. More of them go on a list.
 const maxNamedUsers = 20
 
-// chooseStep returns the next step after a search from a case or an incident, or nil after any other search.
-//
-// A later search would leave out the senders of common text again. If the result includes them, the step therefore
-// names the users, and there is none if that is not possible. A minority is found again, so it can go on a list.
-func (c *Service) chooseStep(op *state.Operator, id string, found []*match, text *api.CommonText) *api.Step {
-	related := len(found) > 1 || slices.ContainsFunc(found, func(m *match) bool { return !m.subject })
-	var callers incident.Subject
-	switch {
-	case related && !slices.ContainsFunc(found, func(m *match) bool { return !m.blocked }):
-		related = false // Nobody is left to block.
-	case related && text != nil && text.Included:
-		callers = nameUsers(found)
-		if len(callers.Users) == 0 && !text.Minority {
-			return nil
-		}
-	case related:
-	case len(found) == 1 && found[0].User == "" && found[0].Key != "":
-		callers.Keys = []string{found[0].Key}
-	default:
-		callers = nameUsers(found)
+// chooseStep returns the next step after a search from a case or an incident, or nil after any other search. The
+// callers that were found matter only if Andon has no advice of its own, as when their prompt is common text.
+func (c *Service) chooseStep(ctx context.Context, op *state.Operator, id string, found []*match) *api.Step {
+	unblocked := slicesx.Filter(found, func(m *match) bool { return !m.blocked })
+	callers := nameUsers(unblocked)
+	if len(unblocked) == 1 && unblocked[0].User == "" && unblocked[0].Key != "" {
+		callers.Keys = []string{unblocked[0].Key}
 	}
-	return casework.ChooseStepAfterSearch(c.Core, op, id, related, callers)
+	return c.ChooseStepAfterSearch(ctx, op, id, casework.Found{Named: callers, Count: len(unblocked)})
 }
 
 // nameUsers returns the subject that names exactly these callers. It is empty unless they are a few users of one
@@ -58,8 +45,8 @@ func nameUsers(callers []*match) (s incident.Subject) {
 }
 
 // addNextStep adds a hint to the problem of a search that found nobody.
-func (c *Service) addNextStep(p *api.Problem, op *state.Operator, id string) error {
-	if step := c.chooseStep(op, id, nil, nil); step != nil {
+func (c *Service) addNextStep(ctx context.Context, p *api.Problem, op *state.Operator, id string) error {
+	if step := c.chooseStep(ctx, op, id, nil); step != nil {
 		p.Hint, p.Action = step.Action.Command(), step.Action
 	}
 	return p

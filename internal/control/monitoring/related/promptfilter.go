@@ -93,22 +93,31 @@ func (p *promptFilter) readRecordedPrompts(cl *core.Call) error {
 		}
 		break
 	}
-	p.whole = likeness.Choose(p.whole, 0)
+	hasPrompts := p.keepNewestPrompts()
 	switch {
 	case p.gateway == "" && isRequest:
 		return api.NewProblem("not_found", "No gateway that responded has a record of "+p.source+". Gateways keep only recent requests that have ended. To list them: andon requests list")
 	case p.gateway == "":
 		return p.refuse("no gateway that responded has a record of its requests or callers")
-	case len(p.whole) == 0:
+	case !hasPrompts:
 		return p.refuse("it has no stored fingerprint. The prompt had fewer than 20 letters, was skipped under load or is too old, or fingerprints are turned off")
 	}
-	key := p.whole[0].Key
-	p.whole = slices.DeleteFunc(p.whole, func(other order.Prompt) bool { return other.Key != key })
 	if !p.found.Preview.FromRequest && !p.whole[0].Flagged {
 		p.warn("fingerprint", "The filter starts from "+words.Plural(int64(len(p.whole)), "recent prompt")+" of the callers behind "+p.like+
 			", which may include ordinary ones. To match only one prompt, name its request.")
 	}
 	return nil
+}
+
+// keepNewestPrompts keeps the prompts to compare, which must have one key. It reports whether there are any.
+func (p *promptFilter) keepNewestPrompts() bool {
+	p.whole = likeness.Choose(p.whole, 0)
+	if len(p.whole) == 0 {
+		return false
+	}
+	key := p.whole[0].Key
+	p.whole = slices.DeleteFunc(p.whole, func(other order.Prompt) bool { return other.Key != key })
+	return true
 }
 
 // listPromptSources returns the questions that can find the prompts of a record, the most precise first.
@@ -338,12 +347,9 @@ func (p *promptFilter) countAllMatches() (err error) {
 
 // countMatches counts the recent requests that are identical to the first prompt, or close to one of the marks.
 func (p *promptFilter) countMatches(marks []byte) (*api.PromptMatches, error) {
-	if marks == nil {
-		marks = make([]byte, mark.Places) // Gateways compare nothing without a mark, and an empty one agrees with none.
-	}
 	counter := p.newPromptSearch()
 	counter.whole = p.whole[:1]
-	counter.prompts = []order.Marks{{Key: p.whole[0].Key, Marks: marks}}
+	counter.prompts = []order.Marks{{Key: p.whole[0].Key, Marks: padMarks(marks)}}
 	if err := counter.compare(); err != nil || len(counter.gateways) == 0 {
 		return nil, err
 	}
@@ -367,6 +373,14 @@ func (p *promptFilter) countMatches(marks []byte) (*api.PromptMatches, error) {
 	}
 	v.Users = int64(len(users))
 	return v, nil
+}
+
+// padMarks returns marks, or else an empty one, which agrees with none. Gateways compare nothing without a mark.
+func padMarks(marks []byte) []byte {
+	if len(marks) == 0 {
+		return make([]byte, mark.Places)
+	}
+	return marks
 }
 
 func hasSkippedPrompts(g api.GatewaySpan) bool { return g.Unmarked > 0 || g.PromptsSince.IsZero() }

@@ -13,17 +13,21 @@
 package related
 
 import (
+	"context"
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/monitoring/campaigns"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/records/requeststore"
+	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -39,6 +43,9 @@ type Service struct {
 	signals  *signallog.Service
 
 	RequestStore *requeststore.Service // erases users from ClickHouse
+
+	// ChooseStepAfterSearch is that of casework.Service. It has to be set before the routes are served.
+	ChooseStepAfterSearch func(ctx context.Context, op *state.Operator, id string, found casework.Found) *api.Step
 
 	turns     chan struct{} // bounds the searches that run at once
 	searches  searches

@@ -10,12 +10,14 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/monitoring/subjects"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/order"
+	"andon/plan"
 	"andon/signaltype"
 )
 
@@ -81,7 +83,7 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 	}
 	about := n.subject(kind == "t" || kind == "i")
 	if len(about.asks)+len(about.traits) == 0 {
-		return about, c.addNextStep(api.BadField("like", "Cannot search for related callers, because "+id+" names no request, user, API key, organization or filter to compare them with."), op, id)
+		return about, c.addNextStep(ctx, api.BadField("like", "Cannot search for related callers, because "+id+" names no request, user, API key, organization or filter to compare them with."), op, id)
 	}
 	return about, nil
 }
@@ -101,7 +103,7 @@ func (c *Service) addRecord(ctx context.Context, op *state.Operator, id string, 
 			n.addExamples(original.Type, original.Data)
 		}
 	}
-	requests, err := casework.ReadReportedRequests(ctx, c.Core, op, id)
+	requests, err := subjects.ReadReportedRequests(ctx, c.Core, op, id)
 	if err != nil {
 		return err
 	}
@@ -110,13 +112,31 @@ func (c *Service) addRecord(ctx context.Context, op *state.Operator, id string, 
 	}
 	n.reported = requests
 	for _, f := range more {
-		if len(requests) > 0 && f.Case == "" { // a reported request is a better lead than all filter matches on its model
-			continue
-		}
 		if err := c.inLog(ctx, op, f, n); err != nil {
 			return err
 		}
 	}
+	return c.addPromptSubjects(ctx, op, id, n)
+}
+
+// addPromptSubjects makes the search start from a case's or an incident's prompt, if it is about one. The callers that
+// it also names may only share an API key with the senders.
+func (c *Service) addPromptSubjects(ctx context.Context, op *state.Operator, id string, n *named) error {
+	all, err := subjects.Reader{Core: c.Core, Signals: c.signals}.List(ctx, id)
+	if err != nil {
+		return err
+	}
+	c.View(func(s *state.State) {
+		if !subjects.AreVisible(s, op, id) {
+			return
+		}
+		for _, about := range all {
+			for _, request := range about.Requests {
+				put(&n.requests, request)
+				n.isPrompt = true
+			}
+		}
+	})
 	return nil
 }
 
@@ -171,6 +191,7 @@ type named struct {
 	reaching  []string // corrections that choose their callers by a list or a condition
 	campaigns []string // signals of the log that list more requests than their copies in the ledger
 
+	isPrompt  bool      // The requests are examples of the subject's prompt.
 	blockedAt time.Time // when the latest block of callers was made
 }
 
@@ -217,10 +238,10 @@ func (n *named) addExamples(kind string, data []byte) {
 }
 
 // subject returns the narrowest of what was named, and the wider in case gateways no longer know
-// it. A case or an incident is about callers rather than about single requests.
+// it. Unless a case or an incident is about a prompt, it is about callers rather than about single requests.
 func (n *named) subject(several bool) subject {
 	about := subject{traits: n.filters, requests: n.requests, reported: n.reported}
-	if len(n.requests) > 0 && !(several && len(n.callers) > 0) {
+	if len(n.requests) > 0 && (n.isPrompt || !several || len(n.callers) == 0) {
 		about.asks = append(about.asks, order.TraitsAsk{Requests: n.requests})
 	}
 	if len(n.callers) > 0 {
@@ -246,6 +267,7 @@ const lookBack = time.Hour
 func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog.Filter, error) {
 	return core.ReadPair(c.Core, func(s *state.State) ([]signallog.Filter, error) {
 		l := lookup{book: s.Book(), correction: s.Correction, reader: s.ReaderOf(op), named: n}
+		l.listTriggers = func(in *incident.Incident) []*plan.Trigger { return listFiredTriggers(s, in) }
 		what, add := "incident", l.addIncident
 		switch id[0] {
 		case 's':
@@ -266,6 +288,8 @@ type lookup struct {
 	book       *incident.Book
 	correction func(id string) *state.Record
 	reader     incident.Reader
+
+	listTriggers func(*incident.Incident) []*plan.Trigger // that have fired for it
 
 	named   *named
 	filters []signallog.Filter // the signals of the log that belong to what was added
@@ -313,13 +337,43 @@ func (l *lookup) addIncident(id string) bool {
 			l.addCorrection(link.ID)
 		}
 	}
-	if len(l.named.callers) == 0 { // as for a trigger that counts by model
-		for _, model := range root.Subject.Models {
-			l.filters = append(l.filters, signallog.Filter{Types: []string{signaltype.FilterMatched, signaltype.ProviderRefused}, Model: model, Org: only(root.Subject.Orgs),
-				Since: root.OpenedAt.Add(-lookBack), Until: root.ClosedAt})
-		}
+	if len(l.named.callers) == 0 {
+		l.addCountedSignals(root)
 	}
 	return true
+}
+
+// addCountedSignals adds the signals that the triggers of an incident have counted. A trigger that counts by model
+// names no caller itself.
+func (l *lookup) addCountedSignals(in *incident.Incident) {
+	for _, counted := range l.listTriggers(in) {
+		if counted.Signal != signaltype.FilterMatched && counted.Signal != signaltype.ProviderRefused {
+			continue
+		}
+		for _, model := range in.Subject.Models {
+			l.filters = append(l.filters, signallog.Filter{
+				Types:  []string{counted.Signal},
+				Source: counted.Where["source"],
+				Model:  model,
+				Org:    only(in.Subject.Orgs),
+				Since:  in.OpenedAt.Add(-lookBack),
+				Until:  in.ClosedAt,
+			})
+		}
+	}
+}
+
+// listFiredTriggers returns the triggers of the active plan that have fired for an incident.
+func listFiredTriggers(s *state.State, in *incident.Incident) (triggers []*plan.Trigger) {
+	for _, fired := range s.Triggers.All() {
+		if s.Book().Root(fired.Incident) != in {
+			continue
+		}
+		if t := s.Plan.Current.Trigger(fired.Trigger); t != nil {
+			triggers = slicesx.AppendUnique(triggers, t)
+		}
+	}
+	return triggers
 }
 
 // addCorrection adds a correction's filter, or else the callers that it restricts.

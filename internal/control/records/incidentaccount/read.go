@@ -51,6 +51,9 @@ func ReadFrom(s *state.State, fleet *fleet.Service, registry *registry.Service, 
 	if root.Status.Contained() {
 		a.Containment = account.MeasureContainment(firstSignal.Value, root.OpenedAt, contained.Value)
 	}
+	for _, relapse := range root.Relapses {
+		a.Relapses = append(a.Relapses, account.Relapse{MarkedAt: relapse.MarkedAt, ServedAt: relapse.ServedAt})
+	}
 	for _, times := range measures.IncidentFacts(s, root, a.Now).Restrictions {
 		a.Measures = append(a.Measures, readMeasure(s, fleet, times))
 	}

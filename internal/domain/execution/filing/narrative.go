@@ -118,6 +118,9 @@ func (w writer) listMilestones() (steps []step) {
 		}
 		steps = append(steps, s)
 	}
+	for _, relapse := range w.account.Relapses {
+		steps = append(steps, step{at: relapse.ServedAt, when: FormatTime(relapse.ServedAt), text: relapse.Describe()})
+	}
 	return steps
 }
 

@@ -15,6 +15,10 @@ func IsCampaign(kind string) bool {
 	return kind == signaltype.TrafficCampaign || kind == signaltype.TrafficDeclined
 }
 
+// IsAboutFewUsers reports whether the copies of a type of signal name an API key only because the senders of a prompt
+// or an agent share it with others.
+func IsAboutFewUsers(kind string) bool { return IsCampaign(kind) || IsAboutAgent(kind) }
+
 // NameCampaignGroup returns the group of the case for both types of campaign. Stored cases have this text.
 func NameCampaignGroup(about incident.Subject) string {
 	return cleanLine(words.Join(" of ", signaltype.TrafficCampaign, nameSubject(&about)))

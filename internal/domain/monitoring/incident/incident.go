@@ -46,6 +46,7 @@ type Incident struct {
 	Corrections []LinkedCorrection
 	Redactions  []Redaction
 	Findings    []Finding // see Book.ListFindings
+	Relapses    []Relapse
 	Decisions   int
 	NearMiss    *NearMiss // without its text
 
@@ -62,6 +63,8 @@ type Incident struct {
 	fields   []FieldChange     // the last change of each field that was changed after the opening
 	position int               // see Position
 	moved    uint64            // the entry that last set its status or reopened it
+	movedAt  time.Time         // when its status was last set
+	markedAt time.Time         // when its status last changed to contained, or past it
 	again    time.Time         // when it was last reopened, or found not to be contained; zero: never
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 )
@@ -30,9 +31,12 @@ type Facts struct {
 	PlanThreat  string        // the plan's threat whose playbook is suggested without a trigger; "": none
 	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
 
+	// Advice is what the recorded requests say. It is nil for a step that has to follow from the ledger alone.
+	Advice *advice.Advice
+
 	Threat         string // the built-in threat that its signals indicate; "": unknown
 	Reported       bool   // one of its cases has a public report
-	RelatedList    string // an unused name for a list of related callers; "": there is no request to search from
+	SharesKey      bool   // its signals name an API key only because a campaign or an agent has used it
 	LeadName       string // how commands name the incident lead; "": by ID
 	HasEval        bool
 	PendingEval    *PendingEval // nil: all its evals have passed
@@ -149,7 +153,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	}
 	_, returning := f.wayBack(in)
 	switch {
-	case len(f.Waiting) > 0:
+	case len(f.Waiting) > 0, f.isAdviceUrgent(in):
 	case returning != nil:
 		n, _ = f.wayBack(in)
 		if !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Restoration == "" }) {
@@ -189,6 +193,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return *f.RunDecision
 	case uncontained:
 		return f.containOrLink(in)
+	case f.isAdviceUrgent(in) && f.RunProgress == nil:
+		return f.followAdvice(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
 		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
 	case rank[in.Status] < rank[StatusContained] && f.findDeclaredOnly() != "":
@@ -200,6 +206,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return f.recordHarm(in)
 	case rank[in.Status] < rank[StatusContained] && f.RunProgress != nil:
 		return *f.RunProgress
+	case rank[in.Status] < rank[StatusContained] && f.needsMoreCorrections(b, in):
+		return f.containRest(in)
 	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || len(f.Revocations) > 0 || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
@@ -297,6 +305,9 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 	if f.Apart != nil {
 		a = f.Apart()
 	}
+	if f.Advice != nil && len(f.Advice.Unlinked) > 0 && (a == nil || !slices.Contains(f.Advice.Unlinked, a.ID)) {
+		return linkCorrections(in, f.Advice.Unlinked)
+	}
 	if a == nil {
 		return f.contain(in)
 	}
@@ -324,6 +335,9 @@ func (f *Facts) contain(in *Incident) NextStep {
 		}
 		return newStep("run.start", n.Says, in.addAsCause(p))
 	}
+	if step, isKnown := f.findAdvice(in); isKnown {
+		return step
+	}
 	others := ""
 	about := in.Subject
 	if len(f.Scopes) > 0 {
@@ -344,22 +358,19 @@ func (f *Facts) contain(in *Incident) NextStep {
 	}
 	n.Says += others
 	mayStop := in.Severity == Sev1 || in.Kind == Exercise // an exercise only applies corrections in shadow mode
+	if f.SharesKey && in.Kind == Real {
+		about = Subject{Users: in.Subject.Users, Orgs: in.Subject.Orgs, Models: in.Subject.Models}
+	}
 	hasCallers := about.BlockArgs() != nil
 	switch {
-	case !mayStop && !hasCallers && f.RelatedList != "":
-		return ListRelated(in, f.RelatedList)
-	case !mayStop && !f.Reported && f.Threat == "" && len(about.Conditions()) == 0:
+	case f.SharesKey && !hasCallers, !mayStop && !f.Reported && f.Threat == "" && len(about.Conditions()) == 0:
 		return f.findCallers(in)
-	case !mayStop && f.Reported && len(about.Keys) == 0 && len(about.Users) > 1: // a search has found the senders
-		n = BlockUsers(in, about)
-		n.Says += others
-		return n
 	case !mayStop && (f.Reported || !hasCallers && (len(about.Models) > 0 || len(about.Orgs) == 0)):
 		n = f.SuggestCorrections(in, about)
 		n.Says += others
 		return n
 	case hasCallers:
-		n.Action = about.addCallers(words.Block.New())
+		n.Action = about.AddCallers(words.Block.New())
 	case len(about.Models) > 0:
 		n.Action = words.Stop.New().Bare("model", about.Models...)
 	case len(about.Orgs) > 0:

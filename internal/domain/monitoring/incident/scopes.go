@@ -87,6 +87,21 @@ func (b *Book) Scopes(in *Incident) []Subject {
 	return Scopes(all)
 }
 
+// FindAdded returns the callers, sessions and models of an incident that no signal has named.
+func (b *Book) FindAdded(in *Incident) Subject {
+	var told Subject
+	for _, part := range b.family(in) {
+		for _, id := range part.Cases {
+			for _, signal := range paged.Get(&b.cases, id).Signals {
+				told.Add(paged.Get(&b.signals, signal).Subject)
+			}
+		}
+	}
+	added := in.Subject.filter(&told, false)
+	added.Sessions = slicesx.Filter(in.Subject.Sessions, func(id string) bool { return !slices.Contains(told.Sessions, id) })
+	return added
+}
+
 // filter returns the keys, users, orgs and models of s that o has, or that it lacks.
 func (s *Subject) filter(o *Subject, has bool) (out Subject) {
 	for i, to := range out.dimensions() {
@@ -109,14 +124,15 @@ func (s *Subject) addConditions(action *words.Action) *words.Action {
 	return action.Conditions("key", s.Keys...).Conditions("user", s.Users...).Conditions("org", s.Orgs...).Conditions("model", s.Models...)
 }
 
-// BlockArgs returns the conditions that block the keys of a scope, or else its users; nil if it has neither.
+// BlockArgs returns the conditions that block the users of a scope, or else its keys; nil if it has neither.
 func (s *Subject) BlockArgs() []string {
-	return s.addCallers(words.ApplyCorrection.New()).ListWords()
+	return s.AddCallers(words.ApplyCorrection.New()).ListWords()
 }
 
-// addCallers returns an action with the conditions for the keys of a scope, or else for its users.
-func (s *Subject) addCallers(action *words.Action) *words.Action {
-	if len(s.Keys) > 0 || len(s.Users) == 0 {
+// AddCallers returns an action with the conditions for the users of a scope, or else for its keys. Other users may
+// share the key of a named user.
+func (s *Subject) AddCallers(action *words.Action) *words.Action {
+	if len(s.Users) == 0 {
 		return action.Conditions("key", s.Keys...)
 	}
 	return action.Conditions("user", s.Users...).Conditions("org", s.Orgs...)

@@ -85,8 +85,14 @@ func (x StatusChange) step(b *Book, in *Incident, m Meta) (func(), error) {
 	}
 	was := in.Status
 	return func() {
-		if in.Status, in.moved = x.To, m.Seq; contains(x.To, was) {
+		in.Status = x.To
+		in.moved = m.Seq
+		in.movedAt = m.At
+		if contains(x.To, was) {
 			in.again = m.At
+		}
+		if contains(was, x.To) {
+			in.markedAt = m.At
 		}
 		switch {
 		case !x.ContainedAt.IsZero() && contains(was, x.To):

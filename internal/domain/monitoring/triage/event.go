@@ -85,7 +85,7 @@ func ListStateMessages(b *incident.Book, e Event) []Message {
 		}
 	case *Observed:
 		if e.Alerts {
-			return []Message{{Event: EventCase, Key: e.Case, Text: "Case " + e.Case + " needs attention again, because callers get errors."}}
+			return []Message{{Event: EventCase, Key: e.Case, Text: "Case " + e.Case + " needs attention again, because " + e.explainRelapse() + "."}}
 		}
 	}
 	return nil

@@ -29,6 +29,9 @@ type Observed struct {
 	End        string   `json:"end,omitempty"`
 	Relapse    bool     `json:"relapse,omitzero"`
 	Alerts     bool     `json:"alerts,omitzero"` // The relapse follows an assessment, which had ended the case's alert.
+
+	// ServedAt is set if the relapse is that the case's requests were served after their containment.
+	ServedAt time.Time `json:"served_at,omitzero"`
 }
 
 // Judge returns the entry that brings a problem into line with an observation, or nil if nothing has changed.
@@ -38,6 +41,9 @@ func (p *Problem) Judge(seen Observation, signals *Activity, now time.Time) *Obs
 		return &Observed{Case: p.Case, Relapse: true}
 	}
 	if p.State == ProblemOver {
+		if p.End == EndAssessed && p.Correction == "" && seen.Correction != "" && !seen.AppliedAt.Before(p.BeganAt) {
+			return &Observed{Case: p.Case, By: seen.By, Correction: seen.Correction}
+		}
 		return nil
 	}
 	change := &Observed{Case: p.Case}
@@ -91,10 +97,15 @@ func (e *Observed) prepareChange(s *State, b *incident.Book, m incident.Meta) (f
 			b.ConcernCase(e.Case, m)
 			s.renewProblem(b.Case(e.Case), cs, "", cs.level, m)
 		}
+		if !e.ServedAt.IsZero() {
+			p.Began = BeganServed
+			b.RecordRelapse(e.Case, e.ServedAt, m)
+		}
 		if e.By != "" {
 			p.recordResponse(e.By, m)
 			p.By = e.By
 			p.Correction = e.Correction
+			p.RespondedAt = m.At
 		}
 		if e.End != "" {
 			p.recordEnd(e.End, m)
@@ -106,13 +117,20 @@ func (e *Observed) prepareChange(s *State, b *incident.Book, m incident.Meta) (f
 func (e *Observed) Text() string {
 	switch {
 	case e.Relapse:
-		return "case " + e.Case + " needs attention again, because callers get errors"
+		return "case " + e.Case + " needs attention again, because " + e.explainRelapse()
 	case len(e.Incidents) > 0:
 		return "the problem of case " + e.Case + " changed its state"
 	case e.End != "":
 		return "the problem of case " + e.Case + " is over, because " + endPhrases[e.End]
 	}
 	return "the recommended action of case " + e.Case + " was applied"
+}
+
+func (e *Observed) explainRelapse() string {
+	if e.ServedAt.IsZero() {
+		return "callers get errors"
+	}
+	return StillServed
 }
 
 // Messages returns nothing, because the entry only changes a problem's state.

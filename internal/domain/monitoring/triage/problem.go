@@ -24,7 +24,11 @@ const (
 	BeganFinding  = "finding"  // There is another agent, another kind of command or a new firing.
 	BeganRelapse  = "relapse"  // A model's callers get errors again.
 	BeganReopened = "reopened" // An operator has reopened the case.
+	BeganServed   = "served"   // Its requests were served after their containment.
 )
+
+// StillServed is the clause that explains BeganServed. It names no caller and no model.
+const StillServed = "its requests are still served after their containment"
 
 // These are the reasons why a problem is over.
 const (
@@ -73,6 +77,8 @@ type Problem struct {
 	Correction string // Correction is the correction that carries out the case's action, if any.
 	End        string // End says why the problem is over. A recovery or a closing replaces an earlier reason.
 
+	RespondedAt time.Time // RespondedAt is when Andon noticed that By had applied the case's action.
+
 	ChangedAt    time.Time // ChangedAt is when State or End last changed.
 	ChangedEntry uint64
 }
@@ -104,6 +110,19 @@ func (s *State) ListProblems(b *incident.Book) (problems []Problem) {
 	slices.SortFunc(problems, func(a, b Problem) int {
 		return cmp.Compare(incident.Number(a.Case), incident.Number(b.Case))
 	})
+	return problems
+}
+
+// ListAssessed returns the problems of open cases that an assessment has ended since a time, and whose action nobody is
+// known to have applied.
+func (s *State) ListAssessed(b *incident.Book, since time.Time) (problems []Problem) {
+	for id, cs := range s.open {
+		p := &cs.problem
+		if p.End == EndAssessed && p.Correction == "" && p.ChangedAt.After(since) && b.Case(id).IsOpen() {
+			problems = append(problems, *p)
+		}
+	}
+	slices.SortFunc(problems, func(a, b Problem) int { return cmp.Compare(incident.Number(a.Case), incident.Number(b.Case)) })
 	return problems
 }
 
@@ -145,6 +164,8 @@ func (p *Problem) Describe(name string) string {
 		return "Acknowledged by " + name
 	case p.Began == BeganFinding:
 		return "Open again, because there is a new finding"
+	case p.Began == BeganServed:
+		return "Open again, because " + StillServed
 	case p.Began == BeganRelapse:
 		return "Open again, because the model's callers get errors"
 	}

@@ -120,6 +120,9 @@ func (cs *caseState) isRecurrenceDue(situation *Situation, k *incident.Case, tal
 // Again describes the last recurrence that caused an alert since an incident's status was last set. It returns "" if
 // there was none.
 func (s *State) Again(b *incident.Book, in *incident.Incident) string {
+	if relapse := in.FindRelapse(); relapse != nil {
+		return "a matching request was served at " + relapse.ServedAt.UTC().Format("2006-01-02 15:04 UTC") + ", after the containment"
+	}
 	var last *caseState
 	for _, x := range b.Family(in.ID) {
 		for _, id := range x.Cases {

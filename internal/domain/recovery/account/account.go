@@ -25,6 +25,7 @@ type Account struct {
 
 	Finding     *Finding     // nil if no signal led to the incident
 	Containment *Containment // nil if no time of containment is recorded
+	Relapses    []Relapse
 
 	Measures []Measure // oldest first
 	Kept     []Measure // the stops that restorations have left behind, which are not new measures

@@ -29,6 +29,17 @@ func MeasureContainment(firstSignal, opened, contained time.Time) *Containment {
 	return c
 }
 
+// Relapse is a containment that has not held.
+type Relapse struct {
+	MarkedAt time.Time // when the incident was marked as contained
+	ServedAt time.Time // when one of its requests was served all the same
+}
+
+// Describe returns a sentence with both times.
+func (r Relapse) Describe() string {
+	return "We had marked the incident as contained at " + formatTime(r.MarkedAt) + ", but its requests were still served at " + formatTime(r.ServedAt) + "."
+}
+
 // formatTime formats a time to the minute.
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 

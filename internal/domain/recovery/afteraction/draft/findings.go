@@ -89,6 +89,14 @@ func (c *Correction) countBlockedUsers() int64 {
 	return 0
 }
 
+// describeRelapses says when a containment has not held.
+func (f *Facts) describeRelapses() (text string) {
+	for _, relapse := range f.Account.Relapses {
+		text = words.Join(" ", text, relapse.Describe())
+	}
+	return text
+}
+
 // describeMainTimes says how long it took to contain and to resolve the incident, as far as that has happened.
 func (f *Facts) describeMainTimes() string {
 	from := f.Measured.Detected

@@ -130,7 +130,7 @@ func (f *Facts) describeResponse() []api.Sentence {
 	if len(f.Corrections) == 0 {
 		return makeSentences("No correction was applied.", f.describeTests(), f.describeServing(), f.describeWhoWasTold())
 	}
-	return makeSentences(words.Join(" ", f.describeApplied(), f.describeFirstCorrection(), f.describeMainTimes()),
+	return makeSentences(words.Join(" ", f.describeApplied(), f.describeFirstCorrection(), f.describeRelapses(), f.describeMainTimes()),
 		f.describeDoubtful(), f.describeTests(), words.Join(" ", f.Account.DescribeRestrictions(), f.describeServing()),
 		f.describeEarlyLifts(), f.describeWhoWasTold())
 }

@@ -1,0 +1,81 @@
+package containment
+
+import (
+	"context"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/timex"
+)
+
+// gracePeriod is how long after a containment a request may still be served without an alert.
+const gracePeriod = time.Minute
+
+// reopenIfServed opens the problem of a case or an incident again, if it was called contained and its prompt or a
+// stopped model has been served since.
+func (c *Service) reopenIfServed(ctx context.Context, job *countJob) error {
+	var servedAt time.Time
+	for _, p := range job.parts {
+		if p.IsWatched() {
+			servedAt = timex.Later(servedAt, p.counts.LastServed)
+		}
+	}
+	isDue := func(s *state.State) bool {
+		since := findContainedSince(s, job.id)
+		return !since.IsZero() && servedAt.After(since.Add(gracePeriod)) && c.describeBasis(s, job.id) == job.basis
+	}
+	if !core.Read(c.Core, isDue) {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if !isDue(s) {
+			return nil, nil
+		}
+		return draftRelapse(s, job.id, servedAt), nil
+	})
+	return err
+}
+
+// findContainedSince returns when an incident's status was last set, or when a correction ended the problem of a case.
+// It returns zero if neither is called contained, or if a person has already been told that it is not.
+func findContainedSince(s *state.State, id string) time.Time {
+	if in := s.Book().Incident(id); in != nil {
+		return in.WatchedSince()
+	}
+	problem, _ := s.Triage().FindProblem(s.Book(), id)
+	if problem.End != triage.EndAssessed || problem.Correction == "" {
+		return time.Time{}
+	}
+	return timex.Later(problem.ChangedAt, problem.RespondedAt)
+}
+
+// draftRelapse returns the entries that open a problem again. Alerts and pages follow the problems of cases, so an
+// incident that has none gets one.
+func draftRelapse(s *state.State, id string, servedAt time.Time) (drafts []core.Draft) {
+	relapse := &triage.Observed{Case: id, Relapse: true, Alerts: true, ServedAt: servedAt.UTC()}
+	if in := s.Book().Incident(id); in != nil {
+		relapse.Case = findFirstCase(s, in)
+		if relapse.Case == "" {
+			relapse.Case = s.Book().NextCase()
+			relapse.Alerts = false // Its opening alerts.
+			spec := incident.CaseSpec{Title: "Requests of incident " + id + " are still served", Severity: in.Severity, Marking: in.Marking}
+			opened := &incident.CaseOpened{Case: relapse.Case, CaseSpec: spec}
+			joined := &incident.CaseJoined{Case: relapse.Case, Incident: id}
+			drafts = append(drafts, core.Draft{Kind: opened.Type(), Body: opened}, core.Draft{Kind: joined.Type(), Body: joined})
+		}
+	}
+	return append(drafts, core.Draft{Kind: relapse.Kind(), Body: relapse})
+}
+
+// findFirstCase returns the first case of an incident or of those that were merged into it, or "".
+func findFirstCase(s *state.State, in *incident.Incident) string {
+	for _, part := range s.Book().Family(in.ID) {
+		if len(part.Cases) > 0 {
+			return part.Cases[0]
+		}
+	}
+	return ""
+}
