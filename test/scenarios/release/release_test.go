@@ -8,13 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/internal/app/apptest"
 	"andon/internal/lib/testx/bubble"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/sim"
+	"andon/test/scenarios/operator"
 )
 
 const (
@@ -84,18 +83,13 @@ func (s *shop) sendUntilAlert(limit int, step func()) string {
 	for i := range limit {
 		step()
 		for _, alert := range s.Alerts.Taken() {
-			var payload struct {
-				Data struct {
-					Action *words.Action `json:"action"`
-				} `json:"data"`
-			}
-			err := json.Unmarshal(alert.Payload, &payload)
+			action, err := operator.ReadAlertAction(alert.Payload)
 			if err != nil {
 				s.t.Fatal(err)
 			}
-			if payload.Data.Action.Is(words.Rollback) {
+			if action.Is(words.Rollback) {
 				s.t.Logf("the alert came after %d requests: %s", i+1, alert.Payload)
-				return payload.Data.Action.ID
+				return action.ID
 			}
 		}
 	}

@@ -5,9 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"mvdan.cc/sh/v3/shell"
-
 	"andon/internal/lib/words"
+	suggestions "andon/test/scenarios/operator"
 )
 
 // operator is one of the people in the frontier example.
@@ -19,11 +18,7 @@ var (
 	operators    = []operator{responder, {"commander-1", "commander"}, {"approver-1", "approver"}, {"approver-2", "approver"}}
 )
 
-// The lines of a command's output that operators read.
-var (
-	nextLine  = regexp.MustCompile(`(?m)^next: andon (.*)$`)
-	actorLine = regexp.MustCompile(`(?m)^The next step must be taken by (.*)$`)
-)
+var actorLine = regexp.MustCompile(`(?m)^The next step must be taken by (.*)$`)
 
 // step is a command that Andon has suggested, and who is to run it.
 type step struct {
@@ -33,7 +28,7 @@ type step struct {
 
 // startsWith reports whether the step's command begins with these words.
 func (s step) startsWith(prefix ...string) bool {
-	return slices.Equal(s.args[:min(len(prefix), len(s.args))], prefix)
+	return suggestions.StartsWith(s.args, prefix...)
 }
 
 // runStep runs a command, and returns its output. An error ends the scenario, because Andon has suggested the command.
@@ -59,12 +54,11 @@ func (w *world) tryStep(s step) string {
 
 // readNextStep returns the step that ends an operator's output. It reports false if there is none.
 func (w *world) readNextStep(reader operator, output string) (step, bool) {
-	lines := nextLine.FindAllStringSubmatch(output, -1)
-	if len(lines) == 0 {
+	args, err := suggestions.ReadNext(output)
+	w.failOnError(err)
+	if args == nil {
 		return step{}, false
 	}
-	args, err := shell.Fields(lines[len(lines)-1][1], nil)
-	w.failOnError(err)
 	return step{operator: findActor(reader, output), args: w.fillPlaceholders(args)}, true
 }
 
