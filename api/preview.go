@@ -64,6 +64,10 @@ type Preview struct {
 	Tools      []order.ToolOffered `json:"-"` // tools that the correction names; nil if a gateway does not report them
 
 	StatusVaries bool `json:"status_varies,omitzero"` // as in Correction
+
+	// Only the preview of a single new correction has these.
+	DetectorFailure *DetectorFailure `json:"detector_failure,omitempty"` // missing unless its classifier has failed a test
+	Notices         *NoticeForecast  `json:"notices,omitempty"`          // missing if nobody outside the staff would be notified
 }
 
 // DescribeJobs returns sentences about the background jobs that the correction would affect, if there are any.

@@ -65,6 +65,7 @@ func (t *CommonText) DescribeSearch() string {
 // PromptPreview says what a filter of similar prompts would match.
 type PromptPreview struct {
 	Exact       bool `json:"exact,omitzero"`        // it matches only identical prompts
+	Blocks      bool `json:"blocks,omitzero"`       // it refuses what it matches, instead of holding or rerouting it
 	FromRequest bool `json:"from_request,omitzero"` // its prompts are those of named requests, and not the latest of some callers
 
 	Matches       *PromptMatches `json:"matches,omitempty"`        // missing: they were not counted

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -26,7 +27,14 @@ type PreviewsAsk struct {
 
 	// Cutoffs leaves out the recorded requests that ClickHouse has answered for. It needs FeatureCutoffs.
 	Cutoffs Cutoffs `json:"cutoffs,omitempty"`
+
+	// TestDetector names a classifier to which the gateway sends a harmless text. Gateways of 0.6 and earlier ignore it.
+	TestDetector string `json:"test_detector,omitempty"`
 }
+
+// DetectorTestTime is the longest that a gateway waits for the classifier in PreviewsAsk.TestDetector. It exceeds a
+// classifier's default timeout.
+const DetectorTestTime = 3 * time.Second
 
 // MaxNamedOrgs limits the organizations of recorded requests in an answer to PreviewsAsk.AllOrgs.
 const MaxNamedOrgs = 100_000
@@ -35,6 +43,8 @@ const MaxNamedOrgs = 100_000
 type Previews struct {
 	Gateway  string           `json:"gateway"`
 	Previews []*PackedPreview `json:"previews"` // in the order of the question; nil for one that the gateway cannot read
+
+	DetectorFailure string `json:"detector_failure,omitempty"` // why the classifier in TestDetector gave no score, if so
 }
 
 // Answer returns a gateway's answer, with what preview returns for each correction.

@@ -207,6 +207,7 @@ func (v *visitor) submit(form, button *html.Node, fields []string) {
 	for _, x := range elements(form, "input", "select", "textarea") {
 		name, value := attr(x, "name"), attr(x, "value")
 		switch kind := attr(x, "type"); {
+		case name == "consent": // A browser makes its user select this required checkbox.
 		case name == "" || (kind == "radio" || kind == "checkbox") && !has(x, "checked"):
 			continue
 		case kind == "file":

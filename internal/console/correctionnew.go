@@ -128,6 +128,8 @@ func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
 	case n.Reason == "":
 		d.wrongField = "reason"
 		return made, problem("invalid_field", "Enter a reason for the audit log.")
+	case d.lacksConsent():
+		return made, problem("invalid_field", "This correction has a wide effect. To apply it anyway, select the checkbox above the button.")
 	}
 	request := ops.Send(ops.CreateCorrection, n).
 		With("wait", waitForGateways).

@@ -78,7 +78,14 @@ func (p impactView) SessionIDs() (ids []string) {
 // EndsRequests reports whether the correction would end a running request.
 func (p impactView) EndsRequests() bool { return whole(p.LiveStreams) > 0 }
 
-func isPinUnderStop(w api.Warning) bool { return w.Code == "still_refused" && w.Field == "params.pin" }
+// DescribeWideEffect returns a sentence if the correction refuses more than half of the traffic, and otherwise "".
+func (p impactView) DescribeWideEffect() string {
+	refusals := p.CountRefusals()
+	if !refusals.IsWide() {
+		return ""
+	}
+	return "This correction refuses more than half of all traffic. It would have refused " + refusals.Describe() + "."
+}
 
 // Cautions returns everything that the reader must know before confirming.
 func (p impactView) Cautions() (all []string) {
@@ -88,14 +95,15 @@ func (p impactView) Cautions() (all []string) {
 	case p.OtherTraffic != "": // Gateways count only the running requests of an agent.
 	case p.Requests == nil:
 		all = append(all, "The impact is unknown, because gateways have no recorded requests.")
-	case slices.ContainsFunc(p.Warnings, isPinUnderStop): // The stop refuses these requests, as that warning says.
-	case c.Recorded > 0 && 2*p.countRefused() > c.Recorded:
-		all = append(all, "This correction refuses more than half of all traffic.")
+	case slices.ContainsFunc(p.Warnings, api.Warning.IsPinUnderStop): // The stop refuses these requests, as that warning says.
+	case p.CountRefusals().IsWide():
+		all = append(all, p.DescribeWideEffect())
 	case p.Rules != nil && p.Rules.Checked > 0: // No match is no sign of a mistake, because dangerous calls are rare.
 	case p.Known(p.Requests) && *p.Requests == 0 && whole(p.LiveStreams) == 0 && p.DescribeJobs() == nil:
 		all = append(all, "No recent request would have been affected. Check the values and the scope.")
 	}
 	all = append(all, p.DescribeJobs()...)
+	all = append(all, p.Notices.Describe()...)
 	if c := p.Coverage; c.Answered > 0 && c.Answered < c.Points {
 		all = append(all, "The figures cover only "+words.Number(int64(c.Answered))+" of "+words.Plural(int64(c.Points), "gateway")+".")
 	}

@@ -153,6 +153,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.casework.AddSteps = append(c.casework.AddSteps, c.fleet.AddExposed, c.fleet.AddReach, c.notices.AddTold, c.filings.AddTold, c.peers.AddTold)
 	c.casework.AwaitDrafts = c.notices.AwaitDrafts
 	c.correct.AwaitDrafts = c.notices.AwaitDrafts
+	c.correct.ForecastNotices = c.notices.ForecastNotices
 	c.intake.AwaitTriggers = c.triggers.Sync
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)

@@ -49,6 +49,7 @@ var ListNotices = declare[None, api.NoticeList](Spec{
 	Params: []Param{
 		noticeIncidentFilter,
 		flag("waiting", "If true, only drafts that need approval"),
+		flag("settled", "If true, first wait briefly for the notices that earlier commands have caused"),
 		query("after", "Continue after this notice ID"),
 		playbookPageSize,
 	},

@@ -38,6 +38,9 @@ func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, gl
 	if p.Prompt != nil {
 		c.Printf("%s\n", systemPromptLimit)
 	}
+	for _, sentence := range p.Notices.Describe() {
+		c.Printf("%s\n", sentence)
+	}
 	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
 	proceeds := !refused && c.printTrial(p.Command)
 	for _, w := range p.Warnings {
@@ -137,6 +140,9 @@ func (c *command) printImpactSummary(p *api.Preview) (column string) {
 		}
 	}
 	switch {
+	case p.DetectorFailure != nil && p.DetectorFailure.RefusesAll && p.CountRefusals() != nil:
+		c.Printf("%s\n", describeRefusals(p))
+		return strings.ToUpper(verb)
 	case p.Known(p.Requests):
 		share := ""
 		if p.ShareOfTraffic != nil {

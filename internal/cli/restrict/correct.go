@@ -241,7 +241,7 @@ func (c *command) applyOrAsk(ctx context.Context, cl *term.Client, d *term.Draft
 // agreed shows the consequence and asks. A preview that fails does not stand in
 // the way of a stop: it is shown as not known.
 func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bool {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, previewPatience)
 	defer cancel()
 	streams := "The number of running requests that this would end is unknown"
 	p, err := fetchPreview(ctx, cl, d)
@@ -252,7 +252,10 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 		streams += ". Callers of " + fallback
 	}
 	c.Eprintf("You are about to %s.\n", term.Tidy(d.DescribeEffect(&p).Imperative))
-	for _, sentence := range p.DescribeJobs() {
+	if refusals := describeRefusals(&p); refusals != "" {
+		c.Eprintf("%s\n", refusals)
+	}
+	for _, sentence := range slices.Concat(p.DescribeJobs(), p.Notices.Describe()) {
 		c.Eprintf("%s\n", sentence)
 	}
 	for _, meant := range term.Meant(p.Named) {
@@ -322,12 +325,15 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, fla
 		}
 		c.reportCanceledJobs(ctx, cl, &v, d, sent, wait)
 		if !v.IsOfAgents() { // The recent requests of other callers say nothing about an agent.
-			c.covered(ctx, cl, d)
+			c.reportImpact(ctx, cl, d, &v)
 		}
 		if !v.IsFailover() { // A failover is not meant to keep anyone from the model.
 			c.PrintUnreachedIfNotable(v.Unreached)
 		}
 		c.offerRevocation(&v)
+		if v.Incident != "" || v.Kind == correction.Stop { // Other corrections cause no notices.
+			c.PrintSentNotices(ctx, cmp.Or(v.Incident, v.ID), v.AppliedAt)
+		}
 	}
 	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)

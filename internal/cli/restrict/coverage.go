@@ -1,11 +1,9 @@
 package restrict
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -58,24 +56,17 @@ func selectCoverage(p *api.Preview) *api.Coverage {
 	return &coverage
 }
 
-// covered says how much of the traffic is known to a correction that was just made and
-// rests on who calls, or counts by it. It adds to what was done, and is left out where nobody answers
-// in time.
-func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
+// printCallerCoverage says how much of the traffic is known to a new correction, if that depends on who calls.
+func (c *command) printCallerCoverage(d *term.Draft, p *api.Preview) {
 	per, _ := d.Params["per"].(string)
-	if counts := (&correction.Params{Per: per}).PerCaller() != ""; !counts && !restsOnCallers(&d.Scope) && (d.Except == nil || !restsOnCallers(d.Except)) {
+	countsByCaller := (&correction.Params{Per: per}).PerCaller() != ""
+	if !countsByCaller && !restsOnCallers(&d.Scope) && (d.Except == nil || !restsOnCallers(d.Except)) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
-	p, err := fetchPreview(ctx, cl, d)
-	if err != nil {
-		return
-	}
-	if known := coverageLine(selectCoverage(&p)); known != "" {
+	if known := coverageLine(selectCoverage(p)); known != "" {
 		c.Printf("%s\n", known)
 	}
-	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && !withholdsResponses(&p) {
+	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && !withholdsResponses(p) {
 		advice := "Check the names in its scope."
 		if len(p.Coverage.Missing) > 0 {
 			advice = "Other requests may have matched, because " + recordgap.Summarize(p.Coverage.Missing) + "."

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"andon/correction"
 	"andon/internal/domain/effect"
@@ -33,7 +34,7 @@ type Gateway interface {
 	VisitForbidden(r *ruleset.Ruleset, now correction.Span, visit func(*correction.Request))
 }
 
-// Previewer computes the previews of one gateway. All its fields are required, except Recorder.
+// Previewer computes the previews of one gateway. All its exported fields are required, except Recorder.
 type Previewer struct {
 	Name       string // of the gateway
 	Gateway    Gateway
@@ -41,6 +42,8 @@ type Previewer struct {
 	Recorder   *record.Recorder
 	Pseudonyms *record.Pseudonyms
 	Jobs       *job.Store
+
+	detectorTests sync.Map // the latest detectorTest of each detector, by its name
 }
 
 // Preview returns what a correction, which is given as JSON, would have done to the recorded requests, and how many
@@ -53,9 +56,13 @@ func (p *Previewer) Preview(data []byte) (*order.Preview, error) {
 	return out, nil
 }
 
-// Answer previews each correction of a question.
+// Answer previews each correction of a question, and tests the detector that it names.
 func (p *Previewer) Answer(q *order.PreviewsAsk) *order.Previews {
-	return q.Answer(p.Name, func(data []byte) (*order.Preview, error) { return p.compute(data, q) })
+	answer := q.Answer(p.Name, func(data []byte) (*order.Preview, error) { return p.compute(data, q) })
+	if q.TestDetector != "" {
+		answer.DetectorFailure = p.testDetector(q.TestDetector)
+	}
+	return answer
 }
 
 // compute previews one correction with the options of a question.

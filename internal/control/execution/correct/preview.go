@@ -41,6 +41,13 @@ func (c *Service) previewCorrection(cl *core.Call) (api.Preview, error) {
 	}
 	v := *prepared.Impact
 	v.Prompt = prompt
+	if prompt != nil {
+		prompt.Blocks = cor.Params.Filter.Action == "block"
+	}
+	c.preview.AddDetectorTest(cl.R.Context(), &v, &prepared.Correction)
+	if cl.Op.MayCall(ops.ListNotices.Spec) == nil {
+		v.Notices = c.ForecastNotices(&prepared.Correction, &v)
+	}
 	c.View(func(s *state.State) {
 		v.ListSize = s.MeasureList(&prepared.Correction)
 		v.Context = s.FindContext(&prepared.Correction)

@@ -43,6 +43,9 @@ type Service struct {
 	// AwaitDrafts waits briefly for the notices that earlier commands have caused. It is called without locks.
 	AwaitDrafts func(context.Context)
 
+	// ForecastNotices says whom Andon would notify of a correction with this impact. It is called without locks.
+	ForecastNotices func(cor *correction.Correction, impact *api.Preview) *api.NoticeForecast
+
 	// FindPrompt finds the fingerprint for a filter of similar prompts. It is called without locks.
 	FindPrompt func(cl *core.Call, q PromptQuery) (FoundPrompt, error)
 }

@@ -161,8 +161,9 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		t.HidesTests = slices.ContainsFunc(tests, func(test account.Test) bool { return test.IsRestricted })
 		t.NeedToKnow = s.RestrictedIncidents(in.ID) != nil
 		if m := in.Marking; m != nil {
-			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
+			t.tlp = m.TLP
 		}
+		t.Confidential = isConfidential(in.Marking)
 	}
 	keptAs := groupKeptStops(s, own)
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
@@ -192,12 +193,25 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	} else if in == nil {
 		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended && !r.Kept })
 	}
+	t.AutoRelease = hasAutoRelease(s, own)
+	t.Staff = staff(s, t, in, c.RecordTime(s))
+}
+
+// isConfidential reports whether an incident's marking, which may be nil, makes notices to outsiders wait for an approval.
+func isConfidential(m *incident.Marking) bool {
+	return m != nil && (m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT")
+}
+
+// hasAutoRelease reports whether one of a thread's corrections is active, and belongs to a playbook that releases the
+// notices to customers.
+func hasAutoRelease(s *state.State, own []string) bool {
+	isActive := func(id string) bool { return slices.Contains(own, id) && !s.Correction(id).EndRecorded() }
 	for _, r := range s.FindRuns(nil, slicesx.Map(own, s.Correction)...) {
-		if r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
-			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Correction(k).EndRecorded() })
+		if r.Playbook.Release == playbook.ReleaseAuto && slices.ContainsFunc(r.Corrections(), isActive) {
+			return true
 		}
 	}
-	t.Staff = staff(s, t, in, c.RecordTime(s))
+	return false
 }
 
 // listOtherStops returns copies of the stops that refuse new requests now, except those with the given IDs.

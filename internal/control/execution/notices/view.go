@@ -285,6 +285,9 @@ func (c *Service) listNotices(cl *core.Call) (api.NoticeList, error) {
 	if err != nil {
 		return api.NoticeList{}, err
 	}
+	if q.Get("settled") == "true" {
+		c.AwaitDrafts(cl.R.Context())
+	}
 	limit := q.Number("limit", 50)
 	source := (*notice.Book).ListAll
 	if q.Get("waiting") == "true" {

@@ -309,21 +309,31 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	m := d.byText[key]
 	if m == nil {
 		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Before: before, Situation: digest, Unlisted: unlisted}
-		switch d.byText[key] = m; {
-		case p.Audience == notice.Authorities:
-			m.Needs = 2
-		case p.Audience == notice.Public:
-			m.Needs = 1
-		case kind == notice.Last && !mayResume(about), p.Audience == notice.Staff:
-		case p.Audience == notice.Customers:
-			m.Needs, m.Timed = 1, d.AutoRelease && !d.Confidential
-		case d.Confidential:
-			m.Needs = 1
+		d.byText[key] = m
+		isAllClear := kind == notice.Last && !mayResume(about)
+		if !isAllClear || p.Audience == notice.Authorities || p.Audience == notice.Public {
+			m.Needs, m.Timed = d.FindRelease(p.Audience)
 		}
 	}
 	if p.Contact != "" {
 		m.Parties = append(m.Parties, p)
 	}
+}
+
+// FindRelease returns how many operators have to approve a message about active restrictions to an audience, and
+// whether it is sent after AutoReleaseAfter without them.
+func (s *Situation) FindRelease(audience string) (approvals int, isTimed bool) {
+	switch {
+	case audience == notice.Authorities:
+		return 2, false
+	case audience == notice.Staff:
+		return 0, false
+	case audience == notice.Customers:
+		return 1, s.AutoRelease && !s.Confidential
+	case audience == notice.Public, s.Confidential:
+		return 1, false
+	}
+	return 0, false
 }
 
 // Offered returns restrictions as the parties meet them: without the fallbacks that other corrections withhold
