@@ -48,13 +48,10 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	b.open("/decisions/r-2.2") // as alerts name it
 	b.reads("Run r-2 of harmful-answers")
 	b.clicks("Stop the model")
-	b.reads("An operator has to confirm this step first")
-	confirms("the filter misses words", "Stop the model")
-	b.reads("Step 4 of 6")
-	in.expect("a call before the confirmation", 200, in.d.CallerKey, "sim-large")
-	b.clicks("Preview impact")
+	b.reads("Your choice also confirms this step")
 	b.reads("recorded request")
-	confirms("it is needed", "Confirm “stop”")
+	in.expect("a call before the confirmation", 200, in.d.CallerKey, "sim-large")
+	confirms("the filter misses words", "Stop the model")
 
 	b.reads("Step 5 of 6")
 	b.types(".run [aria-current=step] input[name=reason]", "the status page says it")

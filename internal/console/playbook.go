@@ -81,13 +81,17 @@ type playbookAct struct {
 	HasSubstitute bool // the reader can accept a much stricter substitute for one of its corrections
 	Unknown       bool // the plan lacks the playbook of the run, so what follows cannot be told
 
+	Confirms string             // the step that a decision also confirms, if any
+	Notices  api.NoticeForecast // of the corrections that follow without a further confirmation
+
 	Run      string   // id of the run that waits for it, if any
 	NotAlone []string // corrections that it would end, and that the reader cannot lift alone
 
-	lifts bool                      // it needs what a lift needs
-	picks func(*playbook.Step) bool // the steps that follow; nil: none
-	gap   bool                      // the temporary containment is applied
-	args  []string                  // of the command
+	incident string                    // that its corrections belong to, if any
+	lifts    bool                      // it needs what a lift needs
+	picks    func(*playbook.Step) bool // the steps that follow; nil: none
+	gap      bool                      // the temporary containment is applied
+	args     []string                  // of the command
 }
 
 // variable is a variable of a playbook with its value.
@@ -182,7 +186,12 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 		if s.If != nil && s.If.Step != a.Given.Get("step") && a.Do != "confirm" {
 			when = "Only if “" + s.If.Step + "” is decided as " + words.Either(s.If.Is) + ". "
 		}
-		if s.Confirm && a.Do != "confirm" {
+		switch {
+		case s.Notice != nil && !a.Exercise:
+			when += describeNoticeStep(s)
+		case s.Name == a.Confirms:
+			when += "Your choice also confirms this step, which takes effect at once."
+		case s.Confirm && a.Do != "confirm":
 			c, when = nil, when+"An operator has to confirm this step first."
 		}
 		if s.Revoke != nil && !a.Exercise {
@@ -192,7 +201,8 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 			return err
 		}
 	}
-	canAccept := (a.gap || a.Do == "confirm") && !book.AcceptSubstitutes
+	a.Notices = a.forecastNotices(book)
+	canAccept := (a.gap || a.Do == "confirm" || a.Confirms != "") && !book.AcceptSubstitutes
 	a.HasSubstitute = canAccept && slices.ContainsFunc(a.Follows, consequence.hasSubstitute)
 	return nil
 }
@@ -230,6 +240,9 @@ func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.
 	if c != nil {
 		request := api.NewCorrectionFrom(c.Without(^correction.EffectField))
 		request.Reason = cmp.Or(c.Reason, "preview")
+		if !a.Exercise { // An exercise accepts only corrections in shadow mode, and notifies no real contact.
+			request.Incident = a.incident
+		}
 		p, err := send(v, ops.Send(ops.PreviewCorrection, request))
 		switch wrong := correctable(err); {
 		case wrong != nil:
@@ -238,6 +251,9 @@ func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.
 			return err
 		default:
 			x.Preview = &p
+			if a.Exercise {
+				p.Notices = nil
+			}
 		}
 	}
 	a.Follows = append(a.Follows, x)
@@ -280,6 +296,7 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 			return err
 		}
 		a.Given.Set("incident", i.ID)
+		a.incident = i.ID
 		a.Back, a.Exercise, a.args = kinds.Incident.Link(i.ID), i.Kind == incident.Exercise, append(a.args, "--incident", i.ID)
 		s := incident.Common(i.About())
 		vars = plan.TriggerVars(&book.Playbook, trigger.Subject{Model: only(s.Models), Org: only(s.Orgs), User: only(s.Users), Key: only(s.Keys), Session: only(s.Sessions)})

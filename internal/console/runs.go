@@ -154,6 +154,7 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 		Exercise: d.Exercise,
 		Do:       p.Do,
 		Given:    url.Values{"step": {step}, "choice": {choice}},
+		incident: d.Incident,
 		args:     []string{"playbooks", "runs", p.Do, d.ID},
 	}
 	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
@@ -222,6 +223,7 @@ func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 		if err != nil {
 			return err
 		}
+		a.confirmWithChoice(&book.Playbook, &d.Run)
 		if err := v.foresee(a, &book.Playbook, &d.Run, varsOf(q)); err != nil {
 			return err
 		}
@@ -244,6 +246,9 @@ func postRun(v *visit) error {
 		return showRun(v, f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
+	}
+	if f.Get("do") == "decide" && f.Get("confirms") != "" {
+		return confirmChosenStep(v, &r, f)
 	}
 	return v.goTo((&runData{Run: r}).place())
 }

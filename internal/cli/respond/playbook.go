@@ -236,6 +236,9 @@ func (c *command) playbookContainCmd() *cobra.Command {
 		Long: `Buy time by applying a playbook's temporary containment, which is a set of short-lived corrections.
 Either all of them are applied, or none.
 
+Andon notifies the affected dependent systems of your plan at once, and the command names them.
+To make their notices wait for an approval, first mark the incident with "andon incidents mark".
+
 If a gateway or an endpoint would refuse the requests that a correction only changes, the
 command asks first. It never delays a stop: a containment with a stop leaves that correction out,
 unless you pass --yes.

@@ -55,6 +55,26 @@ func (c *command) printAppliedCorrections(r api.Run) {
 	c.PrintWarning("These corrections conflict with %d contract terms or promises of notice. To read them: %s", promises, words.ShowRun.On(r.ID))
 }
 
+// printRunNotices names the notices that go to outsiders because of the latest command about a run.
+func (c *command) printRunNotices(ctx context.Context, r *api.Run) {
+	since := r.StartedAt
+	for _, step := range r.Steps {
+		if !step.Auto {
+			since = timex.Later(since, step.SettledAt)
+		}
+	}
+	if r.Incident != "" {
+		c.PrintSentNotices(ctx, r.Incident, since)
+		return
+	}
+	c.PrintSentNotices(ctx, r.ID, since)
+	for _, k := range r.Corrections { // Without an incident, each stop has its own notices.
+		if k.With == "" {
+			c.PrintSentNotices(ctx, k.ID, since)
+		}
+	}
+}
+
 // How long a command waits for a run's snapshot, and how often it checks.
 const (
 	snapshotPatience = 10 * time.Second

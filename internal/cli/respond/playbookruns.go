@@ -264,9 +264,11 @@ func (c *command) findOpenDecision(ctx context.Context, run string) (string, err
 }
 
 // changeRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
-// its active corrections.
+// its active corrections. It then names the outsiders who are notified, because their notices follow the enforcement.
 func (c *command) changeRunAndWait(cmd *cobra.Command, request ops.Request[api.Run], wait string) error {
-	return term.RunAndWait(c.Command, cmd, request, wait, c.printAdvancedRun, func(r *api.Run) (ids []string) {
+	var run *api.Run
+	err := term.RunAndWait(c.Command, cmd, request, wait, c.printAdvancedRun, func(r *api.Run) (ids []string) {
+		run = r
 		for _, k := range r.Corrections {
 			if k.Status.Active() {
 				ids = append(ids, k.ID)
@@ -274,6 +276,10 @@ func (c *command) changeRunAndWait(cmd *cobra.Command, request ops.Request[api.R
 		}
 		return ids
 	})
+	if run != nil {
+		c.printRunNotices(cmd.Context(), run)
+	}
+	return err
 }
 
 const acceptSubstituteHelp = "apply corrections even where a gateway or an endpoint refuses requests instead"
