@@ -64,6 +64,8 @@ type FailoverPlanRequest struct {
 	Upstream string   `json:"upstream"`
 	Models   []string `json:"models,omitempty"` // default: all of its models, except those that it still serves during an outage
 	To       string   `json:"to,omitempty"`     // the fallback for all of them; default: the configured or else the recommended one
+
+	ConfiguredOnly bool `json:"configured_only,omitzero"` // skip each model that cannot move to its configured fallback
 }
 
 // FailoverPlan says where the models of an upstream would fail over to. Each move takes one correction.
@@ -84,4 +86,6 @@ type SkippedModel struct {
 	Model    string `json:"model"`
 	Why      string `json:"why"`                // in complete sentences
 	Failover string `json:"failover,omitempty"` // ID of the failover that has already moved it
+
+	Action *Action `json:"action,omitempty"` // with configured_only: the failover to the recommended model, if its callers get errors
 }

@@ -42,6 +42,12 @@ func linkToUpstreamFailover(command commandline.UpstreamFailover) string {
 	if command.Incident != "" {
 		query.Set("incident", command.Incident)
 	}
+	if command.To != "" {
+		query.Set("to", command.To)
+	}
+	if command.ConfiguredOnly {
+		query.Set("configured_only", "1")
+	}
 	return addQuery("/failovers/new", query)
 }
 
@@ -59,6 +65,14 @@ type upstreamFailoverForm struct {
 // Path returns where the form is sent.
 func (d *upstreamFailoverForm) Path() string { return linkToUpstreamFailover(d.UpstreamFailover) }
 
+// LinkToMove returns the page that fails over a skipped model as Andon recommends, or "".
+func (d *upstreamFailoverForm) LinkToMove(skipped api.SkippedModel) string {
+	if skipped.Action == nil {
+		return ""
+	}
+	return linkToAction(skipped.Action.OptionalFlag("incident", d.Incident))
+}
+
 // Digest identifies the moves, so that a click applies only what its page has shown.
 func (d *upstreamFailoverForm) Digest() string {
 	moves := url.Values{}
@@ -70,7 +84,7 @@ func (d *upstreamFailoverForm) Digest() string {
 
 // planUpstreamFailover returns the form with the moves that a command would make now.
 func planUpstreamFailover(v *visit, command commandline.UpstreamFailover, caseID string) (*upstreamFailoverForm, error) {
-	plan, err := send(v, ops.Send(ops.PlanFailover, api.FailoverPlanRequest{Upstream: command.Upstream, Models: command.Models}))
+	plan, err := send(v, ops.Send(ops.PlanFailover, command.NewPlanRequest()))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +95,13 @@ func planUpstreamFailover(v *visit, command commandline.UpstreamFailover, caseID
 // readUpstreamFailover returns the form that the address describes.
 func readUpstreamFailover(v *visit) (*upstreamFailoverForm, error) {
 	query := v.r.URL.Query()
-	command := commandline.UpstreamFailover{Upstream: query.Get("upstream"), Models: query["model"], Incident: query.Get("incident")}
+	command := commandline.UpstreamFailover{
+		Upstream:       query.Get("upstream"),
+		Models:         query["model"],
+		Incident:       query.Get("incident"),
+		To:             query.Get("to"),
+		ConfiguredOnly: query.Has("configured_only"),
+	}
 	d, err := planUpstreamFailover(v, command, v.r.PostFormValue("case"))
 	if p := correctable(err); p != nil { // The configuration may have changed since the link was made.
 		return &upstreamFailoverForm{UpstreamFailover: command, Wrong: explained(p)}, nil

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/lib/words"
 )
@@ -82,4 +83,16 @@ func TestOverview_UnlistedModelsStayText(t *testing.T) {
 		{Kind: "unlisted", Yours: true, Says: "initech asked once for n", Details: "- {name: n, upstream: UPSTREAM}"},
 	}}}
 	says(t, a.markup(t, "/"), "acme asked once for &lt;i&gt;m", "{name: n, upstream: UPSTREAM}")
+}
+
+func TestUpstreamFailover_TheLinkKeepsTheDestination(t *testing.T) {
+	t.Parallel()
+	for want, command := range map[string]commandline.UpstreamFailover{
+		"/failovers/new?configured_only=1&upstream=east": {Upstream: "east", ConfiguredOnly: true},
+		"/failovers/new?model=m&to=n&upstream=east":      {Upstream: "east", Models: []string{"m"}, To: "n"},
+	} {
+		if got := linkToAction(command.Action()); got != want {
+			t.Errorf("%s leads to %s, want %s", command.Action().Command(), got, want)
+		}
+	}
 }

@@ -22,6 +22,13 @@ const threeAtEast = `
 	name: rare, upstream: east
 	name: spare, upstream: west`
 
+// allFallBackToSpare is threeAtEast with a configured fallback for each model.
+const allFallBackToSpare = `
+	name: large, upstream: east, fallback: spare
+	name: small, upstream: east, fallback: spare
+	name: rare, upstream: east, fallback: spare
+	name: spare, upstream: west`
+
 // sendInTurn sends two chats a second to some models in turn, whatever their results.
 func (w *world) sendInTurn(period time.Duration, models ...string) {
 	for i := range int(2 * period / time.Second) {
@@ -75,9 +82,9 @@ func (w *world) expectPatterns(output string, patterns ...string) {
 }
 
 func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
-	play(t, threeAtEast, func(t *testing.T, w *world) {
+	play(t, allFallBackToSpare, func(t *testing.T, w *world) {
 		w.failEast()
-		w.expectPatterns(w.followOneProblem("andon failover --upstream east"), "undo: andon lift c-1 c-2 c-3")
+		w.expectPatterns(w.followOneProblem("andon failover --upstream east --configured-only"), "undo: andon lift c-1 c-2 c-3")
 		w.expect(200, 2, chat("rare"))
 		w.expectPatterns(w.run("corrections show c-2"), `^c-2 .*\n *Result:? +2 of 2 requests succeeded on spare`)
 		w.expectPatterns(w.run("status"), `c-2 +\w+ +2 of 2 requests`, `c-1 +\w+ +No request has used`)
@@ -101,7 +108,7 @@ func TestUpstream_OnePageAndTwoCommands(t *testing.T) {
 }
 
 func TestUpstream_AServedModelStaysUntilItFails(t *testing.T) {
-	play(t, threeAtEast, func(t *testing.T, w *world) {
+	play(t, allFallBackToSpare, func(t *testing.T, w *world) {
 		w.sendInTurn(3*time.Second, "rare", "spare")
 		w.east.Fail("large", sim.Overloaded)
 		w.east.Fail("small", sim.Overloaded)
@@ -110,7 +117,7 @@ func TestUpstream_AServedModelStaysUntilItFails(t *testing.T) {
 		}
 		w.sendInTurn(40*time.Second, "large", "small", "rare")
 		w.expectPatterns(w.run("failover --upstream east --preview"), "Skipped rare: The provider is serving it")
-		w.followOneProblem("andon failover --upstream east large small")
+		w.followOneProblem("andon failover --upstream east large small --configured-only")
 
 		w.east.Fail("rare", sim.Overloaded)
 		w.sendInTurn(40*time.Second, "rare")

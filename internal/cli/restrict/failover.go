@@ -20,15 +20,16 @@ import (
 func failoverVerb() *verb {
 	return &verb{
 		use: "failover [MODEL…] [--upstream NAME]", kind: correction.Stop, bare: "model",
-		commonFlags:   "to upstream preview reason for incident yes",
+		commonFlags:   "to upstream configured-only preview reason for incident yes",
 		defaultReason: api.FailoverReason,
 		short:         "Send a model's traffic to its fallback during an outage",
 		long: `Send the requests for a model to another model, because its provider is failing. Running requests
 can finish, and the model's limits, filters and instructions still apply.
 
 With --upstream, all models of that provider fail over, or those that you name. Each goes to its
-configured fallback, or else to the recommended one. Andon skips and names the models that cannot
-move, and during an outage also those that the provider still serves.
+configured fallback, or else to the recommended one, which may be at another provider. To prevent
+that, add --configured-only. Andon skips and names the models that cannot move, and during an outage
+also those that the provider still serves.
 
 Andon then tests the provider with a tiny request every 15 seconds, and tells you when it is back
 or that it cannot be tested. To end the failover, use "andon lift". If the model itself does harm,
@@ -43,6 +44,7 @@ use "andon stop" instead, because a stopped model gets no such requests.`,
 				_ = flags.MarkHidden(name) // Every verb has these flags.
 			}
 			flags.String("upstream", "", "fail over the models of the upstream with this `NAME`")
+			flags.Bool("configured-only", false, "with --upstream: skip each model that cannot move to its configured fallback")
 			term.MustNotBeEmpty(cmd, "to", "upstream")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {

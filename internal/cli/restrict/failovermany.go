@@ -50,6 +50,10 @@ type previewedMove struct {
 func (c *command) runFailover(cmd *cobra.Command, single *verb, o *options, args []string) error {
 	ctx := cmd.Context()
 	upstream := cmd.Flags().Lookup("upstream").Value.String()
+	configuredOnly := cmd.Flags().Lookup("configured-only").Value.String() == "true"
+	if configuredOnly && upstream == "" {
+		return term.Misusef(cmd, "The flag --configured-only needs --upstream. Without --upstream or --to, a model only moves to its configured fallback.")
+	}
 	var batch *failoverBatch
 	v := *single
 	v.rescope = func(scope *correction.Scope, p term.Params) error {
@@ -57,7 +61,7 @@ func (c *command) runFailover(cmd *cobra.Command, single *verb, o *options, args
 			return single.rescope(scope, p)
 		}
 		batch = &failoverBatch{command: c, options: o}
-		return batch.fetchPlan(ctx, upstream, scope)
+		return batch.fetchPlan(ctx, api.FailoverPlanRequest{Upstream: upstream, ConfiguredOnly: configuredOnly}, scope)
 	}
 	d, err := c.draft(&v, o, args)
 	if err != nil {
@@ -79,12 +83,13 @@ func (c *command) runFailover(cmd *cobra.Command, single *verb, o *options, args
 }
 
 // fetchPlan asks the control plane where each model goes, and puts all the models into the scope.
-func (b *failoverBatch) fetchPlan(ctx context.Context, upstream string, scope *correction.Scope) (err error) {
+func (b *failoverBatch) fetchPlan(ctx context.Context, request api.FailoverPlanRequest, scope *correction.Scope) (err error) {
 	b.client, b.wait, err = b.Waiter(b.options.wait)
 	if err != nil {
 		return err
 	}
-	request := api.FailoverPlanRequest{Upstream: upstream, Models: scope.Models, To: b.options.texts.Fallback}
+	request.Models = scope.Models
+	request.To = b.options.texts.Fallback
 	plan, err := term.Do(ctx, b.client, ops.Send(ops.PlanFailover, request))
 	if problem, ok := errors.AsType[*term.Problem](err); ok && problem.Code == "not_found" {
 		problem.Detail = "This control plane is too old to fail over several models at once. Nothing has changed."
@@ -147,6 +152,9 @@ func (b *failoverBatch) confirmMoves(ctx context.Context) bool {
 	for _, move := range b.moves {
 		b.Eprintf("  %s\n", move.Says)
 		preview, _ := fetchPreview(ctx, b.client, b.draftMove(move))
+		if refusals := preview.CountRefusals(); refusals != nil && refusals.Requests > 0 {
+			b.Eprintf("    %s\n", describeRefusals(&preview))
+		}
 		for _, w := range preview.Warnings {
 			b.Eprintf("    %s %s\n", term.Warning, term.Prose(term.Tidy(w.Detail)))
 		}
@@ -176,7 +184,7 @@ func (b *failoverBatch) applyMoves(ctx context.Context) error {
 	for i := range b.result.Corrections {
 		failure = cmp.Or(failure, b.awaitGateways(ctx, &b.result.Corrections[i], sent))
 	}
-	if b.Output != "json" && len(b.result.Corrections) > 0 {
+	if b.Output != "json" && len(b.result.Corrections) > 0 && b.findRemainingMove() == nil {
 		b.SuggestRestoration(ctx, b.client, &b.result.Corrections[0])
 		b.Next(ctx, b.common.Incident)
 	}
@@ -260,5 +268,18 @@ func (b *failoverBatch) finish(failure error) error {
 	default: // The lift would also end earlier failovers, so it is no undo.
 		b.PrintHint("To end all of these failovers: %s", lift)
 	}
+	if !b.options.preview {
+		b.PrintNext(b.findRemainingMove())
+	}
 	return failure
+}
+
+// findRemainingMove returns the recommended failover of the first skipped model whose callers still get errors, or nil.
+func (b *failoverBatch) findRemainingMove() *words.Action {
+	for _, skipped := range b.result.Skipped {
+		if skipped.Action != nil {
+			return skipped.Action.OptionalFlag("incident", b.common.Incident)
+		}
+	}
+	return nil
 }

@@ -314,6 +314,8 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 	counts := data.Action.Counts // They name no caller.
 	if !e.getsDetails(&summary) {
 		data.Action = data.Action.Verb.With()
+	} else if _, movesSeveral := readUpstreamFailover(&summary); movesSeveral { // The command need not name the destinations.
+		data.Says += " Andon recommends that you " + words.EndSentence(summary.Step.Says)
 	}
 	if counts != nil && !summary.Marked {
 		data.Action = new(*data.Action)

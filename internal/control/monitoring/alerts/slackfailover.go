@@ -22,7 +22,7 @@ func (e *partialFailover) Error() string { return e.text }
 // skipped a model, the error is a *partialFailover.
 func (c *Service) failOverUpstream(ctx context.Context, operator *client.Client, command commandline.UpstreamFailover, origin string) (ids []string, err error) {
 	outsider := &state.Operator{} // The result appears in Slack, so it must not name a confidential stop.
-	plan, err := c.fleet.PlanFailover(outsider, api.FailoverPlanRequest{Upstream: command.Upstream, Models: command.Models})
+	plan, err := c.fleet.PlanFailover(outsider, command.NewPlanRequest())
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +45,9 @@ func (c *Service) failOverUpstream(ctx context.Context, operator *client.Client,
 	text := "Andon failed over " + words.Plural(int64(len(ids)), "model") + "."
 	for _, skipped := range plan.Skipped {
 		text += " Skipped " + skipped.Model + ": " + skipped.Why
+		if skipped.Action != nil {
+			text += " To do that: " + skipped.Action.Command()
+		}
 	}
 	return ids, &partialFailover{text}
 }

@@ -104,7 +104,8 @@ func (c *Service) addUpstreamAdvice(e *destination, p *comparison, q *queued) {
 	q.headline = e.chooseHeadline(&summary)
 	isShared := len(p.upstream.ListAffected()) > 1 || len(p.upstream.ListModelsToMove()) > 1
 	if isShared && summary.Step != nil && summary.Step.Action.Is(words.Failover) { // It names only what is configured.
-		q.remark = words.Join("\n", q.remark, "Next step: "+summary.Step.Action.Command())
+		advice := words.EndSentence(words.Capital(summary.Step.Says)) // The command need not name the destinations.
+		q.remark = words.Join("\n", q.remark, advice, "Next step: "+summary.Step.Action.Command())
 	}
 }
 

@@ -21,6 +21,8 @@ type failoverPlanner struct {
 	upstream *Upstream // It has no name if the operator has named only models.
 	models   []string  // those that should move
 	to       string    // the fallback that the operator has chosen, if any
+
+	configuredOnly bool // A model moves to its configured fallback, or not at all.
 }
 
 // planFailover serves ops.PlanFailover.
@@ -41,6 +43,7 @@ func (c *Service) PlanFailover(op *state.Operator, request api.FailoverPlanReque
 		for _, model := range p.models {
 			move, skipped := p.planMove(model)
 			if skipped != nil {
+				p.offerRecommendedMove(skipped)
 				plan.Skipped = append(plan.Skipped, *skipped)
 			} else {
 				plan.Moves = append(plan.Moves, move)
@@ -69,6 +72,10 @@ func (p *failoverPlanner) readRequest(request api.FailoverPlanRequest) (err erro
 	if len(p.models) == 0 {
 		p.models = all
 	}
+	if request.To != "" && request.ConfiguredOnly {
+		return api.BadField("to", "A failover cannot both name a fallback and use only the configured ones. Remove --to or --configured-only.")
+	}
+	p.configuredOnly = request.ConfiguredOnly
 	if request.To != "" {
 		p.to, err = p.registry.ModelNamesLocked().FindEntry("to", request.To, p.models)
 	}
@@ -116,21 +123,28 @@ func (p *failoverPlanner) planMove(model string) (api.FailoverMove, *api.Skipped
 	return api.FailoverMove{Model: model, Fallback: fallback.name, Says: model + " to " + fallback.describe()}, nil
 }
 
+// offerRecommendedMove adds the command for a failing model that stays only because it has no working configured fallback.
+func (p failoverPlanner) offerRecommendedMove(skipped *api.SkippedModel) {
+	if !p.configuredOnly || !slices.Contains(p.upstream.Failing, skipped.Model) {
+		return
+	}
+	p.configuredOnly = false
+	if move, stillSkipped := p.planMove(skipped.Model); stillSkipped == nil {
+		skipped.Action = words.Failover.New().Bare("model", move.Model).Flag("to", move.Fallback)
+		skipped.Why += " Andon recommends that you fail over " + move.Says + "."
+	}
+}
+
 // chooseFallback returns the fallback of a model, or else a sentence on why there is none.
 func (p *failoverPlanner) chooseFallback(model string) (fallback candidate, whyNot string) {
+	configured := p.registry.ModelNamesLocked().Models[model].Fallback
 	if p.to == "" && p.upstream.Name != "" {
-		for _, k := range p.rankFallbacks(p.state, model) {
-			mayFailToo := k.isNeighbor && len(p.upstream.Outages) > 0 && !slices.Contains(p.upstream.Served, k.name)
-			if !mayFailToo && !slices.Contains(p.models, k.name) {
-				return k, ""
-			}
-		}
-		return fallback, "No other working model can serve its requests."
+		return p.chooseWorkingFallback(model, configured)
 	}
-	fallback.name = cmp.Or(p.to, p.registry.ModelNamesLocked().Models[model].Fallback)
+	fallback.name = cmp.Or(p.to, configured)
 	switch {
 	case fallback.name == "":
-		return fallback, "It has no configured fallback. Choose one with --to."
+		return fallback, noConfiguredFallback
 	case fallback.name == model:
 		return fallback, "It is the fallback of the other models."
 	case p.to == "" && slices.Contains(p.models, fallback.name):
@@ -142,4 +156,24 @@ func (p *failoverPlanner) chooseFallback(model string) (fallback candidate, whyN
 		return fallback, api.AsProblem(err).Detail
 	}
 	return fallback, ""
+}
+
+const noConfiguredFallback = "It has no configured fallback. Choose one with --to."
+
+// chooseWorkingFallback is chooseFallback for a model of the upstream, if the operator has named no fallback.
+func (p *failoverPlanner) chooseWorkingFallback(model, configured string) (fallback candidate, whyNot string) {
+	if p.configuredOnly && configured == "" {
+		return fallback, noConfiguredFallback
+	}
+	for _, k := range p.rankFallbacks(p.state, model) {
+		mayFailToo := k.isNeighbor && len(p.upstream.Outages) > 0 && !slices.Contains(p.upstream.Served, k.name)
+		isAllowed := !p.configuredOnly || k.name == configured
+		if isAllowed && !mayFailToo && !slices.Contains(p.models, k.name) {
+			return k, ""
+		}
+	}
+	if p.configuredOnly {
+		return fallback, "Its configured fallback " + configured + " cannot serve its requests now. Choose another model with --to."
+	}
+	return fallback, "No other working model can serve its requests."
 }

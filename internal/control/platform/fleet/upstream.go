@@ -3,12 +3,10 @@ package fleet
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/commandline"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/lib/slicesx"
@@ -213,30 +211,4 @@ func (c *Service) addUpstream(s *state.State, op *state.Operator, v *api.Outage)
 		v.Headline = u.DescribeReturn()
 		v.Step = u.SuggestLift()
 	}
-}
-
-// recommendUpstreamFailover replaces the step of an outage if other models should move too.
-func (c *Service) recommendUpstreamFailover(s *state.State, op *state.Operator, u *Upstream, v *api.Outage) {
-	planner := failoverPlanner{Service: c, state: s, op: op, upstream: u, models: u.ListModelsToMove()}
-	var moves []string
-	movesAnother := false
-	for _, model := range planner.models {
-		if len(moves) == maxOutageModels { // Choosing a fallback is slow.
-			moves = append(moves, "and the other models that can move")
-			break
-		}
-		if move, skipped := planner.planMove(model); skipped == nil {
-			moves = append(moves, move.Says)
-			movesAnother = movesAnother || model != v.Model
-		}
-	}
-	if !movesAnother {
-		return
-	}
-	command := commandline.UpstreamFailover{Upstream: u.Name, Incident: v.Incident}
-	if !u.IsDown() {
-		command.Models = u.Failing
-	}
-	v.Hints = slices.DeleteFunc(v.Hints, func(hint api.Step) bool { return hint.Action.Is(words.Failover) })
-	v.Step = &api.Step{Says: "fail over " + strings.Join(moves, "; "), Action: command.Action()}
 }
