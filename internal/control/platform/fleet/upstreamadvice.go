@@ -76,6 +76,10 @@ func (p failoverPlanner) adviseOneDestination() upstreamAdvice {
 		}
 	}
 	advice.says = describeMoves(advice.moves, nil)
+	isLeftOut := func(model string) bool { return !slices.Contains(advice.command.Models, model) }
+	if left := slicesx.Filter(p.models, isLeftOut); len(left) > 0 {
+		advice.says += ". This does not move " + nameModels(left)
+	}
 	return advice
 }
 
