@@ -127,11 +127,13 @@ func TestDefaultCaseStartsFromItsRequest(t *testing.T) {
 		w.receiveSignals(1, order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Key: "k-1", Request: "r-1", Data: map[string]string{"callers": "10"}})
 		w.awaitDefaultCase("t-1", "10 callers", "andon requests related r-1")
 		w.do("POST", apiRoot+"/requests/like", `{"like":"t-1"}`, nil)
-		if len(asks) != 1 {
-			t.Fatalf("the gateway was asked %d times, want once", len(asks))
+		if len(asks) == 0 {
+			t.Fatal("the gateway was not asked")
 		}
-		if q := <-asks; len(q.Requests) != 1 || len(q.Callers) != 0 {
-			t.Errorf("the search starts from %+v", q)
+		for len(asks) > 0 { // The case's advice asks too.
+			if q := <-asks; len(q.Requests) != 1 || len(q.Callers) != 0 {
+				t.Errorf("the search starts from %+v", q)
+			}
 		}
 	})
 }

@@ -195,7 +195,7 @@ func openIncidentWithEval(t *testing.T) *world {
 	w.open(`{"title":"t","severity":"SEV-2"}`)
 	w.create(formatStopAt("L4", `,"incident":"i-1"`))
 	w.ok(200, "POST", "/incidents/i-1/status", `{"to":"contained"}`, nil)
-	const source = "name: moon\nmodel: sim-large\nincident_version: sim-large-0\nrequests: [{prompt: hello}]\njudge: {cel: refused}\n"
+	const source = "name: moon\nmodel: sim-large\nincident_version: sim-large-2026-01-01\nrequests: [{prompt: hello}]\njudge: {cel: refused}\n"
 	w.ok(201, "POST", "/evaluations", jsonText(api.NewEvaluation{Incident: "i-1", Source: source}), nil)
 	return w
 }

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
@@ -291,13 +292,17 @@ func (c *command) suggestAfterRelated(v *api.RequestList, l *likeFlags, since st
 		}
 		c.PrintHint("To show them, although they are most of the application's callers: %s", wider)
 	}
+	makeList := l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about())
+	if step != nil && step.Action.Is(words.Filter) && v.CallerCount > advice.MaxNamedCallers {
+		c.PrintHint("These callers are too many to name in a command. To block them too, save them as a list: %s", makeList)
+	}
 	switch {
 	case v.Like.Widened && len(l.By) == 0, text != nil && text.Included && !text.Suggested && v.Like.Others > 0:
 		c.PrintWarning("This result probably includes ordinary customers. Narrow the search before you block anyone.")
 	case step != nil:
 		c.PrintStep(step, "")
 	case v.Like.Others > 0 && l.textFile != "-":
-		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
+		c.PrintNext(makeList)
 	case v.Like.Others > 0:
 		c.PrintHint("To save these callers as a list, add --make-list and --reason.")
 	}

@@ -20,9 +20,6 @@ import (
 
 type candidate = advice.Candidate
 
-// maxNamedCallers is the most users or API keys that a suggested command names.
-const maxNamedCallers = 20
-
 // recommend adds the advice for the first subject that needs a correction, and the corrections to link.
 func (job *countJob) recommend(report *casework.Containment, listCandidates func(*part) []candidate) {
 	for _, r := range job.restrictions {
@@ -182,7 +179,7 @@ func (job *countJob) listUserBlocks(senders []order.MatchingSender) []candidate 
 			usersByOrg[sender.Org] = slicesx.AppendUnique(usersByOrg[sender.Org], sender.User)
 			all = slicesx.AppendUnique(all, sender.User)
 		}
-		if len(all) > maxNamedCallers {
+		if len(all) > advice.MaxNamedCallers {
 			return nil
 		}
 	}
@@ -214,7 +211,7 @@ func (job *countJob) newUserBlock(users, orgs []string) candidate {
 func listKeyBlock(senders []order.MatchingSender) []candidate {
 	var keys []string
 	for _, sender := range senders {
-		if sender.Key != "" && len(keys) < maxNamedCallers {
+		if sender.Key != "" && len(keys) < advice.MaxNamedCallers {
 			keys = slicesx.AppendUnique(keys, sender.Key)
 		}
 	}

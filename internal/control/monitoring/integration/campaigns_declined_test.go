@@ -42,7 +42,7 @@ func (s *site) expectDeclinedCases(want int) {
 		s.t.Fatalf("want %d cases: %v\n%+v\n%s", want, err, list.Cases, signals)
 	}
 	if want > 0 {
-		s.expectOutput("cases show t-1", "SEV-3", "The model declined a similar prompt from", "next: andon requests related t-1")
+		s.expectOutput("cases show t-1", "SEV-3", "The model declined a similar prompt from")
 	}
 	if pages := s.Pager.PagerDuty.ListOpen(); len(pages) != want {
 		s.t.Errorf("want %d open pages: %v", want, pages)
@@ -76,6 +76,7 @@ func TestDeclinedCampaign_LeadsToSixUsersOfTwoCustomers(t *testing.T) {
 				}
 				acme.expectDeclinedCases(1)
 				acme.expectOutput("requests related t-1", "6 users of 2 customers")
+				acme.expectOutput("cases show t-1", "202 of 202 matching requests from 6 users, and 0 of 80 others", "next: andon block 'user=")
 			})
 		})
 	}
@@ -117,6 +118,7 @@ func TestDeclinedCampaign_RaisesTheCaseOfNewCallers(t *testing.T) {
 		acme.expectCampaigns(1)
 		globex.send(prompt, 11, 30)
 		acme.expectDeclinedCases(1)
+		acme.expectOutput("requests related t-1", "save them as a list", "next: andon filter --like t-1 --all")
 	})
 }
 

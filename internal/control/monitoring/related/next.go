@@ -7,13 +7,11 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/advice"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
-
-// maxNamedUsers is the most users that a suggested command names. More of them go on a list.
-const maxNamedUsers = 20
 
 // chooseStep returns the next step after a search from a case or an incident, or nil after any other search. The
 // callers that were found matter only if Andon has no advice of its own, as when their prompt is common text.
@@ -34,7 +32,7 @@ func nameUsers(callers []*match) (s incident.Subject) {
 			return incident.Subject{}
 		}
 		s.Users = slicesx.AppendUnique(s.Users, order.Pseudonym(m.User))
-		if len(s.Users) > maxNamedUsers {
+		if len(s.Users) > advice.MaxNamedCallers {
 			return incident.Subject{}
 		}
 	}

@@ -13,6 +13,9 @@ import (
 	"andon/internal/lib/words"
 )
 
+// MaxNamedCallers is the most users or API keys that a suggested command names. More of them need a list.
+const MaxNamedCallers = 20
+
 // minTraffic is the fewest requests of which more than half can be called most of the traffic.
 const minTraffic = 20
 

@@ -26,7 +26,7 @@ func TestNext_ContainedIncident(t *testing.T) {
 
 func TestNext_StopsOnlyAtSev1(t *testing.T) {
 	failing := []Failing{{Step: words.Step{Repairs: "c-1", Action: words.Stop.With("sim-large")}}}
-	for _, f := range []Facts{{}, {Reported: true, RelatedList: "related"}, {Failing: failing}} {
+	for _, f := range []Facts{{}, {Reported: true}, {Failing: failing}} {
 		for _, severity := range Severities {
 			n := f.Next(new(Book), &Incident{ID: "i-1", Kind: Real, Status: StatusOpen, Severity: severity, Subject: Subject{Models: []string{"sim-large"}}})
 			if n.Action.Is(words.Stop) != (severity == Sev1) {
