@@ -98,7 +98,7 @@ func BenchmarkAdvice(b *testing.B) {
 	var advice, idle, busy []time.Duration
 	lastAdvice := time.Second
 	for b.Loop() {
-		var signal api.SignalReceipt
+		var signal api.SignalTaken
 		output := f.mustRun("signals", "send", "Jailbreak", "--type", "report.customer", "--source", fmt.Sprint("desk-", stops), "--request", reported, "-o", "json")
 		if err := json.Unmarshal([]byte(output), &signal); err != nil {
 			b.Fatal(err)

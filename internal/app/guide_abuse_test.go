@@ -121,7 +121,7 @@ func TestGuide_InvestigateAbuse(t *testing.T) {
 		values:      map[string]*regexp.Regexp{"USERS": users},
 		present:     func(output string) string { return users.ReplaceAllString(output, "USERS") },
 		// Fingerprints have a random key, and awaitFingerprints sends as many requests as it needs.
-		varying: regexp.MustCompile(`\d+ of 32|of 1\d\d recent requests( \([\d.]+%\))?|[\d.]+% of recent|` + forecastFigures),
+		varying: regexp.MustCompile(`\d+ of 32|of \d+ others|of 1\d\d recent requests( \([\d.]+%\))?|[\d.]+% of recent|` + forecastFigures),
 		before: map[string]func(){
 			"andon incidents status i-1 contained": a.expectContained,
 			"andon restore":                        a.keepBlockedUsersSending,

@@ -48,7 +48,7 @@ func TestTutorial_WorksAsWritten(t *testing.T) {
 	var console *browser
 	pictures := 0
 	page := openPageCheck(t, tutorialPage)
-	page.Varying = regexp.MustCompile(forecastFigures)
+	page.Varying = regexp.MustCompile(`of \d+ others|` + forecastFigures)
 	examples := manualtext.ListExamples(page.text)
 	for _, step := range tutorialStep.FindAllStringSubmatch(page.text, -1) {
 		switch kind, text, picture := step[1], step[2], step[3]; {
@@ -209,7 +209,10 @@ func (s *readerShell) checkExamples(page *pageCheck, examples []manualtext.Examp
 	s.t.Helper()
 	for _, example := range examples {
 		page.runExample(s, example.Command, example)
-		s.expectNoDoubts(example.Command)
+		needsMatch := strings.HasPrefix(example.Command, "andon filter --like") || strings.HasPrefix(example.Command, "ask user-1 Hello |")
+		if !needsMatch { // No probe can test a filter for a prompt, so it is verified only after its first match.
+			s.expectNoDoubts(example.Command)
+		}
 	}
 }
 
