@@ -6,9 +6,9 @@ import (
 	"andon/internal/lib/words"
 )
 
-// ReadAction returns the correction that a recommended failover, stop or block applies. Its reason is empty if the
-// operator has to supply one. ok is false for any other action, and for one with a value that this function does not
-// know, because the rest could be a wider correction.
+// ReadAction returns the correction that a recommended failover, stop, block or prompt filter applies. Its reason is
+// empty if the operator has to supply one. ok is false for any other action, and for one with a value that this function
+// does not know, because the rest could be a wider correction.
 func ReadAction(action *words.Action) (n api.NewCorrection, ok bool) {
 	switch {
 	case action.Is(words.Failover):
@@ -17,6 +17,8 @@ func ReadAction(action *words.Action) (n api.NewCorrection, ok bool) {
 		n = api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}}
 	case action.Is(words.Block):
 		n = api.NewCorrection{Kind: correction.Access, Params: correction.Params{Mode: "block"}}
+	case action.Is(words.Filter) && len(action.List("like")) == 1 && action.Get("like") != "":
+		n = newPromptFilter(action.Get("like"))
 	default:
 		return n, false
 	}
@@ -31,10 +33,31 @@ func ReadAction(action *words.Action) (n api.NewCorrection, ok bool) {
 	return n, true
 }
 
+// newPromptFilter returns a filter that blocks the prompt of a request, a case or an incident. It has no scope yet.
+func newPromptFilter(like string) api.NewCorrection {
+	filter := &correction.Filter{Like: like, Detector: correction.DetectorFingerprint, Direction: "input", Action: "block"}
+	return api.NewCorrection{
+		Kind:   correction.Capability,
+		Params: correction.Params{Filter: filter},
+		For:    correction.Duration(correction.DefaultLikeFor),
+	}
+}
+
 // setOption applies one named value, and reports whether it could.
 func setOption(n *api.NewCorrection, name, value string) bool {
+	isPromptFilter := n.Params.Filter.UsesFingerprint()
 	switch name {
 	case "preview":
+	case "like":
+		return isPromptFilter
+	case "all":
+		n.Scope.All = true
+		return isPromptFilter
+	case "common":
+		n.Prompt.Common = true
+		return isPromptFilter
+	case "shadow":
+		n.Mode = correction.Shadow
 	case "to", "fallback":
 		n.Fallback = value
 	case "incident":

@@ -41,3 +41,19 @@ func TestReadAction_SkipsNoArgument(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAction_ReadsOnlyFiltersForAPrompt(t *testing.T) {
+	t.Parallel()
+	filter := words.Filter.New().Flag("like", "t-1").Switch("all")
+	got, ok := ReadAction(filter.Switch("common").Flag("incident", "i-1"))
+	if !ok || got.Params.Filter.Like != "t-1" || !got.Scope.All || !got.Prompt.Common || got.Incident != "i-1" {
+		t.Errorf("got %+v", got)
+	}
+	for _, action := range []*words.Action{
+		words.Filter.New().Switch("all"), filter.Flag("action", "hold"), filter.Flag("like", "t-2"), words.Block.New().Switch("all"),
+	} {
+		if got, ok := ReadAction(action); ok {
+			t.Errorf("%s is read as %+v", action.Command(), got)
+		}
+	}
+}

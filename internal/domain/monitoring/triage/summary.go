@@ -50,6 +50,12 @@ func LabelAction(action *words.Action) string {
 	if action.Is(words.Stop) && action.Has("session") {
 		return "Stop this agent"
 	}
+	if action.Is(words.Block) {
+		return labelBlock(action)
+	}
+	if action.Is(words.Filter) && action.Has("like") {
+		return "Block this prompt"
+	}
 	if action.Is(words.Failover) {
 		return labelFailover(action)
 	}
@@ -60,6 +66,26 @@ func LabelAction(action *words.Action) string {
 		return ViewLabel
 	}
 	return actionLabels[action.Verb]
+}
+
+// labelBlock returns the words of a block's button. The narrowest condition names it, because the others only say where
+// those callers are.
+func labelBlock(action *words.Action) string {
+	users := len(action.List("user"))
+	keys := len(action.List("key"))
+	switch {
+	case action.Has("session"):
+		return "Block this agent"
+	case users > 1:
+		return "Block these users"
+	case users == 1:
+		return "Block this user"
+	case keys > 1:
+		return "Block these API keys"
+	case keys == 1:
+		return "Block this API key"
+	}
+	return ViewLabel
 }
 
 // labelFailover returns the words of a failover's button.
