@@ -282,6 +282,8 @@ type IncidentCorrection struct {
 	KeptBy     string      `json:"kept_by,omitempty"`    // as in Correction
 	Assessment *Assessment `json:"assessment,omitempty"` // as in Correction
 
+	NoMatchYet bool `json:"no_match_yet,omitzero"` // it is verified, but has not acted on any real request
+
 	ServesFix bool `json:"serves_fix,omitzero"` // it is a pin to a tested fix, without which callers could get a faulty version
 
 	PartOf string `json:"part_of,omitempty"` // of the stop of a dependent system: its main stop, as long as both act alike

@@ -107,7 +107,7 @@ func (p incidentPage) addCorrections() {
 		}
 		parts := []term.Text{term.Textf("%s  %s", x.ID, x.Says+stoprows.DescribeCopies(x.Copies))}
 		if x.Assessment != nil {
-			parts = append(parts, term.TextOf(term.Status(x.Assessment.Verdict)))
+			parts = append(parts, term.TextOf(term.Status(term.DescribeVerdict(x.Assessment.Verdict, x.NoMatchYet))))
 		} else if x.Verified != "" { // The control plane is older.
 			parts = append(parts, term.Textf("probes: %s", term.ProbeResult(x.Verified)))
 		}

@@ -32,7 +32,7 @@ func describeVerdict(v *api.Correction) string {
 	case v.CurrentStatus.Ended():
 		return string(a.Verdict) + " (final)"
 	}
-	return string(a.Verdict)
+	return term.DescribeVerdict(a.Verdict, v.HasNoMatchYet())
 }
 
 // printedDoubt is a doubt as the reader sees it. It may have no command.

@@ -15,6 +15,14 @@ func ProbeResult(state string) string {
 	return state
 }
 
+// DescribeVerdict returns a verdict for people. It always begins with the API's word, because scripts may look for that.
+func DescribeVerdict(v api.Verdict, hasNoMatchYet bool) string {
+	if v == api.VerdictVerified && hasNoMatchYet {
+		return string(v) + " (" + api.NoMatchYetText + ")"
+	}
+	return string(v)
+}
+
 // DescribeDoubt returns the text of a doubt, followed by its command if it has one.
 func DescribeDoubt(d api.Doubt) Text {
 	text := TextOf(Prose(Tidy(d.Text)))

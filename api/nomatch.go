@@ -1,0 +1,21 @@
+package api
+
+// NoMatchYetText qualifies the verdict verified for people, who would otherwise read it as "it has stopped the harm".
+const NoMatchYetText = "no matching request yet"
+
+// HasNoMatchYet reports whether a correction is enforced and verified, but has not acted on any real request. It
+// returns false if the count of such requests is unknown or partial.
+func (c Correction) HasNoMatchYet() bool {
+	if !c.CurrentStatus.Enforced() || !c.Assessment.IsVerified() {
+		return false
+	}
+	if c.Params.Level == "L0" { // A freeze never acts on requests.
+		return false
+	}
+	if len(c.Held) > 0 { // The stops of dependent systems count their requests separately.
+		return false
+	}
+	hits := c.Hits
+	isCounted := hits != nil && !hits.Partial && hits.Unheard == 0
+	return isCounted && hits.Calls == 0 && hits.Observed == 0
+}
