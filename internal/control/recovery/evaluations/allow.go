@@ -158,10 +158,12 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if strings.TrimSpace(x.Reason) == "" {
 		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
-	w.Says = "exempt eval " + k.ID + " (" + k.Name + ", incident " + k.Incident + ") from " + words.And(except) + describeFixes(p.fix) + ": " + b.describe(k, p)
+	w.Says = "exempt eval " + k.ID + " (" + k.Name + ", incident " + k.Incident + ") from " + words.And(except) + describeFixes(p.fix) +
+		". The eval sends " + b.describe(k, p)
 	if len(asked.Lower) > 0 {
 		return addLowering(s, w, asked), op.MayCall(ops.ChangeStopLevel.Spec)
 	}
+	w.Says = effectOnCallers + w.Says
 	shared := s.Evaluations.Alone(s.Book().Root(k.Incident).ID)
 	w.Alone = b.CommanderAlone && !b.isOwn && (shared == nil || isEnough(shared)) && c.commandsAlone(s, op, k, except, w.Questions)
 	if w.Alone {
@@ -169,6 +171,9 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	}
 	return w, nil
 }
+
+// effectOnCallers begins each request to run an eval, because an approver needs to know that before any ID.
+const effectOnCallers = "run an eval while callers stay restricted. This will "
 
 // describeFixes tells an approver that the exception is not limited to the first version that is tested.
 func describeFixes(first string) string {
@@ -182,7 +187,7 @@ func describeFixes(first string) string {
 func addLowering(s *state.State, w core.Wanted, asked *evaluation.Asked) core.Wanted {
 	asked.AskedAt = s.Size - 1
 	w.Alone = false
-	w.Says = "lower " + words.And(asked.Lower) + " to L3 while callers stay stopped, and " + w.Says
+	w.Says = effectOnCallers + "lower " + words.And(asked.Lower) + " to L3, and " + w.Says
 	for _, id := range asked.Lower {
 		r := s.Correction(id)
 		w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
