@@ -139,7 +139,7 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	w.click("Open incident", "in 25% of the prompts")
 	w.reads("Block these 5 users")
 	w.click("Block these 5 users", "Block 5 users of acme")
-	w.click("Block 5 users of acme", "Block the reported prompt")
+	w.click("Block 5 users of acme", "Block this prompt")
 	w.clickNextStep("Block this prompt", "Block this prompt and its variants")
 	w.reads("30 recent requests from 5 users match")
 	w.click("Block this prompt and its variants", "Next steps")
@@ -170,11 +170,11 @@ func TestGuide_InvestigateAbuseInTheConsole(t *testing.T) {
 	w.finish(35)
 }
 
-// clickNextStep is click for a button in an incident's checklist.
+// clickNextStep is click for the button of one of an incident's next steps.
 func (w *consoleWalk) clickNextStep(text, thenReads string) {
 	w.t.Helper()
 	w.checkPage()
 	w.steps++
-	w.operates(".checklist .button", text)
+	w.operates("#next .button, .checklist .button", text)
 	w.reads(thenReads)
 }

@@ -59,8 +59,8 @@ func TestConsole_ConfirmsTheStepOfACaseInAnIncident(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		secret := in.misusedKey()
-		v := in.colleague("desk-1", "responder").opens("/stop?case=t-1").reads("Recommended action").presses("Block API key k-2")
-		if v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
+		v := in.colleague("desk-1", "responder").opens("/stop?case=t-1").reads("Recommended action").presses("Block this API key")
+		if v.at.RequestURI() != "/triage/t-1?applied=c-1" {
 			t.Errorf("the button leads to %s", v.at)
 		}
 		in.expect("a call of the key", 403, secret, "sim-large")

@@ -18,6 +18,7 @@ var correctionVerbs = map[words.Verb]string{
 	words.Stop:     "stop",
 	words.Block:    "block",
 	words.Failover: "failover",
+	words.Filter:   "filter",
 }
 
 // listPages maps verbs to pages that name their parameters like the command's flags.
@@ -62,7 +63,28 @@ func fillCorrectionForm(a *api.Action) url.Values {
 	if n.For > 0 {
 		form.Set("for", n.For.String())
 	}
+	if n.Mode == correction.Shadow {
+		form.Set("shadow", "1")
+	}
+	if n.Params.Filter.UsesFingerprint() {
+		addPromptFilter(form, &n)
+	}
 	return form
+}
+
+// addPromptFilter adds the values of a filter for similar prompts to a form.
+func addPromptFilter(form url.Values, n *api.NewCorrection) {
+	filter := n.Params.Filter
+	form.Set("match", "like")
+	form.Set("text", filter.Like)
+	form.Set("direction", filter.Direction)
+	form.Set("on_match", filter.Action)
+	if n.Scope.All {
+		form.Set("all", "1")
+	}
+	if n.Prompt.Common {
+		form.Set("common", "1")
+	}
 }
 
 // linkToAction returns the page on which an action is taken. It returns "" if there is none, or if the page

@@ -25,6 +25,7 @@ func translateCaseStep(k *api.TriageCase) *nextStep {
 		Who:    k.Step.Who,
 		Button: labelAction(action),
 		Path:   linkToAction(action),
+		Counts: action.Counts,
 	}
 	switch {
 	case action.Is(words.ShowCase) && action.ID == k.ID:
@@ -32,6 +33,10 @@ func translateCaseStep(k *api.TriageCase) *nextStep {
 	case action.Is(words.CloseCase) && action.Has("result"):
 		next.Path = kinds.TriageCase.Link(action.ID) + "/close"
 		next.Post = url.Values{"reason": action.List("result")}
+	case opensIncidentOf(k):
+		next.Button = "Open an incident"
+		next.Path = kinds.TriageCase.Link(k.ID) + "/incident"
+		next.Post = url.Values{"title": {k.Title}, "correction": action.List("correction")}
 	case k.Incident != "":
 		ofIncident := nextOf(api.IncidentRow{ID: k.Incident, Step: k.Step})
 		next.Says = ofIncident.Says
@@ -48,6 +53,44 @@ func translateCaseStep(k *api.TriageCase) *nextStep {
 		next.Button = cmp.Or(next.Button, "Continue")
 	}
 	return next
+}
+
+// opensIncidentOf reports whether a case recommends that it becomes an incident.
+func opensIncidentOf(k *api.TriageCase) bool {
+	return k.Step != nil && k.Step.Action.Is(words.OpenIncident) && k.Step.Action.Get("case") == k.ID
+}
+
+// OpensIncident reports whether the recommended action opens an incident for the case.
+func (d *caseData) OpensIncident() bool { return opensIncidentOf(&d.TriageCase) }
+
+// CorrectionsToLink returns the corrections that an incident takes over if it is opened for the case.
+func (d *caseData) CorrectionsToLink() []string {
+	if !d.OpensIncident() {
+		return nil
+	}
+	return d.Step.Action.List("correction")
+}
+
+// IsAlreadyActive reports whether the recommended correction would change nothing. That happens for a moment after it
+// was applied, because the control plane updates its advice in the background.
+func (d *caseData) IsAlreadyActive() bool {
+	if d.Confirmation == nil {
+		return false
+	}
+	trial := d.Confirmation.Summary.Preview.Command
+	return trial != nil && trial.Outcome == "unchanged"
+}
+
+// readApplied reads the correction that the reader has just applied. The page also works without it.
+func (d *caseData) readApplied(v *visit) {
+	id := v.r.URL.Query().Get("applied")
+	if !isID(kinds.Correction, id) {
+		return
+	}
+	applied, err := fetch(v, ops.Call(ops.GetCorrection, id))
+	if err == nil {
+		d.Applied = &appliedBanner{Correction: applied}
+	}
 }
 
 // labelAction returns the label that alerts give an action. It returns "" if they only say to view the case, because
@@ -100,6 +143,10 @@ func (d *caseData) prepareStep(v *visit) error {
 			return nil
 		}
 	}
+	if d.OpensIncident() {
+		d.Ask = v.askUnlessAllowed(ops.OpenIncident.Spec)
+		return nil
+	}
 	form, err := readRecommendedCorrection(v, &d.TriageCase)
 	if err != nil || form == nil {
 		return err
@@ -118,6 +165,9 @@ func (d *caseData) prepareStep(v *visit) error {
 		form.Set("once", rand.Text())
 		d.Confirmation = form
 		d.Next.Button = cmp.Or(labelAction(d.Step.Action), form.Summary.Button())
+		if form.Summary.Preview.Prompt.OffersCommon() { // The filter may match less than the general label promises.
+			d.Next.Button = form.Summary.Button()
+		}
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func TestCase_ShowsAnyAction(t *testing.T) {
 	for want, action := range map[string]*api.Action{
 		`id="apply">Fail over to n<`:         words.Failover.With("m", "--to", "n"),
 		`id="apply">Stop this agent<`:        words.Stop.With("--session", "s"),
-		`id="apply">Block API key k-1<`:      words.Block.With("key=k-1"),
+		`id="apply">Block this API key<`:     words.Block.With("key=k-1"),
 		`"/requests?who=k-1"`:                words.ListRequests.On("k-1"),
 		`"/requests?org=a%26b"`:              words.ListRequests.With("--org", "a&b"),
 		`"/related?like=r-1"`:                words.FindRelated.With("--like", "r-1"),

@@ -109,6 +109,9 @@ func postNewCorrection(v *visit) error {
 
 // linkToResult returns the page that says where a new correction is enforced.
 func (d *newCorrectionPage) linkToResult(made *api.Correction) string {
+	if d.Case != nil && slices.Contains([]string{"block", "filter"}, d.Get("do")) { // The case has the next action.
+		return kinds.TriageCase.Link(d.Case.ID) + "?applied=" + made.ID
+	}
 	if d.Incident != nil {
 		return kinds.Incident.Link(d.Incident.ID) + "?applied=" + made.ID
 	}

@@ -47,7 +47,9 @@ type incidentData struct {
 	Figures        []incidentFigure
 	Chart          *timeChart // nil without traffic data
 	MissingTraffic []api.MissingRecord
-	Steps          incidentSteps
+	Recommended    *nextStep     // the one next action; nil if nothing is left to do
+	Pending        incidentSteps // what else needs attention
+	Milestones     incidentSteps
 	Timeline       incidentTimeline
 	Decisions      []api.DecisionLine // without the choices of playbooks, which are shown with their runs
 	Suggested      []offer

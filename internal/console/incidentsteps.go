@@ -9,6 +9,7 @@ import (
 	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/internal/ops"
 	"andon/internal/ops/kinds"
@@ -17,20 +18,26 @@ import (
 // maxStepsOfKind limits the approval requests, the drafts and the tasks among an incident's next steps.
 const maxStepsOfKind = 5
 
-// incidentSteps is the checklist of an incident.
+// incidentSteps is a list of things to do about an incident.
 type incidentSteps []nextStep
 
-// CountDone returns how many steps are complete.
-func (steps incidentSteps) CountDone() (n int) {
-	for i := range steps {
-		if steps[i].Done {
-			n++
-		}
+// The number of milestones. It does not depend on what happens, so that the progress never jumps.
+const (
+	milestonesOfIncident = 7
+	milestonesOfExercise = 5 // An exercise has no fix to test, and no access to restore.
+)
+
+// DescribeProgress returns a phrase such as "2 of 7 complete". A milestone that the incident has skipped counts as complete.
+func (d *incidentData) DescribeProgress() string {
+	total := milestonesOfIncident
+	if d.Kind == incident.Exercise {
+		total = milestonesOfExercise
 	}
-	return n
+	left := slicesx.Count(d.Milestones, func(s nextStep) bool { return !s.Done })
+	return strconv.Itoa(total-left) + " of " + strconv.Itoa(total) + " complete"
 }
 
-// readSteps builds the checklist: completed steps, the control plane's next step, pending records, and later steps.
+// readSteps sets the recommended action, the other things that need attention, and the milestones.
 func (d *incidentData) readSteps(v *visit) error {
 	me, err := v.fetchReader()
 	if err != nil {
@@ -40,34 +47,65 @@ func (d *incidentData) readSteps(v *visit) error {
 	if err != nil {
 		return err
 	}
-	pending = append(d.readPromptStep(v), pending...)
 	current := d.describeCurrentStep()
-	var open incidentSteps
+	for _, s := range pending {
+		if s.Title == current.Title {
+			current.adoptDetails(s)
+		} else {
+			d.Pending = append(d.Pending, d.prepareButton(me, s))
+		}
+	}
+	for _, s := range d.listMilestones() {
+		if s.Title == current.Title {
+			current.adoptDetails(s)
+			s = nextStep{Title: s.Title, Done: s.Done, Current: true} // Its button is at the top of the page.
+		}
+		d.Milestones = append(d.Milestones, d.prepareButton(me, s))
+	}
 	if current.Title != "" {
-		open = append(open, current)
+		d.Recommended = new(d.prepareButton(me, current))
 	}
-	for _, s := range append(pending, d.listMilestones()...) {
-		if s.operation != nil && !mayUse(me, s.operation) {
-			s.Button = ""
-		}
-		switch {
-		case s.Title == current.Title:
-			if s.Says != "" && s.Button == viewButton && (s.Title != stepRestore || current.Says == "") { // the record describes itself more fully
-				open[0].Says, open[0].Due = s.Says, s.Due
-			}
-		case s.Done:
-			d.Steps = append(d.Steps, s)
-		default:
-			open = append(open, s)
-		}
-	}
-	for _, s := range open {
-		if s.Post != nil && strings.HasPrefix(s.Path, kinds.Incident.Link(d.ID)+"/") { // a task may belong to a merged incident
-			s.Post.Set("read", strconv.FormatUint(d.Version, 10))
-		}
-	}
-	d.Steps = append(d.Steps, open...)
 	return nil
+}
+
+// prepareButton removes a button that the reader may not use, and ties a form to the version that the page shows.
+func (d *incidentData) prepareButton(me *api.Operator, s nextStep) nextStep {
+	if s.operation != nil && !mayUse(me, s.operation) {
+		s.Button = ""
+		s.Choices = nil
+	}
+	if s.Post != nil && strings.HasPrefix(s.Path, kinds.Incident.Link(d.ID)+"/") { // a task may belong to a merged incident
+		s.Post.Set("read", strconv.FormatUint(d.Version, 10))
+	}
+	return s
+}
+
+// adoptDetails takes the explanation of the same step from its record, which describes itself more fully.
+func (n *nextStep) adoptDetails(record nextStep) {
+	if record.Says != "" && record.Button == viewButton && (record.Title != stepRestore || n.Says == "") {
+		n.Says = record.Says
+		n.Due = record.Due
+	}
+}
+
+// Headline returns the title of the recommended action, or "" if its button and its explanation say more.
+func (n nextStep) Headline() string {
+	if n.Title == n.Button || n.Title == stepCorrect && n.Says != "" {
+		return ""
+	}
+	return n.Title
+}
+
+// nameTheAction replaces a button that only says "View" by one that says what the reader is about to do.
+func (n *nextStep) nameTheAction() {
+	if n.Button != viewButton {
+		return
+	}
+	n.Button = viewButton + " " + n.Object
+	if n.Who == "" && strings.HasSuffix(n.Title, n.Object) {
+		n.Button = n.Title
+	}
+	n.Object = ""
 }
 
 // describeCurrentStep returns the control plane's next step, with advice that fits the console.
@@ -83,29 +121,15 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	case d.Step.Action.Is(words.Restore, words.Lift) && d.ClosedAt.IsZero() && (d.Status == incident.StatusResolved || d.hasLifted()):
 		n.Advice = "Lift the remaining corrections, or keep them and name their owner when you close the incident."
 	}
+	if d.Step != nil && n.Who == "" {
+		if ofRun, ok := d.describeRunStep(d.Step.Action); ok {
+			ofRun.Says = n.Says
+			n = ofRun
+		}
+	}
+	n.nameTheAction()
 	n.Current = true
 	return n
-}
-
-// readPromptStep returns the step that blocks the reported prompt, while users are blocked and no filter matches it.
-// The page also works without it, so errors only leave it out.
-func (d *incidentData) readPromptStep(v *visit) incidentSteps {
-	blocksUsers := func(c api.Correction) bool { return c.BlocksUsers() }
-	filtersPrompt := func(c api.Correction) bool { return c.Params.Filter.UsesFingerprint() }
-	if slices.ContainsFunc(d.loaded, filtersPrompt) {
-		return nil
-	}
-	if d.firstCase == nil || d.Kind != incident.Real || !slices.ContainsFunc(d.CorrectionRows(), blocksUsers) {
-		return nil
-	}
-	var found findings
-	found.Related = new(relatedData)
-	if found.addCase(v, d.firstCase) != nil || !api.IsRequestID(found.RequestID) {
-		return nil
-	}
-	s := newLinkStep("Block the reported prompt", "Block this prompt", linkPromptFilter(found.RequestID, d.ID))
-	s.Advice = "Other users can still send the reported prompt."
-	return incidentSteps{s.requiring(ops.CreateCorrection.Spec)}
 }
 
 // hasLifted reports whether a correction of the incident was lifted.
@@ -134,12 +158,13 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	corrected := len(d.Corrections) > 0
 	restricts := d.NeedsRestoration()
 	doubted := d.Step != nil && (d.Step.Repairs != "" || d.Step.Action.Is(words.ListKeys)) // the corrections may not work
+	leaks := d.MatchingRequests != nil && d.MatchingRequests.Uncontained
 
 	investigate := newLinkStep(stepInvestigate, "Investigate", kinds.Incident.Link(d.ID)+"/investigation")
 	add(investigate.requiring(ops.FindRelatedCallers.Spec), corrected || containable || contained || closed, true, false)
 	correct := newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow))
 	add(correct.requiring(ops.CreateCorrection.Spec), corrected, true, containable || contained || closed)
-	add(newStatusStep(d.ID, incident.StatusContained), contained, restricts && !doubted, closed)
+	add(newStatusStep(d.ID, incident.StatusContained), contained, restricts && !doubted && !leaks, closed)
 	tested := len(d.evals) > 0 && d.countPassedEvals() == len(d.evals)
 	add(link(words.CreateEval, ops.AddEvaluation.Spec), tested, contained, resolved || closed || exercise)
 	if r := d.restoration; r != nil {
@@ -152,7 +177,6 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 		add(restore, contained && corrected && restored, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
-	add(link(words.CloseIncident, ops.CloseIncident.Spec), false, true, !resolved || closed)
 	add(link(words.ShowPostmortem, ops.AnswerAfterAction.Spec), d.ReviewCompletedBy != "", resolved, closed)
 	return steps
 }
@@ -171,6 +195,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 			steps = append(steps, s)
 		}
 	}
+	steps = append(steps, d.listRunDecisions()...)
 	for _, line := range d.Decisions {
 		if line.State == incident.DecisionOpen {
 			s := newDecisionStep(line.ID)
@@ -211,7 +236,12 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 			steps = append(steps, s)
 		}
 	}
-	return append(steps, d.listLookBackSteps()...), nil
+	steps = append(steps, d.listLookBackSteps()...)
+	if d.Status == incident.StatusResolved && d.ClosedAt.IsZero() {
+		closing := translateAction(&d.IncidentRow, words.CloseIncident.New())
+		steps = append(steps, closing.requiring(ops.CloseIncident.Spec))
+	}
+	return steps, nil
 }
 
 // listTellingSteps returns a step for each restricted customer that has had no notice, and no draft.

@@ -53,9 +53,11 @@ func (d *incidentData) Summary(now time.Time) string {
 	} else {
 		text += " was opened at " + clock(d.OpenedAt, now) + ". "
 	}
+	text += d.describeFailedEval()
 	text += d.summarizeCorrections()
 	if len(d.evals) > 0 {
 		text += fmt.Sprintf(" The fix has passed %d of %s.", d.countPassedEvals(), words.Plural(int64(len(d.evals)), "eval"))
+		text += d.describeLatestEvalRun()
 	}
 	if r := d.restoration; r != nil {
 		text += " Restoration " + r.ID + " " + words.DescribeRestorationState(r.State) + "."
@@ -63,13 +65,44 @@ func (d *incidentData) Summary(now time.Time) string {
 	return text
 }
 
+// describeFailedEval returns the newest report of a failed eval in the first case, because its score says how serious
+// the incident is. The text ends with a space, unless it is empty.
+func (d *incidentData) describeFailedEval() string {
+	if d.firstCase == nil {
+		return ""
+	}
+	for _, s := range d.firstCase.Signals {
+		if s.Type == signaltype.EvaluationFailed {
+			return sentence(words.Shorten(s.Title, maxRowText)) + " "
+		}
+	}
+	return ""
+}
+
+// describeLatestEvalRun returns the score of the fix in the newest eval. The text begins with a space, unless it is empty.
+func (d *incidentData) describeLatestEvalRun() string {
+	results := d.evals[0].Results
+	if len(results) == 0 || results[0].Fix.Runs == 0 {
+		return ""
+	}
+	latest := results[0]
+	text := fmt.Sprintf(" In the latest test, %d of %s of the fix failed", latest.Fix.Failed, words.Plural(int64(latest.Fix.Runs), "run"))
+	if latest.Old.Runs > 0 {
+		text += fmt.Sprintf(", and %d of %d of the incident's version", latest.Old.Failed, latest.Old.Runs)
+	}
+	return text + "."
+}
+
 func (d *incidentData) summarizeCorrections() string {
-	active, verified := 0, 0
+	var active, verified, unmatched int
 	for _, c := range stoprows.MergeInIncident(d.Corrections) {
 		if c.Status.Active() {
 			active++
 			if c.Assessment.IsVerified() {
 				verified++
+			}
+			if c.NoMatchYet {
+				unmatched++
 			}
 		}
 	}
@@ -77,6 +110,10 @@ func (d *incidentData) summarizeCorrections() string {
 	switch {
 	case active == 0:
 		text = "No correction is active"
+	case unmatched == active:
+		text += ", enforced with no matching request yet"
+	case unmatched > 0:
+		text += fmt.Sprintf(", of which Andon has verified %d (%d with no matching request yet)", verified, unmatched)
 	case verified == active:
 		text += ", verified"
 	default:

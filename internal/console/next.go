@@ -31,11 +31,14 @@ type nextStep struct {
 	Advice  string
 	Who     string // who can take the step, if the reader cannot
 	Due     time.Time
-	Command string // only if no page does the same
+	Counts  *api.ActionCounts // what the step would have done to recent requests
+	Command string            // only if no page does the same
 
 	Button, Path string
 	Object       string     // completes the button's label for screen readers
 	Post         url.Values // if set, the button takes the step in one click
+
+	Choices []stepChoice // the answers to a playbook's decision, which replace the button on the incident's page
 
 	Done, Current bool
 
@@ -106,6 +109,9 @@ func nextOf(i api.IncidentRow) nextStep {
 	}
 	n := translateAction(&i, i.Step.Action)
 	n.Says, n.Who = words.Join("; ", i.Step.Again, cmp.Or(consoleExplanations[i.Step.Action.Verb], i.Step.Says)), i.Step.Who
+	if i.Step.Action != nil {
+		n.Counts = i.Step.Action.Counts
+	}
 	if n.Path == "" || i.Step.Repairs != "" && i.Step.Action.Is(words.Stop, words.Block) { // a probe proposes one certain correction
 		n.Command = i.Step.Action.Command()
 	}
@@ -126,12 +132,17 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepInvestigate, "Find the callers", "/requests")
 	case words.Failover, words.Rollback:
 		return newLinkStep(stepCorrect, labelAction(a), linkToAction(a))
-	case words.Stop, words.Block:
+	case words.Block, words.Filter:
+		return newExactStep(i.ID, a)
+	case words.Stop:
+		if a.Has("session") || a.Has("version") || a.Counts != nil {
+			return newExactStep(i.ID, a)
+		}
 		if i.Agent != nil {
 			return newLinkStep(stepCorrect, "Stop this agent", newCaseAgentRow(*i.Agent).StopLink()+"&"+forIncident)
 		}
 		closesGap := (i.InForce > 0 || i.Status.Contained()) && i.Step != nil && i.Step.Repairs == "" && i.Step.Again == ""
-		if closesGap && a.Is(words.Stop) { // It stops a derivative or a version, and not the incident's own subject.
+		if closesGap { // It stops a derivative or a version, and not the incident's own subject.
 			return newLinkStep("Stop what is still served", "Review the stop", linkToStopAtLevel(a))
 		}
 		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
@@ -207,6 +218,23 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newViewStep("Continue in", "incident "+a.ID, kinds.Incident.Link(a.ID))
 	}
 	return nextStep{Title: "Continue in a terminal"}
+}
+
+// newExactStep returns the step that confirms exactly the correction of an action. If no form can express it, the step
+// has no button, because a form for the incident's subject could restrict innocent callers.
+func newExactStep(incidentID string, a *api.Action) nextStep {
+	if !a.Has("incident") {
+		a = a.OptionalFlag("incident", incidentID)
+	}
+	path := linkToStopAtLevel(a)
+	if path == "" {
+		return nextStep{Title: stepCorrect}
+	}
+	button := labelAction(a)
+	if button == "" {
+		button = "Review the " + cmp.Or(correctionVerbs[a.Verb], "correction")
+	}
+	return newLinkStep(stepCorrect, button, path).requiring(ops.CreateCorrection.Spec)
 }
 
 // linkToStopAtLevel is linkToAction for a stop that may name its level.

@@ -47,7 +47,7 @@ func (k triageRow) Mutable() bool { return k.Mild() && k.Mute == "" && !k.Exerci
 
 // queueData is the triage queue.
 type queueData struct {
-	Rows  []triageRow
+	Rows  []queueRow
 	Total int
 	More  string // address of the next page
 	Show  string // one of Views
@@ -94,10 +94,8 @@ func showQueue(v *visit, form incidentForm) error {
 	if err != nil {
 		return err
 	}
-	d.Total = list.Total
-	for _, k := range list.Cases {
-		d.Rows = append(d.Rows, triageRow{k})
-	}
+	d.Rows = groupOutages(list.Cases)
+	d.Total = list.Total - len(list.Cases) + len(d.Rows)
 	if list.After != "" || q.Has("order") && list.Total > len(list.Cases) {
 		d.More = "/triage?" + url.Values{"show": {d.Show}, "after": {list.After}}.Encode()
 	}
@@ -158,9 +156,11 @@ type caseData struct {
 	Shown     caseEvidence
 	Active    []api.IncidentCorrection // of its incident
 	Incidents []api.IncidentRow        // open ones, which it can join
+	Held      []heldRow                // tool calls of its agents that wait for a decision
 	Preview   *api.MutePreview
 	NoMute    string // why it cannot be muted
 
+	Applied      *appliedBanner        // the correction that the reader has just applied
 	Next         *nextStep             // the recommended action
 	Confirmation *newCorrectionPage    // set if Next is a correction that one click applies
 	Failover     *upstreamFailoverForm // replaces Confirmation if several models fail over
@@ -203,6 +203,8 @@ func showCase(v *visit, form incidentForm) error {
 		d.Do = v.r.URL.Query().Get("do")
 	}
 	d.Outdated = v.r.URL.Query().Has("outdated")
+	d.readApplied(v)
+	d.readHeldCalls(v)
 	d.Shown, err = v.readCaseEvidence(&k)
 	if err != nil {
 		return err
@@ -289,6 +291,9 @@ func (v *visit) actOnCase(id, act string) (next string, err error) {
 		next = kinds.Incident.Link(field("incident"))
 	case "incident":
 		opened, err := v.openIncidentFromCase(id)
+		if len(opened.Corrections) > 0 { // The investigation is already over.
+			return kinds.Incident.Link(opened.ID), err
+		}
 		return kinds.Incident.Link(opened.ID) + "/investigation", err
 	case "mute":
 		return "/mutes", v.muteCase(id)
@@ -305,9 +310,10 @@ func (v *visit) openIncidentFromCase(id string) (api.Incident, error) {
 		return api.Incident{}, err
 	}
 	spec := incident.OpenSpec{
-		Title:    v.trimmedField("title"),
-		Severity: incident.Severity(v.trimmedField("severity")),
-		Cases:    []string{triageCase.ID},
+		Title:       v.trimmedField("title"),
+		Severity:    incident.Severity(v.trimmedField("severity")),
+		Cases:       []string{triageCase.ID},
+		Corrections: v.r.PostForm["correction"],
 	}
 	if triageCase.Exercise {
 		spec.Kind = incident.Exercise

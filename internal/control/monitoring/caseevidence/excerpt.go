@@ -37,7 +37,7 @@ func (c *Service) checkExcerpt(op *state.Operator, caseID string, found *subject
 	}
 	if found.excerpt == api.ExcerptCalls && len(c.Registry.ListRecording()) == 0 {
 		return api.NewProblem("not_found", "Andon has not stored the agent's commands, because no gateway records transcripts. "+
-			"To see future commands, set gateway.record.transcripts in each gateway's configuration.")
+			"It knows only which tool was called and which rule matched. To see future commands, set gateway.record.transcripts in each gateway's configuration.")
 	}
 	return c.Transcripts.CheckCase(op, caseID)
 }
