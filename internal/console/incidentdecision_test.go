@@ -88,6 +88,12 @@ func TestIncident_ProgressCountsOnlyMilestones(t *testing.T) {
 	says(t, a.page(t, "/incidents/i-7"), "0 of 7 complete", "Send notice n-4")
 	changeIncident(a, func(in *api.Incident) { in.Status = incident.StatusResolved })
 	says(t, a.page(t, "/incidents/i-7"), "6 of 7 complete", "Close the incident")
+	changeIncident(a, func(in *api.Incident) {
+		in.Status = incident.StatusClosed
+		in.Closing = incident.CloseResolved
+		in.ClosedAt = night
+	})
+	says(t, a.page(t, "/incidents/i-7"), "6 of 7 complete", "Write the postmortem")
 }
 
 func TestIncident_SummaryHasTheScoresOfEvals(t *testing.T) {

@@ -177,7 +177,7 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 		add(restore, contained && corrected && restored, d.CanRestore(), closed || exercise || contained && !corrected)
 	}
 	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
-	add(link(words.ShowPostmortem, ops.AnswerAfterAction.Spec), d.ReviewCompletedBy != "", resolved, closed)
+	add(link(words.ShowPostmortem, ops.AnswerAfterAction.Spec), d.ReviewCompletedBy != "", resolved, closed && !resolved)
 	return steps
 }
 
