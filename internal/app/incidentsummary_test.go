@@ -59,3 +59,24 @@ func TestIncidentDetails_RejectedFormsKeepTheirValues(t *testing.T) {
 		v.presses("Save cause", "confidence", "high", "reason", "the logs").reads("from 0 to 100").keeps("confidence", "high").keeps("reason", "the logs")
 	})
 }
+
+func TestIncidentSummary_SaysWhenNoRequestHasMatched(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		key := in.key(`{"org":"initech"}`)
+		in.command(in.a.OperatorToken, "POST", "/incidents", incidentWithHarm, nil)
+		in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"incident":"i-1","reason":"leak"}`, nil)
+		in.eventually("the CLI qualifies the verdict", func() bool {
+			return strings.Contains(in.printed("incidents", "show", "i-1"), "verified (no matching request yet)")
+		})
+		v := in.visitor(in.a.control.LocalLink(firstOperator, false))
+		v.opens("/incidents/i-1").reads("Enforced, no matching request yet").misses("Verified")
+
+		in.expect("a blocked request", 403, key, "sim-large")
+		in.eventually("the request is counted", func() bool {
+			return !strings.Contains(in.printed("incidents", "show", "i-1"), "no matching request yet")
+		})
+		v.opens("/incidents/i-1").reads("Verified").misses("no matching request yet")
+	})
+}
