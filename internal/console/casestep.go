@@ -55,6 +55,11 @@ func translateCaseStep(k *api.TriageCase) *nextStep {
 	return next
 }
 
+// recommendsBlocking reports whether a case recommends a block of callers or of a prompt. k may be nil.
+func recommendsBlocking(k *api.TriageCase) bool {
+	return k != nil && k.Step != nil && k.Step.Action.Is(words.Block, words.Filter)
+}
+
 // opensIncidentOf reports whether a case recommends that it becomes an incident.
 func opensIncidentOf(k *api.TriageCase) bool {
 	return k.Step != nil && k.Step.Action.Is(words.OpenIncident) && k.Step.Action.Get("case") == k.ID

@@ -109,7 +109,7 @@ func postNewCorrection(v *visit) error {
 
 // linkToResult returns the page that says where a new correction is enforced.
 func (d *newCorrectionPage) linkToResult(made *api.Correction) string {
-	if d.Case != nil && slices.Contains([]string{"block", "filter"}, d.Get("do")) { // The case has the next action.
+	if recommendsBlocking(d.Case) { // The case has the next action.
 		return kinds.TriageCase.Link(d.Case.ID) + "?applied=" + made.ID
 	}
 	if d.Incident != nil {
