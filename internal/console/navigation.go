@@ -149,11 +149,14 @@ func (p *page) CountFor(name string) navCount {
 	return navCount{}
 }
 
+// countedCases is how many new cases the navigation reads, so that it counts a provider's outage once, as the queue does.
+const countedCases = "10"
+
 // countQueues reads the numbers of the navigation that the overview lacks. A page does not fail without them.
 func (v *visit) countQueues(p *page) {
-	newCases := ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("limit", "1")
+	newCases := ops.Call(ops.ListCases).With("status", "new").With("exercise", "false").With("limit", countedCases)
 	if list, err := fetch(v, newCases); err == nil {
-		p.newCases = list.Total
+		p.newCases = list.Total - len(list.Cases) + len(groupOutages(list.Cases))
 	}
 	if list, err := fetch(v, ops.Call(ops.ListApprovals).With("state", "open")); err == nil {
 		p.pendingApprovals = len(list.Approvals)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"testing"
 
 	"andon/api"
@@ -24,6 +25,9 @@ func TestTriage_ShowsAProvidersOutageOnceWithItsState(t *testing.T) {
 	page := listOutageCases(api.OutageStopped, api.OutageStopped, api.OutageStopped).page(t, "/triage")
 	says(t, page, "1 open case", "Provider east is failing", "t-3 : coder is stopped", "Failed over")
 	saysNone(t, page, "Own title", "New")
+
+	frame := listOutageCases(api.OutageFailing, api.OutageFailing, api.OutageFailing).wholePage(t, "/triage")
+	says(t, strings.Join(strings.Fields(tags.ReplaceAllString(frame, " ")), " "), "Triage 1 new")
 
 	page = listOutageCases(api.OutageStopped, api.OutageFailing).markup(t, "/triage")
 	says(t, page, `href="/triage/t-2">Provider east is failing`, ">Failing<")
