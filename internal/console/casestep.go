@@ -166,7 +166,7 @@ func (d *caseData) prepareStep(v *visit) error {
 		v.Log.Debug("could not preview the recommended action of a case", "case", d.ID, "error", err)
 		return nil
 	}
-	if form.Summary != nil && form.Summary.Refusal == "" {
+	if form.Summary != nil && form.Summary.Refusal == "" && form.Summary.Question() == "" { // A question needs the whole form.
 		form.Set("once", rand.Text())
 		d.Confirmation = form
 		d.Next.Button = cmp.Or(labelAction(d.Step.Action), form.Summary.Button())

@@ -223,8 +223,28 @@ func (c *command) listProposals(ctx context.Context, cl *term.Client, s *situati
 	}
 	c.Printf("Nothing has changed.\n")
 	c.PrintHint("For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).")
-	c.recommendProposal(l.Proposals)
+	if !c.recommendCounted(ctx, cl, s.Incident) {
+		c.recommendProposal(l.Proposals)
+	}
 	return nil
+}
+
+// recommendCounted prints what has become of an incident's requests. It reports whether it has also suggested the
+// incident's own step, which beats the catalog because it was tried on those requests.
+func (c *command) recommendCounted(ctx context.Context, cl *term.Client, incidentID string) bool {
+	if incidentID == "" {
+		return false
+	}
+	in, err := term.Do(ctx, cl, ops.Call(ops.GetIncident, incidentID))
+	if err != nil || in.MatchingRequests == nil {
+		return false
+	}
+	c.Printf("%s\n", in.MatchingRequests.Describe())
+	if in.Step == nil || !in.Step.Action.Is(words.Block, words.Filter, words.Rollback) && in.Agent == nil {
+		return false
+	}
+	c.PrintStep(in.Step, in.NextStep)
+	return true
 }
 
 // recommendProposal suggests the first proposal that would have changed a recorded request, unless it is drastic.

@@ -101,6 +101,7 @@ func TestCampaign_AlertsOnceForEachFalseContainment(t *testing.T) {
 			}
 		}
 		c.runLine("incidents create --case t-1")
+		c.runLine("corrections suggest unknown model=sim-large --incident i-1", "18 of 18 matching requests", "next: andon block")
 		c.runLine("disable web_search --model sim-large --incident i-1 --reason jailbreak", "next: andon block")
 		c.runLine("incidents status i-1 contained", "warning: The incident is marked as contained, but")
 		attackFor(55 * time.Second)
