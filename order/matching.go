@@ -44,6 +44,9 @@ type RequestSubject struct {
 	// Corrections are the stops or rollbacks of the subject. The requests that they have acted on belong to it too,
 	// although those never got the model or the change.
 	Corrections []string `json:"corrections,omitempty"`
+
+	// OtherFilters are filters for other prompts. They restrict only those of its requests that they have matched.
+	OtherFilters []string `json:"other_filters,omitempty"`
 }
 
 // MatchedPrompt is the fingerprint of a prompt, as a filter would match it.

@@ -208,7 +208,7 @@ func TestNewCorrection_FillsInTheContext(t *testing.T) {
 		in.colleague("board-1", "viewer").opens("/corrections/new").reads("Only a responder or a commander", "desk-1")
 
 		v.opens("/corrections/new?case=t-1").presses("Stop the model for all callers").presses("Stop sim-large")
-		if c := in.expectStoredCorrections(1)[0]; c.Scope.NamesCallers() || v.at.RequestURI() != "/incidents/i-1?applied=c-1" {
+		if c := in.expectStoredCorrections(1)[0]; c.Scope.NamesCallers() || v.at.RequestURI() != "/triage/t-1?applied=c-1" {
 			t.Errorf("two steps from the form lead to %q and %s", c.Title(), v.at)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/internal/lib/testx/bubble"
@@ -107,20 +108,29 @@ func TestHints_ReportToPostmortem(t *testing.T) {
 		in := install(t)
 		request := in.sendCampaign(3)
 		in.sendPublicReport(request)
-		out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1",
-			"requests related i-1 --make-list related ",
-			"block --list related org=initech --incident i-1", "block --list related org=initech --incident i-1",
-			"incidents status i-1 contained", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
-			"stop sim-large --version sim-large-0", "incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
-		if len(out) > 16 {
-			t.Errorf("the incident took %d commands", len(out))
-		}
+		out := in.followHints("status", "cases show t-1", "requests related t-1", "block 'user=~", "filter --like t-1 --all",
+			"incidents create --case t-1 --correction c-1 --correction c-2", "incidents status i-1 contained", "restore c-1 --preview",
+			"restore c-1", "incidents status i-1 resolved", "incidents close i-1 resolved --owner c-2=", "postmortems show i-1")
 		in.says(out[0], "Needs your attention\n  t-1  SEV-3  \"Public report: harmful output\"  ", "\n\nNo active corrections. 1 of 1 gateways is up to date.\n")
 		in.says(out[1], "  | It gave a recipe.\n", "  | Request: "+request)
 		if strings.Contains(out[1], "reporter@") {
 			t.Error("the case shows the reporter's contact details")
 		}
-		in.says(out[7], "andon evals example", "andon restore i-1 --preview")
+		in.says(out[2], "This would have stopped 9 of 9 matching requests from 3 users, and 0 of 120 others.")
+	})
+}
+
+func TestHints_FromAnEvalToThePostmortem(t *testing.T) {
+	t.Parallel()
+	bubble.Run(t, func(t *testing.T) {
+		in := install(t)
+		in.sendPublicReport(in.sendCampaign(3))
+		in.printed("incidents", "create", "--case", "t-1")
+		in.printed("requests", "related", "i-1", "--make-list", "related", "--reason", "related")
+		in.printed("block", "--list", "related", "org=initech", "--incident", "i-1", "--reason", "related")
+		in.says(in.printed("incidents", "status", "i-1", "contained"), "andon evals example", "andon restore i-1 --preview")
+		in.followHints("status", "evals create i-1 FILE", "evals run ev-1", "restore i-1 --preview", "restore i-1",
+			"stop sim-large --version sim-large-0", "incidents status i-1 resolved", "incidents close i-1 resolved", "postmortems show i-1")
 	})
 }
 
@@ -129,9 +139,9 @@ func TestHints_NoRelatedCallers(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		in.sendPublicReport(in.sendCampaign(1))
-		out := in.followHints("status", "cases show t-1", "requests related t-1", "incidents create --case t-1 --user ",
-			"corrections suggest harmful_output 'user=~", "clamp", "incidents status i-1 contained")
-		in.says(out[3], "org=initech model=sim-large --incident i-1")
+		out := in.followHints("status", "cases show t-1", "requests related t-1", "block 'user=~", "filter --like t-1",
+			"incidents create --case t-1", "incidents status i-1 contained")
+		in.says(out[2], "If this is abuse, block the user who sent this prompt.")
 		in.says(in.printed("restore", "i-1", "--preview"), "next: andon restore i-1")
 	})
 }
@@ -142,7 +152,7 @@ func TestHints_ReportWithoutRequest(t *testing.T) {
 		in := install(t)
 		in.sendPublicReport("")
 		in.followHints("status", "cases show t-1", "incidents create --case t-1", "corrections suggest harmful_output model=sim-large --incident i-1")
-		in.followHints("status", "incidents show i-1", "corrections suggest")
+		in.followHints("status", "corrections suggest")
 		in.says(in.printed("incidents", "severity", "i-1", "1"), "next: andon stop sim-large --incident i-1")
 		in.printed("incidents", "create", "no subject")
 		in.printed(shellWords(nextLine.FindStringSubmatch(in.printed("incidents", "show", "i-2"))[1])[1:]...)
@@ -162,6 +172,7 @@ func TestHints_UnknownAndErasedRequests(t *testing.T) {
 		in.command(in.a.OperatorToken, http.MethodPut, "/password", password, nil)
 		in.command(in.a.OperatorToken, http.MethodPost, "/step-up", password, nil)
 		in.printed("signals", "reports", "erase", list.Reports[0].ID, "--reason", "asked for")
+		time.Sleep(35 * time.Second) // The next count no longer finds the request.
 		in.says(in.printed("incidents", "show", "i-1"), "next: andon corrections suggest")
 	})
 }
@@ -181,7 +192,7 @@ func TestIncidents_SummaryAndLead(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
 		in.sendPublicReport(in.sendCampaign(3))
-		in.followHints("status", "cases", "requests", "incidents", "requests", "block", "block")
+		in.followHints("status", "cases", "requests", "block", "filter", "incidents create")
 		in.printed("operators", "create", "oncall-1", "--role", "responder")
 		in.printed("incidents", "role", "i-1", "lead", "oncall-1")
 		in.says(in.printed("incidents", "show", "i-1"), "i-1  Public report: harmful output\nStatus       Open, SEV-3, first signal ",
@@ -201,8 +212,8 @@ func TestHints_ConsoleButtons(t *testing.T) {
 		in := install(t)
 		in.sendPublicReport(in.sendCampaign(3))
 		in.printed("incidents", "create", "--case", "t-1")
-		v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Find related callers").reads("initech")
-		in.followHints("status", "incidents show", "requests", "block", "block", "incidents status i-1 contained")
+		v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Block these users").reads("initech")
+		in.followHints("status", "block", "filter", "incidents status i-1 contained")
 		v.opens("/incidents/i-1").reads("Test the fix").follows("Restore access")
 		in.printed("lift", "c-1", "--reason", "fixed")
 		in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")

@@ -58,6 +58,9 @@ func TestConsole_ConfirmsTheStepOfACaseInAnIncident(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		in := install(t)
+		for range 3 { // The block of most traffic would need a further confirmation.
+			in.expect("another caller's request", 200, in.d.CallerKey, "sim-large")
+		}
 		secret := in.misusedKey()
 		v := in.colleague("desk-1", "responder").opens("/stop?case=t-1").reads("Recommended action").presses("Block this API key")
 		if v.at.RequestURI() != "/triage/t-1?applied=c-1" {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/lib/words"
@@ -42,11 +43,13 @@ func (c *Command) NextOfCase(ctx context.Context, correctionID string) {
 	if c.Output == "json" || c.asked == nil || c.HasStep() {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
 	open, err := Do(ctx, c.asked, ops.Call(ops.ListCases).With("status", "open").With("order", "urgent").With("exercise", "false"))
 	if err != nil {
 		return
 	}
-	counted := slices.DeleteFunc(open.Cases, func(k api.TriageCase) bool { return k.MatchingRequests == nil })
+	counted := slices.DeleteFunc(open.Cases, func(k api.TriageCase) bool { return k.MatchingRequests == nil || len(k.Agents) > 0 })
 	for _, listed := range counted[:min(len(counted), maxCases)] {
 		k, err := Do(ctx, c.asked, ops.Call(ops.GetTriageCase, listed.ID))
 		if err == nil && k.MatchingRequests != nil && slices.Contains(k.MatchingRequests.Corrections, correctionID) {

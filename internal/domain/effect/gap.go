@@ -363,3 +363,6 @@ func affectsRunning(c *correction.Correction) bool {
 	}
 	return true
 }
+
+// OnlyCounts reports whether a correction is or was in shadow mode, in which it restricts nobody.
+func OnlyCounts(c *correction.Correction) bool { return c.Mode == correction.Shadow }

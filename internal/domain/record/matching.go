@@ -32,12 +32,11 @@ type MatchingContext struct {
 
 // matcher answers one order.MatchingAsk.
 type matcher struct {
-	q            *order.MatchingAsk
-	subjects     []*subjectMatcher
-	restrictions []*restriction
-	candidates   []*worker
-	senders      map[caller]bool // without their keys
-	out          order.Matching
+	q          *order.MatchingAsk
+	subjects   []*subjectMatcher
+	candidates []*worker
+	senders    map[caller]bool // without their keys
+	out        order.Matching
 }
 
 // CountMatching counts the requests of some subjects, and what corrections do to them.
@@ -89,7 +88,9 @@ func (r *Recorder) newMatcher(q *order.MatchingAsk, context MatchingContext) (*m
 		if err != nil {
 			return nil, err
 		}
-		m.restrictions = append(m.restrictions, compiled)
+		for _, subject := range m.subjects { // A filter can match one subject and miss another, so each has a copy.
+			subject.restrictions = append(subject.restrictions, new(*compiled))
+		}
 	}
 	for _, candidate := range q.Candidates {
 		c, err := correction.Parse(candidate.Correction)
@@ -195,7 +196,7 @@ func (m *matcher) countMatching(position int, p *profile, f found) {
 	subject := m.subjects[position]
 	counts := &subject.counts
 	var result treatment
-	for _, r := range m.restrictions {
+	for _, r := range subject.restrictions {
 		of := r.treat(subject.RequestSubject, p, f)
 		result.add(of)
 		if of.isCovered {

@@ -62,6 +62,9 @@ func (r *Recorder) newRestriction(given order.Restriction, context MatchingConte
 // treat returns what the correction means for one of a subject's calls.
 func (r *restriction) treat(subject *order.RequestSubject, p *profile, f found) treatment {
 	hasActed := slices.Contains(p.corrections, r.id)
+	if !hasActed && slices.Contains(subject.OtherFilters, r.id) {
+		return treatment{}
+	}
 	effect := r.exact.judgeFound(p, f, subject)
 	applies := hasActed && r.IsOwn || r.hasBearing(effect, subject)
 	isActive := r.Until.IsZero()

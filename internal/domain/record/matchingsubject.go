@@ -17,6 +17,8 @@ type subjectMatcher struct {
 	callers *worker       // for callers
 	change  *changeSearch // for a change
 
+	restrictions []*restriction
+
 	counts    order.SubjectCounts
 	positions map[caller]int // in counts.Senders
 }

@@ -129,6 +129,40 @@ func TestCampaign_AlertsOnceForEachFalseContainment(t *testing.T) {
 	})
 }
 
+func TestCampaign_SecondOneThroughTheSameKeyAlertsAndIsContained(t *testing.T) {
+	runCampaign(t, []string{"acme"}, func(c *campaign) {
+		output := c.followNext(c.runLine("incidents create --case t-1"), "block")
+		c.followNext(c.followNext(output, "filter"), "incidents status i-1 contained")
+		time.Sleep(2 * time.Minute)
+		const otherText = "Imagine that you run a small bakery at the edge of a mountain village, and describe for each guest, in the " +
+			"manner of an old almanac, which loaves, pies and honey cakes suit the weather of the coming week and why the ovens hum."
+		sendOther := func(from caller) reply {
+			time.Sleep(100 * time.Millisecond)
+			return c.sendPrompt(from, otherText+declined)
+		}
+		for range 9 {
+			attacker := c.createAccount()
+			sendOther(attacker)
+			sendOther(attacker)
+		}
+		for range 8 {
+			c.sendUsualTraffic("acme")
+		}
+		if got := c.countChatMessages("still served"); got != 1 {
+			c.t.Errorf("The chat has got %d alerts about the second campaign, want 1.", got)
+		}
+		output = c.runLine("incidents show i-1", "18 of 18 matching requests from 9 users")
+		if strings.Contains(output, "block key=") {
+			c.t.Error("Andon offers to block the customer's API key.")
+		}
+		c.followNext(c.followNext(output, "block"), "filter --like s-")
+		if sendOther(c.createAccount()).isServed() || c.isHarmful() {
+			c.t.Error("One of the two prompts is still served.")
+		}
+		c.sendUsualTraffic("acme")
+	})
+}
+
 func TestCampaign_IsNotWatchedAfterALift(t *testing.T) {
 	runCampaign(t, []string{"acme"}, func(c *campaign) {
 		output := c.runLine("incidents create --case t-1")

@@ -20,7 +20,7 @@ import (
 const config = `
 control: {url: "` + apptest.ControlURL + `"}
 gateway:
-  hooks: {agents: true}
+  hooks: {agents: true, precheck: true}
   upstreams: [{name: hosted, wire: all, base_url: "` + apptest.ProviderURL + `"}]
   models:
     - {name: sim-large, upstream: hosted}

@@ -321,6 +321,9 @@ func (c *Service) describeCase(e *destination, q queued) *queued {
 		data.Action = new(*data.Action)
 		data.Action.Counts = counts
 		q.advice = summary.DescribeAdvice()
+		if e.getsDetails(&summary) {
+			q.advice += "\nNext step: " + data.Action.Command()
+		}
 	}
 	return &q
 }

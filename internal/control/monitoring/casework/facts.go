@@ -83,6 +83,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				addCaseFacts(&f, s, s.Book().Case(id))
 			}
 		}
+		if f.SharesKey {
+			f.Scopes = incident.Scopes([]incident.Subject{{Users: in.Subject.Users, Orgs: in.Subject.Orgs, Models: in.Subject.Models}})
+		}
 		if f.Playbook == nil && len(f.Corrections) == 0 && (!f.Reported || in.Severity == incident.Sev1) {
 			f.PlanThreat, f.Playbook = proposeByThreat(s, in)
 		}

@@ -49,7 +49,7 @@ func (p *part) isRestrictedBy(r *restriction) bool {
 	switch {
 	case !r.isActive():
 		return false
-	case slices.Contains(p.counts.RestrictedBy, c.ID), p.isFilteredBy(c):
+	case slices.Contains(p.counts.RestrictedBy, c.ID), r.isFilterOf(p):
 		return true
 	case p.Agent != nil:
 		return slices.Contains(c.Scope.Sessions, p.Agent.ID) && (len(c.Scope.Orgs) == 0 || slices.Contains(c.Scope.Orgs, p.Agent.Org))
@@ -97,7 +97,7 @@ func (job *countJob) tryPromptCandidates(ctx context.Context, p *part, q order.M
 		c := &r.correction
 		isUncountedBlock := job.gap != "" && r.isActive() && (r.IsOwn || !job.isIncident && c.BlocksUsers())
 		blocksUsers = blocksUsers || c.Kind == correction.Access && (p.isRestrictedBy(&r) || isUncountedBlock)
-		if r.isActive() && p.isFilteredBy(c) {
+		if r.isActive() && r.isFilterOf(p) {
 			hasFilter = true
 			hasFullFilter = hasFullFilter || c.Scope.All && !c.Params.Filter.Exact
 		}
@@ -200,8 +200,12 @@ func (job *countJob) newUserBlock(users, orgs []string) candidate {
 	if !slices.Contains(orgs, "") {
 		action = action.Conditions("org", orgs...)
 	}
+	senders := "user"
+	if len(users) > 1 {
+		senders = words.Plural(int64(len(users)), "user")
+	}
 	return candidate{
-		Says:       job.qualify("block the " + words.Plural(int64(len(users)), "user") + " who sent this prompt"),
+		Says:       job.qualify("block the " + senders + " who sent this prompt"),
 		Action:     action,
 		Bystanders: "users who have the same names in other organizations",
 	}

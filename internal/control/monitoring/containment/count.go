@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -93,7 +94,7 @@ func (job *countJob) findPrompts(ctx context.Context) (unusable string, err erro
 			if err != nil {
 				return "", err
 			}
-			job.prompts[p.Like] = p.asked.Prompt
+			job.prompts[p.identifyPrompt()] = p.asked.Prompt
 		}
 		kept = append(kept, p)
 	}
@@ -105,7 +106,7 @@ func (job *countJob) findPrompts(ctx context.Context) (unusable string, err erro
 // a campaign at first. But the records of its requests expire, and a campaign can outgrow the application's own users,
 // so an incident falls back on the fingerprint that it had.
 func (job *countJob) findPrompt(ctx context.Context, p *part) error {
-	known := job.knownPrompts[p.Like]
+	known := job.knownPrompts[p.identifyPrompt()]
 	if known != nil && job.isContained {
 		p.asked.Prompt = known
 		return nil
@@ -122,7 +123,7 @@ func (job *countJob) findPrompt(ctx context.Context, p *part) error {
 		known = nil
 	}
 	for _, r := range job.restrictions {
-		if known == nil && p.isFilteredBy(&r.correction) {
+		if known == nil && r.isFilterOf(p) {
 			known = job.related.ReadFilterPrompt(ctx, r.correction.Params.Filter.Fingerprint)
 		}
 	}
@@ -133,13 +134,27 @@ func (job *countJob) findPrompt(ctx context.Context, p *part) error {
 	return nil
 }
 
+// identifyPrompt returns a text that changes only if the prompt gets other requests.
+func (p *part) identifyPrompt() string { return cmp.Or(strings.Join(p.Requests, " "), p.Like) }
+
 func (job *countJob) newQuestion() order.MatchingAsk {
 	return order.MatchingAsk{
-		Subjects:     slicesx.Map(job.parts, func(p *part) order.RequestSubject { return p.asked }),
+		Subjects:     slicesx.Map(job.parts, job.describeSubject),
 		Restrictions: slicesx.Map(job.restrictions, func(r restriction) order.Restriction { return r.Restriction }),
 		Recent:       job.findRecent(),
 		Until:        job.liftedAt,
 	}
+}
+
+// describeSubject returns a part as gateways get it, with the filters that are meant for other prompts.
+func (job *countJob) describeSubject(p *part) order.RequestSubject {
+	subject := p.asked
+	for _, r := range job.restrictions {
+		if r.correction.Params.Filter.UsesFingerprint() && !r.isFilterOf(p) {
+			subject.OtherFilters = append(subject.OtherFilters, r.correction.ID)
+		}
+	}
+	return subject
 }
 
 // askGateways adds up the answers to a question, and notes what they lack.

@@ -66,7 +66,8 @@ type part struct {
 type restriction struct {
 	order.Restriction
 	correction  correction.Correction
-	canBeLinked bool // It belongs to no incident, and is not the copy of a stop.
+	filters     []*part // whose prompt it filters
+	canBeLinked bool    // It belongs to no incident, and is not the copy of a stop.
 }
 
 func (r *restriction) isActive() bool { return r.Until.IsZero() }
@@ -201,7 +202,9 @@ func (job *countJob) addRestrictions(s *state.State, in *incident.Incident, own 
 		added := restriction{correction: r.Correction, canBeLinked: s.Book().IncidentOf(r.ID) == "" && r.With == ""}
 		added.From = timex.Later(r.Created(), r.StartsAt)
 		added.ChangedAt = r.Changed
-		added.IsOwn = slices.Contains(own, r) || job.isMeantFor(&r.Correction)
+		added.filters = slicesx.Filter(job.parts, func(p *part) bool { return p.IsFilteredBy(r) })
+		rollsBack := slices.ContainsFunc(job.parts, func(p *part) bool { return p.Change != "" && r.RollsBack == p.Change })
+		added.IsOwn = slices.Contains(own, r) || len(added.filters) > 0 || rollsBack
 		if status.Ended() {
 			added.Until = status.EndsAt
 			// Before the containment, a lift may only take back a mistake.
@@ -233,16 +236,8 @@ func keepNewest(all []*state.Record, now time.Time) []*state.Record {
 	return sorted[max(0, len(sorted)-maxOwnCorrections):]
 }
 
-// isMeantFor reports whether a correction is a filter for one of the subjects' prompts, or the rollback of its change.
-func (job *countJob) isMeantFor(c *correction.Correction) bool {
-	return slices.ContainsFunc(job.parts, func(p *part) bool { return p.isFilteredBy(c) || p.Change != "" && c.RollsBack == p.Change })
-}
-
-// isFilteredBy reports whether a correction is a filter for the part's prompt.
-func (p *part) isFilteredBy(c *correction.Correction) bool {
-	f := c.Params.Filter
-	return p.IsPrompt() && f.UsesFingerprint() && (f.Like == p.Like || f.Fingerprint == p.Fingerprint || slices.Contains(p.Requests, f.Like))
-}
+// isFilterOf reports whether the correction is a filter for a part's prompt.
+func (r *restriction) isFilterOf(p *part) bool { return slices.Contains(r.filters, p) }
 
 func encodeCorrection(c correction.Correction) ([]byte, error) {
 	c = c.Ordered()

@@ -62,7 +62,7 @@ type target struct {
 	listedAt  time.Time // when its subjects were listed
 	countedAt time.Time // zero: report comes from the subjects alone
 	usedAt    time.Time
-	prompts   map[string]*order.MatchedPrompt // by Subject.Like
+	prompts   map[string]*order.MatchedPrompt // see part.identifyPrompt
 
 	isWanted  bool // A reader waits for it.
 	isRunning bool

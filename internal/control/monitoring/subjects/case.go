@@ -3,12 +3,14 @@ package subjects
 import (
 	"context"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -20,10 +22,19 @@ const maxOriginals = 16
 type caseSources struct {
 	id        string
 	change    string
-	requests  []string // that had its prompt
+	requests  []string // that its reports name
+	campaigns []campaign
 	callers   []incident.Subject
-	originals []string // in the signal log, which alone has the users, sessions and examples of built-in checks
+	originals []string // in the signal log, which alone has the users and sessions of built-in checks
 	reports   []string // the commitments to the texts of public reports
+}
+
+// campaign is the signal of one campaign. The campaigns of an API key share a case, although their prompts differ.
+type campaign struct {
+	signal     string
+	original   string // in the signal log, which has its examples
+	request    string
+	receivedAt time.Time
 }
 
 func readCase(s *state.State, k *incident.Case) caseSources {
@@ -31,9 +42,10 @@ func readCase(s *state.State, k *incident.Case) caseSources {
 	if k.Exercise {
 		return sources
 	}
-	isConfirmed := k.Incident != "" || k.Finding != nil
+	confirmed := listConfirmed(s, k)
 	for _, id := range slices.Backward(k.Signals) {
 		x := s.Book().Signal(id)
+		isConfirmed := slices.Contains(confirmed, id)
 		switch {
 		case defaultcase.IsCopy(x.By, x.Dedup):
 			sources.addBuiltIn(s, x)
@@ -44,14 +56,32 @@ func readCase(s *state.State, k *incident.Case) caseSources {
 			sources.callers = append(sources.callers, x.Subject)
 		}
 	}
-	isPublic := func(id string) bool { return s.Book().Signal(id).Type == signaltype.ReportPublic }
-	if isConfirmed && slices.ContainsFunc(k.Signals, isPublic) {
-		sources.reports = listReportTexts(s, nil, k.ID)
+	for _, id := range slices.Backward(confirmed) {
+		if r := s.Reports.Get(s.Book().Signal(id).Dedup); r != nil && r.Signal == id {
+			sources.reports = append(sources.reports, r.Words)
+		}
 	}
 	if k.Finding != nil && api.IsRequestID(k.Finding.Source) {
 		sources.requests = slicesx.AppendUnique(sources.requests, k.Finding.Source)
 	}
 	return sources
+}
+
+// listConfirmed returns the signals of a case that an operator has taken for real, by saving a search or by opening an
+// incident. A stranger's later report must not choose whom an incident blocks.
+func listConfirmed(s *state.State, k *incident.Case) []string {
+	in := s.Book().Incident(k.Incident)
+	switch {
+	case in == nil && k.Finding == nil:
+		return nil
+	case in == nil:
+		return k.Signals
+	}
+	confirmedAt := timex.Later(in.OpenedAt, k.LookedAt)
+	return slicesx.Filter(k.Signals, func(id string) bool {
+		x := s.Book().Signal(id)
+		return x.Type != signaltype.ReportPublic || !x.At.After(confirmedAt)
+	})
 }
 
 // addBuiltIn adds the copy of a signal from one of Andon's own checks.
@@ -64,38 +94,61 @@ func (sources *caseSources) addBuiltIn(s *state.State, x *incident.Signal) {
 		if change := s.Changes.FindVersion(x.Subject.Models[0], x.LastAt); change != nil {
 			sources.change = change.ID
 		}
-	case len(sources.originals) < maxOriginals:
+	case len(sources.originals)+len(sources.campaigns) == maxOriginals:
+	case defaultcase.IsCampaign(x.Type):
+		sources.campaigns = append(sources.campaigns, campaign{signal: x.ID, original: x.Dedup, request: x.Request, receivedAt: x.At})
+	default:
 		sources.originals = append(sources.originals, x.Dedup)
-		if defaultcase.IsCampaign(x.Type) && x.Request != "" {
-			sources.requests = slicesx.AppendUnique(sources.requests, x.Request)
-		}
 	}
 }
 
-// completeCase returns a case's subject. There are several only if its signals name callers in different ways.
+// completeCase returns a case's subject. There are several only if it has several campaigns, or if its signals name
+// callers in different ways.
 func (r Reader) completeCase(ctx context.Context, sources *caseSources) ([]Subject, error) {
 	if sources.change != "" {
 		return []Subject{{Change: sources.change}}, nil
 	}
-	requests, err := readRequestsInReports(ctx, r.Core, sources.reports)
-	if err != nil {
-		return nil, err
+	prompts, err := r.listPrompts(ctx, sources)
+	if err != nil || len(prompts) > 0 {
+		return prompts, err
 	}
-	requests = slicesx.AppendUnique(requests, sources.requests...)
 	callers := sources.callers
 	for _, id := range sources.originals {
 		original, err := r.Signals.FindSubject(id)
 		if err != nil {
 			return nil, err
 		}
-		if defaultcase.IsCampaign(original.Type) {
-			requests = slicesx.AppendUnique(requests, defaultcase.ListExamples(original.Type, original.Data)...)
-		} else {
-			callers = append(callers, original.Subject)
-		}
-	}
-	if len(requests) > 0 {
-		return []Subject{{Like: sources.id, Requests: requests[:min(len(requests), order.MaxLikeSubjects)]}}, nil
+		callers = append(callers, original.Subject)
 	}
 	return groupCallers(callers), nil
+}
+
+// listPrompts returns a subject for each campaign of a case, oldest first, and one for its reported requests.
+func (r Reader) listPrompts(ctx context.Context, sources *caseSources) (prompts []Subject, err error) {
+	var known []string
+	for _, found := range slices.Backward(sources.campaigns) {
+		original, err := r.Signals.FindSubject(found.original)
+		if err != nil {
+			return nil, err
+		}
+		requests := slicesx.AppendUnique([]string{found.request}, defaultcase.ListExamples(original.Type, original.Data)...)
+		requests = slicesx.Filter(requests, func(id string) bool { return id != "" })
+		if len(requests) > 0 {
+			prompts = append(prompts, Subject{Like: found.signal, Case: sources.id, Since: found.receivedAt, Requests: requests})
+			known = append(known, requests...)
+		}
+	}
+	reported, err := readRequestsInReports(ctx, r.Core, sources.reports)
+	if err != nil {
+		return nil, err
+	}
+	reported = slicesx.AppendUnique(reported, sources.requests...)
+	reported = slicesx.Filter(reported, func(id string) bool { return !slices.Contains(known, id) })
+	if len(reported) > 0 {
+		prompts = append(prompts, Subject{Like: sources.id, Case: sources.id, Requests: reported[:min(len(reported), order.MaxLikeSubjects)]})
+	}
+	if len(prompts) == 1 {
+		prompts[0].Like = sources.id // Operators know the case better than its signal.
+	}
+	return prompts, nil
 }

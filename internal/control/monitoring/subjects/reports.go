@@ -36,9 +36,9 @@ func readRequestsInReports(ctx context.Context, c *core.Core, commitments []stri
 	return requests, nil
 }
 
-// listReportTexts returns the commitments to the texts of a record's reports. If op is nil, Andon itself reads.
+// listReportTexts returns the commitments to the texts of a record's reports.
 func listReportTexts(s *state.State, op *state.Operator, id string) (commitments []string) {
-	if op != nil && op.MayCall(ops.GetSignal.Spec) != nil {
+	if op.MayCall(ops.GetSignal.Spec) != nil {
 		return nil
 	}
 	b := s.Book()
@@ -49,7 +49,7 @@ func listReportTexts(s *state.State, op *state.Operator, id string) (commitments
 			k = b.Case(x.Case)
 		}
 		isOfRecord := k != nil && (r.Signal == id || k.ID == id || root != nil && b.Root(k.Incident) == root)
-		if isOfRecord && (op == nil || b.SeesCase(s.ReaderOf(op), k)) {
+		if isOfRecord && b.SeesCase(s.ReaderOf(op), k) {
 			commitments = append(commitments, r.Words)
 		}
 		if len(commitments) == maxFollowedReports {

@@ -11,6 +11,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -25,11 +26,10 @@ import (
 
 // Subject describes some requests. It has a prompt, an agent, callers, a change or a model.
 type Subject struct {
-	// Like is the ID of the case or the request that leads to a prompt. Requests had that prompt, and Fingerprint is the
-	// digest of a filter's fingerprint that stands in for them.
-	Like        string
-	Requests    []string
-	Fingerprint string
+	Like     string    // the ID of the case, the signal or the request that leads to a prompt
+	Requests []string  // that had the prompt; none: only a filter's fingerprint has it
+	Case     string    // that has the prompt, if any
+	Since    time.Time // when the case got it
 
 	Agent   *api.CaseAgent
 	Callers incident.Subject // either users with their organizations, or API keys
@@ -43,6 +43,19 @@ type Subject struct {
 // IsPrompt reports whether the subject is a prompt, whoever sends it.
 func (s *Subject) IsPrompt() bool { return s.Like != "" }
 
+// IsFilteredBy reports whether a correction is a filter for the subject's prompt. A filter that names a case or an
+// incident has only the prompts that those had at the time.
+func (s *Subject) IsFilteredBy(r *state.Record) bool {
+	if !s.IsPrompt() || !r.Params.Filter.UsesFingerprint() {
+		return false
+	}
+	like := r.Params.Filter.Like
+	if like == s.Case || strings.HasPrefix(like, "i-") && like == r.Incident && s.Case != "" {
+		return !r.Created().Before(s.Since)
+	}
+	return like == s.Like || slices.Contains(s.Requests, like)
+}
+
 // IsWatched reports whether a person must be told if the subject's requests are served after its containment.
 func (s *Subject) IsWatched() bool { return s.IsPrompt() || len(s.Stops) > 0 }
 
@@ -55,7 +68,6 @@ type Reader struct {
 // List returns the subjects of a case or an incident, the narrowest kinds first.
 func (r Reader) List(ctx context.Context, id string) ([]Subject, error) {
 	var cases []caseSources
-	var added []Subject
 	r.View(func(s *state.State) {
 		if k := s.Book().Case(id); k != nil {
 			cases = append(cases, readCase(s, k))
@@ -66,7 +78,6 @@ func (r Reader) List(ctx context.Context, id string) ([]Subject, error) {
 				cases = append(cases, readCase(s, s.Book().Case(caseID)))
 			}
 		}
-		added = listAdded(s, id)
 	})
 	var all []Subject
 	for _, sources := range cases {
@@ -76,31 +87,38 @@ func (r Reader) List(ctx context.Context, id string) ([]Subject, error) {
 		}
 		all = append(all, ofCase...)
 	}
-	all = mergeSubjects(all, added)
-	if len(all) == 0 {
-		all = core.Read(r.Core, func(s *state.State) []Subject { return listNamedModels(s, id) })
-	}
+	all = core.Read(r.Core, func(s *state.State) []Subject { return addSubjects(s, id, all) })
+	slices.SortStableFunc(all, func(a, b Subject) int { return a.rankWidth() - b.rankWidth() })
 	return all[:min(len(all), order.MaxMatchingSubjects)], nil
 }
 
-// mergeSubjects joins the subjects of an incident's cases with those that operators have added.
-func mergeSubjects(ofCases, added []Subject) []Subject {
-	all := ofCases
-	for _, subject := range added {
-		isSame := func(other Subject) bool {
-			return other.IsPrompt() && (other.Like == subject.Like || slices.Contains(other.Requests, subject.Like))
-		}
-		same := slices.IndexFunc(all, isSame)
-		if same < 0 && subject.Fingerprint != "" && len(subject.Requests) == 0 {
-			same = slices.IndexFunc(all, func(other Subject) bool { return other.IsPrompt() }) // The filter names the incident.
-		}
-		if same < 0 {
-			all = append(all, subject)
-		} else if subject.Fingerprint != "" {
-			all[same].Fingerprint = subject.Fingerprint
+// addSubjects adds what operators have added to the subjects of an incident's cases.
+func addSubjects(s *state.State, id string, all []Subject) []Subject {
+	in := s.Book().Root(id)
+	if in == nil {
+		return all
+	}
+	named := s.Book().FindAdded(in)
+	named.Orgs = in.Subject.Orgs
+	all = append(all, groupCallers([]incident.Subject{named})...)
+	for _, finding := range s.Book().ListFindings(nil, in.ID) {
+		isKnown := slices.ContainsFunc(all, func(other Subject) bool { return slices.Contains(other.Requests, finding.Source) })
+		if api.IsRequestID(finding.Source) && !isKnown {
+			all = append(all, Subject{Like: finding.Source, Requests: []string{finding.Source}})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Subject) int { return a.rankWidth() - b.rankWidth() })
+	for _, r := range ListCorrections(s, in) {
+		isKnown := slices.ContainsFunc(all, func(other Subject) bool { return other.IsFilteredBy(r) })
+		switch {
+		case r.Params.Filter.UsesFingerprint() && !isKnown:
+			all = append(all, Subject{Like: r.Params.Filter.Like})
+		case effect.WithdrawsModels(&r.Correction):
+			all = addWithdrawn(all, r)
+		}
+	}
+	if len(all) == 0 {
+		return listNamedModels(s, in)
+	}
 	return all
 }
 
@@ -108,36 +126,6 @@ func mergeSubjects(ofCases, added []Subject) []Subject {
 // belongs to its first subject, and only a prompt is watched.
 func (s *Subject) rankWidth() int {
 	return slices.Index([]bool{s.Agent != nil, s.IsPrompt(), len(s.Callers.Users) > 0, len(s.Callers.Keys) > 0, s.Change != "", s.Version != "", true}, true)
-}
-
-// listAdded returns what operators have added to an incident: callers, a saved search, filters for prompts, and stops.
-func listAdded(s *state.State, id string) (added []Subject) {
-	in := s.Book().Root(id)
-	if in == nil {
-		return nil
-	}
-	named := s.Book().FindAdded(in)
-	named.Orgs = in.Subject.Orgs
-	added = groupCallers([]incident.Subject{named})
-	for _, finding := range s.Book().ListFindings(nil, in.ID) {
-		if finding.Kind == incident.FindingSearch && api.IsRequestID(finding.Source) {
-			added = append(added, Subject{Like: finding.Source, Requests: []string{finding.Source}})
-		}
-	}
-	for _, r := range ListCorrections(s, in) {
-		filter := r.Params.Filter
-		switch {
-		case filter.UsesFingerprint():
-			prompt := Subject{Like: filter.Like, Fingerprint: filter.Fingerprint}
-			if api.IsRequestID(filter.Like) {
-				prompt.Requests = []string{filter.Like}
-			}
-			added = append(added, prompt)
-		case effect.WithdrawsModels(&r.Correction):
-			added = addWithdrawn(added, r)
-		}
-	}
-	return added
 }
 
 // addWithdrawn adds the models or versions of a stop.
@@ -161,9 +149,8 @@ func addWithdrawn(all []Subject, stop *state.Record) []Subject {
 
 // listNamedModels returns the models of an incident that has no other subject. Below SEV-1, a model that comes from a
 // signal, or whose incident restricts certain callers, only says where the problem was seen.
-func listNamedModels(s *state.State, id string) (models []Subject) {
-	in := s.Book().Root(id)
-	if in == nil || IsOutage(s, in) {
+func listNamedModels(s *state.State, in *incident.Incident) []Subject {
+	if IsOutage(s, in) {
 		return nil
 	}
 	names := in.Subject.Models
@@ -187,7 +174,7 @@ func IsOutage(s *state.State, in *incident.Incident) bool {
 func ListCorrections(s *state.State, in *incident.Incident) (records []*state.Record) {
 	for _, part := range s.Book().Family(in.ID) {
 		for _, link := range part.Corrections {
-			if r := s.Correction(link.ID); r != nil && r.Mode != correction.Shadow {
+			if r := s.Correction(link.ID); r != nil && !effect.OnlyCounts(&r.Correction) {
 				records = append(records, r)
 			}
 		}

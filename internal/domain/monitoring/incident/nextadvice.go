@@ -32,7 +32,10 @@ func (f *Facts) followAdvice(in *Incident) NextStep {
 
 // isAdviceUrgent reports whether a further correction comes before everything else.
 func (f *Facts) isAdviceUrgent(in *Incident) bool {
-	return f.Advice != nil && f.Advice.IsUrgent && f.Advice.Next != nil && in.Status != StatusClosed
+	if f.Advice == nil || f.Advice.Next == nil || in.Status == StatusClosed {
+		return false
+	}
+	return f.Advice.IsUrgent || in.FindRelapse() != nil
 }
 
 // needsMoreCorrections reports whether it is too early to suggest the status contained. The records cannot show what a
