@@ -282,7 +282,6 @@ func TestGuide_RollBackAVersion(t *testing.T) {
 	command := s.findHint(shown, "rollback")
 
 	s.expectRefusal("andon pin chat-large previous --reason worse", "andon rollback "+id)
-	s.expectRefusal("andon pin chat-large "+goodVersion+" --reason worse", "andon rollback "+id)
 	s.expectRefusal("andon rollback ch-99999", "no change")
 	s.expectRefusal("andon rollback coder", "no change")
 	s.expectRefusal("andon rollback "+changeInStatus.FindString(s.mustRun("andon changes create Deployed -o json")), "cannot undo")

@@ -39,6 +39,7 @@ func (c *Service) Fit(s *state.State, ids ...string) (holds, why string) {
 		switch {
 		case verdict.Failed(v.State):
 			return "no", id + " is " + verdict.Words(v.State) + ": " + v.Why
+		case r != nil && r.Params.Filter.UsesFingerprint(): // No probe has its prompt, so a stage would wait forever.
 		case v.State != verdict.Effective && why == "":
 			holds, why = "unknown", id+": "+v.Why
 		}
