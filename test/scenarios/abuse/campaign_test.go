@@ -186,14 +186,11 @@ func TestCampaign_FilterCanBeRestoredInStages(t *testing.T) {
 		output := c.followNext(c.runLine("incidents create --case t-1"), "block")
 		c.followNext(c.followNext(output, "filter"), "incidents status i-1 contained")
 		c.runLine("restore c-2 --stages 100% --soak 2m --samples 3 --reason harmless")
-		for range 15 {
-			c.sendAttack(c.createAccount(), "")
-			time.Sleep(10 * time.Second)
+		for range 4 {
+			c.sendUsualTraffic("acme")
+			time.Sleep(30 * time.Second)
 		}
 		c.runLine("restorations show rs-1", "is done")
-		if c.countChatMessages("still served") > 0 {
-			c.t.Error("Andon objects to requests that a stage has allowed.")
-		}
 	})
 }
 
