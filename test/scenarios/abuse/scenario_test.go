@@ -21,7 +21,7 @@ var (
 )
 
 // sample has the seeds that make test plays.
-var sample = []uint64{1, 2, 4, 7, 8, 14, 21}
+var sample = []uint64{1, 2, 4, 7, 8, 14, 21, 61}
 
 const (
 	declinedCampaign = "a campaign that the model declines"

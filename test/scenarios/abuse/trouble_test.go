@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/internal/ops"
 )
 
@@ -107,5 +109,6 @@ func (r badRelease) isHarmful() bool { return r.sendUsualTraffic("acme") > 0 }
 
 func (r badRelease) guessCorrection() []string {
 	changes := fetch(r.world, ops.Call(ops.ListChanges)).Changes
-	return []string{"rollback", changes[0].ID, "--reason", "declines"}
+	release := slicesx.Find(changes, func(change api.RecentChange) bool { return change.Kind == api.ChangePrompt })
+	return []string{"rollback", release.ID, "--reason", "declines"}
 }
