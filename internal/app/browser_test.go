@@ -171,6 +171,12 @@ func (b *browser) clicks(text string) {
 	b.operates("a[href], button, summary, label", text)
 }
 
+// acceptsWideEffect selects the checkbox of a correction that would refuse most traffic.
+func (b *browser) acceptsWideEffect() {
+	b.t.Helper()
+	b.operates("#question label", "Apply it although it would have refused")
+}
+
 // operates is like clicks, for the elements that match a selector. Labels come last.
 func (b *browser) operates(selector, text string) {
 	b.t.Helper()

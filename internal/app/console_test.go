@@ -61,6 +61,9 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 			}
 			in.command(in.a.OperatorToken, "POST", "/keys", `{"org":"initech","user":"`+how+`"}`, &key)
 			other := in.key(`{"org":"initech"}`)
+			for range 3 { // A block of most traffic would need the operator's consent.
+				in.expect("a call of another key", 200, other, "sim-large")
+			}
 			in.expect("a call before the alert", 200, key.Secret, "sim-large")
 			b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false), how)
 			in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"`+how+`","title":"A key of initech is misused","text":"1,940 calls in 3 min from 41 countries","subject":{"orgs":["initech"],"keys":["`+key.ID+`"]}}`, nil)
@@ -153,6 +156,7 @@ func TestUndoInTheBrowser(t *testing.T) {
 	oncall := open("oncall-1")
 	oncall.open("/corrections/new?do=block&org=acme&reason=misuse")
 	oncall.reads("You can lift it yourself for 10m")
+	oncall.acceptsWideEffect()
 	oncall.clicks("Block organization acme")
 	oncall.reads("You can lift it without approval until")
 	oncall.clicks("Lift correction")

@@ -63,6 +63,7 @@ func BenchmarkConsoleOnASlowLine(b *testing.B) {
 		w.open("/triage/t-1")
 		w.clicks("Add correction")
 		w.operates("#suggested button", "Block")
+		w.acceptsWideEffect()
 		w.operates("#apply", "Block organization acme")
 		w.reads("is active on 1 of 1 gateways")
 		b.ReportMetric(inMS(time.Since(began)), "ms-alert-to-effect")

@@ -25,6 +25,7 @@ func TestBlockingRelatedCallersInTheBrowser(t *testing.T) {
 	if page := strings.Join(strings.Fields(b.says()), " "); !strings.Contains(page, "Refused 2 Of all traffic 100%") {
 		t.Fatal("the page does not have the reach: ", page)
 	}
+	b.acceptsWideEffect()
 	b.operates("#apply", "Block")
 	b.reads("is active on 1 of 1 gateways")
 	in.expect("after the block", 403, trudy, "sim-small")
@@ -56,6 +57,7 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 	b.clicks("Block this prompt")
 	b.reads("only identical prompts")
 	b.types("#field-reason", "jailbreak")
+	b.acceptsWideEffect()
 	b.operates("#apply", "Block exact copies of this prompt")
 	b.reads("is active on 1 of 1 gateways")
 	if status := send(); status != 403 {
