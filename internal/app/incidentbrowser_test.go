@@ -30,5 +30,5 @@ func TestIncident_StartsWithThePlaybooksDecisionInTheBrowser(t *testing.T) {
 		t.Error("on a phone, the operator has to scroll to see the choices")
 	}
 	b.operates("#next .button", "Stop the model")
-	b.reads("An operator has to confirm this step first")
+	b.reads("Your choice also confirms this step")
 }
