@@ -28,6 +28,9 @@ func (v Verb) With(args ...string) *Action { return &Action{Verb: v, Args: args}
 // Is reports whether there is an action, and it has one of the verbs.
 func (a *Action) Is(verbs ...Verb) bool { return a != nil && slices.Contains(verbs, a.Verb) }
 
+// String is Command. It lets go vet accept an action for the verb %s.
+func (a *Action) String() string { return a.Command() }
+
 // Command returns the command line of an action. It is empty if a is nil, or if its verb comes from a newer release.
 func (a *Action) Command() string { return a.CommandOr("") }
 
