@@ -58,7 +58,7 @@ func (g *guideSite) expectNoArgumentOnDisk() {
 func TestGuide_StopARunawayAgent(t *testing.T) {
 	t.Parallel()
 	g, runaway, other := beginRunaway(t, "run-17", "run-18")
-	g.awaitOutput("andon status", "terraform destroy")
+	g.awaitOutput("andon status", "124 of 124 matching requests")
 	var held <-chan guideResponse
 	g.followGuide(guideWalk{
 		page:        "docs/guides/stop-a-runaway-agent.md",

@@ -67,6 +67,7 @@ var hostedVarying = regexp.MustCompile(strings.Join([]string{
 	`failed [1-9] of [1-9] runs|sent 2\d requests`, // Several runs are under way when the first one fails.
 	`Stages \d and \d would`,                       // Each restoration draws the callers of its stages anew.
 	`No requests were running|Ended \d running requests?`,
+	`\d+ of \d+ recent requests`,
 	`127\.0\.0\.1:\d+`,
 }, "|"))
 
