@@ -118,7 +118,7 @@ func TestDeclinedCampaign_RaisesTheCaseOfNewCallers(t *testing.T) {
 		acme.expectCampaigns(1)
 		globex.send(prompt, 11, 30)
 		acme.expectDeclinedCases(1)
-		acme.expectOutput("requests related t-1", "save them as a list", "next: andon filter --like t-1 --all")
+		acme.expectOutput("requests related t-1", "save them as a list", "next: andon filter --like s-1 --all")
 	})
 }
 
