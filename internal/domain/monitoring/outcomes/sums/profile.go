@@ -40,7 +40,19 @@ type RouteUse struct {
 	ServedAt   time.Time `json:"served_at,omitzero"`
 	FailedAt   time.Time `json:"failed_at,omitzero"`
 	Orgs       []string  `json:"orgs,omitempty"` // the latest that it has served; never changed in place
+
+	// These are UsedAt for each kind of request. Both are zero in a profile that release 0.6 has saved.
+	StreamedAt   time.Time `json:"streamed_at,omitzero"`
+	UnstreamedAt time.Time `json:"unstreamed_at,omitzero"`
 }
+
+// IsUsedStreamed reports whether callers have streamed on the route within a day of its last use.
+func (u *RouteUse) IsUsedStreamed() bool { return u.isRecent(u.StreamedAt) }
+
+// IsUsedUnstreamed reports whether callers have asked for a whole response within a day of the route's last use.
+func (u *RouteUse) IsUsedUnstreamed() bool { return u.isRecent(u.UnstreamedAt) }
+
+func (u *RouteUse) isRecent(at time.Time) bool { return !at.IsZero() && u.UsedAt.Sub(at) < usedWithin }
 
 // IsFailing reports whether the route's latest request has failed.
 func (u *RouteUse) IsFailing() bool { return u.FailedAt.After(u.ServedAt) }
@@ -57,6 +69,11 @@ func (p *Profile) noteUse(r *Row) *RouteUse {
 		use = &p.Routes[len(p.Routes)-1]
 	}
 	use.UsedAt = timex.Later(use.UsedAt, r.At)
+	if r.Streamed {
+		use.StreamedAt = timex.Later(use.StreamedAt, r.At)
+	} else {
+		use.UnstreamedAt = timex.Later(use.UnstreamedAt, r.At)
+	}
 	use.TokenLimit = cmp.Or(use.TokenLimit, r.TokenLimit)
 	return use
 }

@@ -55,6 +55,29 @@ func TestHang_DependsOnTheUsualWait(t *testing.T) {
 	}
 }
 
+func TestRouteUse_SaysWhetherCallersStream(t *testing.T) {
+	t.Parallel()
+	const day = 24 * 60 * 60
+	var s Sums
+	for _, step := range []struct {
+		second                       int
+		streams                      bool
+		wantStreamed, wantUnstreamed bool
+	}{
+		{0, false, false, true},
+		{day - 1, true, true, true},
+		{day, true, true, false},
+	} {
+		row := makeRow(step.second, "acme", outcomes.Served, 1)
+		row.Streamed = step.streams
+		s.Add(row, false)
+		use := s.ListUsedRoutes("big")[0]
+		if use.IsUsedStreamed() != step.wantStreamed || use.IsUsedUnstreamed() != step.wantUnstreamed {
+			t.Errorf("after second %d, the route's use is %+v", step.second, use)
+		}
+	}
+}
+
 func TestProfiles_SurviveARestart(t *testing.T) {
 	t.Parallel()
 	var before, after Sums
