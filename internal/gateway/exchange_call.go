@@ -56,6 +56,8 @@ type call struct {
 
 	userAgent string // of the client, which decides how a stream is ended
 
+	explained atomic.Pointer[reason] // of the last refusal that was described for the caller
+
 	state  atomic.Int32
 	why    atomic.Pointer[reason]
 	conn   attachment
@@ -121,7 +123,9 @@ type reason struct {
 	swept   bool   // ruleset ended the call, since it refuses or changes its request
 	varies  bool   // the cause is the answer or a failure, so the same request may pass next time
 	clamp   string // the session clamp that the call exceeds
+	cause   string // as in outcomes.Refusal, if the other fields do not show it
 
+	isMistake      bool // the caller's own, such as a revoked key
 	lacksFile      bool // see jobStage.noteMissingFile
 	isFallbackFull bool // the fallback would have served the call, but had reached its capacity
 }

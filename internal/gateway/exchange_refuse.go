@@ -121,6 +121,7 @@ func (x *exchange) fail(p *wire.Problem) {
 
 // problem describes for the caller why its call was refused or ended.
 func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
+	defer c.explained.Store(why) // Last, because describeQuietly comes back here with a part of the reason.
 	if slices.ContainsFunc(why.refused, isQuiet) {
 		return g.describeQuietly(c, why)
 	}

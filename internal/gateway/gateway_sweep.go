@@ -244,7 +244,7 @@ func (s *sweeper) addTemplate(c *call, key lastEvents) *refusal.Template {
 	return template
 }
 
-var keyGone = reason{status: http.StatusUnauthorized, code: explain.CodeInvalidKey, detail: explain.KeyGone}
+var keyGone = reason{status: http.StatusUnauthorized, code: explain.CodeInvalidKey, detail: explain.KeyGone, isMistake: true}
 
 // decideRunning sets q to the request of a running call, and v to the verdict on its own model.
 func (c *call) decideRunning(rl *ruleset.Ruleset, now correction.Span, q *correction.Request, v *correction.Verdict) {

@@ -79,7 +79,7 @@ func (x *exchange) reportUnread(c *call) {
 	if !x.isRefusedUnread(c) {
 		return
 	}
-	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status)}
+	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status), Refusal: x.describeRefusal(c, outcomes.Refused)}
 	x.g.observed.Ended(&observe.Call{Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Request: x.id, Outcome: outcomeNames[record.Refused], Facts: facts})
 }
 

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/limit"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/spend"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
@@ -89,7 +90,7 @@ func (j *jobStage) decideLines(c *call, rl *ruleset.Ruleset) (why *reason) {
 		}
 		m, p := j.lineModel(c.model, l, e)
 		if p != nil {
-			why = &reason{ruleset: rl, status: p.Status, code: p.Code, detail: p.Detail}
+			why = &reason{ruleset: rl, status: p.Status, code: p.Code, detail: p.Detail, isMistake: true}
 			return errRefused
 		}
 		of := []*catalog.Model{m}
@@ -213,7 +214,7 @@ func (j *jobStage) screenLine(c *call, rl *ruleset.Ruleset, v *correction.Verdic
 		if !bytes.Equal(out, body) {
 			for _, r := range v.Filters {
 				if slices.Contains(redacted, r.Correction.ID) {
-					return &reason{ruleset: rl, refused: []*correction.Rule{r}}
+					return &reason{ruleset: rl, refused: []*correction.Rule{r}, cause: outcomes.CauseFilterMatch}
 				}
 			}
 		}
@@ -310,7 +311,7 @@ func (j *jobStage) count(c *call, rl *ruleset.Ruleset, q *correction.Request, v 
 		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}, a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no), cause: findLimitCause(no)}
 		}
 		j.counted = append(j.counted, grants...)
 	}

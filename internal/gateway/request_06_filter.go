@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/clean"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/hold"
@@ -174,7 +175,9 @@ func (x *exchange) matchReason(rl *ruleset.Ruleset, rule *correction.Rule, hit *
 		why.varies = true
 	case filter.Unreadable, filter.TooMuch:
 		why.detail = "This text was blocked, because an active content filter cannot check it."
+		why.cause = outcomes.CauseCannotCheck
 	case filter.Failed:
+		why.cause = outcomes.CauseClassifierFailed
 		why.detail = "This text was blocked, because the classifier of a content filter failed to check it."
 		why.varies = true
 		x.g.log.Warn("refused a request because the classifier of a content filter failed", "request", x.id, "correction", hit.ID, "error", hit.Err)

@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/limit"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/spend"
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/refusal"
@@ -157,7 +158,15 @@ func (l *limitStage) limited(c *call, rl *ruleset.Ruleset, rule *correction.Rule
 	if input := l.promptNeeds(rule); input > 0 && detail == "" {
 		detail = refusal.Detail(rule.Correction) + " This request has about " + strconv.FormatInt(input, 10) + " input tokens."
 	}
-	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: detail}, c.model.FallbackFor(rule)
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: detail, cause: findLimitCause(no)}, c.model.FallbackFor(rule)
+}
+
+// findLimitCause tells a limit that is used up from one whose rest is only reserved.
+func findLimitCause(no limit.Denial) string {
+	if no.Held || no.Share {
+		return outcomes.CauseCorrection
+	}
+	return outcomes.CauseLimitUsed
 }
 
 // promptNeeds returns how much of a limit has to be left for the request's prompt.
@@ -174,7 +183,7 @@ func (l *limitStage) refuseLargePrompt(rl *ruleset.Ruleset, r *correction.Rule) 
 	if input <= params.Maximum() {
 		return nil
 	}
-	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_prompt_too_large",
+	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_prompt_too_large", cause: outcomes.CauseCorrection,
 		detail: "This request has about " + strconv.FormatInt(input, 10) + " input tokens, which is more than the whole " +
 			refusal.Limit(params) + ". Send a shorter prompt."}
 }

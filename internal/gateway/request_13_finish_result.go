@@ -62,6 +62,7 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 		Streamed:   c.isStreamed(),
 		TokenLimit: x.provider.tokenLimit,
 	}
+	facts.Refusal = x.describeRefusal(c, facts.Result)
 	switch facts.Result {
 	case outcomes.Failed, outcomes.Rejected, outcomes.Refused:
 		facts.Error = x.describeError(c, x.outcome.status)

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -192,6 +193,17 @@ func (held Lists) Policy() correction.Lists {
 		}
 	}
 	return out
+}
+
+// LacksAny reports whether a list that a correction names is lost or has not arrived yet.
+func (held Lists) LacksAny(c *correction.Correction) bool {
+	isLacking := func(name string) bool { return held[name].volume == nil }
+	for _, exception := range c.Except.Alternatives() {
+		if slices.ContainsFunc(exception.Lists, isLacking) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Scope.Lists, isLacking)
 }
 
 // wanted sets the lists of the order in force. Incomplete ones are fetched, and those that are

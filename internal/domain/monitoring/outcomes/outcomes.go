@@ -98,6 +98,7 @@ type Facts struct {
 	TokenLimit string // the name under which a chat has limited its output, if it has
 	Move       Move
 	Error      Error
+	Refusal    Refusal
 }
 
 // Timing is about requests that were counted together.
@@ -115,20 +116,23 @@ const (
 // Encode returns the data of a signal. It leaves out the fields that are zero.
 func Encode(f *Facts, t Timing) map[string]string {
 	data := map[string]string{
-		"result":       string(f.Result),
-		"route":        f.Route.API,
-		"wire":         f.Route.Wire,
-		"task":         string(f.Route.Task),
-		"token_limit":  f.TokenLimit,
-		"moved_from":   f.Move.From,
-		"moved_to":     f.Move.To,
-		"moved_by":     f.Move.By,
-		"status":       formatNumber(int64(f.Error.Status)),
-		"error_code":   f.Error.Code,
-		"error_option": f.Error.Option,
-		"error_digest": f.Error.Digest,
-		fieldWait:      formatNumber(int64(t.Wait.Round(time.Second) / time.Second)),
-		fieldSpan:      formatNumber(t.Span.Milliseconds()),
+		"result":        string(f.Result),
+		"route":         f.Route.API,
+		"wire":          f.Route.Wire,
+		"task":          string(f.Route.Task),
+		"token_limit":   f.TokenLimit,
+		"moved_from":    f.Move.From,
+		"moved_to":      f.Move.To,
+		"moved_by":      f.Move.By,
+		"status":        formatNumber(int64(f.Error.Status)),
+		"error_code":    f.Error.Code,
+		"error_option":  f.Error.Option,
+		"error_digest":  f.Error.Digest,
+		"refusal":       string(f.Refusal.Intent),
+		"refusal_cause": f.Refusal.Cause,
+		"refused_by":    f.Refusal.Correction,
+		fieldWait:       formatNumber(int64(t.Wait.Round(time.Second) / time.Second)),
+		fieldSpan:       formatNumber(t.Span.Milliseconds()),
 	}
 	if f.Streamed {
 		data["streamed"] = "true"
@@ -149,6 +153,7 @@ func Decode(data map[string]string) (Facts, Timing) {
 		TokenLimit: data["token_limit"],
 		Move:       Move{From: data["moved_from"], To: data["moved_to"], By: data["moved_by"]},
 		Error:      Error{Status: parseNumber(data["status"]), Code: data["error_code"], Option: data["error_option"], Digest: data["error_digest"]},
+		Refusal:    Refusal{Intent: Intent(data["refusal"]), Cause: data["refusal_cause"], Correction: data["refused_by"]},
 	}
 	timing := Timing{
 		Wait: time.Duration(parseNumber(data[fieldWait])) * time.Second,

@@ -15,6 +15,7 @@ func TestEncode_RoundTrips(t *testing.T) {
 		TokenLimit: "max_tokens",
 		Move:       Move{From: "big", To: "small", By: "c-1 gateway"},
 		Error:      Error{Status: 400, Code: "unsupported_value", Option: "temperature", Digest: "0a1b"},
+		Refusal:    Refusal{Intent: Unintended, Cause: CauseClassifierFailed, Correction: "c-2"},
 	}
 	timing := Timing{Wait: 3 * time.Second, Span: 1500 * time.Millisecond}
 	data := Encode(&facts, timing)

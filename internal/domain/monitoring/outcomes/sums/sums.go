@@ -45,9 +45,9 @@ type Row struct {
 }
 
 // HasFailed reports whether the requests ended with an error that no operator has intended: the provider has failed or
-// rejected them or has left them waiting, or a gateway's shutdown has ended them.
+// rejected them or has left them waiting, or Andon has refused them without intent.
 func (r *Row) HasFailed() bool {
-	return isFailure(r.Result) || r.Result == outcomes.Refused && r.Error.Code == explain.CodeShuttingDown
+	return isFailure(r.Result) || r.isRefusedWithoutIntent()
 }
 
 // FindAskedEntry returns the entry that the callers have asked for.
@@ -62,6 +62,7 @@ type Sums struct {
 	deployments map[string]*deployment
 	moves       map[Mover]*movedRequests
 	unlisted    map[string]*Unlisted
+	refusals    refusals
 	waiting     []Row
 	hanging     []Row // the part of waiting that has waited far longer than usual
 }
@@ -76,9 +77,10 @@ func (s *Sums) AddToTotal(r Row) {
 	}
 }
 
-// addToTotalLocked counts requests for the whole installation. Only there is a shutdown a failure, because it says
-// nothing about a deployment.
+// addToTotalLocked counts requests for the whole installation. Only there is Andon's own refusal a failure, because it
+// says nothing about a deployment.
 func (s *Sums) addToTotalLocked(r Row) {
+	s.addRefusalLocked(&r)
 	if r.HasFailed() {
 		r.Result = outcomes.Failed
 	}
@@ -147,6 +149,7 @@ func (s *Sums) Advance(now, complete time.Time, waiting []Row) {
 	s.waiting = waiting
 	s.noteHangsLocked()
 	s.total.forget(now)
+	s.refusals.advance(now)
 	for entry, d := range s.deployments {
 		d.advance(now, complete)
 		if d.isEmpty(now) {
