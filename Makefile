@@ -65,8 +65,10 @@ test-slow: ## a browser, the npm SDKs, real processes and clusters, ClickHouse, 
 	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
 		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
 
+# One test downloads the newest SDKs. Go's test cache does not see them, so it is turned off.
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
-	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" sh .ci/test.sh -timeout 30m
+	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./test/sdktest/lists ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" \
+		sh .ci/test.sh -count=1 -timeout 30m
 
 test-race: PACKAGES ?= ./internal/control/... ./internal/gateway ./internal/app/apptest
 test-race: ## the short tests of the control plane, a whole gateway and a whole installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold

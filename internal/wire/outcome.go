@@ -19,6 +19,16 @@ type Outcome struct {
 	Paid PaidCalls // what the answer has shown so far, for the case that its usage never arrives
 }
 
+// HasReachedLimit reports whether the answer ended at a token limit, or at another budget of its request. An answer that
+// a filter has left incomplete also counts, so check for a refusal first.
+func (o *Outcome) HasReachedLimit() bool { return ClassifyFinish(o.Status) == FinishLimit }
+
+// SetFinish records why the answer ended.
+func (o *Outcome) SetFinish(reason string) {
+	Keep(&o.Status, reason)
+	o.Refusal = o.Refusal || ClassifyFinish(reason) == FinishDeclined
+}
+
 // PaidCalls counts the generated images, and the calls of the provider's tools that have a fee.
 type PaidCalls struct{ Images, Searches, MapsSearches, FileSearches, Containers int64 }
 

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,15 +17,24 @@ type ProviderError struct {
 	present       bool
 	callersFault  bool
 	providerFault bool   // It outweighs callersFault: OpenAI reports a missing model as an invalid request.
+	reachedLimit  bool   // OpenAI's agents report a request's own limits as errors.
 	block         string // the category of a safety block
 }
 
 // Parts of error codes and types, in lower case and without underscores.
 var (
 	providerFaultCodes = []string{"server", "internal", "overloaded", "unavailable", "ratelimit", "quota", "timeout", "modelnotfound", "apikey"}
-	callersFaultCodes  = []string{"invalid", "badrequest", "validation", "contextlength", "contextsize", "contextwindow", "toolarge", "toolong", "unsupported"}
-	safetyBlockCodes   = []string{"policyviolation", "contentfilter", "moderation", "datainspectionfailed"}
+	callersFaultCodes  = []string{"invalid", "badrequest", "validation", "contextlength", "contextsize", "contextwindow", "toolarge", "toolong", "toosmall",
+		"unsupported", "conflict", "filenotfound"}
+	safetyBlockCodes = []string{"policyviolation", "contentfilter", "moderation", "datainspectionfailed"}
 )
+
+// callersMistakes are whole codes, in the same form, whose parts do not show that the caller has caused the error.
+var callersMistakes = []string{
+	"failedtodownloadimage", "imageparseerror", "emptyimagefile", // OpenAI
+	"audioinputunavailable", "sandboxerror", "executorversionincompatible", "activeturnnotsteerable", // OpenAI's agents
+	"memorypreconditionfailederror", // Anthropic
+}
 
 // safetyBlockMessages identify the safety blocks that have no code of their own, in lower case.
 var safetyBlockMessages = []string{
@@ -78,10 +88,34 @@ func (e *ProviderError) AddCode(code string) {
 		return
 	}
 	plain := strings.ToLower(strings.ReplaceAll(code, "_", ""))
+	finish := ClassifyErrorCode(code)
+	if finish == FinishInvalid || slices.Contains(callersMistakes, plain) {
+		e.callersFault = true
+		return
+	}
+	e.reachedLimit = e.reachedLimit || plain == "maxoutputtokens" || plain == "sessionbudgetexceeded"
+	e.providerFault = e.providerFault || finish == FinishDisabled
 	e.providerFault = e.providerFault || containsAny(plain, providerFaultCodes)
 	e.callersFault = e.callersFault || containsAny(plain, callersFaultCodes)
 	if len(code) <= maxCategory && containsAny(plain, safetyBlockCodes) {
 		e.block = code
+	}
+}
+
+// AddFinish adds the finish reason of a response, if that is a refusal or an error.
+func (e *ProviderError) AddFinish(reason string) {
+	switch ClassifyFinish(reason) {
+	case FinishDeclined:
+		general, specific := splitFinish(reason)
+		e.block = cmp.Or(specific, general)
+	case FinishInvalid:
+		e.present = true
+		e.callersFault = true
+	case FinishFailed:
+		e.present = true
+	case FinishDisabled:
+		e.present = true
+		e.providerFault = true
 	}
 }
 
@@ -100,7 +134,8 @@ func (e *ProviderError) AddTo(t *Trouble) {
 	if t.Refusal == "" {
 		t.Refuse(e.block)
 	}
-	if e.present && t.Refusal == "" {
+	isOnlyLimit := e.reachedLimit && !e.providerFault && !e.callersFault
+	if e.present && t.Refusal == "" && !isOnlyLimit {
 		t.Failed = e.providerFault || !e.callersFault
 		t.Invalid = !t.Failed
 	}

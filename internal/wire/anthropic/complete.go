@@ -77,7 +77,7 @@ func completion(data []byte, o *wire.Outcome) {
 		case "model":
 			wire.Keep(&o.Model, s.Word())
 		case "stop_reason":
-			wire.Keep(&o.Status, s.Word())
+			o.SetFinish(s.Word())
 		default:
 			s.Skip()
 		}

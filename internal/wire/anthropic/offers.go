@@ -23,6 +23,7 @@ var families = []struct {
 	{"computer_toolset_", correction.ComputerUse},
 	{"browser_toolset_", correction.ComputerUse},
 	{"memory_", correction.FunctionTools},
+	{"wait_", correction.FunctionTools},
 	{"web_search_", correction.WebSearch},
 	{"web_fetch_", correction.WebSearch},
 	{"tool_search_tool_regex_", correction.FunctionTools},

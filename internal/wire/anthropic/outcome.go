@@ -27,7 +27,6 @@ func (api) Outcome(rt wire.Route, data []byte, o *wire.Outcome) {
 	if s.Err() == nil {
 		o.ToolCalls += r.calls
 		o.Paid.Add(r.paid)
-		o.Refusal = o.Refusal || r.no
 	}
 }
 
@@ -50,7 +49,6 @@ type outcome struct {
 
 	calls int64
 	paid  wire.PaidCalls
-	no    bool // the model refuses
 }
 
 // message reads a message, the changes to it at its end, or an event with either.
@@ -68,9 +66,7 @@ func (r *outcome) message(outer bool) {
 		case "model":
 			wire.Keep(&o.Model, r.s.Word())
 		case "stop_reason":
-			v := r.s.Word()
-			wire.Keep(&o.Status, v)
-			r.no = r.no || v == "refusal"
+			o.SetFinish(r.s.Word())
 		case "container":
 			r.container()
 		case "message", "delta":

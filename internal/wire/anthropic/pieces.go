@@ -200,7 +200,7 @@ func toolOf(typ, name string) correction.Features {
 			f = wire.AllTools
 		}
 		return f
-	case "mcp_tool_use", "mcp_tool_result":
+	case "mcp_tool_use", "mcp_tool_result", "mcp_tool_listing":
 		return tools | correction.MCP
 	case "tool_result":
 		return tools | correction.FunctionTools

@@ -5,9 +5,9 @@ import (
 	"andon/internal/wire/scan"
 )
 
-// Troubled looks for the stop reason refusal, and for an error.
+// Troubled looks for an unusual stop reason, and for an error.
 func (api) Troubled(data []byte) bool {
-	return wire.Unusual(data, `fusal"`) || wire.HasString(data, `"error"`)
+	return wire.HasUnusualFinish(data, `p_reason"`) || wire.HasString(data, `"error"`)
 }
 
 // Trouble reads a message, an event of one, or an error.
@@ -34,9 +34,10 @@ func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	if s.Members(member); s.Err() != nil {
 		return t
 	}
-	if stop == "refusal" {
-		t.Refuse(category, wire.Unspecified)
+	if wire.ClassifyFinish(stop) == wire.FinishDeclined {
+		t.Refuse(category)
 	}
+	problem.AddFinish(stop)
 	problem.AddTo(&t)
 	return t
 }

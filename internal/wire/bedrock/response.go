@@ -2,6 +2,7 @@ package bedrock
 
 import (
 	"bytes"
+	"cmp"
 	"net/http"
 	"strconv"
 
@@ -15,7 +16,7 @@ import (
 // metricsMember is what Bedrock adds to the last of a vendor's own events.
 const metricsMember = "amazon-bedrock-invocationMetrics"
 
-// guardrailRefusal is the stop reason, and the category of the refusal, when a Bedrock guardrail blocks a request.
+// guardrailRefusal is the category of the refusal when a Bedrock guardrail blocks a request.
 const guardrailRefusal = "guardrail_intervened"
 
 // Usage reads the token counts of Converse or of the vendor, and Bedrock's own metrics.
@@ -143,7 +144,7 @@ func (api) Outcome(rt wire.Route, data []byte, o *wire.Outcome) {
 		vendor.Outcome(own, data, o)
 		return
 	}
-	if !bytes.Contains(data, []byte(`"stopReason"`)) && !bytes.Contains(data, []byte(`"start"`)) {
+	if !bytes.Contains(data, []byte(`eason"`)) && !bytes.Contains(data, []byte(`"start"`)) {
 		return
 	}
 	s := scan.New(data)
@@ -158,28 +159,56 @@ func (api) Outcome(rt wire.Route, data []byte, o *wire.Outcome) {
 		case "toolUse":
 			o.ToolCalls++
 			s.Skip()
-		case "stopReason":
-			wire.Keep(&o.Status, s.Word())
-			o.Refusal = o.Refusal || isRefusal(o.Status)
 		default:
-			s.Skip()
+			readFinish(s, name, o.SetFinish)
 		}
 	}
 	s.Members(readMember)
 }
 
-func isRefusal(stopReason string) bool {
-	return stopReason == guardrailRefusal || stopReason == "content_filtered" || stopReason == wire.Unspecified
+// readFinish passes on the finish reasons in one member of a response, and skips any other member. With InvokeModel,
+// each vendor has its own name and place for them.
+func readFinish(s *scan.Scanner, name []byte, add func(reason string)) {
+	readMember := func(name []byte) { readFinish(s, name, add) }
+	switch string(name) {
+	case "stopReason", "stop_reason", "finish_reason", "completionReason":
+		add(s.Word())
+	case "messageStop":
+		s.Members(readMember)
+	case "results", "outputs", "generations":
+		s.Elements(func() { s.Members(readMember) })
+	case "choices":
+		s.Elements(func() { add(readChoiceFinish(s)) })
+	default:
+		s.Skip()
+	}
+}
+
+// readChoiceFinish returns the finish reason of one choice. DeepSeek calls it stop_reason. Beside a finish_reason, that
+// member repeats the caller's stop sequence, with which a caller could imitate a failure.
+func readChoiceFinish(s *scan.Scanner) string {
+	var finish, stop string
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "finish_reason":
+			finish = s.Word()
+		case "stop_reason":
+			stop = s.Word()
+		default:
+			s.Skip()
+		}
+	})
+	return cmp.Or(finish, stop)
 }
 
 // Troubled is also true for the event with Bedrock's metrics, so that the gateway reads that event of a stream.
 func (api) Troubled(data []byte) bool {
-	for _, mark := range [...]string{`_intervened"`, `_filtered"`, "filtering policy", "amazon-bedrock-"} {
+	for _, mark := range [...]string{"filtering policy", "amazon-bedrock-"} {
 		if bytes.Contains(data, []byte(mark)) {
 			return true
 		}
 	}
-	return anthropic.Wire.Troubled(data) || openai.Wire.Troubled(data)
+	return wire.HasUnusualFinish(data, `Reason"`) || anthropic.Wire.Troubled(data) || openai.Wire.Troubled(data)
 }
 
 // Trouble reads the refusals of guardrails and models, and errors of AWS or of the vendor.
@@ -192,10 +221,6 @@ func (api) Trouble(rt wire.Route, data []byte) (t wire.Trouble) {
 	var failure wire.ProviderError
 	s.Members(func(name []byte) {
 		switch string(name) {
-		case "stopReason":
-			if reason := s.Word(); isRefusal(reason) {
-				t.Refuse(reason)
-			}
 		case "amazon-bedrock-guardrailAction":
 			if s.Word() == "INTERVENED" {
 				t.Refuse(guardrailRefusal)
@@ -203,7 +228,7 @@ func (api) Trouble(rt wire.Route, data []byte) (t wire.Trouble) {
 		case "message":
 			failure.ReadMember(s, name)
 		default:
-			s.Skip()
+			readFinish(s, name, failure.AddFinish)
 		}
 	})
 	failure.AddTo(&t)

@@ -20,7 +20,8 @@ var noCreditCodes = []string{
 	"402",
 	"billingerror",                                                     // Anthropic
 	"insufficientquota", "billinghardlimitreached", "billingnotactive", // OpenAI, and many that copy its API
-	"organizationspendlimitexceeded", "projectspendlimitexceeded", // OpenAI
+	"organizationspendlimitexceeded", "projectspendlimitexceeded", "apikeyspendlimitexceeded", // OpenAI
+	"organizationusagelimitexceeded", "creditbalanceexhausted", // OpenAI
 	"readonlydisabledsubscription", // Azure
 	"blockedapiaccess",             // Groq
 	"creditlimit",                  // Together
@@ -53,7 +54,7 @@ var noCreditSentence = regexp.MustCompile(`^(?:` + liteLLMPrefix + `)?(` + strin
 	`insufficient (?:account )?(?:balance|credits|funds)(?: or no resource package)?\b`, // DeepSeek, Z.ai, MiniMax and others
 }, "|") + `)`)
 
-// saysNoCredit reports whether a response is an error about an empty balance or a spending cap.
+// saysNoCredit reports whether a response is an error about an empty balance, a spending cap or a disabled account.
 func saysNoCredit(r Response) bool {
 	switch {
 	case r.Status == http.StatusPaymentRequired:
@@ -64,7 +65,7 @@ func saysNoCredit(r Response) bool {
 		return false
 	}
 	report := readReport(r)
-	return report.hasNoCreditCode() || report.findNoCreditSentence() != ""
+	return report.isDisabled || report.hasNoCreditCode() || report.findNoCreditSentence() != ""
 }
 
 func (r *report) hasNoCreditCode() bool {

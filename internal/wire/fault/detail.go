@@ -43,7 +43,7 @@ func ReadDetail(data []byte) Detail {
 		Digest: fmt.Sprintf("%04x", uint16(sum)),
 
 		IsUnknownOption: containsAny(r.text, "unsupported param", "not supported", "unknown", "unrecognized", "unexpected", "extra inputs"),
-		IsDisabled:      r.findNoCreditSentence() == disabledSentence,
+		IsDisabled:      r.isDisabled || r.findNoCreditSentence() == disabledSentence,
 	}
 }
 
@@ -56,6 +56,6 @@ func (r *report) noteName(member, code string) {
 
 // lacksCapacity reports whether an error with the status of a rate limit says that the provider itself is overloaded.
 func (r *report) lacksCapacity() bool {
-	return r.hasCode("529", "capacity", "overloaded") ||
+	return r.hasCode("529", "capacity", "overloaded", "modelnotready") ||
 		containsAny(r.text, "capacity", "overloaded", "high demand", "resource exhausted. please try again later")
 }

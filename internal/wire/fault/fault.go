@@ -54,6 +54,8 @@ func Judge(rt wire.Route, r Response) Kind {
 		return judgeInsideSuccess(r)
 	case r.Status == http.StatusTooManyRequests && readReport(r).lacksCapacity():
 		return Outage
+	case strings.HasPrefix(r.Exception, "ServiceQuotaExceededException"): // Bedrock sends it with the status 400.
+		return Limited
 	case r.Status == http.StatusFailedDependency && (rt.Frames || r.Exception != ""):
 		// This is Bedrock's ModelErrorException. OpenAI uses the status when the caller's own MCP server fails.
 		if readReport(r).isLimit() {
@@ -108,7 +110,7 @@ func judgeInsideSuccess(r Response) Kind {
 		return Invalid
 	case report.isWithdrawal():
 		return Withdrawn
-	case report.hasCode("404", "notfound"):
+	case report.hasCode("404", "notfound") && !report.hasCode("", "filenotfound"):
 		return NotFound
 	case r.Trouble.Invalid:
 		return Invalid

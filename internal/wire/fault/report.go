@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/internal/wire"
 	"andon/internal/wire/eventstream"
 	"andon/internal/wire/scan"
 )
@@ -20,6 +21,8 @@ const (
 type report struct {
 	codes []string // its codes and types, in lower case and without punctuation
 	text  string   // its messages in lower case, one on each line
+
+	isDisabled bool // A code or a finish reason says that the provider has disabled the account.
 
 	name      string // see noteName
 	parameter string // the JSON that says where in the request the mistake is
@@ -68,11 +71,14 @@ func (r *report) readMember(s *scan.Scanner, name string, depth int) {
 			code := s.Word()
 			r.addCode(code)
 			r.noteName(name, code)
+			r.isDisabled = r.isDisabled || wire.ClassifyErrorCode(code) == wire.FinishDisabled
 		}
+	case "finishReason", "finish_reason", "blockReason":
+		r.addFinish(s.Word())
 	case "param", "loc":
 		value := s.Bytes(s.Skip())
 		r.parameter += string(value[:min(len(value), maxText-len(r.parameter))])
-	case "error", "errors", "last_error", "message", "Message", "msg", "detail", "choices":
+	case "error", "errors", "last_error", "message", "Message", "msg", "detail", "choices", "candidates", "promptFeedback":
 		r.readValue(s, depth)
 	case "response", "interaction":
 		s.Members(func(member []byte) { r.readMember(s, string(member), depth+1) })
@@ -85,6 +91,15 @@ func (r *report) addCode(code string) {
 	if code != "" && len(r.codes) < maxCodes {
 		r.codes = append(r.codes, punctuation.Replace(strings.ToLower(code)))
 	}
+}
+
+// addFinish notes a finish reason if it is the error of the response.
+func (r *report) addFinish(reason string) {
+	finish := wire.ClassifyFinish(reason)
+	if finish == wire.FinishInvalid || finish == wire.FinishFailed || finish == wire.FinishDisabled {
+		r.noteName("finish_reason", reason)
+	}
+	r.isDisabled = r.isDisabled || finish == wire.FinishDisabled
 }
 
 func (r *report) addMessage(message string) {

@@ -66,22 +66,10 @@ func (r *outcome) candidate(name []byte) {
 	case "content":
 		r.s.Field("parts", func() { r.s.Elements(func() { r.s.Members(r.part) }) })
 	case "finishReason":
-		v := r.s.Word()
-		wire.Keep(&r.o.Status, v)
-		r.no = r.no || withholds(v)
+		r.o.SetFinish(r.s.Word())
 	default:
 		r.s.Skip()
 	}
-}
-
-// withholds reports whether a finishReason means that the answer was withheld.
-func withholds(reason string) bool {
-	switch reason {
-	case "SAFETY", "RECITATION", "BLOCKLIST", "PROHIBITED_CONTENT", "SPII", "LANGUAGE",
-		"IMAGE_SAFETY", "IMAGE_PROHIBITED_CONTENT", "IMAGE_RECITATION":
-		return true
-	}
-	return false
 }
 
 // part counts the calls in a part: a function, whose name is only sent at the beginning of the

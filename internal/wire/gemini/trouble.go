@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"andon/internal/wire"
-	"andon/internal/wire/gemini/interactions"
 	"andon/internal/wire/scan"
 )
 
@@ -46,11 +45,9 @@ func (r *trouble) member(name []byte) {
 	case "promptFeedback", "prompt_feedback", "interaction", "step":
 		s.Members(r.member)
 	case "blockReason", "block_reason":
-		r.reason = s.Word()
+		r.addReason(s.Word(), wire.FinishDeclined)
 	case "finishReason":
-		if v := s.Word(); withholds(v) {
-			r.reason = v
-		}
+		r.addReason(s.Word(), wire.FinishOther)
 	case "safetyRatings":
 		s.Elements(r.rating)
 	case "error":
@@ -64,6 +61,15 @@ func (r *trouble) member(name []byte) {
 	default:
 		s.Skip()
 	}
+}
+
+// addReason adds the reason why a prompt was blocked or an answer ended. The reason counts as at least the given kind.
+func (r *trouble) addReason(reason string, least wire.Finish) {
+	if reason != "" && max(wire.ClassifyFinish(reason), least) == wire.FinishDeclined {
+		r.reason = reason
+		return
+	}
+	r.problem.AddFinish(reason)
 }
 
 func (r *trouble) rating() {
@@ -85,7 +91,7 @@ func (r *trouble) rating() {
 func (r *trouble) error(name []byte) {
 	if string(name) != "code" || r.s.Kind() != '"' {
 		r.problem.ReadMember(r.s, name)
-	} else if code := r.s.Word(); interactions.Withholds(code) {
+	} else if code := r.s.Word(); wire.ClassifyErrorCode(code) == wire.FinishDeclined {
 		r.reason = code
 	} else {
 		r.problem.AddCode(code)

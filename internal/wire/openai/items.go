@@ -205,7 +205,8 @@ func brings(typ string, output correction.Features) correction.Features {
 		"computer_call", "code_interpreter_call", "local_shell_call", "local_shell_call_output", "shell_call", "shell_call_output",
 		"apply_patch_call", "apply_patch_call_output", "mcp_list_tools", "mcp_approval_request", "mcp_approval_response", "mcp_call",
 		"tool_search_call", "tool_search_output", "additional_tools", "compaction", "compaction_trigger", "program", "program_output",
-		"configuration_update", "agent_message", "multi_agent_call":
+		"configuration_update", "agent_message", "multi_agent_call", "reasoning_deadline", "current_time_reminder",
+		"clock_call", "clock_call_output", "video_metadata_call", "video_metadata_call_output", "video_read_call":
 		return 0
 	}
 	return wire.Media

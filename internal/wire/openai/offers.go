@@ -26,6 +26,10 @@ func ToolFeatures(typ string) correction.Features {
 		return correction.MCP
 	case "image_generation":
 		return correction.ImageOutput
+	case "video_read": // It shows the model the frames and the sound of a video, which may be an uploaded file.
+		return wire.Media
+	case "clock":
+		return 0
 	}
 	if typ == "web_search" || strings.HasPrefix(typ, "web_search_") {
 		return correction.WebSearch

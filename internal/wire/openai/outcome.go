@@ -101,9 +101,7 @@ func (r *outcome) answer() {
 		case "message", "delta":
 			r.s.Members(r.said)
 		case "finish_reason":
-			v := r.s.Word()
-			wire.Keep(&r.o.Status, v)
-			r.no = r.no || v == "content_filter"
+			r.o.SetFinish(r.s.Word())
 		default:
 			r.s.Skip()
 		}

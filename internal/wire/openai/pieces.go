@@ -302,7 +302,8 @@ func (r *pieces) typed(typ string, from int, level level) {
 func toolOf(call string) correction.Features {
 	switch call {
 	case "", "error", "message", "reasoning", "compaction", "item_reference", "text", "output_text", "input_text", "refusal", "summary_text",
-		"reasoning_text", "input_image", "input_file", "input_audio", "output_audio", "file", "moderation", "list":
+		"reasoning_text", "input_image", "input_file", "input_audio", "output_audio", "file", "moderation", "list",
+		"compaction_trigger", "configuration_update", "reasoning_deadline", "current_time_reminder":
 		return 0
 	case "function_call", "custom_tool_call", "function", "custom":
 		return correction.Tools | correction.FunctionTools
@@ -316,7 +317,8 @@ func toolOf(call string) correction.Features {
 		return correction.Tools | correction.ComputerUse
 	case "mcp_call", "mcp_list_tools", "mcp_approval_request", "mcp_approval_response":
 		return correction.Tools | correction.MCP
-	case "image_generation_call", "tool_search_call", "tool_search", "multi_agent_call", "additional_tools":
+	case "image_generation_call", "tool_search_call", "tool_search", "multi_agent_call", "agent_message", "additional_tools",
+		"clock_call", "video_metadata_call", "video_read_call":
 		return correction.Tools
 	}
 	if strings.Contains(call, ".") {

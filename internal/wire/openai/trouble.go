@@ -7,9 +7,9 @@ import (
 	"andon/internal/wire/scan"
 )
 
-// Troubled looks for a refusal or an error that is not null, and for the reason content_filter.
+// Troubled looks for a refusal or an error that is not null, and for an unusual reason why the response ended.
 func (api) Troubled(data []byte) bool {
-	return wire.Unusual(data, `fusal"`, "null", `""`) || wire.Unusual(data, `_filter"`) || wire.Unusual(data, `rror"`, "null")
+	return wire.Unusual(data, `fusal"`, "null", `""`) || wire.HasUnusualFinish(data, `reason"`) || wire.Unusual(data, `rror"`, "null")
 }
 
 // Trouble reads an answer or an event of chat, completions, responses, decisions, a run or a
@@ -48,9 +48,7 @@ func readError(data []byte) *wire.ProviderError {
 		case "choices":
 			s.Elements(func() { s.Members(member) })
 		case "finish_reason":
-			if reason := s.Word(); reason == "error" || reason == "insufficient_system_resource" { // OpenRouter and DeepSeek
-				nested.AddCode(reason)
-			}
+			nested.AddFinish(s.Word())
 		case "type", "object":
 			kind := s.Word()
 			isFlat = isFlat || kind == "error"
@@ -95,6 +93,10 @@ func (r *trouble) member(name []byte) {
 		r.policy = r.policy || strings.Contains(text, "safety") || strings.Contains(text, "usage polic")
 	case "refusal":
 		r.refuses = s.Word() != "" || r.refuses
+	case "native_finish_reason": // OpenRouter may report a provider's block only here.
+		if reason := s.Word(); r.reason == "" && wire.ClassifyFinish(reason) == wire.FinishDeclined {
+			r.reason = reason
+		}
 	case "finish_reason", "reason", "code", "type":
 		r.code(s.Word())
 	case "content_filter_result", "content_filter_results":

@@ -1,9 +1,6 @@
 package sample
 
 import (
-	"slices"
-	"strings"
-
 	"andon/internal/wire"
 )
 
@@ -27,8 +24,7 @@ func IsCutOff(path string, response []byte) bool {
 	if w, rt, ok := match(path); ok {
 		w.Outcome(rt, response, &outcome)
 	}
-	reasons := []string{"length", "model_length", "max_tokens", "incomplete", "model_context_window_exceeded"}
-	return slices.Contains(reasons, strings.ToLower(outcome.Status))
+	return outcome.HasReachedLimit()
 }
 
 // Said is a whole answer, in the same form for all wires.

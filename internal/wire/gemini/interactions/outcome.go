@@ -228,15 +228,5 @@ func (r *outcome) error(name []byte) {
 		r.s.Skip()
 		return
 	}
-	r.no = Withholds(r.s.Word()) || r.no
-}
-
-// Withholds reports whether the code of an error means that the answer was withheld.
-func Withholds(code string) bool {
-	switch code {
-	case "safety", "recitation", "language", "prohibited_content", "spii", "blocklist", "image_safety", "image_prohibited_content",
-		"image_recitation", "image_other", "content_blocked":
-		return true
-	}
-	return false
+	r.no = wire.ClassifyErrorCode(r.s.Word()) == wire.FinishDeclined || r.no
 }
