@@ -131,13 +131,17 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 	sending, cancel := context.WithTimeout(ctx, r.plan.Timeout)
 	defer cancel()
 	began := time.Now()
-	answer, err := r.Send(sending, r.route, request)
+	answer, err := r.fetchAnswer(sending, request)
 	hasTimedOut := sending.Err() != nil || answer.Error == call.Cause(context.DeadlineExceeded) // An older gateway waits only a minute.
 	switch {
 	case err != nil:
 		return ModelReply{}, err
 	case hasTimedOut && ctx.Err() == nil:
-		failure := "no response within " + words.Span(time.Since(began).Round(time.Second)) + " on " + form.API
+		failure := "no response"
+		if answer.Status == http.StatusOK {
+			failure = "no complete response"
+		}
+		failure += " within " + words.Span(time.Since(began).Round(time.Second)) + " on " + form.Describe()
 		return ModelReply{Gateway: r.route.Gateway, Status: http.StatusGatewayTimeout, Failure: failure}, nil
 	case answer.Status == 0:
 		return ModelReply{}, &fleet.GatewayGoneError{Why: "gateway " + r.route.Gateway + " did not respond (" + answer.Error + ")"}
@@ -150,13 +154,26 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 	reply.Verdict = r.plan.Model.Judge(request.Path, answer.Status, []byte(answer.Body))
 	reply.Model = words.Shorten(reply.Model, 200)
 	r.countTokens(reply.Verdict)
+	if answer.Error != "" && reply.Result == plain.Served { // A caller's SDK would raise an error.
+		reply.Result = plain.Failed
+		reply.IsUnfinished = true
+	}
 	if reply.Result == plain.Rejected && r.plan.IsOutage(reply.Status, reply.Verdict) {
 		reply.Result = plain.Failed
 	}
 	if reply.Result != plain.Served {
-		reply.Failure = reply.describeResponse() + " on " + form.API
+		reply.Failure = reply.describeResponse() + " on " + form.Describe()
 	}
 	return reply, nil
+}
+
+// fetchAnswer signs and sends a request. It returns an error only if it cannot sign it.
+func (r *checkRun) fetchAnswer(ctx context.Context, probe call.Call) (call.Answer, error) {
+	signed, err := call.Sign(probe, r.route.Gateway, r.route.boot, r.Cfg.Now(), r.signer())
+	if err != nil {
+		return call.Answer{}, err
+	}
+	return call.SendEvaluated(ctx, r.route.by, r.route.base, signed), nil
 }
 
 // buildCall returns the test request in one of the plan's forms.
@@ -189,6 +206,8 @@ func (r *ModelReply) describeResponse() string {
 	switch {
 	case r.IsDenied && r.Status != http.StatusForbidden: // The status and the code are the gateway's.
 		return "an authorization error"
+	case r.IsUnfinished:
+		return status + " with a response that broke off"
 	case r.Status == http.StatusOK && r.Fault == fault.None:
 		return status + " without any output"
 	case r.Status == http.StatusOK:
@@ -206,8 +225,11 @@ func (r *ModelReply) ExplainRejection() string {
 }
 
 // isRefusedByCorrection tells a refusal from a provider's error for a request that a correction has only changed. Both
-// have the correction in a header, but only a refusal has it in the body.
+// have the correction in a header, but only a refusal has it in the body. A stream has it only in its last event.
 func isRefusedByCorrection(answer *call.Answer) bool {
+	if answer.Status == http.StatusOK {
+		return strings.Contains(answer.Body, `"andon_correction"`)
+	}
 	isInBody := func(id string) bool { return strings.Contains(answer.Body, `"`+id+`"`) }
-	return answer.Status != http.StatusOK && slices.ContainsFunc(answer.Corrections, isInBody)
+	return slices.ContainsFunc(answer.Corrections, isInBody)
 }

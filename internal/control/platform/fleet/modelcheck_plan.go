@@ -48,19 +48,29 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 		plan.outages = []outage.Figures{record.Figures, c.measureOutage(record)}
 		option = cmp.Or(plan.outages[1].Option, record.Figures.Option)
 	}
-	if option != "" && option != plain.OldLimit && option != plain.NewLimit {
+	if option != "" && !isLimitName(option) && option != "stream" {
 		return CheckPlan{}, errors.New("the provider rejects the option " + option + ", which test requests do not copy from callers")
 	}
 	for _, use := range c.above.Results.ListUsedRoutes(model.Name) {
 		used := plain.Form{API: use.API}
 		if use.API == openai.Chat {
-			used.TokenLimit = cmp.Or(option, use.TokenLimit)
+			used.TokenLimit = use.TokenLimit
+			if isLimitName(option) {
+				used.TokenLimit = option
+			}
 		}
-		forms := plan.Model.ListForms(used)
-		if len(forms) == 0 && check.IsRecovery { // Any other route can show that a version exists.
+		if len(plan.Model.ListForms(used)) == 0 && check.IsRecovery { // Any other route can show that a version exists.
 			return CheckPlan{}, errors.New("callers of " + model.Name + " use the route " + use.API + ", for which Andon has no test request")
 		}
-		plan.addRoute(forms)
+		// A provider can fail streams and serve whole responses, or the other way around.
+		streams := check.IsRecovery && use.IsUsedStreamed()
+		if !streams || use.IsUsedUnstreamed() {
+			plan.addRoute(plan.Model.ListForms(used))
+		}
+		if streams {
+			used.Streams = true
+			plan.addRoute(plan.Model.ListForms(used))
+		}
 	}
 	if len(plan.Routes) == 0 {
 		plan.addRoute(guessForms(plan.Model))
@@ -70,6 +80,8 @@ func (c *Service) planCheck(s *state.State, model *order.ModelNames, check Model
 	}
 	return plan, nil
 }
+
+func isLimitName(option string) bool { return option == plain.OldLimit || option == plain.NewLimit }
 
 // addRoute adds the forms of a route, unless there are none or the plan has them already.
 func (p *CheckPlan) addRoute(forms []plain.Form) {

@@ -18,7 +18,7 @@ type Result uint8
 const (
 	Failed   Result = iota // The provider has failed.
 	Rejected               // The provider objects to this request, so the model's health is unknown.
-	Served                 // The model has run.
+	Served                 // The response has content or has reached its token limit, and it has ended normally.
 )
 
 // Verdict is the judgment of one response.
@@ -29,8 +29,9 @@ type Verdict struct {
 	Usage  wire.Usage
 	Model  string // the name in the response, if it has one
 
-	IsDenied    bool // The provider has denied access, either to the key or only to this route or model.
-	IsExhausted bool // The model has used all of its tokens for reasoning, and the provider reports that as an error.
+	IsUnfinished bool // The stream has stopped before its last event.
+	IsDenied     bool // The provider has denied access, either to the key or only to this route or model.
+	IsExhausted  bool // The model has used all of its tokens for reasoning, and the provider reports that as an error.
 }
 
 var (
@@ -47,7 +48,7 @@ var (
 // invokedVendors has the vendor for each format of Bedrock's InvokeModel. An alias in the path does not show it.
 var invokedVendors = map[string]wire.Vendor{"anthropic": wire.VendorAnthropic, "openai": wire.VendorOpenAI}
 
-// Judge judges a gateway's response to a request from Build.
+// Judge judges a gateway's response to a request from Build. A binary stream must have passed sample.Transcribe.
 func (m Model) Judge(path string, status int, body []byte) Verdict {
 	w, rt, ok := sample.MatchRoute(path)
 	if !ok {
@@ -56,25 +57,26 @@ func (m Model) Judge(path string, status int, body []byte) Verdict {
 	if rt.API == bedrock.Invoke {
 		rt.Vendor = invokedVendors[m.Format]
 	}
-	var outcome wire.Outcome
-	w.Outcome(rt, body, &outcome)
-	v := Verdict{Model: outcome.Model}
-	w.Usage(rt, body, &v.Usage)
-	response := fault.Response{Status: status, Data: body}
-	if w.Troubled(body) {
-		response.Trouble = w.Trouble(rt, body)
+	r := reading{wire: w, route: rt, path: path}
+	if status == http.StatusOK && isStream(rt, body) {
+		r.readStream(body)
+	} else {
+		r.readWhole(status, body)
 	}
-	v.Fault = fault.Judge(rt, response)
-	if v.Fault != fault.None {
-		v.judgeError(status, body)
-		return v
-	}
-	hasOutput := v.Usage.Input+v.Usage.Output > 0 || sample.Output(path, string(body)) != ""
-	if rt.Op == wire.OpEmbed {
-		hasOutput = vectorStart.Match(body)
-	}
-	if status == http.StatusOK && hasOutput {
+	v := Verdict{Fault: r.fault, Usage: r.usage, Model: r.outcome.Model}
+	switch {
+	case r.fault != fault.None:
+		v.judgeError(status, r.faultData)
+	case status != http.StatusOK:
+	case rt.Op == wire.OpEmbed:
+		if vectorStart.Match(body) {
+			v.Result = Served
+		}
+	case !r.hasEnded:
+		v.IsUnfinished = true
+	case r.contentEvents > 0, r.hasUsedUpLimit():
 		v.Result = Served
+		v.Usage.Output = max(v.Usage.Output, r.contentEvents) // Not every stream has token counts.
 	}
 	return v
 }

@@ -1,7 +1,7 @@
 // Package plain turns a plain prompt into the request that a model's own callers would send, and judges the response.
 // Recovery checks, rollbacks, evals and fallback drills all build their real requests here.
 //
-// Every request that generates text has an output limit, and none streams. The package has no state and does no I/O.
+// Every request that generates text has an output limit. The package has no state and does no I/O.
 package plain
 
 import (
@@ -44,6 +44,16 @@ type Model struct {
 type Form struct {
 	API        string // as in wire.Route
 	TokenLimit string // for a chat: OldLimit or NewLimit; empty if unknown
+	Streams    bool
+	AsksUsage  bool // A stream asks for its token counts, which some providers reject.
+}
+
+// Describe returns a phrase such as "openai.chat (streamed)".
+func (f Form) Describe() string {
+	if f.Streams {
+		return f.API + " (streamed)"
+	}
+	return f.API
 }
 
 // object is a JSON object.
@@ -55,12 +65,25 @@ func (m Model) ListForms(used Form) []Form {
 		return nil
 	}
 	switch {
-	case used.API == openai.Chat && used.TokenLimit == "":
-		return []Form{{openai.Chat, NewLimit}, {openai.Chat, OldLimit}}
-	case used.API == gemini.Stream:
-		return []Form{{API: gemini.Generate}}
+	case used.Embeds():
+		used.Streams = false
+	case used.API == gemini.Stream && !used.Streams:
+		used.API = gemini.Generate
 	}
-	return []Form{used}
+	forms := []Form{used}
+	if used.API == openai.Chat && used.TokenLimit == "" {
+		forms = []Form{used, used}
+		forms[0].TokenLimit = NewLimit
+		forms[1].TokenLimit = OldLimit
+	}
+	if !used.Streams || used.API != openai.Chat && used.API != openai.Completions {
+		return forms
+	}
+	withUsage := slices.Clone(forms) // These streams have token counts only on request.
+	for i := range withUsage {
+		withUsage[i].AsksUsage = true
+	}
+	return append(withUsage, forms...)
 }
 
 // usualAPIs has the routes that most models on a wire serve, the most common first.
@@ -98,7 +121,7 @@ func (f Form) Embeds() bool {
 
 // Build returns the request for a prompt. ok is false if a plain prompt cannot be sent to the model in that form.
 func (m Model) Build(form Form, prompt string, maxTokens int64) (request sample.Request, ok bool) {
-	spec := sample.Spec{Model: m.Name, SameAs: m.SameAs, Text: prompt, MaxTokens: maxTokens}
+	spec := sample.Spec{Model: m.Name, SameAs: m.SameAs, Text: prompt, MaxTokens: maxTokens, Stream: form.Streams}
 	if m.Wire == wires.Vertex {
 		return m.buildForVertex(form, spec)
 	}
@@ -107,9 +130,10 @@ func (m Model) Build(form Form, prompt string, maxTokens int64) (request sample.
 		return encodeRequest(sample.ChatPath, buildChat(form, spec))
 	case openai.Responses:
 		limit := max(maxTokens, minResponsesTokens)
-		return encodeRequest("/v1/responses", object{"model": m.Name, "input": listMessages(prompt), "max_output_tokens": limit, "store": false})
+		body := object{"model": m.Name, "input": listMessages(prompt), "max_output_tokens": limit, "store": false}
+		return encodeRequest("/v1/responses", form.addStreaming(body))
 	case openai.Completions:
-		return encodeRequest("/v1/completions", object{"model": m.Name, "prompt": prompt, OldLimit: maxTokens})
+		return encodeRequest("/v1/completions", form.addStreaming(object{"model": m.Name, "prompt": prompt, OldLimit: maxTokens}))
 	case openai.Embeddings:
 		return encodeRequest("/v1/embeddings", object{"model": m.Name, "input": prompt})
 	case anthropic.Messages:
@@ -124,17 +148,18 @@ func (m Model) Build(form Form, prompt string, maxTokens int64) (request sample.
 		return encodeRequest("/v1beta/models/"+url.PathEscape(m.Name)+":batchEmbedContents", object{"requests": []object{item}})
 	case interactions.API:
 		config := object{"max_output_tokens": maxTokens}
-		return encodeRequest("/v1beta/interactions", object{"model": m.Name, "input": prompt, "generation_config": config, "store": false})
+		body := object{"model": m.Name, "input": prompt, "generation_config": config, "store": false}
+		return encodeRequest("/v1beta/interactions", form.addStreaming(body))
 	case bedrock.Converse:
 		return sample.Make(wires.Bedrock, spec)
 	case bedrock.Invoke:
 		return m.buildInvocation(spec)
 	case ollama.Chat:
 		options := object{"num_predict": maxTokens}
-		return encodeRequest("/api/chat", object{"model": m.Name, "messages": listMessages(prompt), "options": options, "stream": false})
+		return encodeRequest("/api/chat", object{"model": m.Name, "messages": listMessages(prompt), "options": options, "stream": form.Streams})
 	case ollama.Generate:
 		options := object{"num_predict": maxTokens}
-		return encodeRequest("/api/generate", object{"model": m.Name, "prompt": prompt, "options": options, "stream": false})
+		return encodeRequest("/api/generate", object{"model": m.Name, "prompt": prompt, "options": options, "stream": form.Streams})
 	case ollama.Embed:
 		return encodeRequest("/api/embed", object{"model": m.Name, "input": prompt})
 	}
@@ -162,6 +187,9 @@ func (m Model) buildForVertex(form Form, spec sample.Spec) (sample.Request, bool
 // buildInvocation builds a request for Bedrock's InvokeModel, whose body has the format of the model's maker.
 func (m Model) buildInvocation(spec sample.Spec) (sample.Request, bool) {
 	path := "/model/" + url.PathEscape(m.Name) + "/invoke"
+	if spec.Stream {
+		path += "-with-response-stream"
+	}
 	messages := listMessages(spec.Text)
 	switch m.Format {
 	case "anthropic":
@@ -178,7 +206,18 @@ func buildChat(form Form, spec sample.Spec) object {
 	if form.TokenLimit == OldLimit {
 		limitName = OldLimit
 	}
-	return object{"model": spec.Model, "messages": listMessages(spec.Text), limitName: spec.MaxTokens}
+	return form.addStreaming(object{"model": spec.Model, "messages": listMessages(spec.Text), limitName: spec.MaxTokens})
+}
+
+// addStreaming adds the members that ask for a stream to a body, if the form streams.
+func (f Form) addStreaming(body object) object {
+	if f.Streams {
+		body["stream"] = true
+	}
+	if f.AsksUsage {
+		body["stream_options"] = object{"include_usage": true}
+	}
+	return body
 }
 
 // listMessages returns a conversation that has only the prompt.

@@ -33,6 +33,7 @@ func TestBuild_UsesTheRouteAndLimitsTheOutput(t *testing.T) {
 
 func TestJudge_ReadsMoreThanTheStatus(t *testing.T) {
 	const chat = sample.ChatPath
+	const word = `data: {"choices":[{"delta":{"content":"OK"}}]}` + "\n\n"
 	for _, c := range []struct {
 		path   string
 		status int
@@ -41,6 +42,25 @@ func TestJudge_ReadsMoreThanTheStatus(t *testing.T) {
 	}{
 		{chat, 200, `{"choices":[{"message":{"content":"OK"}}]}`, plain.Served},
 		{chat, 200, `{}`, plain.Failed},
+		{chat, 200, ``, plain.Failed},
+		{chat, 200, `<html>OK</html>`, plain.Failed},
+		{chat, 200, `{"choices":[],"usage":{"prompt_tokens":4}}`, plain.Failed},
+		{chat, 200, `{"choices":[{"message":{"content":" "},"finish_reason":"stop"}],"usage":{"prompt_tokens":4,"completion_tokens":1}}`, plain.Failed},
+		{chat, 200, `{"choices":[{"message":{"content":null},"content_filter_results":{"hate":{"severity":"safe"}},"finish_reason":"new"}]}`, plain.Failed},
+		{chat, 200, `{"choices":[{"message":{"content":"OK"},"finish_reason":"new"}]}`, plain.Served},
+		{chat, 200, `{"choices":[{"message":{"reasoning_content":"So"},"finish_reason":"stop"}]}`, plain.Served},
+		{chat, 200, `{"choices":[{"message":{},"finish_reason":"length"}],"usage":{"prompt_tokens":4,"completion_tokens":77}}`, plain.Served},
+		{chat, 200, `{"choices":[{"message":{},"finish_reason":"length"}],"usage":{"prompt_tokens":4,"completion_tokens":0}}`, plain.Failed},
+		{chat, 200, ": keep-alive\n\n" + word + "data: [DONE]\n\n", plain.Served},
+		{chat, 200, word + ": keep-alive\n\n", plain.Failed},
+		{chat, 200, word + `data: {"error":{"message":"Overloaded"}}` + "\n\ndata: [DONE]\n\n", plain.Failed},
+		{"/v1beta/models/m:generateContent", 200, `{"candidates":[{"finishReason":"NEW","finishMessage":"No."}],"usageMetadata":{"promptTokenCount":4}}`, plain.Failed},
+		{"/v1/responses", 200, `{"object":"response","status":"completed","output":[],"reasoning":{"effort":"low"},"text":{"format":{"type":"text"},"verbosity":"low"}}`, plain.Failed},
+		{"/v1/messages", 200, `{"type":"message","content":[],"stop_reason":"end_turn","usage":{"input_tokens":4,"output_tokens":2}}`, plain.Failed},
+		{"/api/chat", 200, "{\n\"message\":{\"content\":\"OK\"},\n\"done\":true}", plain.Served},
+		{"/api/chat", 200, `{"message":{"content":"OK"},"done":false}` + "\n", plain.Failed},
+		{"/api/chat", 200, `{"message":{"content":"OK"},"done":false}` + "\n" + `{"done":true}` + "\n", plain.Served},
+		{"/model/m/converse-stream", 200, `data: {"contentBlockIndex":0,"delta":{"text":"OK"}}` + "\n\n" + `data: {"message":"Too many requests"}` + "\n\n", plain.Failed},
 		{chat, 200, `{"error":{"message":"Overloaded"},"usage":{"prompt_tokens":4}}`, plain.Failed},
 		{chat, 400, `{"error":{"message":"Could not finish the message because max_tokens or model output limit was reached."}}`, plain.Served},
 		{chat, 400, `{"error":{"message":"This organization has been disabled."}}`, plain.Failed},

@@ -13,8 +13,13 @@ import (
 	"andon/internal/wire/sample"
 )
 
-// maxAnswer is how many bytes of an answer's body are read.
-const maxAnswer = 64 << 10
+// These say how many bytes of an answer's body are read.
+const (
+	maxAnswer = 64 << 10
+
+	// maxEvaluated is for a real model, whose stream takes hundreds of bytes for each token. A Relay passes on no more.
+	maxEvaluated = 1 << 20
+)
 
 // Answer is what came back for a probe.
 type Answer struct {
@@ -27,7 +32,7 @@ type Answer struct {
 	FallbackFrom string    `json:"fallback_from,omitempty"` // the model that was asked for, if another one answered
 	Version      string    `json:"version,omitempty"`       // the version that a pin chose
 	Received     *Received `json:"received,omitempty"`      // nil: the answer is not the simulated provider's
-	Body         string    `json:"body,omitempty"`          // its first 64 KiB, as text
+	Body         string    `json:"body,omitempty"`          // its beginning, as text
 }
 
 // Received is the request that a provider would have got.
@@ -50,6 +55,15 @@ func (r Received) Encode() string {
 // Send sends calls to the gateway whose root is at base, each after the answer to the one before, and
 // returns an answer for each.
 func Send(ctx context.Context, by http.RoundTripper, base string, calls []Signed) []Answer {
+	return send(ctx, by, base, calls, maxAnswer)
+}
+
+// SendEvaluated sends one real call of an evaluation, whose answer may be a long stream.
+func SendEvaluated(ctx context.Context, by http.RoundTripper, base string, signed Signed) Answer {
+	return send(ctx, by, base, []Signed{signed}, maxEvaluated)[0]
+}
+
+func send(ctx context.Context, by http.RoundTripper, base string, calls []Signed, limit int64) []Answer {
 	answers := make([]Answer, len(calls))
 	for i := range calls {
 		r, err := calls[i].Request(ctx, base)
@@ -62,7 +76,7 @@ func Send(ctx context.Context, by http.RoundTripper, base string, calls []Signed
 			continue
 		}
 		defer resp.Body.Close()
-		answers[i] = read(resp, calls[i].KeepOpen)
+		answers[i] = read(resp, calls[i].KeepOpen, limit)
 	}
 	return answers
 }
@@ -78,7 +92,7 @@ func Cause(err error) string {
 	return err.Error()
 }
 
-func read(resp *http.Response, keepOpen bool) Answer {
+func read(resp *http.Response, keepOpen bool, limit int64) Answer {
 	h := resp.Header
 	a := Answer{Status: resp.StatusCode, Corrections: IDs(h["Andon-Corrections"]), Found: IDs(h[HeaderFound]), Acknowledge: IDs(h["Andon-Acknowledge"]),
 		FallbackFrom: h.Get("Andon-Fallback-From"), Version: h.Get("Andon-Model-Version")}
@@ -90,7 +104,7 @@ func read(resp *http.Response, keepOpen bool) Answer {
 	if keepOpen && resp.StatusCode == http.StatusOK {
 		return a
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, limit))
 	if a.Body = sample.Transcribe(h, body); err != nil {
 		a.Error = Cause(err)
 	}
