@@ -82,3 +82,41 @@ func TestRecommendation_SkipsStoppedFailingAndUnpricedModels(t *testing.T) {
 		w.expectRefusal("failover big --to down", "other corrections refuse")
 	})
 }
+
+const withNeighbors = `name: big, upstream: east, fallback: small
+	name: small, upstream: east
+	name: neighbor, upstream: east
+	name: elsewhere, upstream: west`
+
+// failNeighbor lets all models of east serve, and then the neighbor of big fail some requests.
+func (w *world) failNeighbor(failure sim.Failure, count int) {
+	for _, model := range []string{"big", "small", "neighbor"} {
+		w.expect(200, 3, chat(model))
+	}
+	w.east.Fail("neighbor", failure)
+	w.expect(failure.Status, count, chat("neighbor"))
+}
+
+func TestRecommendation_WithdrawalSaysNothingAboutNeighbors(t *testing.T) {
+	play(t, withNeighbors, func(t *testing.T, w *world) {
+		w.failNeighbor(sim.Failure{Status: 410}, 6)
+		w.east.Fail("big", sim.Overloaded)
+		w.expect(503, 30, chat("big"))
+		if outage := w.expectFallbacks("big", "small"); strings.Contains(outage.Step.Says, "usual fallback") {
+			t.Errorf("the advice doubts the fallback: %s", outage.Step.Says)
+		}
+	})
+}
+
+func TestRecommendation_CallsASuspicionASuspicion(t *testing.T) {
+	play(t, withNeighbors, func(t *testing.T, w *world) {
+		w.failNeighbor(sim.Overloaded, 24)
+		w.run("failover neighbor --to elsewhere")
+		w.east.Fail("big", sim.Overloaded)
+		w.expect(503, 30, chat("big"))
+		says := w.expectFallbacks("big", "elsewhere").Step.Says
+		if !strings.Contains(says, "may be down for the usual fallback small too") {
+			t.Errorf("the advice does not say why it passes over the fallback: %s", says)
+		}
+	})
+}

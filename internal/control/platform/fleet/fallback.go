@@ -47,6 +47,8 @@ type candidate struct {
 	isNeighbor bool     // It has the same upstream.
 	isRisky    bool     // It is a neighbor that has served nothing since the outage began.
 	remarks    []string // what the operator should know, as clauses that follow "which"
+
+	whyNotUsual string // why the configured fallback may not be the best candidate, as a clause
 }
 
 func (k *candidate) describe() string {
@@ -115,11 +117,41 @@ func (c *Service) beginSearch(s *state.State, model string) *fallbackSearch {
 		search.isUpstreamDown = c.isProviderDown(s, model, c.measureOutage(record))
 	}
 	for name, m := range models {
-		if name != model && search.isNeighbor(m) && c.isFailing(s, name) {
+		if name != model && search.isNeighbor(m) && search.mayShareFailure(name) {
 			search.isUpstreamDown = true
 		}
 	}
 	return search
+}
+
+// mayShareFailure reports whether a neighbor fails in a way that may come from the upstream. A withdrawal says nothing
+// about the provider's other models, and neither does the rejection of an option.
+func (f *fallbackSearch) mayShareFailure(neighbor string) bool {
+	if !f.isFailing(f.state, neighbor) {
+		return false
+	}
+	record := f.state.Outages[neighbor]
+	figures := record.Figures
+	if !record.IsOpen() {
+		figures = f.above.Results.Measure(neighbor, record.EndedAt)
+	}
+	return figures.Cause != order.CauseWithdrawn && figures.Option == ""
+}
+
+// isUnproven reports whether a model is a neighbor that has served nothing since the outage began.
+func (f *fallbackSearch) isUnproven(m api.Model) bool {
+	return f.isNeighbor(m) && f.above.Results.JudgeHealth(m.Name, f.since) != sums.Serving
+}
+
+// explainUsualFallback says why another candidate comes before the configured fallback. It keeps a suspicion apart
+// from what is known.
+func (f *fallbackSearch) explainUsualFallback() string {
+	name := f.failing.Fallback
+	usual, exists := f.registry.ModelNamesLocked().Models[name]
+	if exists && f.isUpstreamDown && f.isUnproven(usual) && !f.isFailing(f.state, name) {
+		return "the same provider may be down for the usual fallback " + name + " too"
+	}
+	return "the usual fallback " + name + " cannot serve all of these requests now"
 }
 
 // isNeighbor reports whether a model may have the same upstream. Older gateways do not name upstreams.
@@ -136,7 +168,7 @@ func (c *Service) isFailing(s *state.State, model string) bool {
 func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 	k = candidate{name: m.Name, isNeighbor: f.isNeighbor(m)}
 	isConfigured := m.Name == f.failing.Fallback
-	isUnproven := k.isNeighbor && f.above.Results.JudgeHealth(m.Name, f.since) != sums.Serving
+	isUnproven := f.isUnproven(m)
 	switch {
 	case m.Simulated && !f.failing.Simulated && !isConfigured: // Real callers must not get generated text.
 		return k, false
@@ -149,6 +181,7 @@ func (f *fallbackSearch) judge(m api.Model) (k candidate, isCandidate bool) {
 		return k, false
 	}
 	k.rank = rank
+	k.whyNotUsual = f.explainUsualFallback()
 	k.isRisky = isUnproven && !isConfigured && !f.since.IsZero()
 	k.remarks = f.listRemarks(m, k.isRisky, missing)
 	return k, true

@@ -196,7 +196,7 @@ func recommendFallback(v *api.Outage, candidates []candidate, configured string)
 		return
 	}
 	if configured != "" {
-		v.Step.Says = "the usual fallback " + configured + " cannot serve all of these requests now, so " + v.Step.Says
+		v.Step.Says = best.whyNotUsual + ", so " + v.Step.Says
 	}
 	for _, other := range candidates[1:] {
 		v.Hints = append(v.Hints, api.Step{Says: "you can also use " + other.describe(), Action: suggestFailover(v, other.name)})
