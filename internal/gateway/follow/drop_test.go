@@ -31,6 +31,30 @@ func TestEmergency_StaysUnkeptUntilItIsStored(t *testing.T) {
 	})
 }
 
+func TestEmergency_IsReportedAsEnforcedUntilItExpires(t *testing.T) {
+	t.Parallel()
+	withSyncedRig(t, "with two corrections", func(t *testing.T, r *rig) {
+		short, long := newStop(""), newStop("")
+		short.ExpiresAt = time.Now().Add(10 * time.Second)
+		long.ExpiresAt = time.Now().Add(30 * time.Second)
+		e := must(order.NewEmergency("ops@acme", time.Now(), time.Hour, short, long))
+		_, _, err := r.a.Emergency(t.Context(), must(order.Sign(e, emergencyKey)), time.Now())
+		r.expectError(err, "")
+		expectReport := func(enforced int) {
+			t.Helper()
+			var beat order.Beat
+			var signed [][]byte
+			r.do(func() { beat, signed, _ = r.a.report() })
+			expectEqual(t, "orders that are enforced", len(beat.Emergencies), enforced)
+			expectEqual(t, "orders for the audit log", len(signed), 1)
+		}
+		r.sleep(29 * time.Second)
+		expectReport(1)
+		r.sleep(2 * time.Second)
+		expectReport(0)
+	})
+}
+
 func TestEmergency_DoesNotMakeAGatewayWithoutAPolicyServe(t *testing.T) {
 	t.Parallel()
 	withRig(t, func(t *testing.T, r *rig) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/correction"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -263,9 +264,19 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 		a.ask(a.handing)
 	}
 	var signed [][]byte
+	now, _ := a.Clock.Span()
 	for _, e := range a.follower.Emergencies() {
-		beat.Emergencies = append(beat.Emergencies, e.ID)
-		signed = append(signed, a.follower.Signed(e.ID))
+		if !hasExpired(&e, now) {
+			beat.Emergencies = append(beat.Emergencies, e.ID)
+		}
+		signed = append(signed, a.follower.Signed(e.ID)) // An expired order still belongs in the audit log.
 	}
 	return beat, signed, mono
+}
+
+// hasExpired reports whether all corrections of an emergency order have certainly ended.
+func hasExpired(e *order.Emergency, now correction.Span) bool {
+	return !slices.ContainsFunc(e.Corrections, func(c correction.Correction) bool {
+		return c.ExpiresAt.IsZero() || c.ExpiresAt.After(time.Unix(0, now.Early))
+	})
 }
