@@ -15,7 +15,8 @@ import (
 // readAccess prepares a topic to tell each customer what happens to its requests. It reads the same state as the
 // topic's restrictions, so the two agree.
 func (c *Service) readAccess(s *state.State, t *topic, models effect.Catalog) {
-	if !slices.ContainsFunc(t.Restrictions, (*thread.Restriction).DecidesAccess) {
+	differsByCustomer := func(r *thread.Restriction) bool { return r.DecidesAccess() || len(r.Returned) > 0 }
+	if !slices.ContainsFunc(t.Restrictions, differsByCustomer) {
 		return
 	}
 	now := c.EarliestNow()
@@ -44,7 +45,7 @@ func (c *Service) readAccess(s *state.State, t *topic, models effect.Catalog) {
 	t.Forecaster = thread.NewForecaster(snapshot, func(org string) (valid []*order.Key) {
 		for _, key := range keys.List(state.KeyFilter{state.KeyOrg: {org}}) {
 			if key.IsValid(now) {
-				valid = append(valid, &key.Key)
+				valid = append(valid, new(c.fleet.OpenUser(key.Key)))
 			}
 		}
 		return valid

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 // A pseudonym means its user only at gateways that have the key with which it was made. Gateways
@@ -28,10 +29,13 @@ func (c *Service) pseudonymSecret() []byte {
 	return c.Cfg.Pseudonyms.Key()
 }
 
+// OpenUser returns an API key with its real user ID, as gateways see it. That ID must not be shown or stored.
+func (c *Service) OpenUser(k order.Key) order.Key { return k.OpenUser(c.pseudonymSecret()) }
+
 // ListUserNames returns the values by which an exception or an allowlist can name the user of an API key: the ID,
 // and its exact pseudonym. They must not be shown, because the ID may be kept out of the ledger.
 func (c *Service) ListUserNames(k *state.KeyRecord) []string {
-	user := k.OpenUser(c.pseudonymSecret()).User
+	user := c.OpenUser(k.Key).User
 	if user == "" || c.Cfg.Pseudonyms == nil {
 		return []string{user}
 	}

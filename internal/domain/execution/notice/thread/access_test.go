@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -15,6 +16,8 @@ import (
 type accessStory struct {
 	*story
 	outside []effect.Active // corrections that are no part of the thread
+
+	hasManyKeys bool // Each customer has 100 API keys instead of one.
 }
 
 func newAccessStory(t *testing.T) *accessStory {
@@ -71,10 +74,15 @@ func (s *accessStory) forecast() {
 	}
 	tiers := map[string]string{"acme": "", "globex": "paid", "initech": "vetted"}
 	s.Forecaster = NewForecaster(&snapshot, func(org string) []*order.Key {
-		if tier, hasKey := tiers[org]; hasKey {
-			return []*order.Key{{ID: "k-" + org, Org: org, Tier: tier}}
+		tier, hasKey := tiers[org]
+		if !hasKey {
+			return nil
 		}
-		return nil
+		keys := []*order.Key{{ID: "k-" + org, Org: org, Tier: tier}}
+		for s.hasManyKeys && len(keys) < 100 {
+			keys = append(keys, &order.Key{ID: fmt.Sprint("k-", org, len(keys)), Org: org, Tier: tier})
+		}
+		return keys
 	})
 }
 
@@ -110,10 +118,11 @@ func TestAccess_CustomersHearOnlyOfTheirOwnChanges(t *testing.T) {
 	s.expect("")
 	s.openStage(correction.Clause{Scope: correction.Scope{Tiers: []string{"vetted"}}})
 	s.expect("You can use large again.", "initech-desk")
-	s.openStage(correction.Clause{Scope: correction.Scope{All: true}, Share: 0.1})
+	s.hasManyKeys = true
+	s.openStage(correction.Clause{Scope: correction.Scope{All: true}, Share: 0.1, Seed: "s"})
 	got = s.expect("may be answered by either large or small", "acme-desk", "globex-desk")
 	s.counts(got["acme-desk"], map[string]int{"your requests for large": 1, "selected callers": 0})
-	s.openStage(correction.Clause{Scope: correction.Scope{All: true}, Share: 0.5})
+	s.openStage(correction.Clause{Scope: correction.Scope{All: true}, Share: 0.5, Seed: "s"})
 	s.expect("")
 
 	stop.Announce = []string{"We have retrained it."}
@@ -121,6 +130,45 @@ func TestAccess_CustomersHearOnlyOfTheirOwnChanges(t *testing.T) {
 	s.lift(stop)
 	got = s.expect("You can use large again.", "acme-desk", "globex-desk")
 	s.counts(got["acme-desk"], map[string]int{"We had": 1, "retrained": 1, Clock(allowlist.AppliedAt): 1, Clock(stop.Changed): 1})
+}
+
+// isServed asks the evaluator whether an organization's only API key passes a restriction.
+func (s *accessStory) isServed(r *Restriction, org string) bool {
+	policy, err := correction.Compile([]correction.Correction{r.Correction})
+	if err != nil {
+		s.Fatal(err)
+	}
+	now := s.now().UnixNano()
+	var verdict correction.Verdict
+	policy.Decide(&correction.Request{Model: "large", Org: org, Key: "k-" + org}, correction.Span{Early: now, Late: now}, &verdict)
+	return verdict.Allowed()
+}
+
+func TestAccess_APercentageConcernsOnlyTheKeysThatItDraws(t *testing.T) {
+	for _, scope := range []correction.Scope{{Models: []string{"large"}}, {All: true}} {
+		served := 0
+		const seeds = 10
+		for seed := range seeds {
+			s := newAccessStory(t)
+			stop := s.stop("large")
+			stop.Scope = scope
+			s.expect("", allDesks...)
+			s.openStage(correction.Clause{Stage: "s-1", Scope: correction.Scope{All: true}, Share: 0.3, Seed: fmt.Sprint(seed)})
+			got := s.send()
+			for _, org := range []string{"acme", "globex", "initech"} {
+				text, isTold := got[org+"-desk"]
+				if isTold != s.isServed(stop, org) || strings.Contains(text, "may be refused") {
+					t.Errorf("with the seed %d and the scope %+v, %s gets %q", seed, scope, org, text)
+				}
+				if isTold {
+					served++
+				}
+			}
+		}
+		if served == 0 || served == 3*seeds {
+			t.Errorf("%d keys were drawn, so the test shows only one side", served)
+		}
+	}
 }
 
 func TestAccess_ReturnNamesTheVersions(t *testing.T) {

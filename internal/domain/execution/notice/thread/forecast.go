@@ -19,13 +19,21 @@ type Forecaster struct {
 	models      effect.Catalog
 	snapshotFor func(org string) *effect.Snapshot
 	listKeys    func(org string) []*order.Key
-	callers     map[string][]correction.Scope // by organization: its API keys, grouped by tier and surface
-	known       map[[2]string]notice.Access   // by organization and model
+	callers     map[string][]callerGroup    // by organization
+	policies    map[draw]*correction.Policy // each serves exactly the callers of its draw
+	known       map[[2]string]notice.Access // by organization and model
+}
+
+// callerGroup is the API keys of an organization that have the same tier and surface, and return in the same stages.
+// Without any keys, it is the whole organization.
+type callerGroup struct {
+	correction.Scope
+	draws []draw // those that choose its keys
 }
 
 // NewForecaster copies the corrections that can decide an organization's access. The others, such as blocks of single
-// users, have their own sentences in a notice. listKeys returns the valid API keys of an organization, and is called
-// only for the organizations that the forecaster is asked about.
+// users, have their own sentences in a notice. listKeys returns the valid API keys of an organization, with their
+// real user IDs. It is called only for the organizations that the forecaster is asked about.
 func NewForecaster(snapshot *effect.Snapshot, listKeys func(org string) []*order.Key) *Forecaster {
 	whole := effect.Snapshot{Models: snapshot.Models}
 	for _, a := range snapshot.Active {
@@ -38,20 +46,22 @@ func NewForecaster(snapshot *effect.Snapshot, listKeys func(org string) []*order
 		models:      snapshot.Models,
 		snapshotFor: whole.ByOrg(),
 		listKeys:    listKeys,
-		callers:     map[string][]correction.Scope{},
+		callers:     map[string][]callerGroup{},
+		policies:    map[draw]*correction.Policy{},
 		known:       map[[2]string]notice.Access{},
 	}
 }
 
 // addKey records a valid API key, which shows its organization's tier and surface.
 func (f *Forecaster) addKey(key *order.Key) {
-	group := correction.Scope{Orgs: []string{key.Org}, Tiers: []string{cmp.Or(key.Tier, noTier)}}
+	group := callerGroup{draws: f.listDraws(key)}
+	group.Scope = correction.Scope{Orgs: []string{key.Org}, Tiers: []string{cmp.Or(key.Tier, noTier)}}
 	if key.Surface != "" { // Otherwise a gateway may supply the surface.
 		group.Surfaces = []string{key.Surface}
 	}
 	groups := f.callers[key.Org]
-	i := slices.IndexFunc(groups, func(other correction.Scope) bool {
-		return slices.Equal(other.Tiers, group.Tiers) && slices.Equal(other.Surfaces, group.Surfaces)
+	i := slices.IndexFunc(groups, func(other callerGroup) bool {
+		return slices.Equal(other.Tiers, group.Tiers) && slices.Equal(other.Surfaces, group.Surfaces) && slices.Equal(other.draws, group.draws)
 	})
 	if i < 0 {
 		i = len(groups)
@@ -62,14 +72,14 @@ func (f *Forecaster) addKey(key *order.Key) {
 }
 
 // listCallers returns the groups of an organization's callers.
-func (f *Forecaster) listCallers(org string) []correction.Scope {
+func (f *Forecaster) listCallers(org string) []callerGroup {
 	if f.callers[org] == nil {
 		for _, key := range f.listKeys(org) {
 			f.addKey(key)
 		}
 	}
 	if f.callers[org] == nil {
-		f.callers[org] = []correction.Scope{{Orgs: []string{org}}}
+		f.callers[org] = []callerGroup{{Scope: correction.Scope{Orgs: []string{org}}}}
 	}
 	return f.callers[org]
 }
@@ -77,7 +87,7 @@ func (f *Forecaster) listCallers(org string) []correction.Scope {
 // Exempts reports whether a stop or an allowlist is certain to refuse no request of an organization, even without the
 // stages of a restoration.
 func (f *Forecaster) Exempts(c *correction.Correction, org string) bool {
-	return !slices.ContainsFunc(f.listCallers(org), func(callers correction.Scope) bool { return f.models.Requests(callers).Overlaps(c) })
+	return !slices.ContainsFunc(f.listCallers(org), func(callers callerGroup) bool { return f.models.Requests(callers.Scope).Overlaps(c) })
 }
 
 // findAccess returns what happens to the requests of some organizations for a model in the catalog.
@@ -108,15 +118,15 @@ func addAccess(total *notice.Access, more notice.Access) {
 }
 
 // forecastAccess returns what happens to the requests of one group of callers.
-func (f *Forecaster) forecastAccess(callers correction.Scope, model effect.Model) notice.Access {
+func (f *Forecaster) forecastAccess(callers callerGroup, model effect.Model) notice.Access {
 	access := notice.Access{Versions: []string{model.Version}}
 	org := callers.Orgs[0]
-	who := f.models.Requests(callers)
+	who := f.models.Requests(callers.Scope)
 	callers.Models = []string{model.Name}
-	toModel := f.models.Requests(callers)
+	toModel := f.models.Requests(callers.Scope)
 	snapshot := effect.Snapshot{Models: f.models}
 	for _, a := range f.snapshotFor(org).Active {
-		a.Correction = narrowToCallers(a.Correction, who, org)
+		a.Correction = narrowToCallers(a.Correction, who, &callers)
 		switch {
 		case !toModel.Overlaps(a.Correction):
 		case a.Params.Pin != "":
@@ -141,13 +151,20 @@ func (f *Forecaster) forecastAccess(callers correction.Scope, model effect.Model
 
 // narrowToCallers returns a copy of a correction without the exceptions and stages for other callers. A stage for a
 // tier or a surface counts only if the callers are known to have it, so a notice never promises access too early.
-func narrowToCallers(c *correction.Correction, who *effect.Population, org string) *correction.Correction {
+func narrowToCallers(c *correction.Correction, who *effect.Population, callers *callerGroup) *correction.Correction {
+	org := callers.Orgs[0]
 	own := *c
 	own.Except = c.Except.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
 		return except, len(except.Orgs) == 0 || slices.Contains(except.Orgs, org)
 	})
 	own.Returned = nil
 	for _, stage := range c.Returned {
+		if d, isDraw := findDraw(&stage); isDraw && len(callers.Keys) > 0 {
+			if !slices.Contains(callers.draws, d) {
+				continue
+			}
+			stage.Share = 0
+		}
 		members := &correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: stage.Scope}
 		switch {
 		case who.IsWithin(members):

@@ -95,6 +95,9 @@ func (s *Situation) Narrow(all []*Restriction, told Told, readers ...Party) []*R
 		r.customers = customers
 		r.mayNameFallback = func(name string) bool { return mayName(name) || !s.Plan.IsInternal(name) }
 		r.access = s.listAccess(r)
+		if s.Forecaster != nil && r.access == nil {
+			r.Returned = s.Forecaster.exceptUndrawn(r.Returned, customers)
+		}
 		return r
 	})
 }
