@@ -14,7 +14,7 @@ var quickChecksConfig = strings.Replace(guideConfig, "gateway:\n", "gateway:\n  
 
 // beginOutage starts an installation whose callers use chat-large until its provider fails.
 func beginOutage(t *testing.T) (g *guideSite, request guideRequest, stopSending func()) {
-	g = serveForGuide(t, quickChecksConfig)
+	g, _ = serveWithSlack(t)
 	request = guideRequest{key: g.createKey("--org acme --app shop"), model: "chat-large"}
 	g.expectStatus(http.StatusOK, request)
 	g.provider.setReply("chat-large", mockReply{failure: mockOutage})

@@ -179,6 +179,7 @@ func (c *Control) connectFleet() error {
 		CountDisplaced:       c.related.CountDisplaced,
 		FindLastStopped:      c.detection.FindLastStopped,
 		ReadRecoveryProgress: c.detection.ReadRecoveryProgress,
+		IsRecoveryAnnounced:  c.alerts.IsRecoveryAnnounced,
 		CountServed:          c.usage.CountServed,
 		FindHolds:            c.holds.ListOfRequest,
 		FindStored:           c.traffic.FindStored,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/sim"
+	"andon/internal/sim/sink"
 )
 
 func TestCase_IsOnlyMitigatedWhileTheProviderHangs(t *testing.T) {
@@ -66,4 +67,23 @@ func TestNotice_WithoutRecipientsSuggestsACustomerWithoutAContact(t *testing.T) 
 		w.run("stop big --incident i-1 --reason harm --yes")
 		w.expectRefusal("notices send --to customers --incident i-1 --preview", "--org globex ")
 	})
+}
+
+func TestWording_SaysIfNobodyWillHearOfTheRecovery(t *testing.T) {
+	for _, command := range []string{"failover large", "failover --upstream east"} {
+		t.Run(command, func(t *testing.T) {
+			play(t, threeAtEast, func(t *testing.T, w *world) {
+				for _, receiver := range []*sink.Sink{w.Chat, w.Alerts} { // Status 410 disables all but the pager.
+					if err := receiver.Answer(sink.Answer{Status: 410}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				w.failEast()
+				output := strings.Join(strings.Fields(w.run(command)), " ")
+				if !strings.Contains(output, "nobody will be told when it is back") || strings.Contains(output, "alerts you") {
+					t.Errorf("the output promises an alert, or does not say that there will be none: %s", output)
+				}
+			})
+		})
+	}
 }

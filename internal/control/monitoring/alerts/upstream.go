@@ -116,6 +116,14 @@ func (c *Service) hasWorkingChat() bool {
 	})
 }
 
+// IsRecoveryAnnounced reports whether any destination gets the alert that a provider is back. A pager does not, because
+// that news must wake nobody. The caller holds the state's lock.
+func (c *Service) IsRecoveryAnnounced(s *state.State) bool {
+	return slices.ContainsFunc(c.listDestinations(), func(e *destination) bool {
+		return !e.isPager() && slices.Contains(e.Events, alertevent.Case) && s.Alert.Off[e.Name] != e.digest
+	})
+}
+
 // selectReturn reports whether a chat hears now that a model is back. It then hears that of all such models.
 func (c *Service) selectReturn(e *destination, q *queued) bool {
 	if q.isMarked || q.checked.Provider == "" {

@@ -49,6 +49,8 @@ type Dependencies struct {
 	FindLastStopped func(model string) time.Time
 	// ReadRecoveryProgress returns how far the recovery checks of a failover are.
 	ReadRecoveryProgress func(failover string) outage.Progress
+	// IsRecoveryAnnounced reports whether any destination gets the alert that a provider is back.
+	IsRecoveryAnnounced func(*state.State) bool
 
 	// CountServed returns how many responses since a time have given each name, by entry. It is called without locks.
 	CountServed func(ctx context.Context, since time.Time) map[string]map[string]int64

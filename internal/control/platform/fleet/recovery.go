@@ -87,8 +87,12 @@ func (c *Service) describeChecks(s *state.State, v *api.Outage, failover *state.
 	}
 	says := c.describeDiversion(s, v.Model, failover)
 	pause := correction.Duration(max(checker.Interval, progress.Pause)) // It begins only when a test has ended.
+	promise := "and alerts you when it is back"
+	if !c.above.IsRecoveryAnnounced(s) {
+		promise = "but nobody will be told when it is back, because no chat or webhook gets alerts about cases. Add one, or check the status yourself"
+	}
 	v.Step = &api.Step{
-		Says:   "Andon tests provider " + v.Provider + " with " + pause.String() + " between tests, and alerts you when it is back",
+		Says:   "Andon tests provider " + v.Provider + " with " + pause.String() + " between tests, " + promise,
 		Action: words.ListRequests.New().Flag("model", v.Model),
 	}
 	switch {

@@ -34,6 +34,7 @@ func NewDependencies(probes fleet.Probes, takeSnapshot func(effect.Catalog, *sta
 		CountDisplaced:       func(string) int { return 0 },
 		FindLastStopped:      func(string) time.Time { return time.Time{} },
 		ReadRecoveryProgress: func(string) outage.Progress { return outage.Progress{} },
+		IsRecoveryAnnounced:  func(*state.State) bool { return true },
 		CountServed:          func(context.Context, time.Time) map[string]map[string]int64 { return nil },
 		FindHolds:            func(string) []api.HoldStatus { return nil },
 		FindStored:           func(context.Context, string) (*order.RecordedRequest, error) { return nil, nil },
