@@ -139,9 +139,6 @@ func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
 	x, c := a.x, a.c
 	kind := x.outcome.fault
 	cause := x.findCause(c)
-	if kind == fault.NotFound && wire.IsUnreadable(a.body) {
-		cause = "" // Another server than the provider's API has answered.
-	}
 	if cause == "" && x.countRejection(c, a.resp.StatusCode) {
 		x.outcome.isCommonError = true
 		cause = order.CauseFailing

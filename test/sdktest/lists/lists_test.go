@@ -5,9 +5,13 @@
 package lists
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
+
+	"andon/correction"
+	"andon/internal/wire"
 )
 
 const reviewedFile = "testdata/reviewed.txt"
@@ -74,6 +78,25 @@ func TestLists_FinishReasonsOfBedrocksVendors(t *testing.T) {
 			if got := byEnding("/model/m/invoke", format)(t, reason); got != want {
 				t.Errorf("Andon treats %s in %s as %q, want %q.", reason, format, got, want)
 			}
+		}
+	}
+}
+
+func TestLists_DisablingWebSearchKeepsOtherKnownTools(t *testing.T) {
+	t.Parallel()
+	for path, tools := range map[string][]string{
+		messages:  {"wait_20261101", "web_search_20250305", "unheard_of"},
+		responses: {"clock", "web_search", "unheard_of"},
+	} {
+		w, route := findRoute(t, path)
+		body := fmt.Appendf(nil, `{"model":"m","tools":[{"type":%q},{"type":%q},{"type":%q}]}`, tools[0], tools[1], tools[2])
+		var request wire.Envelope
+		if err := w.Read(route, body, &request); err != nil {
+			t.Fatal(err)
+		}
+		got, err := wire.Rewrite(nil, body, &request, &wire.Change{Strip: correction.WebSearch})
+		if want := fmt.Sprintf(`"tools":[{"type":%q}]`, tools[0]); err != nil || !strings.Contains(string(got), want) {
+			t.Errorf("The provider gets %s (error: %v), want %s.", got, err, want)
 		}
 	}
 }
