@@ -40,6 +40,8 @@ type Model struct {
 
 	Price *order.Price `json:"price,omitempty"` // US dollars per million tokens; missing: it has none, or gateways report different prices
 
+	DeprecationDate string `json:"deprecation_date,omitempty"` // when the provider plans to withdraw it according to the price table, such as 2027-03-31
+
 	Failover *Failover `json:"failover,omitempty"` // missing: no gateway is in a failover of this model
 	Outage   *Outage   `json:"outage,omitempty"`   // missing: no outage has begun, or it has ended
 

@@ -33,4 +33,6 @@ type UnlistedModel struct {
 type ModelRoute struct {
 	API        string `json:"api"`                   // such as openai.chat or openai.responses
 	TokenLimit string `json:"token_limit,omitempty"` // for a chat: max_tokens or max_completion_tokens; missing: callers send neither
+
+	UsedAt time.Time `json:"used_at,omitzero"` // when a caller last used it
 }

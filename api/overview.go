@@ -45,7 +45,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,version,no-gateway,crashing,overload,emergency,hooks,exception,leak,withheld,older-rules,unchecked-calls,spread-sessions"`
+	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,agent,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,outage,failover,cluster,source,change,unlisted,deprecation,version,no-gateway,crashing,overload,emergency,hooks,exception,leak,withheld,older-rules,unchecked-calls,spread-sessions"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

@@ -191,6 +191,8 @@ type ModelNames struct {
 	OnAzure  bool   `json:"on_azure,omitzero"`  // its upstream takes the names of deployments, and not of versions; older gateways do not say
 
 	VersionPrices map[string]*Price `json:"version_prices,omitempty"` // of the listed versions whose price is not Price; older gateways do not send them
+
+	DeprecationDate string `json:"deprecation_date,omitempty"` // from the price table, such as 2027-03-31; older gateways do not send it
 }
 
 // The phases of an Ack.

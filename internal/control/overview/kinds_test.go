@@ -88,6 +88,7 @@ func addTrouble(t *testing.T, request *ops.Message, response any) {
 	case *api.ModelList:
 		addTo(&r.Models).Outage = &api.Outage{Model: "big", State: api.OutageFailing, Says: "big returns status 503", Step: &api.Step{Action: problem.Outage.List}}
 		addTo(&r.Models).Failover = &api.Failover{Model: "medium", Fallback: "small"}
+		r.Models = append(r.Models, api.Model{Name: "old", DeprecationDate: earlier.Format(time.DateOnly), Routes: []api.ModelRoute{{UsedAt: earlier}}})
 		r.Recent = &api.RecentRequests{Unlisted: []api.UnlistedModel{{Name: "huge", Requests: 50}}}
 	case *api.AgentList:
 		addTo(&r.Agents).ID = "run-17"

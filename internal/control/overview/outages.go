@@ -49,5 +49,5 @@ func (m *maker) models() (out []api.WaitingItem, err error) {
 		m.noteOutage(&item, &o)
 		out = append(out, item)
 	}
-	return slices.Concat(out, m.failovers(got.Models), m.listUnlisted()), err
+	return slices.Concat(out, m.failovers(got.Models), m.listDeprecations(got.Models), m.listUnlisted()), err
 }

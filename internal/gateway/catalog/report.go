@@ -22,6 +22,7 @@ func (k *Catalog) Describe(b *order.Beat) {
 	b.Names = k.ListNames()
 	for i, m := range k.Models {
 		b.Names[i].VersionPrices = m.listVersionPrices()
+		b.Names[i].DeprecationDate = k.Prices.FindDeprecationDate(m.Upstream, m.UpstreamModel)
 	}
 	b.Settings = k.digests
 	b.Detectors = slices.Sorted(maps.Keys(k.Classifiers))

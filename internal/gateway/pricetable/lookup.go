@@ -126,6 +126,18 @@ func (t *Table) Find(upstream, name string) *order.Price {
 	return e.price
 }
 
+// FindDeprecationDate returns the day on which an upstream plans to withdraw a model, such as 2027-03-31, or "".
+func (t *Table) FindDeprecationDate(upstream, name string) string {
+	if t == nil {
+		return ""
+	}
+	e := t.findEntry(cmp.Or(t.sellers[upstream], anySeller), name)
+	if e == nil {
+		return ""
+	}
+	return e.deprecationDate
+}
+
 // HasEntry reports whether the file lists a model, even with a price that cannot be used.
 func (t *Table) HasEntry(upstream, name string) bool {
 	return t.findEntry(cmp.Or(t.sellers[upstream], anySeller), name) != nil

@@ -14,6 +14,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -43,6 +44,8 @@ type entry struct {
 	price    *order.Price
 	regional map[string]*order.Price // for the regions that cost more
 	problem  string
+
+	deprecationDate string // such as 2027-03-31; empty if the entry has no valid one
 
 	provider    string   // the entry's litellm_provider
 	unknownKeys []string // which the price leaves out
@@ -79,6 +82,7 @@ func Parse(data []byte, upstreams []settings.Upstream) (*Table, error) {
 	for key, fields := range models {
 		e := readEntry(Source{Model: key, Fields: fields, ZeroIsUnknown: true, toolFees: fees[readProvider(fields)]})
 		if e != nil {
+			e.deprecationDate = readDeprecationDate(fields)
 			t.entries[key] = e
 		}
 	}
@@ -155,6 +159,14 @@ func readEntry(source Source) *entry {
 func readProvider(fields map[string]any) string {
 	provider, _ := fields["litellm_provider"].(string)
 	return provider
+}
+
+func readDeprecationDate(fields map[string]any) string {
+	date, _ := fields["deprecation_date"].(string)
+	if _, err := time.Parse(time.DateOnly, date); err != nil {
+		return ""
+	}
+	return date
 }
 
 // addAliases gives each name such as claude-opus-latest the entry that it stands for. An alias of an alias gets none.

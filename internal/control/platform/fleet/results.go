@@ -54,7 +54,7 @@ func (c *Service) viewRecentRequests() *api.RecentRequests {
 // viewRoutes returns the routes that a model's callers use.
 func (c *Service) viewRoutes(model string) (routes []api.ModelRoute) {
 	for _, use := range c.above.Results.ListUsedRoutes(model) {
-		routes = append(routes, api.ModelRoute{API: use.API, TokenLimit: use.TokenLimit})
+		routes = append(routes, api.ModelRoute{API: use.API, TokenLimit: use.TokenLimit, UsedAt: use.UsedAt.UTC()})
 	}
 	return routes
 }

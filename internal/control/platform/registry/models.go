@@ -108,6 +108,7 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
 	for name, m := range n.Models {
 		m.OnStale, m.Price = onStale[name], prices[name]
+		m.DeprecationDate = findEarliestDeprecation(n.reported[name])
 		n.Models[name] = m
 	}
 	n.Catalog = effect.NewCatalog(n.listEntries(c.ordered))
@@ -115,6 +116,16 @@ func (c *Service) ModelNamesLocked() *ModelNames {
 	n.indexSellers()
 	c.names.Store(n)
 	return n
+}
+
+// findEarliestDeprecation returns the earliest date that a gateway reports for a model, or "". Their price tables can differ.
+func findEarliestDeprecation(reports []*order.ModelNames) (earliest string) {
+	for _, report := range reports {
+		if date := report.DeprecationDate; date != "" && (earliest == "" || date < earliest) {
+			earliest = date
+		}
+	}
+	return earliest
 }
 
 // staleSettings returns api.Model.OnStale by model.
@@ -144,7 +155,7 @@ func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.SameAs == b.SameAs && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && a.CallersKey == b.CallersKey && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
 			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price) &&
-			maps.EqualFunc(a.VersionPrices, b.VersionPrices, samePrice) &&
+			maps.EqualFunc(a.VersionPrices, b.VersionPrices, samePrice) && a.DeprecationDate == b.DeprecationDate &&
 			a.Upstream == b.Upstream && a.OnAzure == b.OnAzure && a.ChatOnly == b.ChatOnly && a.IgnoresSchemas == b.IgnoresSchemas &&
 			a.BaseVersion == b.BaseVersion && a.Format == b.Format && a.NoUpstream == b.NoUpstream && reflect.DeepEqual(a.Former, b.Former) &&
 			a.FailsOverIfFailing == b.FailsOverIfFailing && a.FailsOverIfWithdrawn == b.FailsOverIfWithdrawn

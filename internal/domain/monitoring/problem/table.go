@@ -117,6 +117,11 @@ var (
 		Name: "unlisted", Rank: RankUnlisted, Noun: "unlisted model", Icon: "info",
 		List: words.ListModels.With(),
 	})
+	Deprecation = declare(Kind{
+		Name: "deprecation", Rank: RankOther, Noun: "deprecated model", Icon: "clock",
+		List: words.ListModels.With(), Page: "/models", link: linkBelow("/models/"),
+		Topic: "deprecated models",
+	})
 	Change = declare(Kind{
 		Name: "change", Rank: RankOther, Noun: "recent change", Icon: "change",
 		List: words.ListChanges.With(), Page: "/changes", link: kinds.Change.Link,
