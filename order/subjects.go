@@ -13,7 +13,7 @@ import (
 
 // told lists the subjects on which gateways publish, heard those to which they subscribe.
 var (
-	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectJobs, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectQuota, Named(SubjectQuotaTo, "*"), SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions, SubjectPauses, SubjectPaused}
+	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectJobs, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectQuota, Named(SubjectQuotaTo, "*"), SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions, SubjectPauses, SubjectPaused, SubjectRevokedKeys}
 	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectJobUpdates, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectQuota, Named(SubjectQuota, "*"), SubjectVouched, Named(SubjectVouched, "*"), SubjectPaused, Named(SubjectPaused, "*")}
 )
 

@@ -62,6 +62,8 @@ type exchange struct {
 	hook      *hookStage      // check, if it is from a hook
 	unknown   *unknownRequest // nil: the configuration covers it, or it is not recorded
 
+	recordsFormerKey bool // Its API key was revoked or has expired, and it is within the limit on such records.
+
 	// The request, as it was read. After its first event, a stream has no body, and only the Facts of env.
 	wr   wire.Wire
 	rt   wire.Route

@@ -27,6 +27,7 @@ import (
 	"andon/internal/gateway/counters"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
+	"andon/internal/gateway/formerkeys"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/geo"
 	"andon/internal/gateway/guardrail"
@@ -84,6 +85,7 @@ type Gateway struct {
 	proxies          identity.Proxies
 	identityHeaders  identity.Headers
 	uploads          identity.UploadTokens
+	formerKeys       *formerkeys.List
 	geo              *geo.DB // nil: no database
 	countryHeader    string  // canonical; empty: no such header is trusted
 	pseudo           *record.Pseudonyms
@@ -196,6 +198,7 @@ func create(cfg Config) (*Gateway, error) {
 		proxies:         settings.Networks(cfg.Identity.TrustedProxies),
 		identityHeaders: identity.NewHeaders(cfg.Identity),
 		uploads:         identity.NewUploadTokens(),
+		formerKeys:      formerkeys.New(),
 		countryHeader:   http.CanonicalHeaderKey(cfg.CountryHeader),
 		live:            new(registry),
 		budget:          budget.New(cfg.findBudget()),

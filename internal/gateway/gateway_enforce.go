@@ -41,6 +41,9 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 	}
 	cut = g.sweepAndCount(rl, o.Cuts)
 	g.pauses.Wake() // A filter that is new here may have paused sessions already.
+	if before != nil && rl.Keys.LacksAnyOf(&before.Keys) {
+		g.formerKeys.NoteRevocation()
+	}
 	g.captures.NoteChange(before, rl, g.lease.Over(g.clock.Mono()))
 	return cut, nil
 }

@@ -83,6 +83,9 @@ func (g *Gateway) background(ctx context.Context) error {
 		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "delivery of request records", func() { g.spool.Run(ctx) })
+		if g.cfg.Identity.Mode == "keys" {
+			g.keep(ctx, "revoked API keys", func() { g.followRevokedKeys(ctx) })
+		}
 		g.startSignals(ctx)
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {

@@ -42,7 +42,7 @@ func (r *relay) noteProviderID(event []byte) {
 // reportRequest records a request that has ended, if it was decided or is part of the report, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
 	x.reportAssumedRates(c.model)
-	recorded, exported := (c.asked != nil || x.unknown != nil || x.isRefusedUnread(c)) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
+	recorded, exported := (c.asked != nil || x.unknown != nil || x.isRefusedUnread(c) || x.recordsFormerKey) && x.g.recorder != nil, x.g.cfg.Telemetry.On()
 	if !recorded && !exported {
 		return
 	}

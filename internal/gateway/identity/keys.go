@@ -155,6 +155,12 @@ func newCaller(key order.Key, hash keyHash, secret func() []byte) *Caller {
 // All iterates over the keys as the policy has them, in no particular order. They must not be changed.
 func (k *Keys) All() iter.Seq[*order.Key] { return k.listed.All() }
 
+// LacksAnyOf reports whether a key of an earlier policy was removed.
+func (k *Keys) LacksAnyOf(earlier *Keys) (lacks bool) {
+	k.listed.VisitChanges(earlier.listed, func(_, after *order.Key) { lacks = lacks || after == nil })
+	return lacks
+}
+
 // Find returns the owner of a secret key, even if it has expired, or nil.
 func (k *Keys) Find(secret string) *Caller { return k.byHash.Get(sha256.Sum256([]byte(secret))) }
 

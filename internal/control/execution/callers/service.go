@@ -56,6 +56,7 @@ func (c *Service) Module() core.Module {
 		Bus: map[string]func(bus.Msg){
 			order.SubjectWorkChanged: c.onWorks,
 			order.SubjectJobs:        c.jobs.answerGateway,
+			order.SubjectRevokedKeys: c.answerRevokedKeys,
 			order.SubjectLinked:      c.onLinked,
 			order.SubjectAcknowledge: c.onAcknowledge,
 		},
