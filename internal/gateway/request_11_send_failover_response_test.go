@@ -173,7 +173,7 @@ func TestFailover_ErrorsInsideASuccess(t *testing.T) {
 		}
 		all := signals(m.stop)
 		m.stop = func() {}
-		wantCounts(t, all, signaltype.UpstreamFailing, map[string]int64{"provider:large error_event": 12, "provider:large incomplete": 2})
+		wantCounts(t, all, signaltype.UpstreamFailing, map[string]int64{"provider:large error_event": 13, "provider:large incomplete": 2})
 	})
 }
 
