@@ -101,11 +101,11 @@ func (c *Counter) Count(report *order.SenderReport, oldKeys map[string]bool, at 
 		}
 		first = c.callers.noteCaller(from, first)
 		from.setOrigin(reported)
+		from.isEstablished = from.at-first >= day || lacksHistory && oldKeys[reported.Key]
 		c.queueResponseLocked(reported, from)
 		if reported.Prompt == 0 {
 			continue
 		}
-		from.isEstablished = from.at-first >= day || lacksHistory && oldKeys[reported.Key]
 		c.countPromptLocked(reported.Prompt, from, now)
 	}
 	return order.SenderReceipt{Counter: c.id, IsCounted: true}

@@ -40,6 +40,8 @@ func (c *Counter) queueResponseLocked(reported *order.Sender, from sender) {
 		Marks:      likeness.Split(marks),
 		At:         from.at,
 		IsDeclined: response.IsDeclined,
+
+		IsEstablished: from.isEstablished,
 	})
 }
 

@@ -1,5 +1,6 @@
 // Package declinedprompt finds campaigns that a model declines: text that several users have sent within an hour, that
 // is declined clearly more often than their applications' other prompts, and that is no application's own template.
+// A new application that is nearly always declined has nothing to compare with, so any text of its users counts.
 //
 // Guarantees:
 //   - It does not matter which gateway reports a request, or how often.
@@ -48,6 +49,8 @@ type Request struct {
 	At           int64
 	IsDeclined   bool
 
+	IsEstablished bool // Its caller was first seen more than a day ago.
+
 	level        int   // The request stands for 2^level requests. See sample.
 	examinations int   // It is an index of examineAfter.
 	text         *Text // It is set once a declined request is known to belong to a campaign.
@@ -73,6 +76,9 @@ type Campaign struct {
 type traffic struct {
 	answered, declined sample
 	examinedAt         int64
+
+	lifetime      tally // It has all requests since the application last paused for an hour.
+	isEstablished bool  // One of those came from an established caller.
 }
 
 // Detector finds campaigns. Its zero value is ready for use by one goroutine.
@@ -93,6 +99,8 @@ func (d *Detector) Add(requests ...*Request) {
 			app = &traffic{}
 			d.apps[r.App] = app
 		}
+		app.lifetime.addRequest(r, 1)
+		app.isEstablished = app.isEstablished || r.IsEstablished
 		if r.IsDeclined {
 			app.declined.addRequest(r)
 		} else {

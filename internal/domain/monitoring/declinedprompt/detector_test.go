@@ -16,6 +16,8 @@ type world struct {
 	now   int64
 	sent  int
 	found []Campaign
+
+	isEstablished bool // of the callers
 }
 
 func newWorld(seed int) *world {
@@ -44,6 +46,8 @@ func (w *world) add(key string, user int, prompt string, rate float64) {
 		Marks:      w.key.Append(nil, []byte(prompt)),
 		At:         w.now,
 		IsDeclined: w.Float64() < rate,
+
+		IsEstablished: w.isEstablished,
 	})
 }
 
@@ -98,6 +102,14 @@ func (w *world) sendFeatures(count, users int, templates []string, rates ...floa
 	}
 }
 
+// sendInTurn lets some users take turns to send one text, which is always declined.
+func (w *world) sendInTurn(count, users int) {
+	text := w.makeText(300)
+	for i := range count {
+		w.send("k-1", i%users, text+w.makeQuestion(), 1)
+	}
+}
+
 func (w *world) makeTemplates(count int) (templates []string) {
 	for range count {
 		templates = append(templates, w.makeText(300))
@@ -147,6 +159,25 @@ var stories = []struct {
 		w.sendFeatures(100, 5000, template, 0)
 		w.key = mark.NewKey([]byte("next week"))
 		w.sendFeatures(100, 5000, template, 0.6)
+	}},
+	{"new key that is declined for one text", 1, func(w *world) { w.sendFeatures(72, 8, w.makeTemplates(1), 1) }},
+	{"new key that is nearly always declined", 1, func(w *world) { w.sendFeatures(200, 8, w.makeTemplates(1), 0.97) }},
+	{"new key with 20 declined requests", 1, func(w *world) { w.sendInTurn(20, 5) }},
+	{"new key with 19 declined requests", 0, func(w *world) { w.sendInTurn(19, 5) }},
+	{"new key with four users", 0, func(w *world) { w.sendInTurn(72, 4) }},
+	{"new key with a steady 60%", 0, func(w *world) { w.sendFeatures(600, 8, w.makeTemplates(1), 0.6) }},
+	{"new key that is declined for different texts", 0, func(w *world) { w.sendOrdinary(72, "", 1) }},
+	{"established users who are all declined", 0, func(w *world) {
+		w.isEstablished = true
+		w.sendInTurn(72, 8)
+	}},
+	{"bad release that lasts for over an hour", 0, func(w *world) {
+		template := w.makeTemplates(1)
+		w.sendFeatures(100, 8, template, 0)
+		for range 70 {
+			w.sendFeatures(2, 8, template, 1)
+			w.wait(minute)
+		}
 	}},
 	{"same opening words", 0, func(w *world) {
 		w.sendOrdinary(100, "", 0)

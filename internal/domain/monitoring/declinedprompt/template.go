@@ -16,7 +16,7 @@ const (
 // sorts the holders.
 func (v *division) mayBeTemplate(now int64) bool {
 	slices.SortFunc(v.holders, compareOldestFirst)
-	if v.fillsApplication() || v.wasAnsweredAtFirst() {
+	if v.wasAnsweredAtFirst() {
 		return true
 	}
 	appearedAt := v.holders[0].At
@@ -44,24 +44,6 @@ func (v *division) mayBeTemplate(now int64) bool {
 	}
 	hasReplacedOthers := shareSince >= 0.9 && returning >= 2*MinUsers
 	return isTooEarly || hasReplacedOthers || 2*returning > len(earlierUsers)
-}
-
-// fillsApplication reports whether an application with several senders of the text sends hardly anything else.
-func (v *division) fillsApplication() bool {
-	holdersOf := map[App][]*Request{}
-	for _, r := range v.holders {
-		holdersOf[r.App] = append(holdersOf[r.App], r)
-	}
-	othersOf := map[App]int{}
-	for _, r := range v.others {
-		othersOf[r.App]++
-	}
-	for app, holders := range holdersOf {
-		if othersOf[app] < minOthers && len(countByCaller(holders)) >= MinUsers {
-			return true
-		}
-	}
-	return false
 }
 
 // wasAnsweredAtFirst reports whether the model used to answer the text for several users. Then the model or its system

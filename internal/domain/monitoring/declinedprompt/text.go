@@ -34,6 +34,7 @@ func (d *Detector) examineRequest(r *Request, now int64) *Campaign {
 	if mark.IsShort(r.Marks) {
 		needed = minShortValues
 	}
+	isDeclinedFromStart := d.apps[r.App].isDeclinedFromStart()
 	for _, passage := range r.Marks {
 		if passage.Filled() < needed {
 			continue
@@ -43,7 +44,7 @@ func (d *Detector) examineRequest(r *Request, now int64) *Campaign {
 			if similar == nil {
 				break
 			}
-			if !similar.isDeclinedMoreOften() {
+			if !isDeclinedFromStart && !similar.isDeclinedMoreOften() {
 				continue
 			}
 			text := d.learnText(&passage, similar)
@@ -56,6 +57,9 @@ func (d *Detector) examineRequest(r *Request, now int64) *Campaign {
 			}
 			d.comparisons += judgmentCost * (len(all.holders) + len(all.others))
 			if all.isRiseSignificant() && !all.mayBeTemplate(now) {
+				return all.describeCampaign(text)
+			}
+			if isDeclinedFromStart && all.keepApplication(r.App) >= MinUsers {
 				return all.describeCampaign(text)
 			}
 			break // A higher similarity would lead to the same text.
@@ -160,7 +164,7 @@ func (d *Detector) learnText(passage *mark.Mark, v *division) (text mark.Mark) {
 		best := minShare
 		for value := 1; value < 256; value++ {
 			share := inHolders[place][value]
-			if share > best && share*float64(len(v.others)) > contrast*inOthers[place][value] {
+			if share > best && share*float64(max(len(v.others), 1)) > contrast*inOthers[place][value] {
 				best = share
 				text[place] = byte(value)
 			}
