@@ -16,6 +16,7 @@ func (o Outcomes) Total() int64 { return o.Served + o.Failed + o.Refused }
 // RecentRequests says what all callers got in the last five minutes. Gateways report every ten seconds.
 type RecentRequests struct {
 	Outcomes
+	Declined int64           `json:"declined,omitzero"`  // number of checked responses in which the model declined; a busy gateway checks only a sample
 	Spend    float64         `json:"spend"`              // in US dollars, for the models with a price; 0 if your role may not read traffic
 	Unlisted []UnlistedModel `json:"unlisted,omitempty"` // at most 50, the most requested first
 	Says     string          `json:"says,omitempty"`     // the requests, errors and spend in one line

@@ -44,6 +44,7 @@ const (
 	TrafficBypassed    = "traffic.bypassed"
 	TrafficCampaign    = "traffic.campaign"
 	TrafficDeclined    = "traffic.declined"
+	TrafficRegressed   = "traffic.regressed"
 	ModelChanged       = "model.changed"
 	ModelFaultyVersion = "model.faulty_version"
 	ChangeRegressed    = "change.regressed"
@@ -68,7 +69,9 @@ const (
 	Requests  = "requests"
 	Tokens    = "tokens"
 	ToolCalls = "tool_calls"
-	Spend     = "spend" // USD, at the prices in the configuration
+	Spend     = "spend"    // USD, at the prices in the configuration
+	Checked   = "checked"  // responses that were checked for a refusal by the model
+	Declined  = "declined" // those of them in which the model declined
 )
 
 // The values of the field "fault" of UpstreamFailing, which other failures of the provider lack. This signal and
@@ -116,7 +119,7 @@ var known = []Type{
 		Fields: []string{"outcome", "entry", "result", "route", "wire", "task", "own_format", "streamed", "token_limit", "moved_from", "moved_to", "moved_by",
 			"status", "error_code", "error_option", "error_digest", "wait_seconds", "span_ms",
 			"derivative", "version", "served_version", "asked_model", "asked_derivative", "asked_version"},
-		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
+		Amounts: []string{Requests, Tokens, ToolCalls, Spend, Checked, Declined},
 		Values: map[string][]string{
 			"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"},
 			"result":  {"served", "failed", "rejected", "waiting", "abandoned", "refused"},
@@ -126,6 +129,8 @@ var known = []Type{
 		Values: map[string][]string{"rule": {"other_key", "excess", "after_stop"}}},
 	{Name: TrafficCampaign, From: Gateway, Sender: "the control plane", Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers", "group"}},
 	{Name: TrafficDeclined, From: Gateway, Sender: "the control plane", Says: "the model declined a similar prompt from 5 or more users within an hour", Fields: []string{"users", "declined", "requests", "examples", "group"}},
+	{Name: TrafficRegressed, From: Gateway, Sender: "the control plane", Says: "most of an API key's responses are declined, clearly more than before, and no change is known",
+		Fields: []string{"measure", "before", "before_total", "after", "after_total"}, Values: map[string][]string{"measure": {"declined"}}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: ModelFaultyVersion, From: Gateway, Sender: "the control plane", Says: "the provider responded with a version that has failed an eval, although gateways asked for another"},
 	{Name: ChangeRegressed, From: Gateway, Sender: "the control plane", Says: "clearly more requests are declined, or fail, since a system prompt or a model's version changed",

@@ -23,6 +23,7 @@ var nouns = map[string]noun{
 	TrafficDisplaced:   {"a possible evasion of a block", "possible evasions of a block"},
 	TrafficBypassed:    {"a bypass of the gateways", "bypasses of the gateways"},
 	TrafficDeclined:    {"a prompt declined for several users", "prompts declined for several users"},
+	TrafficRegressed:   {"a rise in declined responses", "rises in declined responses"},
 	TrafficCampaign:    {"a prompt shared by new callers", "prompts shared by new callers"},
 	ModelChanged:       {"a change of version", "changes of version"},
 	ModelFaultyVersion: {"a response from a faulty version", "responses from a faulty version"},
@@ -94,6 +95,8 @@ func Title(name string, data map[string]string) string {
 		return "A new caller may be evading " + cmp.Or(data["correction"], "a block")
 	case TrafficDeclined:
 		return "The model declined a similar prompt from " + cmp.Or(data["users"], "several") + " users"
+	case TrafficRegressed:
+		return "The model has begun to decline most requests"
 	case TrafficCampaign:
 		return cmp.Or(data["callers"], "Several") + " new callers sent the same prompt"
 	case ModelChanged:

@@ -41,10 +41,10 @@ type findings struct {
 	AboutAgents bool // the page offers to stop single agents, and not to block their callers
 }
 
-// OnlyAboutModels reports whether all findings are changes or outages, for which no caller is to blame.
+// OnlyAboutModels reports whether all findings are changes, rises or outages, for which no caller is to blame.
 func (d *findings) OnlyAboutModels() bool {
 	involvesCallers := func(s api.Signal) bool {
-		return s.Type != signaltype.ModelChanged && s.Type != signaltype.ChangeRegressed && s.Type != signaltype.UpstreamFailing
+		return !slices.Contains([]string{signaltype.ModelChanged, signaltype.ChangeRegressed, signaltype.TrafficRegressed, signaltype.UpstreamFailing}, s.Type)
 	}
 	return len(d.Reports) == 0 && len(d.Signals) > 0 && !slices.ContainsFunc(d.Signals, involvesCallers)
 }

@@ -62,6 +62,9 @@ func (v *visit) overview() error {
 			return v.around(http.StatusOK, "first", "overview", "Set up", o, first)
 		}
 	}
+	if o.Recent != nil && o.Recent.Declined > 0 { // The card's own figures count declined responses as served.
+		card.Recent = o.Recent.Says
+	}
 	d := &overviewData{Card: card, Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
 	d.MoreIncidents = len(listUnresolved(o.Incidents)) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)

@@ -60,6 +60,12 @@ func TestOverview_DoesNotWaitForSilentGateways(t *testing.T) {
 	})
 }
 
+func TestOverview_ShowsDeclinedResponsesBesideErrors(t *testing.T) {
+	o := silentFleet()
+	o.Recent = &api.RecentRequests{Declined: 73, Says: "Last 5 minutes: 170 requests, 0 errors, 73 declined by the model"}
+	says(t, answers{"/overview": o}.markup(t, "/"), o.Recent.Says, `href="/requests?declined=true"`)
+}
+
 func TestOverview_OneRowForEachKind(t *testing.T) {
 	o := silentFleet()
 	o.Waiting = []api.WaitingItem{

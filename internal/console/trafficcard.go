@@ -70,6 +70,8 @@ func explainUnavailable(err error) string {
 
 // trafficCard is a row of summary figures, and the chart of the selected one.
 type trafficCard struct {
+	Recent string // the status line, if the model has declined requests in the last five minutes
+
 	Since, Selected string // the parameters since and chart
 	Figures         []trafficFigure
 	Chart           *timeChart // nil if its data is unavailable

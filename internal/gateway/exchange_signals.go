@@ -211,6 +211,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id
 	}
+	ended.Declined = x.declined
 	x.describeModels(c, &ended)
 	if ended.Model == "" && x.job.hasKnownBatch() {
 		x.reportBatch(&ended)

@@ -28,6 +28,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/queue"
 	"andon/order"
@@ -54,6 +55,8 @@ type Call struct {
 	ToolCalls       int64
 	Spend           float64 // Spend is in US dollars.
 	Session         Session // Session is zero if the request offers no tools.
+
+	Declined *declined.Check // Declined is nil if the response is not checked for a refusal.
 
 	Models        outcomes.Models
 	ServedVersion ShortName // It becomes Models.ServedVersion.

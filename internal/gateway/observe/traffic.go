@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"time"
 
+	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/order"
 	"andon/signaltype"
@@ -52,6 +53,7 @@ func (t *trafficTotals) noteFailure(model string) {
 type trafficRow struct {
 	first, last                 time.Time
 	requests, tokens, toolCalls int64
+	checked, declined           int64
 	spend                       float64
 	wait                        time.Duration // of all its requests together
 }
@@ -63,6 +65,13 @@ func (r *trafficRow) add(call *Call, at time.Time) {
 	r.toolCalls = signaltype.Sum(r.toolCalls, max(call.ToolCalls, 0))
 	r.spend += call.Spend
 	r.wait += call.Wait
+	verdict := call.Declined.Verdict()
+	if verdict != declined.Unchecked {
+		r.checked++
+	}
+	if verdict == declined.Declined {
+		r.declined++
+	}
 }
 
 func newTrafficKey(call *Call) trafficKey {
@@ -131,6 +140,8 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 		signaltype.Tokens:    float64(row.tokens),
 		signaltype.ToolCalls: float64(row.toolCalls),
 		signaltype.Spend:     row.spend,
+		signaltype.Checked:   float64(row.checked),
+		signaltype.Declined:  float64(row.declined),
 	} {
 		if x > 0 {
 			amounts[name] = signaltype.Millionths(x)

@@ -33,6 +33,7 @@ func (r *Record) ReadRow() (row sums.Row, data map[string]string) {
 		Caller: sums.Caller{Org: strings.Join(r.Subject.Orgs, ""), Key: strings.Join(r.Subject.Keys, "")},
 		Spend:  float64(r.Amounts[signaltype.Spend]) / signaltype.Unit,
 	}
+	row.Declined = r.Amounts[signaltype.Declined] / signaltype.Unit
 	row.Facts, row.Timing = outcomes.Decode(data)
 	if row.Result == "" {
 		row.Result = legacyResults[data["outcome"]]

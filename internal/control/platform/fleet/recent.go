@@ -27,6 +27,9 @@ func describeRecentRequests(v *api.RecentRequests) string {
 		return "No requests were reported in the last 5 minutes"
 	}
 	says := "Last 5 minutes: " + words.Plural(v.Total(), "request") + ", " + words.Plural(v.Failed, "error")
+	if v.Declined > 0 {
+		says += ", " + words.Number(v.Declined) + " declined by the model"
+	}
 	if v.Refused > 0 {
 		says += ", " + words.Number(v.Refused) + " refused"
 	}

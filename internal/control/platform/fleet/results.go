@@ -41,7 +41,7 @@ func viewCounts(counts sums.Counts) api.Outcomes {
 // viewRecentRequests returns what all callers got. The caller holds mu.
 func (c *Service) viewRecentRequests() *api.RecentRequests {
 	counts := c.above.Results.CountRecent()
-	v := &api.RecentRequests{Outcomes: viewCounts(counts), Spend: counts.Spend}
+	v := &api.RecentRequests{Outcomes: viewCounts(counts), Declined: counts.Declined, Spend: counts.Spend}
 	for _, u := range c.above.Results.ListUnlisted() {
 		_, hasBeenAdded, _ := c.registry.ModelNamesLocked().Find(u.Name)
 		if !hasBeenAdded {

@@ -17,6 +17,8 @@ type Counts struct {
 	Failed  int64 // The provider failed or rejected them, or their callers gave up after a long wait.
 	Refused int64
 	Spend   float64 // in US dollars
+
+	Declined int64 // They are also in one of the counts above.
 }
 
 // Total returns the number of requests.
@@ -49,6 +51,7 @@ func (r *recentCounts) add(row *Row) {
 	counts := r.bySecond[row.At.Unix()]
 	counts.add(row.Result, row.Count)
 	counts.Spend += row.Spend
+	counts.Declined += row.Declined
 	r.bySecond[row.At.Unix()] = counts
 }
 
@@ -70,6 +73,7 @@ func (r *recentCounts) sumSince(from time.Time) (total Counts) {
 		total.Failed += counts.Failed
 		total.Refused += counts.Refused
 		total.Spend += counts.Spend
+		total.Declined += counts.Declined
 	}
 	return total
 }

@@ -41,6 +41,8 @@ type Row struct {
 	Caller Caller
 	Spend  float64 // in US dollars
 
+	Declined int64 // The model has declined this many of them.
+
 	IsLegacy bool // An older gateway has reported it, so it has no facts but the result.
 }
 
