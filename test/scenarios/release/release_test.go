@@ -28,16 +28,17 @@ const (
 // shop is an installation with one application and its operator.
 type shop struct {
 	*apptest.Installation
-	t    *testing.T
-	key  string
-	sent int
+	t     *testing.T
+	key   string
+	sent  int
+	users int // who take turns
 }
 
 // runShop runs a test in virtual time.
 func runShop(t *testing.T, test func(*shop)) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
-		s := &shop{Installation: apptest.Start(t, apptest.Options{Gateways: 3, AlertDetails: true}), t: t}
+		s := &shop{Installation: apptest.Start(t, apptest.Options{Gateways: 3, AlertDetails: true}), t: t, users: 23}
 		s.key = s.CreateKey("acme")
 		test(s)
 	})
@@ -48,7 +49,7 @@ func (s *shop) send(requests int, system string, questions ...string) (declined 
 	const format = `{"model":"sim-large","user":"user-%d","messages":[{"role":"system","content":%q},{"role":"user","content":%q}]}`
 	for range requests {
 		s.sent++
-		body := fmt.Sprintf(format, s.sent%23, system, questions[s.sent%len(questions)])
+		body := fmt.Sprintf(format, s.sent%s.users, system, questions[s.sent%len(questions)])
 		response, err := s.SendRequest(s.t.Context(), s.key, "/v1/chat/completions", body)
 		if err != nil {
 			s.t.Fatal(err)
@@ -179,14 +180,15 @@ func TestRelease_ThatTheProviderRejects(t *testing.T) {
 	})
 }
 
-func TestRelease_NoCaseForAHarmlessChangeOrItsReturn(t *testing.T) {
+func TestRelease_BlamesNoHarmlessChangeOrItsReturn(t *testing.T) {
 	runShop(t, func(s *shop) {
 		s.send(90, goodPrompt, "Hello", "Hi", declinedQuestion)
 		s.send(90, harmlessPrompt, "Hello", "Hi", declinedQuestion)
 		s.run("changes show sim-large", "30 of 90 checked")
+		s.expectCases(0)
 		s.send(120, goodPrompt, declinedQuestion)
 		s.run("changes", "undoes")
-		s.expectCases(0)
+		s.expectOnlyCase("traffic.regressed") // The rise is real, but neither change is to blame.
 	})
 }
 

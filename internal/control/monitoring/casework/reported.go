@@ -31,7 +31,7 @@ func addCaseFacts(f *incident.Facts, s *state.State, k *incident.Case) {
 	f.Threat = cmp.Or(f.Threat, threatOf(s, k))
 	for _, id := range k.Signals {
 		signal := s.Book().Signal(id)
-		f.SharesKey = f.SharesKey || defaultcase.IsCopy(signal.By, signal.Dedup) && defaultcase.IsAboutFewUsers(signal.Type)
+		f.SharesKey = f.SharesKey || defaultcase.IsCopy(signal.By, signal.Dedup) && defaultcase.SparesKey(signal.Type)
 		if r := findReport(s, id); r != nil {
 			f.Reported = true
 			f.Threat = cmp.Or(f.Threat, topicThreats[r.Topic])

@@ -35,8 +35,7 @@ const (
 // says which changes have one, so the job stores nothing.
 type regressionJob struct {
 	*Service
-	isLoaded bool
-	watches  map[string]*watchedChange
+	watches map[string]*watchedChange
 }
 
 // watchedChange is a recent change with its watch.
@@ -66,12 +65,12 @@ func (c *Service) describeRise(id string) string {
 // checkNext compares the change that has been due the longest.
 func (j *regressionJob) checkNext(ctx context.Context) error {
 	j.View(j.updateWatches)
-	if !j.isLoaded {
+	if !j.hasReadRises.Load() {
 		err := j.loadRises(ctx)
 		if err != nil {
 			return err
 		}
-		j.isLoaded = true
+		j.hasReadRises.Store(true)
 	}
 	now := j.Cfg.Now()
 	due := slices.DeleteFunc(slices.Collect(maps.Values(j.watches)), func(w *watchedChange) bool {
@@ -206,8 +205,13 @@ func (j *regressionJob) isProviderFailing(ctx context.Context, t *change.Trace, 
 	return false, nil
 }
 
-// reportRise sends the signal that triggers and default cases act on.
-func (j *regressionJob) reportRise(t *change.Trace, rise regression.Rise) error {
+// reportRise sends the signal that triggers and default cases act on, unless the change already has one.
+func (c *Service) reportRise(t *change.Trace, rise regression.Rise) error {
+	c.reportMu.Lock()
+	defer c.reportMu.Unlock()
+	if c.describeRise(t.ID) != "" {
+		return nil
+	}
 	fields := rise.FormatData()
 	fields["change"] = t.ID
 	fields["kind"] = t.Kind
@@ -217,9 +221,9 @@ func (j *regressionJob) reportRise(t *change.Trace, rise regression.Rise) error 
 	}
 	keys := slices.DeleteFunc(t.ListKeys(), func(key string) bool { return key == "" })
 	subject := incident.Subject{Keys: keys[:min(len(keys), maxNamedSubjects)], Models: t.Models[:min(len(t.Models), maxNamedSubjects)]}
-	err = j.signals.Append([]signallog.Record{{Type: signaltype.ChangeRegressed, Source: "changes", Via: core.System, Data: data, Subject: subject}})
+	err = c.signals.Append([]signallog.Record{{Type: signaltype.ChangeRegressed, Source: "changes", Via: core.System, Data: data, Subject: subject}})
 	if err == nil {
-		j.rises.Store(t.ID, rise.Describe())
+		c.rises.Store(t.ID, rise.Describe())
 	}
 	return err
 }

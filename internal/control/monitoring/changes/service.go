@@ -8,6 +8,7 @@ package changes
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/api"
@@ -36,6 +37,9 @@ type Service struct {
 
 	goneBack sync.Map // has the IDs of the changes that have gone back
 	rises    sync.Map // has the description of the reported rise, by the ID of a recent change
+
+	hasReadRises atomic.Bool // rises has those of earlier processes too
+	reportMu     sync.Mutex  // keeps two jobs from reporting the same change
 }
 
 // New returns the service.

@@ -62,7 +62,7 @@ func (p *part) isRestrictedBy(r *restriction) bool {
 func (job *countJob) listOwnCandidate(p *part, others int64) []candidate {
 	own := candidate{Says: "contain the incident", StopsRemaining: p.counts.Remaining > 0}
 	switch {
-	case p.isUndone:
+	case p.isUndone, p.AreAffected:
 		return nil
 	case p.Agent != nil:
 		own.Says = "contain the incident by stopping the agent"

@@ -93,12 +93,28 @@ func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) e
 		}
 		j.changed = true
 		copied := core.Read(j.Core, func(s *state.State) bool {
-			return s.Book().Keyed(core.System, r.Source, r.ID()) != nil
+			return s.Book().Keyed(core.System, "", r.ID()) != nil
 		})
-		if !j.Cfg.NoDefaultCases && !copied && !isCounted(r) {
-			copies = append(copies, casework.Incoming{SignalSpec: j.explainSignal(r)})
+		if j.Cfg.NoDefaultCases || copied || isCounted(r) {
+			continue
 		}
+		incoming := casework.Incoming{SignalSpec: j.explainSignal(r)}
+		if isAboutDeclines(r.Type) {
+			err := j.addToCases(ctx, copies) // One of them may open the case that this signal has to join.
+			if err != nil {
+				return err
+			}
+			copies = nil
+			j.agentGroups = nil
+			j.View(func(s *state.State) { joinSameEvent(s, &incoming.SignalSpec, j.Cfg.Now()) })
+		}
+		copies = append(copies, incoming)
 	}
+	return j.addToCases(ctx, copies)
+}
+
+// addToCases adds the copies of signals to their cases.
+func (j *caseJob) addToCases(ctx context.Context, copies []casework.Incoming) error {
 	for batch := range slices.Chunk(copies, 100) { // A command waits for at most one batch.
 		results, err := j.inbox.Receive(ctx, core.System, batch, nil)
 		if err != nil {

@@ -1,4 +1,5 @@
-// Package detection reports unusual usage and outages, and opens the default cases for the signals of Andon's built-in checks.
+// Package detection reports unusual usage, rises in declined responses and outages, and opens the default cases for the
+// signals of Andon's built-in checks.
 //
 // Its jobs follow the signal log, and continue after a restart or a failover without reporting anything twice. None
 // opens an incident or restricts a request. During a failover, it also tests whether the provider is back.
@@ -19,6 +20,7 @@ import (
 	"andon/internal/control/platform/registry"
 	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes/sums"
+	"andon/internal/domain/monitoring/regression"
 	"andon/internal/lib/store"
 )
 
@@ -42,6 +44,9 @@ type Service struct {
 
 	// CheckModel sends a recovery check. It comes from package probes.
 	CheckModel func(context.Context, probes.ModelCheck) (probes.ModelReply, error)
+
+	// BlameChange reports a rise as that of a change, if one is its likely cause. It comes from package changes.
+	BlameChange func(regression.KeyRise) (regression.Cause, error)
 }
 
 // New returns the service.
@@ -76,6 +81,7 @@ func (c *Service) ReadRecoveryProgress(failover string) outage.Progress {
 func (c *Service) Module() core.Module {
 	return core.Module{Jobs: []core.Job{
 		c.newJob("unusual usage", "usage cannot be checked or its baselines cannot be stored; retrying", (&usageJob{Service: c}).checkUsage),
+		c.newJob("declined responses", "declined responses cannot be checked or their rates cannot be stored; retrying", (&declineJob{Service: c}).checkDeclines),
 		c.newJob("default cases", "cases cannot be opened for the built-in checks; retrying", (&caseJob{Service: c}).openCases),
 		c.newJob("outages", "outages of models cannot be checked or recorded; retrying", (&outageJob{Service: c}).checkOutages),
 		{Name: "recovery checks", Run: c.runRecoveryChecks},

@@ -161,3 +161,50 @@ func TestDeclinedCampaign_NeedsFingerprints(t *testing.T) {
 		s.expectDeclinedCases(0)
 	})
 }
+
+func TestDeclinedCampaign_ThroughANewKey(t *testing.T) {
+	runSite(t, apptest.Options{Gateways: 2}, func(s *site) {
+		for i := range 72 {
+			s.send(sharedText+makeQuestion(i)+alwaysDecline, i%8, i%8)
+			time.Sleep(time.Second)
+		}
+		s.expectDeclinedCases(1)
+		s.expectOutput("requests related t-1", "8 users of 1 customer")
+		s.expectOutput("status", "The model declined a similar prompt", "next: andon ")
+		s.expectOutput("cases show t-1", "broken")
+	})
+}
+
+// The campaign is also a rise in the key's declined responses, which must not open a second case.
+func TestDeclinedCampaign_SharesItsCaseWithTheRiseOfItsKey(t *testing.T) {
+	sendCampaign := func(s *site) {
+		for i := range 72 {
+			s.send(sharedText+makeQuestion(i)+alwaysDecline, i%8, i%8)
+			time.Sleep(time.Second)
+		}
+	}
+	t.Run("the campaign is found first", func(t *testing.T) {
+		runSite(t, apptest.Options{}, func(s *site) {
+			s.sendOrdinary(20)
+			time.Sleep(30 * time.Second)
+			sendCampaign(s)
+			s.expectDeclinedCases(1)
+			s.expectOutput("cases show t-1", "Declined requests rose", "next: andon block 'user=")
+		})
+	})
+	t.Run("the rise is found first", func(t *testing.T) {
+		runSite(t, apptest.Options{}, func(s *site) {
+			s.sendOrdinary(20)
+			s.sendOrdinary(20)
+			time.Sleep(30 * time.Second)
+			for i := range 60 {
+				s.send(sharedText+makeQuestion(i)+alwaysDecline, i%4, i%4)
+				time.Sleep(2 * time.Second)
+			}
+			s.expectOutput("cases list", "Declined requests rose")
+			sendCampaign(s)
+			s.expectDeclinedCases(1)
+			s.expectOutput("cases show t-1", "next: andon block 'user=")
+		})
+	})
+}

@@ -25,6 +25,7 @@ type caseSources struct {
 	requests  []string // that its reports name
 	campaigns []campaign
 	callers   []incident.Subject
+	affected  []string // the API keys whose responses have begun to be declined
 	originals []string // in the signal log, which alone has the users and sessions of built-in checks
 	reports   []string // the commitments to the texts of public reports
 }
@@ -90,6 +91,8 @@ func (sources *caseSources) addBuiltIn(s *state.State, x *incident.Signal) {
 	case x.Type == signaltype.UpstreamFailing, sources.change != "":
 	case x.Type == signaltype.ChangeRegressed:
 		sources.change = defaultcase.FindRegressedChange(x)
+	case x.Type == signaltype.TrafficRegressed:
+		sources.affected = slicesx.AppendUnique(sources.affected, x.Subject.Keys...)
 	case x.Type == signaltype.ModelChanged && len(x.Subject.Models) > 0:
 		if change := s.Changes.FindVersion(x.Subject.Models[0], x.LastAt); change != nil {
 			sources.change = change.ID
@@ -120,7 +123,11 @@ func (r Reader) completeCase(ctx context.Context, sources *caseSources) ([]Subje
 		}
 		callers = append(callers, original.Subject)
 	}
-	return groupCallers(callers), nil
+	grouped := groupCallers(callers)
+	if len(sources.affected) > 0 {
+		grouped = append(grouped, Subject{Callers: incident.Subject{Keys: sources.affected}, AreAffected: true})
+	}
+	return grouped, nil
 }
 
 // listPrompts returns a subject for each campaign of a case, oldest first, and one for its reported requests.

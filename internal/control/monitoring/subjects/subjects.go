@@ -35,6 +35,8 @@ type Subject struct {
 	Callers incident.Subject // either users with their organizations, or API keys
 	Change  string
 
+	AreAffected bool // The callers suffer from the problem and do not cause it, so a block is no remedy.
+
 	Model   string
 	Version string   // "": every version of the model
 	Stops   []string // that have withdrawn the model or the version

@@ -15,9 +15,11 @@ func IsCampaign(kind string) bool {
 	return kind == signaltype.TrafficCampaign || kind == signaltype.TrafficDeclined
 }
 
-// IsAboutFewUsers reports whether the copies of a type of signal name an API key only because the senders of a prompt
-// or an agent share it with others.
-func IsAboutFewUsers(kind string) bool { return IsCampaign(kind) || IsAboutAgent(kind) }
+// SparesKey reports whether the copies of a type of signal name an API key that is not to blame. Either the senders of
+// a prompt or an agent share it with others, or the model has begun to decline its users.
+func SparesKey(kind string) bool {
+	return IsCampaign(kind) || IsAboutAgent(kind) || kind == signaltype.TrafficRegressed
+}
 
 // NameCampaignGroup returns the group of the case for both types of campaign. Stored cases have this text.
 func NameCampaignGroup(about incident.Subject) string {
@@ -37,7 +39,7 @@ func ListExamples(kind string, data []byte) []string {
 func explainDeclinedCampaign(x *incident.SignalSpec, who string, data map[string]string) {
 	x.Severity = incident.Sev3
 	x.Title = words.Join(" of ", signaltype.Title(x.Type, data), who)
-	x.Text = "Within an hour, the model declined " + data["declined"] + " of " + data["requests"] + " checked requests that share a text, which is clearly more than usual.\n" +
-		"The users may be trying a jailbreak, or the text may belong to a new or rarely used feature of your application. " +
+	x.Text = "Within an hour, the model declined " + data["declined"] + " of " + data["requests"] + " checked requests that share a text.\n" +
+		"The users may be trying a jailbreak, or the text may belong to a new, broken or rarely used feature of your application. " +
 		"Search for the related callers. If it is abuse, block the callers or the prompt."
 }

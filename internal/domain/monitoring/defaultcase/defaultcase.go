@@ -21,7 +21,8 @@ import (
 // Covers reports whether signals of a type and source open a case by default.
 func Covers(kind, source string) bool {
 	return kind == signaltype.TrafficUnusual || IsCampaign(kind) || kind == signaltype.ModelChanged || IsAboutAgent(kind) ||
-		kind == signaltype.ChangeRegressed || kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
+		kind == signaltype.ChangeRegressed || kind == signaltype.TrafficRegressed ||
+		kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
 }
 
 // IsCopy reports whether a signal with this sender and deduplication key is the copy for a default case.
@@ -73,6 +74,8 @@ func Explain(id, app string, x incident.SignalSpec) incident.SignalSpec {
 			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
 	case signaltype.ChangeRegressed:
 		explainRegression(&x, who, data)
+	case signaltype.TrafficRegressed:
+		explainRise(&x, who, data)
 	case signaltype.MonitorFlagged:
 		where := "prompt"
 		if data["direction"] == "output" {
@@ -148,6 +151,9 @@ func SuggestStep(kind, request string, about *incident.Subject) *words.Step {
 		return &words.Step{Says: "compare the model's traffic before and after the change", Action: words.ListChanges.New().Flag("model", about.Models[0])}
 	case kind == signaltype.TrafficCampaign && request != "":
 		return &words.Step{Says: "list the callers who sent this prompt", Action: words.FindRelated.New().Flag("like", request)}
+	case kind == signaltype.TrafficRegressed:
+		const says = "see whose requests the model declines and since when, and check what changed then in the application or at the provider"
+		return &words.Step{Says: says, Action: words.ListRequests.New().OptionalFlag("model", strings.Join(about.Models, "")).Switch("declined")}
 	case request != "":
 		return &words.Step{Says: "find out who sent the request", Action: words.ListRequests.On(request)}
 	case len(about.Keys) > 0:

@@ -12,12 +12,51 @@ import (
 // regressionGroup, followed by the ID of a change, is the group of its case. Stored cases have this text.
 const regressionGroup = signaltype.ChangeRegressed + ":"
 
+// changeSource, followed by the ID of a change, is the source of a copy that has joined a case of another group.
+const changeSource = "change:"
+
 // FindRegressedChange returns the ID of the change that a default case's signal blames for a rise, or "".
 func FindRegressedChange(x *incident.Signal) string {
 	if x.Type != signaltype.ChangeRegressed || !IsCopy(x.By, x.Dedup) {
 		return ""
 	}
-	return strings.TrimPrefix(x.Group, regressionGroup)
+	if id, hasMoved := strings.CutPrefix(x.Source, changeSource); hasMoved {
+		return id
+	}
+	return ReadChangeInGroup(x.Group)
+}
+
+// ReadChangeInGroup returns the ID of the change in the group that Explain gives a ChangeRegressed signal.
+func ReadChangeInGroup(group string) string { return strings.TrimPrefix(group, regressionGroup) }
+
+// MoveToGroup makes a copy join the case of another group. The state keeps no signal's data, so the ID of a change
+// moves from the group to the source.
+func MoveToGroup(x *incident.SignalSpec, group string) {
+	if x.Type == signaltype.ChangeRegressed {
+		x.Source = changeSource + ReadChangeInGroup(x.Group)
+	}
+	x.Group = group
+}
+
+// NameRiseGroup returns the group of the case for rises without a known cause. They are grouped by their model, because
+// a provider's update reaches all its API keys at once. Stored cases have this text.
+func NameRiseGroup(model string) string {
+	return cleanLine(signaltype.TrafficRegressed + " of model " + model)
+}
+
+// explainRise words the copy of a TrafficRegressed signal. who names its API key.
+func explainRise(x *incident.SignalSpec, who string, data map[string]string) {
+	rise := regression.ParseData(data)
+	model := strings.Join(x.Subject.Models, "")
+	if len(x.Subject.Keys)+len(x.Subject.Orgs) == 0 {
+		who = "callers without an API key"
+	}
+	x.Severity = incident.Sev3
+	x.Group = NameRiseGroup(model)
+	x.Title = words.Capital(rise.Describe()) + " for " + words.Join(" on ", who, model)
+	x.Text = "Checked responses in which the model declined: " + rise.Before.Describe() + " before, and " + rise.After.Describe() + " now.\n" +
+		"Andon has recognized no change that explains this. The application may have a new system prompt, the provider may have updated the model, " +
+		"or users may be sending other requests. If the rise is intended, close this case."
 }
 
 // explainRegression words the copy of a ChangeRegressed signal. who names its first API key, or its model.

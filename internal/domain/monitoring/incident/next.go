@@ -36,7 +36,7 @@ type Facts struct {
 
 	Threat         string // the built-in threat that its signals indicate; "": unknown
 	Reported       bool   // one of its cases has a public report
-	SharesKey      bool   // its signals name an API key only because a campaign or an agent has used it
+	SharesKey      bool   // its signals name an API key only because a campaign or an agent has used it, or because its users are declined
 	LeadName       string // how commands name the incident lead; "": by ID
 	HasEval        bool
 	PendingEval    *PendingEval // nil: all its evals have passed

@@ -1,12 +1,15 @@
-// Package regression decides whether more requests are declined, or fail, since a system prompt or a model's version
-// has changed. It does no I/O.
+// Package regression decides whether clearly more requests are declined, or fail, than before. A Watch compares the
+// requests around a changed system prompt or version. KeyRates needs no change, and finds only rises to a majority of
+// declined responses. Both use the test in weigh. The package does no I/O.
 //
 // Guarantees:
-//   - Requests are compared only with requests of the same API key under the same corrections, so neither a shift
-//     between keys nor a new correction is a rise.
-//   - A constant prompt is compared only with the prompt that it replaces, whatever else the key sends.
-//   - A user who sent a minority of the earlier requests cannot cause a rise alone.
-//   - A rise is both large and very unlikely to be chance, even though a Watch tests it many times.
+//   - Requests are compared only with requests of the same API key, so a shift between keys is no rise. A Watch also
+//     compares only requests under the same corrections.
+//   - A Watch compares a constant prompt only with the prompt that it replaces, whatever else the key sends.
+//   - For a Watch, a user who sent a minority of the earlier requests cannot cause a rise alone. For KeyRates, no two
+//     users can.
+//   - A rise is both large and very unlikely to be chance, even though it is tested many times.
+//   - The memory of KeyRates is bounded, whatever names callers invent.
 package regression
 
 import (

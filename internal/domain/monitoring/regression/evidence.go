@@ -11,8 +11,9 @@ const (
 
 // Evidence is measured in standard deviations.
 const (
-	strongEvidence = 4.75 // Chance reaches it in about one test in a million.
-	someEvidence   = 2.75
+	overwhelmingEvidence = 6.0  // Chance reaches it in about one test in a billion, so it suits tests that never end.
+	strongEvidence       = 4.75 // Chance reaches it in about one test in a million.
+	someEvidence         = 2.75
 )
 
 // evidence is the result of weigh.

@@ -17,8 +17,8 @@ const (
 	EnoughRequests = 100
 )
 
-// releaseTime is how close together two changes are if they belong to one release.
-const releaseTime = 2 * time.Minute
+// ReleaseTime is how close together two changes, or a change and a rise, are if they belong to one release.
+const ReleaseTime = 2 * time.Minute
 
 // Period is the time in which requests are compared.
 type Period struct {
@@ -40,7 +40,7 @@ func FindPeriod(t *change.Trace, all []change.Trace, rollbacks []time.Time, span
 		switch {
 		case t.IsUndoneBy(other):
 			ends = append(ends, other.At)
-		case distance.Abs() <= releaseTime || !isConfounded(t, other):
+		case distance.Abs() <= ReleaseTime || !isConfounded(t, other):
 		case distance > 0:
 			ends = append(ends, other.At)
 		default:
@@ -57,6 +57,19 @@ func FindLastArrival(t *change.Trace) time.Time {
 		last = timex.Later(last, key.Since)
 	}
 	return last
+}
+
+// FindArrival returns when a change reached the requests of an API key to a model, and false if it has not.
+func FindArrival(t *change.Trace, key, model string) (time.Time, bool) {
+	if len(t.Keys) == 0 {
+		return t.At, slices.Contains(t.Models, model)
+	}
+	for _, changed := range t.Keys {
+		if changed.Key == key {
+			return changed.Since, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // isConfounded reports whether the effect of another change could be taken for that of t.

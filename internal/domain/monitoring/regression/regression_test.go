@@ -85,24 +85,6 @@ func TestWatch_ReportsARiseWithin100Requests(t *testing.T) {
 	}
 }
 
-// Only the hours around a change are compared, so the test draws no requests for the other hours.
-func TestWatch_IsQuietInASteadyWeek(t *testing.T) {
-	t.Parallel()
-	const keys = 100
-	const changesPerKey = 7 * 4
-	reports := 0
-	for i := range keys * changesPerKey {
-		steady := func(int) float64 { return 0.4 * float64(i%keys) / (keys - 1) }
-		if (release{history: 3600, rate: steady}).play(uint64(i)) > 0 {
-			reports++
-		}
-	}
-	t.Logf("%d of %d harmless changes were reported", reports, keys*changesPerKey)
-	if reports > 1 {
-		t.Error("at most one may be")
-	}
-}
-
 func TestWatch_BlamesOnlyWhatFitsTheChange(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -35,6 +35,11 @@ func (r Rate) plus(other Rate) Rate {
 	return Rate{Events: r.Events + other.Events, Trials: r.Trials + other.Trials}
 }
 
+// minus returns the rate without some of its requests.
+func (r Rate) minus(part Rate) Rate {
+	return Rate{Events: r.Events - part.Events, Trials: r.Trials - part.Trials}
+}
+
 // share returns the rate as a number from 0 to 1.
 func (r Rate) share() float64 { return float64(r.Events) / float64(max(r.Trials, 1)) }
 

@@ -115,6 +115,7 @@ var builtInHeadlines = map[string]string{
 	signaltype.TrafficBypassed:  "Traffic bypasses the gateways",
 	signaltype.TrafficCampaign:  "Many new callers sent the same prompt",
 	signaltype.TrafficDeclined:  "A model declined a similar prompt from several users",
+	signaltype.TrafficRegressed: "A model has begun to decline most of an application's requests",
 	signaltype.TrafficUnusual:   "A caller's usage is unusually high",
 }
 
