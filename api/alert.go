@@ -64,7 +64,7 @@ type AlertEndpointChange struct {
 type AlertEndpoint struct {
 	Name    string          `json:"name"`
 	Host    string          `json:"host"` // scheme and host; the rest of the address may be a secret
-	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm,page,detector,access"`
+	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm,page,detector,access,refusal"`
 	State   string          `json:"state" enum:"ready,failing,disabled"` // ready, failing, disabled
 	Last    *AlertDelivered `json:"last_delivered,omitempty"`
 	Tested  time.Time       `json:"tested_at,omitzero"` // when it last accepted a test, since the control plane started

@@ -39,6 +39,7 @@ const (
 	DoubtDerivativeServed   DoubtCode = "derivative_served"    // Gateways still serve a derivative of a stopped model.
 	DoubtPartnerUnconfirmed DoubtCode = "partner_unconfirmed"  // A partner that hosts a stopped model has not confirmed that it has stopped it.
 	DoubtFallbackFailing    DoubtCode = "fallback_failing"     // The fallback does not serve at least half of the latest requests that a failover has moved.
+	DoubtRefusingTraffic    DoubtCode = "refusing_traffic"     // It refuses requests because it cannot do its job, or a filter matches most requests.
 	DoubtMasked             DoubtCode = "masked"               // Another pin or failover takes all of its requests.
 	DoubtUnexplainedUsage   DoubtCode = "unexplained_usage"    // A usage source has counted tokens of a stopped model that may or may not be a bypass.
 	DoubtProbeFailed        DoubtCode = "probe_failed"         // A probe has shown that the correction does not hold.
@@ -68,6 +69,7 @@ var doubtSummaries = map[DoubtCode]string{
 	DoubtDerivativeServed:   "a model that is derived from the stopped one is still served",
 	DoubtPartnerUnconfirmed: "a partner that hosts the model has not confirmed that it has stopped serving it",
 	DoubtFallbackFailing:    "the fallback fails the requests that are moved to it",
+	DoubtRefusingTraffic:    "it may refuse requests that it was not meant to",
 	DoubtMasked:             "another correction takes all of its requests",
 	DoubtUnexplainedUsage:   "a usage source has counted tokens of the stopped model that no gateway explains",
 	DoubtProbeFailed:        "test requests have shown that it does not work as intended",
@@ -86,7 +88,7 @@ func (c DoubtCode) Summary() string {
 
 // Doubt is one reason why a correction may not work. It disappears when its cause does.
 type Doubt struct {
-	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, job_running, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, fallback_failing, masked, unexplained_usage, probe_failed, source_bypassed or stopped_model_served; later releases can add others
+	Code   DoubtCode `json:"code"`             // never_matched, gateway_unconfirmed, observing, endpoint_gap, older_gateway, counts_lost, not_probed, gateway_setup, fallback_bypass, unknown_model, job_running, pin_mismatch, version_changed, unhooked_scripts, unlisted_tool, unreviewed, partial_review, source_blind, derivative_served, partner_unconfirmed, fallback_failing, refusing_traffic, masked, unexplained_usage, probe_failed, source_bypassed or stopped_model_served; later releases can add others
 	Text   string    `json:"text"`             // what may be wrong and what to do, in complete sentences
 	Action *Action   `json:"action,omitempty"` // a command that helps
 }

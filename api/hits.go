@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -17,6 +18,9 @@ type Hits struct {
 	Carried bool      `json:"carried,omitzero"` // the counts include calls from before a gateway restarted or left, or from before the time in since
 
 	Observed int64 `json:"observed,omitzero"` // requests that it matched on gateways in observe mode, which served them. The other fields leave them out
+
+	Checked   int64 `json:"checked,omitzero"`   // of a filter with a classifier in shadow mode: the sampled requests that the classifier has judged. calls has the matches among them
+	Unchecked int64 `json:"unchecked,omitzero"` // of a filter in shadow or observe mode: requests in its scope on which it was not tried, so that their matches are unknown
 
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
 	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
@@ -35,4 +39,26 @@ func (h *Hits) Period() string {
 		return "since " + h.Since.UTC().Format(time.RFC3339)
 	}
 	return "so far"
+}
+
+// DescribeChecks qualifies the matches of a filter that was not tried on every request, as in "2 matches among 10
+// checked requests". It returns "" for any other counts.
+func (h *Hits) DescribeChecks() string {
+	unknown := "matches unknown for " + words.Plural(h.Unchecked, "unchecked request")
+	matches := words.Number(h.Calls) + " matches"
+	if h.Calls == 1 {
+		matches = "1 match"
+	}
+	if h.Checked > 0 {
+		matches += " among " + words.Plural(h.Checked, "checked request")
+	}
+	switch {
+	case h.Checked == 0 && h.Unchecked == 0:
+		return ""
+	case h.Unchecked == 0:
+		return matches
+	case h.Checked == 0 && h.Calls == 0:
+		return unknown
+	}
+	return matches + ", and " + unknown
 }

@@ -17,5 +17,5 @@ func (c Correction) HasNoMatchYet() bool {
 	}
 	hits := c.Hits
 	isCounted := hits != nil && !hits.Partial && hits.Unheard == 0
-	return isCounted && hits.Calls == 0 && hits.Observed == 0
+	return isCounted && hits.Calls == 0 && hits.Observed == 0 && hits.Unchecked == 0
 }

@@ -34,6 +34,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Providers have failed at least 10 requests of the gateway {{ $labels.instance }} in 5 minutes.
+      - alert: AndonRefusingRequests
+        expr: |
+          sum without (cause) (rate(andon_unintended_refusals_total[2m])) / sum without (wire, outcome) (rate(andon_requests_total[2m])) > 0.5
+          and sum without (cause) (increase(andon_unintended_refusals_total[5m])) >= 20
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The gateway {{ $labels.instance }} refuses {{ $value | humanizePercentage }} of its requests, although no operator has asked for that. The label cause of andon_unintended_refusals_total says why.
       - alert: AndonSignalsLost
         expr: increase(andon_signals_lost_total[10m]) > 0 or (andon_signals_lost_total > 0 unless andon_signals_lost_total offset 10m)
         labels: {severity: warning}

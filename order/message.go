@@ -143,6 +143,10 @@ type Hits struct {
 
 	Rules RuleCounts `json:"rules,omitempty"` // the built-in rules of a filter that have matched
 
+	// Of a filter in shadow mode. Gateways of release 0.6 or earlier send neither, and have the unchecked calls in Calls.
+	Checked   int64 `json:"checked,omitzero"`   // calls that its classifier has judged
+	Unchecked int64 `json:"unchecked,omitzero"` // calls on which it was not tried
+
 	Reviews SessionReviews `json:"session_reviews,omitzero"` // with FeatureReviewLapses, also those from before the gateway's start
 	Lapses  []ReviewLapse  `json:"review_lapses,omitempty"`
 }

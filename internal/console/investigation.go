@@ -44,7 +44,7 @@ type findings struct {
 // OnlyAboutModels reports whether all findings are changes, rises or outages, for which no caller is to blame.
 func (d *findings) OnlyAboutModels() bool {
 	involvesCallers := func(s api.Signal) bool {
-		return !slices.Contains([]string{signaltype.ModelChanged, signaltype.ChangeRegressed, signaltype.TrafficRegressed, signaltype.UpstreamFailing}, s.Type)
+		return !slices.Contains([]string{signaltype.ModelChanged, signaltype.ChangeRegressed, signaltype.TrafficRegressed, signaltype.UpstreamFailing, signaltype.TrafficCalls}, s.Type)
 	}
 	return len(d.Reports) == 0 && len(d.Signals) > 0 && !slices.ContainsFunc(d.Signals, involvesCallers)
 }

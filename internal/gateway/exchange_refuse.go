@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
@@ -181,6 +182,10 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	if why.lacksFile {
 		p.Retry = true
 		p.RetryAfter = time.Second
+	}
+	if why.cause == outcomes.CauseClassifierFailed { // The status stays as it was released, so only the headers make SDKs retry.
+		p.Retry = true
+		p.RetryAfter = retryReviewAfter
 	}
 	if why.code == codeReviewFailed {
 		askToRetryReview(p)

@@ -26,7 +26,7 @@ func (x *exchange) describeRefusal(c *call, result outcomes.Result) outcomes.Ref
 	case len(why.refused) == 0:
 		return outcomes.Refusal{Intent: outcomes.Unintended, Cause: why.code}
 	}
-	refusal := outcomes.Refusal{Intent: outcomes.Unintended, Cause: x.findRefusalCause(why), Correction: why.refused[0].Correction.ID}
+	refusal := outcomes.Refusal{Intent: outcomes.Unintended, Cause: why.findCause(), Correction: why.refused[0].Correction.ID}
 	switch refusal.Cause {
 	case outcomes.CauseCorrection, outcomes.CauseFilterMatch, outcomes.CauseLimitUsed:
 		refusal.Intent = outcomes.Intended
@@ -34,8 +34,8 @@ func (x *exchange) describeRefusal(c *call, result outcomes.Result) outcomes.Ref
 	return refusal
 }
 
-// findRefusalCause returns why a correction has refused a request.
-func (x *exchange) findRefusalCause(why *reason) string {
+// findCause returns why a correction has refused a request.
+func (why *reason) findCause() string {
 	rule := why.refused[0]
 	lacksList := func(r *correction.Rule) bool { return why.ruleset.Lists.LacksAny(r.Correction) }
 	isSound := func(r *correction.Rule) bool { return !lacksList(r) }
@@ -46,15 +46,17 @@ func (x *exchange) findRefusalCause(why *reason) string {
 		return cmp.Or(why.cause, why.code)
 	case rule.Filter() == nil || isSessionFilter(rule) || why.swept:
 		return outcomes.CauseCorrection
-	case x.hasMatched(rule.Correction.ID):
-		return outcomes.CauseFilterMatch
 	}
-	return outcomes.CauseCannotCheck
+	return outcomes.CauseCannotCheck // A filter is meant to refuse only what it has matched.
 }
 
-// hasMatched reports whether a filter has matched the request or its response.
-func (x *exchange) hasMatched(id string) bool {
-	x.signals.mu.Lock()
-	defer x.signals.mu.Unlock()
-	return slices.Contains(x.signals.matched, id) || slices.Contains(x.prompt.redacted, id) || slices.Contains(x.answer.redacted, id)
+// countUnintendedRefusal adds a request that has ended to the metric of such refusals, if it is one.
+func (x *exchange) countUnintendedRefusal(c *call) {
+	o := &x.outcome
+	if x.probe != nil || !o.isRefusal() && o.result != resultRejected && o.result != resultCut {
+		return
+	}
+	if refusal := x.describeRefusal(c, outcomes.Refused); refusal.Intent == outcomes.Unintended {
+		x.g.metrics.unintended.WithLabelValues(refusal.Cause).Inc()
+	}
 }

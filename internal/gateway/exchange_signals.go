@@ -29,6 +29,8 @@ type signalStage struct {
 	sample  *monitor.Sample // nil: no monitor scores its answer
 	refused string          // the category of the provider's refusal; "": there was none
 	trials  []shadowFilter
+	checks  []*shadowCheck  // those that wait for the response
+	tried   []string        // the filters in shadow mode that have counted the call as checked or unchecked
 	session observe.Session // noted early, since a stream releases its request
 	prompt  *trait.Prompt   // likewise
 
@@ -83,15 +85,22 @@ func (ss *signalStage) reportMatch(r *correction.Rule, hit *filter.Hit) {
 	if r.Correction.Mode == correction.Shadow && ss.countsMatches() {
 		x.limits.recordShadows(x.call, []string{id})
 	}
+	ss.signal(describeMatch(order.GatewaySignal{}, r, hit))
+}
+
+// describeMatch completes a signal about a call to one about a filter's match.
+func describeMatch(s order.GatewaySignal, r *correction.Rule, hit *filter.Hit) order.GatewaySignal {
 	data := map[string]string{"mode": string(cmp.Or(r.Correction.Mode, correction.Enforce)), "direction": "output", "action": r.Filter().Action}
 	if hit.Input {
 		data["direction"] = "input"
 	}
-	s := order.GatewaySignal{Type: signaltype.FilterMatched, Source: "filter:" + id, Data: data}
+	s.Type = signaltype.FilterMatched
+	s.Source = "filter:" + r.Correction.ID
+	s.Data = data
 	if hit.Cause == filter.Score {
 		s.Score = &hit.Score
 	}
-	ss.signal(s)
+	return s
 }
 
 // countRules counts the request once for each built-in rule of a filter that it has matched.
@@ -119,8 +128,8 @@ func (x *exchange) reportRedaction(d *order.Decision, id string) {
 }
 
 // observeRequest notes the session of a call that is admitted. It runs the patterns of filters in
-// shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
-// the call would have to wait.
+// shadow mode on the request, and notes those for the answer. Their classifiers are asked in the
+// background, so that the call does not wait.
 func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 	x := ss.x
 	if x.g.observed == nil && x.probe == nil {
@@ -132,10 +141,13 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 	ss.trials = nil
 	for _, r := range x.verdict.Shadow {
 		if !ss.canTry(rl, r) {
+			if ss.countsMatches() && r.Filter() != nil && !isSessionFilter(r) {
+				ss.tryClassifier(c, rl, r)
+			}
 			continue
 		}
 		guard := rl.GuardOf(r.Correction)
-		if r.Filter().Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
+		if r.Filter().Direction != "output" && x.hasReadableBody() && guard.Finds(x.wr, x.rt, true, x.body) {
 			ss.reportMatch(r, &filter.Hit{Cause: filter.Pattern, Input: true})
 		} else if r.Filter().Direction != "input" {
 			ss.trials = append(ss.trials, shadowFilter{r, filter.Trial{Guard: guard.With(&x.answer.commands)}})
@@ -143,13 +155,14 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset.Ruleset) {
 	}
 }
 
-// canTry reports whether a correction in shadow mode has a filter that can be tried on this call.
+// canTry reports whether a correction in shadow mode has a filter that can be tried on this call without a classifier.
 func (ss *signalStage) canTry(rl *ruleset.Ruleset, r *correction.Rule) bool {
-	return !ss.x.rt.Upgrade && rl.HasLocalFilter(r.Correction)
+	x := ss.x
+	return !x.rt.Upgrade && rl.HasLocalFilter(r.Correction) && (r.Filter().Direction != "input" || x.hasReadableBody() || !ss.countsMatches())
 }
 
 // countsMatches reports whether filters in shadow mode count only the calls that they match. Otherwise they count
-// every call in their scope, like a filter that cannot be tried.
+// every call in their scope.
 func (ss *signalStage) countsMatches() bool { return ss.x.g.observed != nil && ss.x.probe == nil }
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
@@ -163,6 +176,9 @@ func (ss *signalStage) tryAnswer(data []byte) {
 	for i := range ss.trials {
 		t := &ss.trials[i]
 		ss.reportMatch(t.rule, t.Guard.FindInAnswer(ss.x.wr, ss.x.rt, data))
+	}
+	for _, check := range ss.checks {
+		check.sample.Answer(data)
 	}
 }
 
@@ -180,6 +196,7 @@ var outcomeNames = [...]string{record.Served: "served", record.Fallback: "fallba
 // observeEnd reports a call that has ended, if it was decided or asked for an unlisted model.
 func (ss *signalStage) observeEnd(c *call) {
 	x := ss.x
+	x.countUnintendedRefusal(c)
 	if x.g.observed == nil {
 		return
 	}
@@ -199,6 +216,9 @@ func (ss *signalStage) observeEnd(c *call) {
 		ended.Model = c.asked.CountsAs // not the last fallback that was tried
 		if ended.Facts.Move.From != ended.Model {
 			ended.Entry = ended.Facts.Move.From
+		}
+		if root := c.asked.Root; ended.Facts.Refusal.Intent == outcomes.Unintended && root != nil && root.Name != ended.Model {
+			ended.Entry = root.Name // They are compared with the other requests for that entry, not for its base.
 		}
 	} else {
 		ended.Entry = c.findEntry()
@@ -258,7 +278,7 @@ func (x *exchange) describeModels(c *call, ended *observe.Call) {
 
 // readsAnswer reports whether the answer has to be passed to tapAnswer or tapEvent. For most calls it does not.
 func (ss *signalStage) readsAnswer() bool {
-	return ss.x.sessions.awaitsID || ss.sample != nil || ss.x.restoration.checked
+	return ss.x.sessions.awaitsID || ss.sample != nil || ss.x.restoration.checked || len(ss.checks) > 0
 }
 
 func (g *Gateway) pseudonymize(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }
@@ -315,6 +335,11 @@ func (ss *signalStage) tapEvent(c *call, framer *wire.Framer, event []byte) {
 	}
 	if ok && ss.sample != nil {
 		ss.sample.Event(data)
+	}
+	for _, check := range ss.checks {
+		if ok {
+			check.sample.Event(data)
+		}
 	}
 	if x.restoration.checked {
 		x.restoration.staged.Load().Event(event, data, ok)

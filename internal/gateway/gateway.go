@@ -143,6 +143,7 @@ type Gateway struct {
 	traits            *trait.Store       // nil if recorder is
 	observed          *observe.Collector // nil: there is no control plane
 	monitors          *monitor.Pool
+	shadowMonitors    sync.Map // by detector; see findShadowMonitor
 	promptChanges     *sysprompt.Detector
 	captures          snapshot.History
 	unknownModels     record.NameSet

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/wire/wires"
@@ -24,6 +25,7 @@ type metrics struct {
 	repairs        prometheus.Counter
 	full           prometheus.Counter
 	filtered       *prometheus.CounterVec
+	unintended     *prometheus.CounterVec
 	shadow         prometheus.Counter
 	upstreamErrors prometheus.Counter
 	workCancels    *prometheus.CounterVec
@@ -73,7 +75,11 @@ func newMetrics(g *Gateway) *metrics {
 		Buckets: prometheus.ExponentialBuckets(1e-5, 4, 10)})
 	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and responses that a content filter or a disabled tool ended, by cause: pattern, classifier, tool, failed (classifier error), unreadable or too_much (buffer limit)."}, []string{"cause"})
 	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Attempts to cancel a background job at a provider, by result: the provider's HTTP status, or unreachable."}, []string{"result"})
-	reg.MustRegister(m.filtered, m.workCancels)
+	m.unintended = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_unintended_refusals_total", Help: "Requests that the gateway refused or ended although no operator had asked for that, by cause: classifier_failed, cannot_check, list_missing or the error code."}, []string{"cause"})
+	for _, cause := range []string{outcomes.CauseClassifierFailed, outcomes.CauseCannotCheck, outcomes.CauseListMissing, codeOverloaded} {
+		m.unintended.WithLabelValues(cause) // Prometheus misses the first increase of a new series.
+	}
+	reg.MustRegister(m.filtered, m.workCancels, m.unintended)
 	m.assumedRates = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_assumed_prices_total", Help: "Responses whose usage was charged at an assumed rate, by model and by the setting that its price lacks."}, []string{"model", "setting"})
 	reg.MustRegister(m.assumedRates)
 	gauge("andon_works_running", "Background jobs that are running at providers: batches, fine-tuning jobs and background responses.", func() float64 { return float64(g.jobs.Count()) })

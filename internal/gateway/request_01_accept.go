@@ -101,6 +101,7 @@ func (x *exchange) end() {
 	if s := x.signals.sample; s != nil {
 		s.End()
 	}
+	x.signals.endShadowChecks()
 	x.claim.Release()
 	x.free()
 }

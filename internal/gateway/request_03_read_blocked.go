@@ -74,9 +74,10 @@ func (x *exchange) isRefusedUnread(c *call) bool {
 	return c.asked == nil && (x.blocked != nil || x.outcome.code == codeOverloaded)
 }
 
-// reportUnread counts such a request.
+// reportUnread counts such a request, and any other that the gateway has failed before it knew the model.
 func (x *exchange) reportUnread(c *call) {
-	if !x.isRefusedUnread(c) {
+	hasFailed := x.outcome.result == resultRejected && x.outcome.status >= http.StatusInternalServerError
+	if !x.isRefusedUnread(c) && !hasFailed {
 		return
 	}
 	facts := outcomes.Facts{Result: outcomes.Refused, Error: x.describeError(c, x.outcome.status), Refusal: x.describeRefusal(c, outcomes.Refused)}

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/ruleset"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -79,5 +80,5 @@ func (x *exchange) refuseRedaction(rl *ruleset.Ruleset, v *correction.Verdict) *
 	if len(rules) == 0 {
 		return nil
 	}
-	return &reason{ruleset: rl, refused: rules, detail: "This text was blocked, because a content filter has matched and this endpoint cannot redact it."}
+	return &reason{ruleset: rl, refused: rules, cause: outcomes.CauseFilterMatch, detail: "This text was blocked, because a content filter has matched and this endpoint cannot redact it."}
 }

@@ -163,6 +163,9 @@ func (x *exchange) matchReason(rl *ruleset.Ruleset, rule *correction.Rule, hit *
 		return x.explainReview(rl, rule, hit)
 	}
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
+	if hit.Matched() {
+		why.cause = outcomes.CauseFilterMatch
+	}
 	switch hit.Cause {
 	case filter.Pattern:
 		why.detail = hit.Refusal
@@ -178,7 +181,7 @@ func (x *exchange) matchReason(rl *ruleset.Ruleset, rule *correction.Rule, hit *
 		why.cause = outcomes.CauseCannotCheck
 	case filter.Failed:
 		why.cause = outcomes.CauseClassifierFailed
-		why.detail = "This text was blocked, because the classifier of a content filter failed to check it."
+		why.detail = "This text was not judged, because the classifier of a content filter failed to check it. Send the request again."
 		why.varies = true
 		x.g.log.Warn("refused a request because the classifier of a content filter failed", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}

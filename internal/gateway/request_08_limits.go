@@ -426,8 +426,8 @@ func (l *limitStage) shadow(c *call, rl *ruleset.Ruleset) {
 		if autonomy.OnlySessions(r) {
 			continue // see enter
 		}
-		if x.signals.countsMatches() && (x.signals.canTry(rl, r) || isSessionFilter(r)) {
-			continue // see reportMatch
+		if x.signals.countsMatches() && r.Filter() != nil {
+			continue // see observeRequest
 		}
 		if r.Correction.Kind == correction.Rate && l.checkSpend(rl, r) == nil {
 			if l.spares(r) {

@@ -250,6 +250,9 @@ func (p correctionPage) hits() {
 	if h.Calls > 0 {
 		text = words.Plural(h.Calls, "request") + " affected, most recently " + words.Until(h.Last, p.now)
 	}
+	if checks := h.DescribeChecks(); checks != "" {
+		text = words.Capital(checks)
+	}
 	if h.Users == 1 || h.Users > 0 && p.v.Effect.Desired == 1 && !h.Carried {
 		text += ", from about " + words.Plural(h.Users, "end user")
 	} else if h.Users > 0 {

@@ -244,6 +244,8 @@ func hits(v *api.Correction, now time.Time) string {
 		return words.Number(*v.Counted)
 	case h == nil:
 		return "-"
+	case h.Observed == 0 && h.DescribeChecks() != "":
+		return h.DescribeChecks()
 	case h.Observed > 0:
 		return words.Number(h.Calls) + " (" + words.Number(h.Observed) + " served in observe mode)"
 	case h.Calls == 0 && h.Partial:

@@ -93,7 +93,7 @@ type declared interface {
 }
 
 // declarations has all types of entries. Each is declared next to its fold function.
-var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, failoverEvents, outageEvents, bypassEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
+var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, failoverEvents, outageEvents, refusalEvents, bypassEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
 	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, filingEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents, changeEvents)
 
 var events = func() map[string]declared {

@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -171,10 +172,4 @@ func (s *State) ListsPseudonyms(name string) bool {
 }
 
 // ListNames returns the lists that a correction uses.
-func ListNames(c *correction.Correction) []string {
-	names := slices.Clip(c.Scope.Lists)
-	for _, s := range c.Except.Alternatives() {
-		names = append(names, s.Lists...)
-	}
-	return names
-}
+func ListNames(c *correction.Correction) []string { return effect.ListNames(c) }

@@ -17,7 +17,7 @@ func TestAlertGroups(t *testing.T) {
 		want   string // "" if the list is refused
 	}{
 		{api.AlertSlack, "pull page", "pull page"},
-		{api.AlertSlack, "ending changes hold", "ending access failover hold"},
+		{api.AlertSlack, "ending changes hold", "ending access failover refusal hold"},
 		{api.AlertSlack, "problems", "case incident gateway probe actuator restoration alarm"},
 		{api.AlertPagerDuty, "problems", "case page incident gateway probe actuator alarm"},
 		{api.AlertPagerDuty, "gateway", "gateway"},

@@ -63,6 +63,9 @@ const (
 // text: they produce a Hit instead.
 const Marker = "[removed]"
 
+// DefaultThreshold is the score from which a classifier matches, unless its rule has a threshold.
+const DefaultThreshold = 0.5
+
 // Scorer returns how likely a text is forbidden, from 0 to 1; detect.Classifier is one.
 type Scorer interface {
 	Score(ctx context.Context, text string) (float64, error)
@@ -161,7 +164,7 @@ func New(rules []Rule) (*Guard, error) {
 			return nil, fmt.Errorf("filter %q needs patterns, a classifier or tools to look for", r.ID)
 		}
 		if r.Threshold == 0 {
-			r.Threshold = 0.5
+			r.Threshold = DefaultThreshold
 		}
 		if !(r.Threshold > 0 && r.Threshold <= 1) {
 			return nil, fmt.Errorf("the threshold of filter %q is %v, but must be above 0 and at most 1", r.ID, r.Threshold)

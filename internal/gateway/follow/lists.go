@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	named "andon/internal/lib/list"
 	"andon/order"
 )
@@ -197,13 +198,7 @@ func (held Lists) Policy() correction.Lists {
 
 // LacksAny reports whether a list that a correction names is lost or has not arrived yet.
 func (held Lists) LacksAny(c *correction.Correction) bool {
-	isLacking := func(name string) bool { return held[name].volume == nil }
-	for _, exception := range c.Except.Alternatives() {
-		if slices.ContainsFunc(exception.Lists, isLacking) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(c.Scope.Lists, isLacking)
+	return slices.ContainsFunc(effect.ListNames(c), func(name string) bool { return held[name].volume == nil })
 }
 
 // wanted sets the lists of the order in force. Incomplete ones are fetched, and those that are

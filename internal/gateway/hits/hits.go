@@ -47,6 +47,44 @@ type hit struct {
 	endpoints []string // the types of those at which the calls arrived
 
 	rules order.RuleCounts // Reports share it, so it is replaced and never changed.
+
+	checked, unchecked int64 // see AddCheck
+
+	samples      int // since samplesBegan
+	samplesBegan time.Time
+}
+
+// A filter in shadow mode gives its classifier at most maxSamples requests in each samplePeriod, which bounds its cost.
+const (
+	maxSamples   = 100
+	samplePeriod = 10 * time.Second
+)
+
+// DrawSample reports whether the classifier of a filter in shadow mode may get another request.
+func (h *Counts) DrawSample(id string, now time.Time) bool {
+	x := h.find(id)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if now.Sub(x.samplesBegan) >= samplePeriod {
+		x.samplesBegan = now
+		x.samples = 0
+	}
+	x.samples++
+	return x.samples <= maxSamples
+}
+
+// AddCheck counts a call that the classifier of a filter in shadow mode has judged, or on which the filter was not
+// tried. It reports whether the count is worth an early report.
+func (h *Counts) AddCheck(id string, isChecked bool) (news bool) {
+	x := h.find(id)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if isChecked {
+		x.checked++
+	} else {
+		x.unchecked++
+	}
+	return x.checked+x.unchecked <= fewHits
 }
 
 // Add counts a call. user is the pseudonym of its end user; "" if it is not known. news
@@ -121,7 +159,7 @@ func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, s
 		defer x.mu.Unlock()
 		if len(all) < order.MaxShadows {
 			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now())),
-				Endpoints: x.endpoints, Rules: x.rules}
+				Endpoints: x.endpoints, Rules: x.rules, Checked: x.checked, Unchecked: x.unchecked}
 		}
 		if m == correction.Shadow && len(shadows) < order.MaxShadows {
 			shadows[id.(string)] = x.calls

@@ -185,6 +185,14 @@ func (r *Ruleset) HasLocalFilter(c *correction.Correction) bool {
 	return f != nil && f.err == nil && f.rule.IsLocal()
 }
 
+// FindClassifier returns the classifier of a correction's filter, or nil if it has none that works.
+func (r *Ruleset) FindClassifier(c *correction.Correction) filter.Scorer {
+	if f := r.filters.byCorrection[c]; f != nil && f.err == nil {
+		return f.rule.Classifier
+	}
+	return nil
+}
+
 // Patterns returns the compiled patterns of a correction's filter, or nil.
 func (r *Ruleset) Patterns(c *correction.Correction) *detect.Set {
 	if f := r.filters.byCorrection[c]; f != nil {

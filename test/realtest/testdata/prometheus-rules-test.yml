@@ -49,6 +49,14 @@ tests:
       - {expr: 'count(ALERTS{alertname="AndonProviderErrors",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'andon_requests_total{wire="openai",outcome="refused"}', values: 0+100x20}
+      - {series: 'andon_unintended_refusals_total{cause="classifier_failed"}', values: 0+45x9 460+55x10}
+    alert_rule_test:
+      - {alertname: AndonRefusingRequests, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="AndonRefusingRequests",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'andon_signals_lost_total{type="filter.matched"}', values: _x10 40x10}
     alert_rule_test:
       - {alertname: AndonSignalsLost, eval_time: 9m, exp_alerts: []}

@@ -132,7 +132,7 @@ func (c *Service) recommendAction(ctx context.Context, op *state.Operator, v *ap
 		case len(v.Agents) > 0:
 			v.Step = addressStep(s, op, suggestForAgents(s, v.ID, v.Agents, isShared))
 		default:
-			v.Step = cmp.Or(suggestForPrompt(s, op, k, shown), c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k)))
+			v.Step = cmp.Or(suggestForRefusals(s, op, k.ID), suggestForPrompt(s, op, k, shown), c.suggestForBypass(s, op, k, c.suggestInvestigation(s, op, k)))
 		}
 		addCounts(v.Step, shown)
 	})

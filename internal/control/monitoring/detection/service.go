@@ -1,5 +1,5 @@
-// Package detection reports unusual usage, rises in declined responses and outages, and opens the default cases for the
-// signals of Andon's built-in checks.
+// Package detection reports unusual usage, rises in declined responses, outages and Andon's own refusals, and opens the
+// default cases for the signals of Andon's built-in checks.
 //
 // Its jobs follow the signal log, and continue after a restart or a failover without reporting anything twice. None
 // opens an incident or restricts a request. During a failover, it also tests whether the provider is back.
@@ -84,6 +84,7 @@ func (c *Service) Module() core.Module {
 		c.newJob("declined responses", "declined responses cannot be checked or their rates cannot be stored; retrying", (&declineJob{Service: c}).checkDeclines),
 		c.newJob("default cases", "cases cannot be opened for the built-in checks; retrying", (&caseJob{Service: c}).openCases),
 		c.newJob("outages", "outages of models cannot be checked or recorded; retrying", (&outageJob{Service: c}).checkOutages),
+		c.newJob("refusals", "Andon's own refusals cannot be checked or recorded; retrying", (&refusalJob{Service: c}).checkRefusals),
 		{Name: "recovery checks", Run: c.runRecoveryChecks},
 	}}
 }

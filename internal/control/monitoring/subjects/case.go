@@ -88,7 +88,7 @@ func listConfirmed(s *state.State, k *incident.Case) []string {
 // addBuiltIn adds the copy of a signal from one of Andon's own checks.
 func (sources *caseSources) addBuiltIn(s *state.State, x *incident.Signal) {
 	switch {
-	case x.Type == signaltype.UpstreamFailing, sources.change != "":
+	case x.Type == signaltype.UpstreamFailing, x.Type == signaltype.TrafficCalls, sources.change != "":
 	case x.Type == signaltype.ChangeRegressed:
 		sources.change = defaultcase.FindRegressedChange(x)
 	case x.Type == signaltype.TrafficRegressed:

@@ -125,6 +125,7 @@ func (c *Service) assessWith(s *state.State, r *state.Record, probed *api.Verifi
 	c.addJobDoubts(&found, r)
 	c.addReviewDoubts(s, &found, r, enforcing)
 	c.addFallbackDoubt(s, &found, r)
+	c.addRefusalDoubts(s, &found, r)
 	c.above.Probes.AddDoubts(s, &found, r, enforcing)
 	result := found.conclude()
 	result.Limits = words.Join(" ", c.describeUnaskedHooks(&r.Correction), c.describeEarlierUsage(s, &r.Correction))

@@ -75,6 +75,8 @@ func (c *Service) viewHits(s *state.State, r *state.Record) *api.Hits {
 		v.Observed = 0
 	}
 	v.Calls = counts.Calls
+	v.Checked = total.Enforced.Checked
+	v.Unchecked = total.Enforced.Unchecked + total.Observed.Unchecked
 	v.Users = counts.Users
 	v.Last = counts.Last
 	if len(counts.Rules) > 0 {

@@ -57,12 +57,18 @@ type Counts struct {
 	Users int64            `json:"users,omitzero"`
 	Last  time.Time        `json:"last,omitzero"`
 	Rules order.RuleCounts `json:"rules,omitempty"`
+
+	// These are as in order.Hits.
+	Checked   int64 `json:"checked,omitzero"`
+	Unchecked int64 `json:"unchecked,omitzero"`
 }
 
 // Plus returns the sum of two counts.
 func (c Counts) Plus(more Counts) Counts {
 	c.Calls += more.Calls
 	c.Users += more.Users
+	c.Checked += more.Checked
+	c.Unchecked += more.Unchecked
 	c.Last = timex.Later(c.Last, more.Last)
 	if len(more.Rules) > 0 {
 		c.Rules = c.Rules.Plus(more.Rules...)
@@ -166,7 +172,7 @@ func (b *Book) addGrowth(p *Process, id string, hits order.Hits, isObserved bool
 	}
 	growth := subtractHits(hits, before)
 	reviews := subtractReviews(hits.Reviews, before.Reviews)
-	if growth.Calls > 0 || len(growth.Rules) > 0 || reviews != (order.SessionReviews{}) {
+	if growth.Calls+growth.Checked+growth.Unchecked > 0 || len(growth.Rules) > 0 || reviews != (order.SessionReviews{}) {
 		b.changeTotal(id, func(total *Total) {
 			total.Reviews = total.Reviews.Plus(reviews)
 			if total.First.IsZero() && growth.Calls > 0 {
@@ -184,7 +190,8 @@ func (b *Book) addGrowth(p *Process, id string, hits order.Hits, isObserved bool
 		before.Reviews = hits.Reviews
 		return before
 	}
-	return order.Hits{Calls: hits.Calls, Users: max(hits.Users, before.Users), Rules: hits.Rules, Reviews: hits.Reviews}
+	return order.Hits{Calls: hits.Calls, Users: max(hits.Users, before.Users), Rules: hits.Rules, Reviews: hits.Reviews,
+		Checked: max(hits.Checked, before.Checked), Unchecked: max(hits.Unchecked, before.Unchecked)}
 }
 
 // addProofs notes the endpoints at which a gateway of a group has acted.
@@ -201,6 +208,8 @@ func (t *Total) addProofs(group string, endpoints []string) {
 // subtractHits returns by how much the counts of requests have grown.
 func subtractHits(hits, before order.Hits) Counts {
 	growth := Counts{Calls: max(hits.Calls-before.Calls, 0), Users: max(hits.Users-before.Users, 0), Last: hits.Last}
+	growth.Checked = max(hits.Checked-before.Checked, 0)
+	growth.Unchecked = max(hits.Unchecked-before.Unchecked, 0)
 	for _, rule := range hits.Rules {
 		rule.Calls -= slicesx.Find(before.Rules, func(r order.RuleCount) bool { return r.Rule == rule.Rule }).Calls
 		if rule.Calls > 0 {

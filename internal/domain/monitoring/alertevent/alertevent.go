@@ -26,6 +26,7 @@ const (
 	Detector    = "detector"    // a source of signals is mostly wrong
 	Failover    = "failover"    // gateways send a model's requests to its fallback because of the provider's errors
 	Hold        = "hold"        // a request waits for an operator
+	Refusal     = "refusal"     // a filter matches most requests, or a caller has used up a limit of an hour or longer
 
 	// Actuator says that a target has not reached its desired state in time, that it has left it, or that Andon
 	// no longer acts on it. Its key is the actuator's name.
@@ -41,14 +42,14 @@ const (
 // Default has the events that a webhook gets unless it names others: all except Access and Correction.
 var Default = []string{
 	Pull, Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Failover, Actuator, Restoration, Revoked, Endpoint,
-	Incident, Case, Approval, Decision, Drill, Ending, Filing, Hold, Alarm, Page, Detector,
+	Incident, Case, Approval, Decision, Drill, Ending, Filing, Hold, Alarm, Page, Detector, Refusal,
 }
 
 // ForChats has the default events of a chat: those that a person should act on, and changes of access to a model. It
 // lacks chores, and pages and automatic failovers, which repeat a case.
 var ForChats = []string{
 	Glass, Overdue, Gateway, SplitView, RosterGap, Probe, Actuator, Restoration, Endpoint,
-	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm, Access,
+	Incident, Case, Approval, Decision, Ending, Filing, Hold, Alarm, Access, Refusal,
 }
 
 // Resolvable has the events that PagerDuty can get, because a later alert ends them.

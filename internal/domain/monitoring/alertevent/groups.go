@@ -37,6 +37,7 @@ var Groups = []Group{
 		{Access, "Someone stopped a model, failed it over or restored it."},
 		{Failover, "Gateways have automatically sent a model's requests to its fallback."},
 		{Ending, "A correction is about to expire or has expired, or a mute has ended."},
+		{Refusal, "A filter matches most requests, or a caller has used up a long limit."},
 	}},
 	{"tasks", "Someone has to act before a deadline.", []Explained{
 		{Approval, "A change needs approval, or a correction needs confirmation."},

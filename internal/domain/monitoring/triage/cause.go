@@ -22,7 +22,7 @@ func Cause(b *incident.Book, cases ...string) string {
 	if in := b.Root(k.Incident); in != nil && in.Marking != nil {
 		return ""
 	}
-	if signal.Type == signaltype.UpstreamFailing && defaultcase.IsCopy(signal.By, signal.Dedup) {
+	if signal.Type == signaltype.UpstreamFailing && defaultcase.IsCopy(signal.By, signal.Dedup) || defaultcase.IsAboutRefusals(signal.By, signal.Type, signal.Dedup) {
 		return signal.Title
 	}
 	name := Kind{Source: signal.Source}.Trigger()

@@ -25,7 +25,7 @@ func (s *State) isNewFinding(target *batchCase, spec *incident.SignalSpec, m inc
 		}
 	}
 	switch classifyHarm(m.Actor, spec.Type, spec.Dedup) {
-	case HarmAlert, HarmOutage: // Each firing and each outage is one signal.
+	case HarmAlert, HarmOutage, HarmRefusals: // Each firing, outage or period of refusals is one signal.
 		return true
 	case HarmAgent:
 		return cs.isNewConduct(spec)
@@ -63,7 +63,7 @@ func (s *State) followFinding(k *incident.Case, cs *caseState, e *incident.Signa
 	if !e.Again && !resumesUnseen {
 		return
 	}
-	if k.Status == incident.CaseTriaged && harm != HarmOutage { // An outage's own entry alerts about its relapse.
+	if k.Status == incident.CaseTriaged && harm != HarmOutage && harm != HarmRefusals { // An outage's own entry alerts about its relapse.
 		paged.Set(&s.renewals, m.Seq, new(true))
 	}
 	pending := cs.pendingReason

@@ -73,6 +73,7 @@ func (p *Problem) findEnd(seen Observation, signals *Activity, now time.Time) st
 		return seen.End
 	case p.Harm == HarmAlert && !isOngoing(signals.endsAt, now):
 		return EndResolved
+	case p.Harm == HarmRefusals: // Its one signal is old while the refusals go on.
 	case p.Harm == HarmOutage, p.Harm == HarmAgent && isAcknowledged:
 		if idle >= quietAfter {
 			return EndIdle

@@ -84,7 +84,12 @@ type Problem struct {
 }
 
 // DescribeEnd returns a clause that says why a problem is over, or "" if it is not.
-func (p *Problem) DescribeEnd() string { return endPhrases[p.End] }
+func (p *Problem) DescribeEnd() string {
+	if p.Harm == HarmRefusals && (p.End == EndResolved || p.End == EndRecovered) {
+		return "Andon no longer refuses the requests"
+	}
+	return endPhrases[p.End]
+}
 
 // FindProblem returns the problem of a case, also of a closed one. An exercise has none.
 func (s *State) FindProblem(b *incident.Book, caseID string) (Problem, bool) {

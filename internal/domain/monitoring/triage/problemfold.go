@@ -21,7 +21,8 @@ const (
 	HarmUnobservable Harm = iota // Only a person can tell, as with a user's report.
 	HarmAgent
 	HarmOutage
-	HarmAlert // A monitoring system says when its alert is resolved.
+	HarmAlert    // A monitoring system says when its alert is resolved.
+	HarmRefusals // Andon refuses requests without intent, and ends the signal when that is over.
 )
 
 // classifyHarm returns the kind of harm that a signal reports.
@@ -32,6 +33,8 @@ func classifyHarm(sender, kind, dedup string) Harm {
 		return HarmAgent
 	case isBuiltIn && kind == signaltype.UpstreamFailing:
 		return HarmOutage
+	case defaultcase.IsAboutRefusals(sender, kind, dedup):
+		return HarmRefusals
 	case kind == signaltype.AlertFiring && dedup != "":
 		return HarmAlert
 	}
@@ -183,7 +186,7 @@ func (s *State) renewProblem(k *incident.Case, cs *caseState, signalID string, s
 
 // nameRecurrence returns the reason for an episode that begins because the problem has recurred.
 func (cs *caseState) nameRecurrence() string {
-	if cs.problem.Harm == HarmOutage {
+	if cs.problem.Harm == HarmOutage || cs.problem.Harm == HarmRefusals {
 		return BeganRelapse
 	}
 	return BeganFinding

@@ -142,7 +142,7 @@ func DescribeAnonymously(b *incident.Book, k *incident.Case) string {
 	isBuiltIn := defaultcase.IsCopy(signal.By, signal.Dedup) || defaultcase.IsBypass(signal.By, signal.Type)
 	cause := Cause(b, k.ID)
 	switch {
-	case isBuiltIn && signal.Type == signaltype.UpstreamFailing:
+	case isBuiltIn && signal.Type == signaltype.UpstreamFailing, defaultcase.IsAboutRefusals(signal.By, signal.Type, signal.Dedup):
 		return signal.Title // It names only a configured model.
 	case isBuiltIn && builtInHeadlines[signal.Type] != "":
 		return builtInHeadlines[signal.Type]
