@@ -72,6 +72,7 @@ func (c *call) admitGeneration(a *answer) bool {
 	}
 	a.model = model.version
 	a.dir.First += model.traits.ThinksFor
+	model.change(a)
 	return true
 }
 
@@ -82,7 +83,7 @@ func (c *call) admitEmbedding(name string) bool {
 		c.sendFailure(cannotEmbed)
 		return false
 	}
-	return ok
+	return ok && (model.Delay == 0 || c.sleepUntil(c.from.Add(model.Delay)))
 }
 
 // findRejection returns the error for a request to generate text, or the zero value if a model with these traits

@@ -34,6 +34,7 @@ const (
 //	tokens=N      number of tokens in the answer; default 16
 //	interval=D    pause between tokens; a plain call takes tokens×interval
 //	first=D       delay before the first token
+//	pause=D       further delay after the first token
 //	text="…"      the exact answer; \" \\ \n \t as in Go; its length sets the tokens
 //	events=A.B.C  the exact answer, one event for each part; the parts are base64url without padding
 //	only=MODEL    the directive applies only to calls of this model or version; commas separate several
@@ -60,6 +61,7 @@ type Directive struct {
 	Tokens   int
 	Interval time.Duration
 	First    time.Duration
+	Pause    time.Duration
 	Text     string
 	HasText  bool
 	Events   string  // as it was written; "": none
@@ -196,7 +198,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "decline", "only", "share":
+	case "tokens", "interval", "first", "pause", "text", "events", "tool", "args", "turns", "error", "status", "after", "cut", "stall", "decline", "only", "share":
 		return true
 	}
 	return false
@@ -211,6 +213,8 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		d.Interval, err = pause(value)
 	case "first":
 		d.First, err = pause(value)
+	case "pause":
+		d.Pause, err = pause(value)
 	case "text":
 		d.Text, d.HasText = value, true
 	case "events":

@@ -192,6 +192,8 @@ func (c *call) speak(a *answer, v voice, streaming bool) {
 	c.answerPlain(a, v)
 }
 
+func (d *Directive) isPaced() bool { return d.First > 0 || d.Pause > 0 || d.Interval > 0 }
+
 // answerPlain waits as long as the stream would take, then sends one body.
 func (c *call) answerPlain(a *answer, v voice) {
 	d, n := &a.dir, a.says[0].n
@@ -201,8 +203,8 @@ func (c *call) answerPlain(a *answer, v voice) {
 			says = stop
 		}
 	}
-	if d.First > 0 || d.Interval > 0 {
-		if !c.sleepUntil(c.from.Add(d.First + time.Duration(says)*d.Interval)) {
+	if d.isPaced() {
+		if !c.sleepUntil(c.from.Add(d.First + d.Pause + time.Duration(says)*d.Interval)) {
 			return
 		}
 	}
@@ -241,7 +243,7 @@ func (c *call) stream(a *answer, v voice) {
 
 	d, n := &a.dir, a.says[0].n
 	next := c.from.Add(d.First)
-	paced := d.First > 0 || d.Interval > 0
+	paced := d.isPaced()
 	for i := 0; ; i++ {
 		switch {
 		case i == d.Cut:
@@ -265,6 +267,9 @@ func (c *call) stream(a *answer, v voice) {
 			// read for a while, the schedule restarts instead of catching up.
 			if next = next.Add(d.Interval); d.Interval > 0 && time.Since(next) > d.Interval {
 				next = time.Now()
+			}
+			if i == 0 {
+				next = next.Add(d.Pause)
 			}
 		} else if c.gone() {
 			return

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// AllModels stands for the whole provider in Fail, Hang and Recover. Routes without a model, such as the list of
+// AllModels stands for the whole provider in Fail, Hang, Misbehave and Recover. Routes without a model, such as the list of
 // models, keep working.
 const AllModels = ""
 
@@ -42,16 +42,21 @@ func (s *Sim) SetVersion(model, version string) {
 
 // Fail makes a model, one of its versions or AllModels respond with a failure until Recover.
 func (s *Sim) Fail(model string, failure Failure) {
-	s.conditions.update(func() { s.conditions.troubles[model] = trouble{failure: failure} })
+	s.Misbehave(model, Behavior{Failure: failure})
 }
 
 // Hang makes a model, one of its versions or AllModels accept new requests and send nothing, as a frozen server does.
 // Requests that still wait continue after Recover or Fail.
 func (s *Sim) Hang(model string) {
-	s.conditions.update(func() { s.conditions.troubles[model] = trouble{hangs: true} })
+	s.Misbehave(model, Behavior{Hangs: true})
 }
 
-// Recover undoes Fail and Hang for the same name. With AllModels, it undoes all of them.
+// Misbehave gives a model, one of its versions or AllModels a behavior until Recover.
+func (s *Sim) Misbehave(model string, behavior Behavior) {
+	s.conditions.update(func() { s.conditions.troubles[model] = behavior })
+}
+
+// Recover undoes Fail, Hang and Misbehave for the same name. With AllModels, it undoes all of them.
 func (s *Sim) Recover(model string) {
 	s.conditions.update(func() {
 		delete(s.conditions.troubles, model)
@@ -61,15 +66,9 @@ func (s *Sim) Recover(model string) {
 	})
 }
 
-// trouble is what Fail or Hang has set. The zero value is a healthy model.
-type trouble struct {
-	failure Failure
-	hangs   bool
-}
-
 // condition is how one model behaves at one moment.
 type condition struct {
-	trouble
+	Behavior
 	traits  Traits
 	version string
 	changed <-chan struct{} // It is closed when this condition may be out of date.
@@ -81,7 +80,7 @@ type conditions struct {
 
 	mu       sync.Mutex
 	traits   map[string]Traits
-	troubles map[string]trouble
+	troubles map[string]Behavior
 	versions map[string]string // It has the current version of a model.
 	models   map[string]string // It has the model of every version so far.
 	changed  chan struct{}
@@ -92,7 +91,7 @@ func newConditions() *conditions {
 	return &conditions{
 		createdAt: time.Now(),
 		traits:    maps.Clone(difficultModels),
-		troubles:  map[string]trouble{},
+		troubles:  map[string]Behavior{},
 		versions:  map[string]string{HostedModel: HostedSnapshot},
 		models:    map[string]string{HostedSnapshot: HostedModel},
 		changed:   make(chan struct{}),
@@ -127,10 +126,10 @@ func (cs *conditions) findCondition(name string) condition {
 	}
 	version := cmp.Or(cs.versions[name], name)
 	return condition{
-		trouble: cmp.Or(cs.troubles[version], cs.troubles[model], cs.troubles[AllModels]),
-		traits:  traits,
-		version: version,
-		changed: cs.changed,
+		Behavior: cmp.Or(cs.troubles[version], cs.troubles[model], cs.troubles[AllModels]),
+		traits:   traits,
+		version:  version,
+		changed:  cs.changed,
 	}
 }
 
@@ -138,8 +137,11 @@ func (cs *conditions) findCondition(name string) condition {
 func (c *call) passTrouble(name string) (condition, bool) {
 	for {
 		model := c.sim.conditions.findCondition(name)
-		if !model.hangs && !model.traits.Hangs {
-			return model, !c.sendFailure(model.failure)
+		if !model.affects(c) {
+			model.Behavior = Behavior{}
+		}
+		if !model.Hangs && !model.traits.Hangs {
+			return model, !c.sendFailure(model.Failure)
 		}
 		c.open(&c.sim.plain)
 		select {

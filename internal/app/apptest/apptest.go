@@ -71,6 +71,10 @@ type Options struct {
 	// AlertDetails gives the receivers details, such as the arguments of a recommended command.
 	AlertDetails bool
 
+	// IdleTimeout makes the balancer end a request whose gateway has sent nothing for this long, as a cloud's load
+	// balancer does. By default it waits without a limit.
+	IdleTimeout time.Duration
+
 	// Log gets the warnings of all parts, from several goroutines. The default is the test's output.
 	Log io.Writer
 
@@ -110,7 +114,7 @@ func Start(t *testing.T, options Options) *Installation {
 		in.Providers[host] = in.startProvider(host)
 	}
 	in.startControl(options.AlertDetails)
-	in.startBalancer()
+	in.startBalancer(options.IdleTimeout)
 	for range cmp.Or(options.Gateways, 1) {
 		in.AddGateway()
 	}

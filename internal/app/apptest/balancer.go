@@ -27,8 +27,9 @@ const (
 
 // balancer sends each request to the next ready gateway. It never retries, so callers see every failure.
 type balancer struct {
-	transport *http.Transport
-	log       *log.Logger
+	transport   *http.Transport
+	log         *log.Logger
+	idleTimeout time.Duration
 
 	mu       sync.Mutex
 	backends []*backend // The next one to get a request is first.
@@ -40,11 +41,12 @@ type backend struct {
 	stopChecks context.CancelFunc
 }
 
-func (in *Installation) startBalancer() {
+func (in *Installation) startBalancer(idleTimeout time.Duration) {
 	network := bubble.Hosts(in.t).Host(BalancerHost)
 	in.balancer = &balancer{
-		transport: &http.Transport{DialContext: network.DialContext, DisableCompression: true},
-		log:       log.New(in.log, "balancer: ", 0),
+		transport:   &http.Transport{DialContext: network.DialContext, DisableCompression: true},
+		log:         log.New(in.log, "balancer: ", 0),
+		idleTimeout: idleTimeout,
 	}
 	in.serveHTTP(BalancerHost, ":80", in.balancer)
 }
@@ -66,8 +68,30 @@ func (b *balancer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			r.SetXForwarded()
 		},
 	}
+	if b.idleTimeout > 0 {
+		ctx, cancel := context.WithCancel(r.Context())
+		defer cancel()
+		idle := time.AfterFunc(b.idleTimeout, cancel)
+		defer idle.Stop()
+		r = r.WithContext(ctx)
+		w = &watchedWriter{ResponseWriter: w, onWrite: func() { idle.Reset(b.idleTimeout) }}
+	}
 	proxy.ServeHTTP(w, r)
 }
+
+// watchedWriter reports each write of a response's body.
+type watchedWriter struct {
+	http.ResponseWriter
+	onWrite func()
+}
+
+func (w *watchedWriter) Write(data []byte) (int, error) {
+	w.onWrite()
+	return w.ResponseWriter.Write(data)
+}
+
+// Unwrap lets the proxy flush.
+func (w *watchedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func (b *balancer) chooseGateway() (name string, ok bool) {
 	b.mu.Lock()
