@@ -271,3 +271,12 @@ func TestUpstream_AnUnreachableProviderIsNotBlamedOnTheGateway(t *testing.T) {
 		w.expectPatterns(w.run("status --all"), `(?s)t-1.*could not reach upstream east`)
 	})
 }
+
+func TestUpstream_MovesAModelToItsOtherDeployment(t *testing.T) {
+	play(t, twoRegions, func(t *testing.T, w *world) {
+		w.east.Fail("big", sim.Overloaded)
+		w.expect(503, 24, chat("big"))
+		w.run("failover --upstream east big --to big-west")
+		w.expect(200, 3, chat("big"))
+	})
+}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/slicesx"
@@ -150,9 +149,7 @@ func (p *failoverPlanner) chooseFallback(model string) (fallback candidate, whyN
 	case p.to == "" && slices.Contains(p.models, fallback.name):
 		return fallback, "You have also named its fallback " + fallback.name + ". Choose another one with --to."
 	}
-	failover := correction.Correction{Kind: correction.Stop, Params: correction.FailoverParams(), Fallback: fallback.name}
-	failover.Scope.Models = []string{model}
-	if err := p.CheckFallback(p.state, &failover); err != nil {
+	if err := p.CheckFallback(p.state, draftFailover(model, fallback.name)); err != nil {
 		return fallback, api.AsProblem(err).Detail
 	}
 	return fallback, ""

@@ -353,9 +353,14 @@ func (c *Service) isRestricted(s *state.State, model, fallback string) bool {
 	if c.isStoppedForCheck(s, &names, ModelCheck{Model: fallback, IsRecovery: true}) || len(c.listUnpricedLimits(s, model, fallback)) > 0 {
 		return true
 	}
-	failover := correction.Correction{Kind: correction.Stop, Params: correction.FailoverParams(), Fallback: fallback}
-	failover.Scope = correction.Scope{Models: []string{model}, OnlyNamed: true}
-	return c.CheckDeploymentFailover(s, &failover) != nil || c.forecastFailover(s, model, &failover).Usual != fallback
+	failover := draftFailover(model, fallback)
+	return c.CheckDeploymentFailover(s, failover) != nil || c.forecastFailover(s, model, failover).Usual != fallback
+}
+
+// draftFailover returns the failover of one entry. Unlike a stop, it leaves the model's other deployments alone.
+func draftFailover(model, fallback string) *correction.Correction {
+	scope := correction.Scope{Models: []string{model}, OnlyNamed: true}
+	return &correction.Correction{Kind: correction.Stop, Scope: scope, Params: correction.FailoverParams(), Fallback: fallback}
 }
 
 // listUnpricedLimits returns the spend limits that would refuse a model's requests at a fallback for lack of a price.
