@@ -63,6 +63,7 @@ type exchange struct {
 	unknown   *unknownRequest // nil: the configuration covers it, or it is not recorded
 
 	recordsFormerKey bool // Its API key was revoked or has expired, and it is within the limit on such records.
+	hasExpiredKey    bool // Its API key has expired so recently that nobody may have noticed.
 
 	// The request, as it was read. After its first event, a stream has no body, and only the Facts of env.
 	wr   wire.Wire

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/geo"
 	"andon/internal/gateway/identity"
 	"andon/internal/gateway/refusal"
@@ -28,7 +29,7 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset.Ruleset, now correction.
 		return &anyone, nil
 	case "header":
 		if !g.proxies.HaveSent(r) {
-			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "untrusted_source", Title: "Unknown caller",
+			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: outcomes.CauseUntrustedSource, Title: "Unknown caller",
 				Detail: "This gateway accepts requests only through its trusted proxies, which identify the caller. Ask the gateway's operator which address to use."}
 		}
 		c, p := g.identityHeaders.ReadCaller(r.Header)

@@ -76,7 +76,7 @@ func (x *exchange) isRefusedUnread(c *call) bool {
 
 // reportUnread counts such a request, and any other that the gateway has failed before it knew the model.
 func (x *exchange) reportUnread(c *call) {
-	hasFailed := x.outcome.result == resultRejected && x.outcome.status >= http.StatusInternalServerError
+	hasFailed := x.outcome.result == resultRejected && x.describeRefusal(c, outcomes.Refused).Intent == outcomes.Unintended
 	if !x.isRefusedUnread(c) && !hasFailed {
 		return
 	}

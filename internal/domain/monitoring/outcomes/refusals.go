@@ -18,6 +18,8 @@ const (
 	CauseClassifierFailed = "classifier_failed" // A filter's classifier has not judged the text.
 	CauseCannotCheck      = "cannot_check"      // A correction cannot read the request or its response.
 	CauseListMissing      = "list_missing"      // The gateway lacks a list of callers that the correction names.
+	CauseKeyExpired       = "key_expired"       // The caller's API key has expired within the last day.
+	CauseUntrustedSource  = "untrusted_source"  // The request has not come from one of the trusted proxies.
 )
 
 // Refusal is why Andon has refused or ended a request. It is zero for all other requests.

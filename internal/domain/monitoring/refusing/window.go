@@ -26,7 +26,10 @@ const (
 	servedPerRefusal = 10
 
 	// otherCallersFor is how long another caller counts as being served after its last request.
-	otherCallersFor = time.Minute
+	otherCallersFor = 5 * time.Minute
+
+	// currentFor is how long one caller's refusals can begin a period. Otherwise the others' silence alone would do so.
+	currentFor = time.Minute
 
 	slotLength = 5 * time.Second
 
@@ -139,7 +142,8 @@ type period struct {
 	byProblem      map[Problem]int64
 	refusedCallers int
 
-	lately map[string]bool // the callers that were served within otherCallersFor, even if that was before the period
+	lately    map[string]bool // the callers that were served within otherCallersFor, even if that was before the period
+	isCurrent bool            // It has a refusal within currentFor.
 }
 
 func (p *period) add(key countKey, count int64) {
@@ -167,7 +171,7 @@ func (p *period) isMostlyRefused() bool {
 		}
 	}
 	others := share{requests: p.all.requests - largest.requests, served: p.all.served - largest.served, refused: p.all.refused - largest.refused}
-	if others.refused == 0 && (len(p.lately) > 1 || len(p.lately) == 1 && !p.lately[name]) {
+	if others.refused == 0 && (!p.isCurrent || len(p.lately) > 1 || len(p.lately) == 1 && !p.lately[name]) {
 		return false // A busy caller's requests alone can fill the pause between those of the others.
 	}
 	return others.served == 0 || others.isMostlyRefused()
@@ -196,6 +200,7 @@ func (w *Window) Find(q Query) (found Finding, isFound bool) {
 	for _, s := range slices.Backward(w.slots) {
 		// Another gateway may have served requests at the same time, and not have reported them yet.
 		isEarly := s.lastRefusal.After(q.Complete)
+		p.isCurrent = p.isCurrent || q.Complete.Sub(s.lastRefusal) <= currentFor
 		for key, count := range s.counts {
 			if !key.isRefused() || !isEarly && s.start.After(q.Known[key.problem.Value().Key()].EndedAt) {
 				p.add(key, count)

@@ -72,14 +72,21 @@ func TestFind_IgnoresEarlierSuccessesAndWaitsForAllGateways(t *testing.T) {
 	}
 }
 
-func TestFind_ExcusesOneCallerForAMinuteAfterAnotherWasServed(t *testing.T) {
+func TestFind_ExcusesOneCallerForFiveMinutesAfterAnotherWasServed(t *testing.T) {
 	t.Parallel()
-	var w Window
-	addReport(&w, 0, "rare", 1, 0)
-	addReport(&w, 40, "busy", 0, 100)
-	for complete, want := range map[int]bool{65: false, 66: true} {
-		if _, isFound := w.Find(Query{Complete: at(complete)}); isFound != want {
-			t.Errorf("after %d seconds, found is %t", complete, isFound)
+	for _, test := range []struct {
+		refusedAt, complete int
+		want                bool
+	}{
+		{280, 305, false},
+		{280, 306, true},
+		{40, 306, false}, // Only the other caller's silence is new.
+	} {
+		var w Window
+		addReport(&w, 0, "rare", 1, 0)
+		addReport(&w, test.refusedAt, "busy", 0, 100)
+		if _, isFound := w.Find(Query{Complete: at(test.complete)}); isFound != test.want {
+			t.Errorf("%+v: found is %t", test, isFound)
 		}
 	}
 }
