@@ -47,10 +47,13 @@ func DescribeCause(cause string) string {
 // FeatureResults is in Beat.Features of a gateway that reports what each caller got, and which requests still wait.
 const FeatureResults = "results"
 
+// FeatureOutages is in Beat.Features of a gateway that reads Lease.Outages, and reports stalled and empty responses.
+const FeatureOutages = "outages"
+
 // MaxWaiting limits Beat.Waiting.
 const MaxWaiting = 1000
 
-// Waiting is a number of running requests that have had no content from their provider for a long time.
+// Waiting is a number of running requests whose provider has made no progress for a long time.
 type Waiting struct {
 	Model     string `json:"model"`
 	Org       string `json:"org,omitempty"`
@@ -60,4 +63,9 @@ type Waiting struct {
 	MovedBy   string `json:"moved_by,omitempty"`   // as in the signal traffic.calls
 	Seconds   int64  `json:"seconds"`              // for which they have waited at least
 	Count     int64  `json:"count"`
+
+	// Only gateways with FeatureOutages send these.
+	Route      string `json:"route,omitempty"`      // as in the signal traffic.calls
+	Lane       string `json:"lane,omitempty"`       // likewise
+	HasContent bool   `json:"has_content,omitzero"` // Their streams have stalled after their first content.
 }

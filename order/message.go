@@ -261,6 +261,7 @@ type Decision struct {
 	ServedVersion   string       `json:"served_version,omitempty"`
 	SystemPrompt    string       `json:"system_prompt,omitempty"`
 	Declined        *bool        `json:"declined,omitzero"`
+	Trouble         string       `json:"trouble,omitempty"`
 }
 
 // Pseudonym returns the user of a Decision or a recorded request as scopes and signals write it,

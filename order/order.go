@@ -145,6 +145,9 @@ type Lease struct {
 	// that number changes. Only gateways with Knows.Failover get it.
 	Retries map[string]uint64 `json:"retries,omitempty"`
 
+	// Outages names the gateway's models that have an outage. Only gateways with FeatureOutages get it.
+	Outages []string `json:"outages,omitempty"`
+
 	// Mode repeats ModeObserve, so that an observing gateway can tell that the control plane knows its mode. Other
 	// gateways never get it.
 	Mode string `json:"mode,omitempty"`

@@ -29,6 +29,23 @@ const (
 // Outcomes lists the outcomes.
 var Outcomes = []string{OutcomeServed, OutcomeChanged, OutcomeFallback, OutcomeRefused, OutcomeCut, OutcomeFailed, OutcomeClientGone}
 
+// The troubles of a recorded request, which its outcome does not show.
+const (
+	TroubleEmpty   = "empty"   // the response ended normally, but had no content
+	TroubleStalled = "stalled" // its client left after the provider had made no progress for ten seconds or more
+)
+
+// DescribeTrouble returns a trouble as a sentence, or "" if there is none.
+func DescribeTrouble(trouble string) string {
+	switch trouble {
+	case TroubleEmpty:
+		return "The provider's response was empty."
+	case TroubleStalled:
+		return "The caller left after the provider had made no progress for 10 seconds or more."
+	}
+	return ""
+}
+
 // RecordedRequest is a request that has ended, as its gateway has recorded it. It has no prompt,
 // no answer and no end user's name.
 type RecordedRequest struct {
@@ -57,6 +74,8 @@ type RecordedRequest struct {
 	SystemPrompt  string `json:"system_prompt,omitempty"`  // a keyed hash of the system prompt, as the application sent it
 
 	Declined *bool `json:"declined,omitzero"` // whether the model declined to answer; missing: the response was not checked
+
+	Trouble string `json:"trouble,omitempty"` // empty or stalled; missing: neither, or an older gateway has recorded it
 
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 

@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/gateway/catalog"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/identity"
@@ -67,8 +68,11 @@ type call struct {
 
 	usageWait atomic.Int64 // nanoseconds for which the stream is read on if its client leaves now; see chooseUsageWait
 
-	waitingSince atomic.Int64 // its age when it began to wait for content; 0: it does not wait
-	move         *move        // nil: it has not turned to a fallback
+	waitingSince atomic.Int64                  // its age when it began to wait for its first content; 0: it does not wait
+	pausedSince  atomic.Int64                  // likewise for further content; see beginPause
+	lane         atomic.Pointer[outcomes.Lane] // nil: its silences say nothing about its model
+	hasOutage    atomic.Bool                   // Its deployment had an outage when checkWaits last found it silent.
+	move         *move                         // nil: it has not turned to a fallback
 
 	began time.Time
 	asked *catalog.Model // the model that the caller asked for; nil: not decided

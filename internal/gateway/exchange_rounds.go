@@ -140,6 +140,8 @@ func (r *rounds) register() {
 	c.calls.Store(nil)
 	c.responder.Store(nil)
 	c.waitingSince.Store(0)
+	c.pausedSince.Store(0)
+	c.hasOutage.Store(false)
 	x.g.live.add(c)
 	if x.g.drained.Load() {
 		c.mark(cut, &shuttingDown)

@@ -211,7 +211,8 @@ func (ss *signalStage) observeEnd(c *call) {
 	x.restoration.end(c)
 	output := x.tally.outputTokens()
 	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[x.outcome.class], Request: x.id,
-		ToolCalls: x.tally.toolCalls(), Session: ss.session, Facts: x.describeResult(c), Wait: cmp.Or(c.measureWait(), x.provider.waited)}
+		ToolCalls: x.tally.toolCalls(), Session: ss.session, Facts: x.describeResult(c)}
+	ended.Wait, ended.Pause = x.measureTiming(c)
 	if x.outcome.isRefusal() {
 		ended.Model = c.asked.CountsAs // not the last fallback that was tried
 		if ended.Facts.Move.From != ended.Model {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/wire/fault"
 	"andon/order"
 	"andon/signaltype"
@@ -13,7 +14,11 @@ import (
 // reportFailure sends the signal upstream.failing for the current attempt. how is its cause, such as "503".
 func (ss *signalStage) reportFailure(c *call, how string) {
 	data := map[string]string{"cause": how}
-	if kind := ss.x.classifyFailure(c); kind != "" {
+	kind := ss.x.classifyFailure(c)
+	if kind == "" && ss.x.isExplainedByLane(how) {
+		kind = signaltype.FaultRequest
+	}
+	if kind != "" {
 		data["fault"] = kind
 	}
 	if entry := c.findEntry(); entry != "" {
@@ -24,6 +29,15 @@ func (ss *signalStage) reportFailure(c *call, how string) {
 		data["fallback_for"] = ss.firstFailed
 	}
 	ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: data})
+}
+
+// isExplainedByLane reports whether a failure may come from the tier or the provider key that the caller has chosen.
+// No tier explains a provider that is unreachable or refuses the gateway's key.
+func (x *exchange) isExplainedByLane(how string) bool {
+	if x.findLane() == outcomes.BestEffort {
+		return how != "unreachable" && how != "key_refused"
+	}
+	return x.findLane() != ""
 }
 
 // noteFailedModel remembers the call's model, unless another one has failed the call before.
@@ -42,7 +56,7 @@ func (x *exchange) classifyFailure(c *call) string {
 	switch {
 	case x.unknown != nil, !x.runsModel(), !x.showsHealth():
 		return signaltype.FaultRequest
-	case x.outcome.isCommonError:
+	case x.outcome.isCommonError && !x.isEmpty():
 		return signaltype.FaultRejected
 	case kind == fault.NoCredit && x.outcome.detail.IsDisabled:
 		return signaltype.FaultDisabled

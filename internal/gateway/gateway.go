@@ -167,7 +167,7 @@ type Gateway struct {
 	running     sync.WaitGroup
 	finish      sync.Once
 
-	waiting atomic.Pointer[[]order.Waiting] // the last result of listWaiting
+	waiting atomic.Pointer[[]order.Waiting] // the last result of checkWaits
 }
 
 // New checks the configuration and reads the stored state from disk. The gateway does not listen

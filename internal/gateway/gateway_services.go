@@ -94,7 +94,8 @@ func (g *Gateway) openAgent() error {
 	abilities := append(slices.Clip(features), order.FeatureCutoffs, order.FeaturePromptSamples, order.FeatureMatching,
 		order.FeatureSignals, order.FeatureDelivery, order.FeatureAgentSignals, order.FeatureEvaluations, order.FeatureProbes,
 		order.FeatureTerms, order.FeatureConfirmedHolds, order.FeatureRestrictedFailover, order.FeaturePriceOptions, order.FeatureScripts, order.FeatureResults,
-		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs)
+		order.FeatureReviewLapses, order.FeatureSnapshotKeys, order.FeatureCopilotHooks, order.FeatureAgentTools, order.FeatureTextUsers, order.FeatureSharedJobs,
+		order.FeatureOutages)
 	if g.recorder != nil {
 		abilities = append(abilities, order.FeatureRecordDelivery)
 	}

@@ -36,7 +36,7 @@ func (g *Gateway) watchDeadlines(ctx context.Context) {
 		case <-ticker.C:
 			g.deadlines.watch(g)
 		case <-waits.C:
-			g.waiting.Store(new(g.listWaiting()))
+			g.checkWaits()
 		}
 	}
 }

@@ -76,8 +76,9 @@ type providerStage struct {
 
 	hasAwaitedBudget bool // so the policy may have changed since the decision
 
-	waited     time.Duration // for content, once that has arrived
-	tokenLimit string        // the caller's name for the output limit of a chat, if the provider got that name
+	waited       time.Duration // for content, once that has arrived
+	longestPause time.Duration // after that
+	tokenLimit   string        // the caller's name for the output limit of a chat, if the provider got that name
 }
 
 func (p *providerStage) emptied() providerStage {

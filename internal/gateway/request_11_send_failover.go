@@ -48,6 +48,9 @@ func (x *exchange) failoverTracker(c *call) (_ *failover.Tracker, ok bool) {
 // showsHealth reports whether the response says anything about the model. Counting tokens does not run it.
 func (x *exchange) showsHealth() bool { return x.rt.Op != wire.OpCountTokens }
 
+// speaksForOthers reports whether the response may move other requests to a fallback, or back from it.
+func (x *exchange) speaksForOthers() bool { return x.showsHealth() && x.findLane() == "" }
+
 func (f *failoverAttempt) isTrial(t *failover.Tracker) bool {
 	return f != nil && t != nil && f.trial == t
 }
@@ -70,7 +73,7 @@ func (x *exchange) skipFailedModel(c *call) bool {
 	if f.off || f.trial == t || !t.MayCover(f.source) {
 		return false
 	}
-	if x.showsHealth() && c.can.Resend && t.TakeTrial(time.Now(), f.source) {
+	if x.speaksForOthers() && c.can.Resend && t.TakeTrial(time.Now(), f.source) {
 		f.trial = t
 		return false
 	}
@@ -97,7 +100,7 @@ func (x *exchange) countFailure(c *call, cause string) bool {
 		return false
 	}
 	// A form of request that has never worked proves no withdrawal.
-	if t != nil && x.showsHealth() && !x.outcome.isCommonError && (cause != order.CauseWithdrawn || t.MayHaveAccepted(x.hashForm())) {
+	if t != nil && x.speaksForOthers() && !x.outcome.isCommonError && (cause != order.CauseWithdrawn || t.MayHaveAccepted(x.hashForm())) {
 		t.CountFailure(now, x.findSource(), cause, trial)
 	}
 	return true
@@ -136,12 +139,14 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 		m := c.model
 		headers, kind, failure := x.outcome.headers, x.outcome.fault, x.outcome.failure
 		detail := x.outcome.detail
+		output := x.outcome.output
 		f.original = func() {
 			c.model = m
 			m.Describe(&c.req)
 			x.outcome.beginAttempt(headers)
 			x.outcome.fault = kind
 			x.outcome.detail = detail
+			x.outcome.output = output
 			x.outcome.failure = failure
 			x.outcome.counted = true
 			send()

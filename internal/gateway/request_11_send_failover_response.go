@@ -38,7 +38,7 @@ func (x *exchange) findCause(c *call) string {
 
 // findCountingTracker returns the tracker in which the current attempt counts, or nil.
 func (x *exchange) findCountingTracker(c *call) *failover.Tracker {
-	if t, _ := x.failoverTracker(c); x.showsHealth() {
+	if t, _ := x.failoverTracker(c); x.speaksForOthers() {
 		return t
 	}
 	return nil
@@ -63,7 +63,11 @@ func (x *exchange) countResponse(c *call) {
 		x.countFailure(c, cause)
 		return
 	}
-	if !o.hasAnswered || o.fault != fault.None || o.failure != "" || x.endedBeforeContent() {
+	if x.isEmpty() {
+		x.countEmpty(c)
+		return
+	}
+	if !o.hasAnswered || o.fault != fault.None || o.failure != "" || o.trouble != "" || x.endedBeforeContent() {
 		return
 	}
 	source := x.findCaller()
@@ -71,8 +75,22 @@ func (x *exchange) countResponse(c *call) {
 		source = x.failover.source
 	}
 	o.counted = true
-	t.NoteServed(x.rt.API, source)
-	t.CountSuccess(time.Now(), source, x.failover.isTrial(t))
+	now := time.Now()
+	t.NoteServed(now, x.rt.API, source)
+	t.CountSuccess(now, source, x.failover.isTrial(t))
+}
+
+// countEmpty notes an empty response. It reports whether the request should fail over, because nearly all responses
+// are empty, or because the gateway has risked the request as a trial.
+func (x *exchange) countEmpty(c *call) bool {
+	x.outcome.counted = true
+	t := x.findCountingTracker(c)
+	if t == nil || c.move != nil {
+		return false
+	}
+	isCommon := t.CountEmpty(time.Now(), x.rt.API, x.findCaller())
+	x.outcome.isCommonError = isCommon && c.model.FailsOverFor(order.CauseFailing) || x.failover.isTrial(t)
+	return x.outcome.isCommonError
 }
 
 // endedBeforeContent reports whether the caller or a correction has ended a stream that showed nothing about its model.
@@ -117,7 +135,9 @@ func (x *exchange) failOverResponse(c *call, cause string, resp *http.Response, 
 	saved := cloneHead(resp)
 	body = bytes.Clone(body)
 	how := x.outcome.failure
-	if how == "" {
+	if x.isEmpty() {
+		how = order.TroubleEmpty
+	} else if how == "" {
 		how = strconv.Itoa(resp.StatusCode)
 	}
 	return x.failOver(c, cause, how, func() {
@@ -157,7 +177,7 @@ func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
 func (x *exchange) countRejection(c *call, status int) bool {
 	t := x.findCountingTracker(c)
 	rejection := x.describeError(c, status)
-	if t == nil || c.move != nil || rejection.Digest == "" {
+	if t == nil || c.move != nil || rejection.Digest == "" || !x.usesOperatorsAccount(c) {
 		return false
 	}
 	return t.CountRejection(x.rt.API, x.findCaller(), rejection) && c.model.FailsOverFor(order.CauseFailing)
@@ -166,7 +186,10 @@ func (x *exchange) countRejection(c *call, status int) bool {
 // failOverSuccess handles a response with the status of a success, which may still have an error.
 func (a *plainAnswer) failOverSuccess() bool {
 	x, c := a.x, a.c
-	if !x.outcome.fault.IsFailure() {
+	cause := x.findCause(c)
+	if x.isEmpty() && x.countEmpty(c) {
+		cause = order.CauseFailing
+	} else if !x.outcome.fault.IsFailure() {
 		if x.outcome.fault != fault.Invalid {
 			x.noteAnswer(c)
 		}
@@ -178,7 +201,7 @@ func (a *plainAnswer) failOverSuccess() bool {
 	if hasOutput || x.answer.screensPlain(c) || x.rewrite.tokenLimit().rule != nil {
 		withheld = x.describeHiddenFailure()
 	}
-	if !x.failOverResponse(c, x.findCause(c), a.resp, a.body, withheld) {
+	if !x.failOverResponse(c, cause, a.resp, a.body, withheld) {
 		return false
 	}
 	if hasOutput {
@@ -222,14 +245,20 @@ func (r *relay) failOverOpening() bool {
 		x.noteAnswer(c)
 	}
 	x.noteFault(opening.Fault, http.StatusOK, opening.Error)
-	if !x.outcome.fault.IsFailure() {
+	cause := x.findCause(c)
+	if opening.IsEmpty {
+		x.outcome.output = fault.OutputMissing
+	}
+	if x.isEmpty() && x.countEmpty(c) {
+		cause = order.CauseFailing
+	} else if !x.outcome.fault.IsFailure() {
 		return false
 	}
 	var withheld *reason
 	if x.answer.filtered() || opening.Ended {
 		withheld = x.describeHiddenFailure()
 	}
-	if !x.failOverResponse(c, x.findCause(c), r.resp, opening.Held(), withheld) {
+	if !x.failOverResponse(c, cause, r.resp, opening.Held(), withheld) {
 		return false
 	}
 	opening.Close()

@@ -36,7 +36,7 @@ func (a *plainAnswer) copyOpening() {
 // copyOpening copies the text of an event, until the answer's opening is complete. text is the result of searchable.
 func (r *relay) copyOpening(event, text []byte) {
 	x := r.x
-	if r.c.isWaiting() { // noteContent has found that the event only announces the response.
+	if r.c.isWaiting() { // noteProgress has found that the event only announces the response.
 		return
 	}
 	if !x.generates() || x.declined.AddSimilarEvent(text) {

@@ -31,6 +31,22 @@ type keepAlive struct {
 // checksPerInterval is how often calls are checked within one interval of gateway.keep_alive.
 const checksPerInterval = 4
 
+// Keep-alives also reset the caller's own timeout, so they stop when the provider has been silent for this long.
+// A healthy model can be silent for five minutes while it writes a tool call.
+const (
+	maxKeptSilence         = 10 * time.Minute
+	maxKeptSilenceInOutage = time.Minute
+)
+
+// deservesKeepAlives reports whether the call may still get a response. A call that waits for an operator always does,
+// because it is not waiting for its provider.
+func (c *call) deservesKeepAlives() bool {
+	if c.hasOutage.Load() {
+		return c.measureSilence() < maxKeptSilenceInOutage
+	}
+	return c.measureSilence() < maxKeptSilence
+}
+
 // sendKeepAlives runs until ctx ends.
 func (g *Gateway) sendKeepAlives(ctx context.Context) {
 	t := time.NewTicker(g.cfg.KeepAlive / checksPerInterval)
@@ -69,7 +85,7 @@ func (c *call) writeKeepAlive() {
 	c.out.Lock()
 	defer c.out.Unlock()
 	x := c.silent
-	if x == nil || x.keepAlive.text == "" || c.state.Load() != running {
+	if x == nil || x.keepAlive.text == "" || c.state.Load() != running || !c.deservesKeepAlives() {
 		return
 	}
 	x.sendHead(c, x.keepAlive.head, -1)

@@ -127,6 +127,10 @@ func (s *earlyStream) writeKeepAlive() {
 		return
 	}
 	c := s.x.call
+	defer s.timer.Reset(s.x.g.cfg.KeepAlive)
+	if !c.deservesKeepAlives() {
+		return
+	}
 	if !s.hasBegun {
 		s.hasBegun = true
 		s.client.Header().Set("Content-Type", nameStreamType(&c.route))
@@ -138,7 +142,6 @@ func (s *earlyStream) writeKeepAlive() {
 		c.depart()
 	}
 	c.client.SetWriteDeadline(time.Time{}) // The next keep-alive may be due after the deadline.
-	s.timer.Reset(s.x.g.cfg.KeepAlive)
 }
 
 // nameStreamType returns the content type of a route's streams.

@@ -57,6 +57,9 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	if a.whole || !answered(resp) {
 		x.judgeResponse(resp.StatusCode, first(resp.Header["X-Amzn-Errortype"]), a.body)
 	}
+	if a.whole && x.owesOutput() && resp.StatusCode == http.StatusOK {
+		x.outcome.output = max(fault.FindOutput(a.body), fault.OutputMissing)
+	}
 	if answered(resp) && x.usesFailover(c) && a.failOverSuccess() {
 		conn.Close()
 		return false
@@ -157,10 +160,10 @@ func (a *plainAnswer) read() (err error) {
 		if x.provider.timer != nil && (err != nil || !a.isPadding(x.buf[n:n+k])) {
 			x.provider.stopResponseTimer()
 		}
-		if a.c.isWaiting() && !a.isPadding(x.buf[n:n+k]) {
-			x.endContentWait(a.c)
-		}
 		n += k
+	}
+	if err == nil || err == io.EOF { // The caller gets nothing before this.
+		x.endContentWait(a.c)
 	}
 	if x.provider.timer != nil { // Padding has filled the buffer.
 		a.c.timeOut()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"time"
 
 	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/filter"
@@ -89,6 +90,8 @@ type relay struct {
 	sent     bool // an event has gone out
 	known    bool // the model of an answer that is fetched again was checked
 
+	pause time.Duration // for which it has waited for the provider since the last event that was no ping
+
 	pinEvents int // events that were searched for the name of a pinned model
 
 	unnamedEvents int     // events that checkModel has searched; maxUnnamedEvents once it is done
@@ -169,6 +172,8 @@ func (r *relay) read() (int, error) {
 	if !r.coverBuffers(cap(x.buf)) {
 		return 0, errNoRoom
 	}
+	r.beginPause()
+	defer r.endPause()
 	if r.conn.Wait() != nil {
 		return 0, errCut // a stop ends thousands at once: they need no buffer for that
 	}
@@ -247,7 +252,7 @@ func (r *relay) observe(event, text, runData []byte) bool {
 	if x.recording.copiesResponse() {
 		r.copyEvent(event)
 	}
-	r.noteContent(event)
+	r.noteProgress(event)
 	r.checkPinnedEvent(event)
 	r.noteProviderID(event)
 	x.rememberEvent(text)

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/gateway/filter"
 	"andon/internal/wire"
+	"andon/internal/wire/fault"
 )
 
 // afterEnd is the pause after the last event of a stream before more is sent: some clients
@@ -27,11 +28,13 @@ func (r *relay) complete() bool {
 		x.tally.text.Clear() // The provider has reported all of it.
 	}
 	if r.held > 0 {
+		r.noteProgress(x.buf[:r.held])
 		x.judgeEvent(&r.framer, x.buf[:r.held], true)
 	}
 	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
 		x.outcome.noteIncomplete()
 	}
+	x.outcome.output = max(x.outcome.output, fault.OutputMissing)
 	x.sendHead(r.c, r.resp, -1)
 	x.writeBody(r.c, x.buf[:r.held])
 	r.releaseBulkBuffer()

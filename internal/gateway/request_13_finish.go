@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/internal/domain/explain"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/record"
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
@@ -71,9 +72,12 @@ type outcome struct {
 	detail  *fault.Detail  // of that fault; nil: there is none
 	headers outcomeHeaders
 
+	output  fault.Output     // of the current attempt, as far as it was read
+	trouble outcomes.Trouble // set once, by finish
+
 	hasAnswered   bool // the model can fail over, and has accepted the current attempt
 	counted       bool // its failover has counted that attempt
-	isCommonError bool // the provider has rejected that attempt as it does nearly all others
+	isCommonError bool // the provider has rejected that attempt, or left it empty, as it does nearly all others
 
 	responseID, responseModel    string // as the provider names them; see readsResponseModel
 	versionDrawn, versionSampled bool   // see samplesVersion
@@ -121,6 +125,7 @@ func (o *outcome) beginAttempt(h outcomeHeaders) {
 	o.failure, o.fault = "", fault.None
 	o.hasAnswered, o.counted = false, false
 	o.detail = nil
+	o.output = fault.OutputPending
 	o.isCommonError = false
 	o.responseID, o.responseModel, o.versionDrawn = "", "", false
 }
@@ -203,6 +208,7 @@ func (x *exchange) finish() {
 		x.hook.finish(c)
 		return
 	}
+	x.outcome.trouble = x.findTrouble(c)
 	x.countResponse(c)
 	if (x.unknown != nil || x.recordsFormerKey) && x.outcome.result == resultRejected && x.outcome.status < http.StatusInternalServerError {
 		x.outcome.class = record.Refused // The gateway could not pass the request on, so no provider has failed.

@@ -68,6 +68,7 @@ func (x *exchange) summarize(c *call) record.Call {
 	r.Form = record.FindForm(&x.rt, c.req.Features, x.env.StrictTools)
 	r.SystemPrompt = x.systemPrompt
 	r.Declined = x.declined
+	r.Trouble = string(x.outcome.trouble)
 	r.Session = cmp.Or(x.sessions.recorded, x.sessions.own)
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code || x.outcome.code == noRoom.code || x.outcome.isProviderFailure() {
 		r.Code = x.cause()

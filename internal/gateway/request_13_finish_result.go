@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -9,12 +10,14 @@ import (
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
+	"andon/internal/gateway/job"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/refusal"
 	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/internal/wire/fault"
 	"andon/internal/wire/wires"
+	"andon/order"
 	"andon/signaltype"
 )
 
@@ -61,6 +64,12 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 		Route:      x.describeRoute(c),
 		Streamed:   c.isStreamed(),
 		TokenLimit: x.provider.tokenLimit,
+		Trouble:    x.outcome.trouble,
+		Lane:       x.findLane(),
+	}
+	facts.IsPolicyRefusal = facts.Result == outcomes.Rejected && x.outcome.fault == fault.Blocked
+	if x.outcome.fault == fault.Limited && !x.ownKey(c) { // Each of the keys that callers pass through has its own quota.
+		facts.Lane = outcomes.OwnKey
 	}
 	facts.Refusal = x.describeRefusal(c, facts.Result)
 	switch facts.Result {
@@ -88,7 +97,7 @@ func (x *exchange) describeResult(c *call) outcomes.Facts {
 func (x *exchange) decideResult(c *call) outcomes.Result {
 	o := &x.outcome
 	isMissing := o.fault == fault.NotFound || o.fault == fault.Withdrawn
-	hasWaitedLong := c.measureWait().Round(time.Second) >= outcomes.MinWait // A caller's timeout starts a moment before the gateway's clock.
+	hasWaitedLong := hasLasted(c.measureWait(), outcomes.MinWait)
 	switch {
 	case o.code == shuttingDown.code && hasWaitedLong: // The shutdown has only ended the wait.
 		return outcomes.Waiting
@@ -104,6 +113,56 @@ func (x *exchange) decideResult(c *call) outcomes.Result {
 		return outcomes.Waiting
 	}
 	return outcomes.Abandoned
+}
+
+// hasLasted rounds a wait, because a caller's timeout starts a moment before the gateway's clock.
+func hasLasted(wait, least time.Duration) bool { return wait.Round(time.Second) >= least }
+
+// findTrouble returns what has gone wrong with a request without any error. The outcome must have been classified.
+func (x *exchange) findTrouble(c *call) outcomes.Trouble {
+	o := &x.outcome
+	hasEndedQuietly := o.result == resultClientGone && o.failure == ""
+	switch {
+	case (o.result == resultOK || hasEndedQuietly) && x.isEmpty():
+		return outcomes.Empty
+	case c.lane.Load() == nil:
+	case hasEndedQuietly && hasLasted(c.measureSilence(), outcomes.MinStall):
+		return outcomes.Stalled
+	case o.code == shuttingDown.code && hasLasted(c.measureSilence(), outcomes.MinWait):
+		return outcomes.Stalled
+	}
+	return ""
+}
+
+// owesOutput reports whether a successful response must have content. One that starts a job only confirms that.
+func (x *exchange) owesOutput() bool {
+	return x.generates() && !x.job.detached && x.job.kind != job.Background && x.unknown == nil
+}
+
+// isEmpty reports whether the current attempt has ended normally, without the content that it owes.
+func (x *exchange) isEmpty() bool {
+	o := &x.outcome
+	return o.output == fault.OutputMissing && o.fault == fault.None && o.failure == "" && x.owesOutput()
+}
+
+// findLane returns what sets a request's results apart from those of other callers, or "".
+func (x *exchange) findLane() outcomes.Lane {
+	switch tier := x.limits.pricing.asked.Tier; {
+	case tier == order.TierFlex, tier == order.TierBatch:
+		return outcomes.BestEffort
+	case x.env.HasProviderKey:
+		return outcomes.OwnKey
+	}
+	return ""
+}
+
+// measureTiming returns how long a request that has ended has waited for its first content, and after that.
+func (x *exchange) measureTiming(c *call) (wait, pause time.Duration) {
+	wait = cmp.Or(c.measureWait(), x.provider.waited)
+	if x.outcome.trouble == outcomes.Stalled {
+		return wait, c.measurePause()
+	}
+	return wait, x.provider.longestPause
 }
 
 // describeRoute returns the request's route, or zero if the request shows nothing about a model's health.
@@ -131,7 +190,7 @@ func (x *exchange) describeError(c *call, status int) outcomes.Error {
 	}
 	e := outcomes.Error{Status: status, Code: o.detail.Code, Option: o.detail.Option}
 	isRejection := o.fault == fault.Invalid || o.fault == fault.NotFound
-	if isRejection && x.usesOperatorsAccount(c) && x.isChosenByOperator(c) {
+	if isRejection && x.isChosenByOperator(c) {
 		e.Digest = o.detail.Digest
 	}
 	return e

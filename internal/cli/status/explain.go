@@ -129,6 +129,7 @@ func (c *command) printDecision(d *order.Decision) {
 	if d.Declined != nil && *d.Declined {
 		term.Row(c.Command, "Response", "The model declined to answer.")
 	}
+	term.Row(c.Command, "Trouble", order.DescribeTrouble(d.Trouble))
 	term.Row(c.Command, "Organization", d.Org)
 	term.Row(c.Command, "API key", d.Key)
 	term.Row(c.Command, "User", order.Pseudonym(d.User))

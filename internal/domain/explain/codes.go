@@ -98,6 +98,7 @@ func AddDetails(d *order.Decision, r *order.RecordedRequest) {
 	d.ServedVersion = r.ServedVersion
 	d.SystemPrompt = r.SystemPrompt
 	d.Declined = r.Declined
+	d.Trouble = r.Trouble
 	d.Session = r.Session
 	d.Tools = r.Tools
 	d.ToolsIncomplete = r.ToolsIncomplete

@@ -12,8 +12,8 @@ import (
 
 // A row's activity is its agent session and the tools that its response called. Packed, it is the session, the flags
 // of the list, and for each tool its name, its flags, and the number and the names of the sets and rules that it
-// matched. The flags of the list also say whether the model declined, because release 0.5 ignores those bits.
-// A row with none of these has no activity.
+// matched. The flags of the list also say whether the model declined and what trouble the request had, because earlier
+// releases ignore those bits. A row with none of these has no activity.
 //
 // Release 0.4 wrote only the lowest bit of both flags, and no rules. It can still read these rows after a rollback.
 
@@ -24,6 +24,9 @@ const (
 	verdictShift = 2 // The next bits are a declined.Verdict.
 	verdictMask  = 3
 
+	troubleShift = 4 // The next bits are an index in troubles.
+	troubleMask  = 3
+
 	toolUnchecked   = 1 << 0
 	toolResultShift = 1 // The other bits are an index in callResults.
 
@@ -32,19 +35,27 @@ const (
 
 var callResults = []string{"", order.CallRefused, order.CallHeld, order.CallAllowed}
 
+var troubles = [troubleMask + 1]string{"", order.TroubleEmpty, order.TroubleStalled}
+
+// packResponseFlags returns the flags that describe a call's response.
+func packResponseFlags(c *Call) byte {
+	trouble := max(slices.Index(troubles[:], c.Trouble), 0)
+	return byte(c.Declined.Verdict())<<verdictShift | byte(trouble)<<troubleShift
+}
+
 // usualActivity is how many bytes of activity every row may have. Larger ones share as much again for each row
 // of their segment.
 const usualActivity = 192
 
 func (s *segment) activity(x *row) []byte { return s.ids[x.idAt+uint32(x.idLen):][:x.activityLen] }
 
-func appendActivity(b []byte, session string, tools calledtools.List, verdict declined.Verdict) []byte {
-	if session == "" && len(tools.Calls) == 0 && !tools.Incomplete && verdict == declined.Unchecked {
+func appendActivity(b []byte, session string, tools calledtools.List, responseFlags byte) []byte {
+	if session == "" && len(tools.Calls) == 0 && !tools.Incomplete && responseFlags == 0 {
 		return b
 	}
 	var cut bool
 	b = appendText(b, session, &cut)
-	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats|byte(verdict)<<verdictShift)
+	b = append(b, flag(tools.Incomplete)*listIncomplete|flag(tools.IsRepeat)*listRepeats|responseFlags)
 	for _, tool := range tools.Calls {
 		b = appendText(b, tool.Name, &cut)
 		result := max(slices.Index(callResults, tool.Result), 0)
@@ -63,16 +74,16 @@ func appendActivity(b []byte, session string, tools calledtools.List, verdict de
 func (s *segment) packActivity(buf []byte, c *Call) []byte {
 	session := c.Session
 	tools := c.Tools
-	verdict := c.Declined.Verdict()
+	responseFlags := packResponseFlags(c)
 	room := max(usualActivity, usualActivity*cap(s.rows)-s.largeActivity)
-	buf = appendActivity(buf[:0], session, tools, verdict)
+	buf = appendActivity(buf[:0], session, tools, responseFlags)
 	for len(buf) > room {
 		if len(tools.Calls) == 0 {
 			session = ""
 		} else {
 			tools = calledtools.List{Calls: tools.Calls[:len(tools.Calls)-1], Incomplete: true}
 		}
-		buf = appendActivity(buf[:0], session, tools, verdict)
+		buf = appendActivity(buf[:0], session, tools, responseFlags)
 	}
 	if len(buf) > usualActivity {
 		s.largeActivity += len(buf)
@@ -90,14 +101,24 @@ func (s *segment) sessionID(x *row) []byte {
 	return packed[size:][:length]
 }
 
-// readVerdict returns whether a row's response has declined.
-func (s *segment) readVerdict(x *row) declined.Verdict {
+// readResponseFlags returns what packResponseFlags has returned for a row.
+func (s *segment) readResponseFlags(x *row) byte {
 	r := billingReader{s.activity(x)}
 	sessionBytes := r.readCount()
 	if sessionBytes >= int64(len(r.rest)) {
-		return declined.Unchecked
+		return 0
 	}
-	return declined.Verdict(r.rest[sessionBytes] >> verdictShift & verdictMask)
+	return r.rest[sessionBytes] &^ (listIncomplete | listRepeats)
+}
+
+// readVerdict returns whether a row's response has declined.
+func (s *segment) readVerdict(x *row) declined.Verdict {
+	return declined.Verdict(s.readResponseFlags(x) >> verdictShift & verdictMask)
+}
+
+// readTrouble returns a row's trouble, or "".
+func (s *segment) readTrouble(x *row) string {
+	return troubles[s.readResponseFlags(x)>>troubleShift&troubleMask]
 }
 
 // readTools returns the tools that a row's response called.

@@ -157,7 +157,7 @@ func (s *segment) erase(users map[uint64]bool) bool {
 			responseID, _ := wire.SplitResponseID(id)
 			id = id[len(responseID):]
 			x.prompt = 0 // A personal prompt would link the calls.
-			activity = appendActivity(nil, "", old.readTools(&x), old.readVerdict(&x))
+			activity = appendActivity(nil, "", old.readTools(&x), old.readResponseFlags(&x))
 			x.users = [4]uint64{}
 			x.names = 0
 			x.ip = [16]byte{}

@@ -52,7 +52,7 @@ func FuzzActivity(f *testing.F) {
 			return
 		}
 		want := calledtools.List{Calls: []order.CalledTool{{Name: name, Matched: []string{name}}, {Name: "b", Unchecked: true}}, Incomplete: true}
-		gotSession, got := read(appendActivity(nil, session, want, declined.Declined))
+		gotSession, got := read(appendActivity(nil, session, want, byte(declined.Declined)<<verdictShift))
 		if gotSession != session || !reflect.DeepEqual(got, want) {
 			t.Fatalf("read the session %q and %+v", gotSession, got)
 		}

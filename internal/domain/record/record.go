@@ -109,6 +109,7 @@ type Call struct {
 
 	SystemPrompt order.PromptHash
 	Declined     *declined.Check // nil: its response was not checked
+	Trouble      string          // as in order.RecordedRequest
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
 	TraceID     [16]byte // of its distributed trace; zero: it has none

@@ -370,7 +370,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	c := Call{Request: p.req, ID: s.id(x), TraceID: x.trace, At: time.Unix(0, x.at), Took: time.Duration(x.end() - x.at),
 		Name: cmp.Or(p.name, order.UnknownModel), Served: p.served, ServedVersion: p.servedVersion, ServedDerivative: p.derivative,
 		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
-		Input: in, Output: out, Hook: p.hook, ProviderID: NewProviderID(s.providerID(x))}
+		Input: in, Output: out, Hook: p.hook, ProviderID: NewProviderID(s.providerID(x)), Trouble: s.readTrouble(x)}
 	d := c.Describe()
 	d.Gateway = s.gateway
 	d.Org = valid(d.Org)
@@ -397,7 +397,7 @@ func (c *Call) Describe() order.RecordedRequest {
 	d := order.RecordedRequest{ID: c.ID, TraceID: formatTraceID(c.TraceID), At: c.At.Add(c.Took).UTC(), TookMS: c.Took.Milliseconds(),
 		Model: c.Name, Version: q.Version, Org: q.Org, Key: q.Key, Outcome: order.Outcomes[kindOf(c.Outcome, len(c.Corrections) > 0)],
 		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output,
-		ProviderID: valid(string(providerID)), ServedVersion: valid(string(version)), Hook: valid(c.Hook)}
+		ProviderID: valid(string(providerID)), ServedVersion: valid(string(version)), Hook: valid(c.Hook), Trouble: c.Trouble}
 	if c.Outcome == Fallback {
 		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
 	} else if c.ServedVersion != "" { // A pin has chosen another version.

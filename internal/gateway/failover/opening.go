@@ -22,9 +22,10 @@ const (
 type Opening struct {
 	upstream.Body
 
-	Fault fault.Kind // of the error that precedes all content
-	Error []byte     // the data of that error
-	Ended bool       // The stream has ended or broken off without any content or error.
+	Fault   fault.Kind // of the error that precedes all content
+	Error   []byte     // the data of that error
+	Ended   bool       // The stream has ended or broken off without any content or error.
+	IsEmpty bool       // The response has said that it is over, before any output.
 	// Flooded means that events without content have filled the buffer.
 	Flooded bool
 
@@ -96,12 +97,18 @@ func (o *Opening) passEvent(w wire.Wire, rt wire.Route, framer *wire.Framer, eve
 		o.Error = response.Data
 		return false
 	}
-	return !fault.HasContent(event, response.Data)
+	if !fault.HasContent(event, response.Data) {
+		return true
+	}
+	output := fault.FindOutput(response.Data)
+	o.IsEmpty = output == fault.OutputMissing
+	return output == fault.OutputPending
 }
 
-// ReadRestOfError reads the end of a stream that has failed, which the caller gets if the fallback cannot serve it.
+// ReadRestOfError reads the end of a stream that has failed or is empty. The caller gets it if the fallback cannot
+// serve the request.
 func (o *Opening) ReadRestOfError() {
-	if !o.Fault.IsFailure() {
+	if !o.Fault.IsFailure() && !o.IsEmpty {
 		return
 	}
 	timer := time.NewTimer(errorGrace)

@@ -3,6 +3,7 @@ package failover
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"andon/internal/domain/monitoring/outcomes"
 )
@@ -10,7 +11,29 @@ import (
 // This file notices a provider that rejects nearly all requests with the same error, although it has served their
 // organizations before. Such requests never skip the model: each one moves only after it has got that error itself.
 
-// response is a served or rejected request.
+const (
+	// latestCount is how many of a route's latest responses decide.
+	latestCount = 20
+
+	// minOtherRejections keeps one organization's flood of mistakes from moving others through another's slip.
+	minOtherRejections = 3
+)
+
+// errorCount counts the latest responses that have the same error.
+type errorCount struct {
+	all        int
+	ofRegulars int // the part from organizations that the route has served before
+	ofLargest  int // the part of that from the organization with the most
+}
+
+func (c errorCount) isNearlyAll() bool { return 10*c.all >= 9*latestCount }
+
+// isProvidersFault reports whether no single organization can have caused the error.
+func (c errorCount) isProvidersFault() bool {
+	return c.isNearlyAll() && c.ofRegulars-c.ofLargest >= minOtherRejections
+}
+
+// response is a served, empty or rejected request.
 type response struct {
 	err       uint64 // a hash of its error; 0: it was served
 	org       uint64
@@ -19,28 +42,28 @@ type response struct {
 
 // latestResponses has the last requests on one route. It is replaced, never changed.
 type latestResponses struct {
-	list   [outcomes.MinRejections]response // the newest first
-	common uint64                           // the error that is the provider's fault; 0: there is none
+	list   [latestCount]response // the newest first
+	common uint64                // the error that is the provider's fault; 0: there is none
 }
 
 // count counts the responses that have an error.
-func (l *latestResponses) count(err uint64) (count outcomes.RejectionCount) {
-	byOrg := map[uint64]int64{}
+func (l *latestResponses) count(err uint64) (count errorCount) {
+	byOrg := map[uint64]int{}
 	for _, r := range l.list {
 		if r.err != err {
 			continue
 		}
-		count.Rejected++
+		count.all++
 		if r.isRegular {
 			byOrg[r.org]++
-			count.OfRegulars++
-			count.OfLargest = max(count.OfLargest, byOrg[r.org])
+			count.ofRegulars++
+			count.ofLargest = max(count.ofLargest, byOrg[r.org])
 		}
 	}
 	return count
 }
 
-// add returns the responses with a further one, or nil if none of them is a rejection. l may be nil.
+// add returns the responses with a further one, or nil if all of them were served. l may be nil.
 func (l *latestResponses) add(r response) *latestResponses {
 	next := new(latestResponses)
 	if l != nil {
@@ -49,17 +72,18 @@ func (l *latestResponses) add(r response) *latestResponses {
 	}
 	next.list[0] = r
 	switch {
-	case !slices.ContainsFunc(next.list[:], isRejection):
+	case !slices.ContainsFunc(next.list[:], isUnserved):
 		return nil
-	case r.err != 0 && next.count(r.err).IsOutage(outcomes.MinRejections):
+	case r.err != 0 && next.count(r.err).isProvidersFault():
 		next.common = r.err
-	case next.common != 0 && 2*next.count(next.common).Rejected < outcomes.MinRejections:
+	case next.common != 0 && 2*next.count(next.common).all < latestCount:
 		next.common = 0
 	}
 	return next
 }
 
-func isRejection(r response) bool { return r.err != 0 }
+func isUnserved(r response) bool { return r.err != 0 }
+func isAccepted(r response) bool { return r.err == 0 || r.err == emptyResponse }
 
 // addResponse notes a response on a route, and returns the route's latest ones.
 func (t *Tracker) addResponse(route string, r response) *latestResponses {
@@ -69,7 +93,7 @@ func (t *Tracker) addResponse(route string, r response) *latestResponses {
 		if old != nil {
 			known = *old
 		}
-		if known[route] == nil && !isRejection(r) {
+		if known[route] == nil && !isUnserved(r) {
 			return nil
 		}
 		next := map[string]*latestResponses{}
@@ -82,7 +106,8 @@ func (t *Tracker) addResponse(route string, r response) *latestResponses {
 }
 
 // NoteServed notes that a route has served a caller.
-func (t *Tracker) NoteServed(route string, source Source) {
+func (t *Tracker) NoteServed(now time.Time, route string, source Source) {
+	t.callers.note(now, source, false)
 	t.servedOrgs.add(Hash(source[0], route))
 	t.addResponse(route, response{})
 }
@@ -106,7 +131,7 @@ func (t *Tracker) RejectsEverything() bool {
 		return false
 	}
 	for _, latest := range *routes {
-		if latest != nil && !slices.Contains(latest.list[:], response{}) {
+		if latest != nil && !slices.ContainsFunc(latest.list[:], isAccepted) {
 			return true
 		}
 	}

@@ -68,6 +68,7 @@ type Tracker struct {
 	streak      atomic.Int64          // failures in a row
 	served      [2]atomic.Uint64      // the organization and the caller of the last success
 	recent      recentFailures
+	callers     activeCallers
 	forms       formSet
 	servedOrgs  formSet                                     // each together with the route
 	responses   atomic.Pointer[map[string]*latestResponses] // by route; a stored map is never changed

@@ -42,6 +42,8 @@ type Agent struct {
 
 	Stages *stage.Set // of restorations; requests may use its counters
 
+	outages atomic.Pointer[knownOutages] // of the last lease
+
 	cfg      Config
 	log      *slog.Logger
 	guard    *guard.Guard

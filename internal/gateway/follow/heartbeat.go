@@ -146,6 +146,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	}
 	a.witness.shown(&l)
 	a.gateway.Retry(l.Retries)
+	a.noteOutages(l.Outages)
 	a.LacksJobSharing.Store(!l.SharesJobs)
 	a.StoresRequests.Store(l.StoresRequests)
 	a.failedOver.Store(len(beat.Failovers) > 0)

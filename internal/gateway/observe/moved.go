@@ -26,7 +26,7 @@ type movedCalls struct {
 // isFailedOver reports whether a request counts for or against a failover.
 func isFailedOver(call *Call) bool {
 	by := call.Facts.Move.By
-	return by != "" && by != outcomes.ByCorrection && call.Facts.Result != outcomes.Abandoned
+	return by != "" && by != outcomes.ByCorrection && call.Facts.Result != outcomes.Abandoned && call.Facts.Lane == ""
 }
 
 // takeFirst reports whether a request is among the first of its failover, whose results an operator is waiting for.

@@ -62,7 +62,8 @@ type Call struct {
 	ServedVersion ShortName // It becomes Models.ServedVersion.
 
 	Facts outcomes.Facts
-	Wait  time.Duration // Wait is how long the request had no content from its provider.
+	Wait  time.Duration // Wait and Pause are as in outcomes.Timing.
+	Pause time.Duration
 
 	IsCheck bool // IsCheck means that it is no traffic, but a check that has allowed tool calls.
 	AtHook  bool // AtHook means that an agent's hook has sent that check.

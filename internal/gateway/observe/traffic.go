@@ -55,7 +55,7 @@ type trafficRow struct {
 	requests, tokens, toolCalls int64
 	checked, declined           int64
 	spend                       float64
-	wait                        time.Duration // of all its requests together
+	wait, pause                 time.Duration // of all its requests together
 }
 
 func (r *trafficRow) add(call *Call, at time.Time) {
@@ -72,6 +72,7 @@ func (r *trafficRow) add(call *Call, at time.Time) {
 	if verdict == declined.Declined {
 		r.declined++
 	}
+	r.pause += call.Pause
 }
 
 func newTrafficKey(call *Call) trafficKey {
@@ -90,7 +91,7 @@ func (t *trafficTotals) beginPeriod(now time.Time) {
 // addRequest counts a request. It returns false if there was no room to count it under its user.
 func (t *trafficTotals) addRequest(call *Call, now time.Time) (named bool) {
 	t.beginPeriod(now)
-	if call.Facts.Error.Digest != "" {
+	if call.Facts.Error.Digest != "" || call.Facts.Trouble != "" {
 		t.noteFailure(call.Model)
 	}
 	key := newTrafficKey(call)
@@ -147,7 +148,8 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 			amounts[name] = signaltype.Millionths(x)
 		}
 	}
-	data := outcomes.Encode(&key.facts, outcomes.Timing{Wait: row.wait / time.Duration(row.requests), Span: row.last.Sub(row.first)})
+	requests := time.Duration(row.requests)
+	data := outcomes.Encode(&key.facts, outcomes.Timing{Wait: row.wait / requests, Pause: row.pause / requests, Span: row.last.Sub(row.first)})
 	models := key.models
 	models.ServedVersion = string(bytes.TrimRight(key.servedVersion[:], "\x00"))
 	models.AddTo(data)

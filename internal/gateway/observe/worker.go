@@ -179,11 +179,11 @@ func (w *worker) endTrafficPeriod(now time.Time) {
 	w.baselines.saveHourly(now)
 }
 
-// countTraffic counts a request in exactly one signal traffic.calls. A request that was left waiting is reported at
-// once, because heartbeats have reported it until now.
+// countTraffic counts a request in exactly one signal traffic.calls. A stalled request is reported at once and by
+// itself, because heartbeats may have reported it until now, and its own wait decides whether it counts.
 func (w *worker) countTraffic(call *Call, now time.Time) {
 	switch {
-	case call.Facts.Result == outcomes.Waiting, isFailedOver(call) && w.moved.takeFirst(call.Facts.Move):
+	case call.Facts.Trouble == outcomes.Stalled, isFailedOver(call) && w.moved.takeFirst(call.Facts.Move):
 		w.addTrafficSignal(describeAlone(call, now), now)
 	case isFailedOver(call):
 		w.traffic.beginPeriod(now)

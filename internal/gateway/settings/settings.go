@@ -284,7 +284,7 @@ type Model struct {
 	OnWithdrawn string `yaml:"on_withdrawn"`
 	// What happens when the provider answers 5xx or 408, reports an error inside a 200, cannot be
 	// reached, lacks capacity, rejects the gateway's key, says that the account is disabled or has no
-	// credit left, or gives nearly all callers the same error:
+	// credit left, or gives nearly all callers the same error or an empty response:
 	// `pass` (default) returns the error, and `fallback` sends requests to the fallback model.
 	OnFailing string `yaml:"on_failing"`
 	// Other names that callers may use for this model.

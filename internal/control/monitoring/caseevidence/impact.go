@@ -29,6 +29,7 @@ var outageSlots = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute
 
 // impactCounter adds up the requests of an outage's models.
 type impactCounter struct {
+	results   *sums.Sums
 	impact    api.OutageImpact
 	customers map[string]api.OutageCustomer // by organization
 }
@@ -36,7 +37,7 @@ type impactCounter struct {
 // measureOutage counts what the callers of an outage's models got, by time and by customer. It reads the results that
 // have shown the outage, because the outcome in a request's record tells neither a hang nor a rejection.
 func (c *Service) measureOutage(ctx context.Context, o *api.Outage) (api.OutageImpact, error) {
-	counter := impactCounter{customers: map[string]api.OutageCustomer{}}
+	counter := impactCounter{results: c.Fleet.Results(), customers: map[string]api.OutageCustomer{}}
 	traffic := &counter.impact.Traffic
 	*traffic = frameOutage(o, c.Cfg.Now())
 	for _, model := range slicesx.AppendUnique(slices.Clone(o.Models), o.Model) {
@@ -90,6 +91,7 @@ func frameOutage(o *api.Outage, now time.Time) api.Traffic {
 func (k *impactCounter) addSignal(r *signallog.Record) error {
 	if r.Gateway() != "" {
 		row, data := r.ReadRow()
+		k.results.JudgeRow(&row)
 		k.addRow(&row, findOutcome(&row, data["outcome"]))
 	}
 	return nil

@@ -37,6 +37,8 @@ type outageJob struct {
 	lastFailures map[string]signallog.Record // the last signal upstream.failing by model; nil until position is set
 	stoppedAt    map[string]time.Time        // when each model with an outage was last seen stopped
 
+	laneSignals map[laneOfModel]string // the deduplication keys of the troubles that this process has reported
+
 	savedAt       time.Time // of the profiles
 	savedPosition uint64
 }
@@ -67,7 +69,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		record := records[name]
 		if record.IsOpen() {
 			j.noteStop(name, now)
-			err = errors.Join(err, j.judgeFallback(ctx, record), j.endIfOver(ctx, record, now))
+			err = errors.Join(err, j.judgeFallback(ctx, record), j.endIfOver(ctx, record, now), j.escalateIfWorse(ctx, name, complete))
 		} else {
 			delete(j.stoppedAt, name)
 			err = errors.Join(err, j.beginIfFailing(ctx, name, record, complete))
@@ -75,7 +77,7 @@ func (j *outageJob) checkOutages(ctx context.Context) error {
 		err = errors.Join(err, j.closeRecoveredCase(ctx, name))
 	}
 	j.lastStopped.Store(new(maps.Clone(j.stoppedAt)))
-	return errors.Join(err, j.saveProfiles(now))
+	return errors.Join(err, j.reportLaneTroubles(ctx, now), j.saveProfiles(now))
 }
 
 func (j *outageJob) noteStop(model string, now time.Time) {
@@ -101,6 +103,16 @@ func (j *outageJob) judgeFallback(ctx context.Context, record outage.Record) err
 	return err
 }
 
+// escalateIfWorse replaces an outage that may be one caller's own mistake, once it turns out to be more than that. It
+// has paged nobody, and would otherwise hide the real one.
+func (j *outageJob) escalateIfWorse(ctx context.Context, name string, complete time.Time) error {
+	record := j.readOutages()[name]
+	if !record.IsOpen() || !record.Figures.IsOneCallersRejection {
+		return nil
+	}
+	return j.beginIfFailing(ctx, name, record, complete)
+}
+
 // beginIfFailing records an outage together with its case, so that a crash leaves neither without the other. previous
 // is the model's last outage, if any.
 func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous outage.Record, complete time.Time) error {
@@ -111,12 +123,15 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 		HasFailedOver: core.Read(j.Core, func(s *state.State) bool { return s.Failovers.Open[name].Model != "" }),
 		Known:         j.readOutages(),
 	})
-	if !isFailing {
+	if !isFailing || previous.IsOpen() && figures.IsOneCallersRejection {
 		return nil
 	}
 	start := figures.From
 	began := outage.Began{Model: name, Provider: j.registry.Models()[name].Upstream, Figures: figures, IsWidespread: j.results.FailsMostRequests(start)}
 	signalID := defaultcase.NameOutageSignal(name, start)
+	if previous.IsOpen() {
+		signalID = defaultcase.NameOutageSignal(name, complete) // Both outages can have the same start.
+	}
 	hasTrigger := false
 	if last := j.lastFailures[name]; !figures.IsSilent && last.N != 0 {
 		began.Provider = strings.TrimPrefix(last.Source, "provider:")
@@ -130,7 +145,7 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 	if !j.Cfg.NoDefaultCases && !hasTrigger {
 		began.Signal = signalID
 		began.Group = defaultcase.NameOutageGroup(name, start)
-		if j.isRelapse(previous, start) {
+		if previous.IsOpen() && previous.Group != "" || j.isRelapse(previous, start) {
 			began.Group = previous.Group
 			if err := j.reopenCase(ctx, previous.Case); err != nil {
 				return err
@@ -138,11 +153,14 @@ func (j *outageJob) beginIfFailing(ctx context.Context, name string, previous ou
 		}
 		signals = append(signals, casework.Incoming{SignalSpec: defaultcase.ExplainOutage(began)})
 	}
+	if previous.IsOpen() && previous.Case != "" {
+		signals = append(signals, endSignal(previous.Signal))
+	}
 	_, err := j.inbox.Receive(ctx, core.System, signals, func(s *state.State, _ time.Time, got []casework.Received) ([]core.Draft, error) {
-		if s.Outages[name].IsOpen() {
+		if s.Outages[name].IsOpen() && !s.Outages[name].Figures.IsOneCallersRejection {
 			return nil, api.NewProblem("conflict", "The outage of "+name+" is already recorded.")
 		}
-		if len(got) > 0 {
+		if began.Signal != "" {
 			began.Case = got[0].Case
 			began.Resumes = began.Case != "" && began.Case == previous.Case
 		}
@@ -170,14 +188,19 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 	}
 	var signals []casework.Incoming
 	if record.Case != "" {
-		end := casework.Incoming{Ends: true}
-		end.Dedup = record.Signal
-		signals = append(signals, end)
+		signals = append(signals, endSignal(record.Signal))
 	}
 	_, err := j.inbox.Receive(ctx, core.System, signals, func(*state.State, time.Time, []casework.Received) ([]core.Draft, error) {
 		return []core.Draft{{Kind: outage.TypeEnded, Body: ended}}, nil
 	})
 	return err
+}
+
+// endSignal returns what ends the signal with a deduplication key.
+func endSignal(dedup string) casework.Incoming {
+	end := casework.Incoming{Ends: true}
+	end.Dedup = dedup
+	return end
 }
 
 // isLiftedAfterChecks reports whether a failover has ended after its checks succeeded, and no caller's request has

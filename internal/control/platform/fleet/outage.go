@@ -134,7 +134,7 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	}
 	listFailed := c.suggestListing(v).Flag("outcome", order.OutcomeFailed)
 	if figures.IsSilent {
-		listFailed = c.suggestListing(v) // Records have other outcomes for hangs and rejections.
+		listFailed = c.suggestListing(v) // Records have other outcomes for stalls, empty responses and rejections.
 	}
 	if c.allGatewaysObserve() {
 		v.Step = &api.Step{Says: "all gateways are in observe mode, so Andon cannot fail over", Action: listFailed}
@@ -143,6 +143,12 @@ func (c *Service) describeFailure(s *state.State, op *state.Operator, v *api.Out
 	candidates := c.rankFallbacks(s, v.Model)
 	v.Fallbacks = slicesx.Map(candidates, func(k candidate) string { return k.name })
 	switch {
+	case figures.IsOneCallersRejection:
+		v.Step = &api.Step{Says: "check what has changed in that application, because another model may reject its requests too", Action: listFailed}
+		if len(candidates) > 0 {
+			says := "if nothing has changed there, fail over to " + candidates[0].describe()
+			v.Hints = append(v.Hints, api.Step{Says: says, Action: suggestFailover(v, candidates[0].name)})
+		}
 	case c.describeAutomaticFailover(s, v):
 	case len(candidates) > 0:
 		recommendFallback(v, candidates, c.registry.ModelNamesLocked().Models[v.Model].Fallback)

@@ -42,6 +42,7 @@ func (c *Service) renewLease(s *state.State, b order.Beat) order.Lease {
 	if b.Knows != nil && b.Knows.Failover {
 		lease.Retries = s.Failovers.Retries
 	}
+	lease.Outages = listOutagesFor(s, &b)
 	c.noteHits(s, p, &b, now)
 	c.noteLapses(s, &b, now)
 	c.takeServed(p, now)

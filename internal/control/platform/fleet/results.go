@@ -16,7 +16,7 @@ import (
 
 // This file shows what callers got, from the sums in Dependencies.Results.
 
-// ListWaiting returns the requests that have had no content for a long time, at all live gateways. The caller holds mu.
+// ListWaiting returns the requests that have made no progress for a long time, at all live gateways. The caller holds mu.
 func (c *Service) ListWaiting() (rows []sums.Row) {
 	for _, p := range c.registry.Live() {
 		for _, w := range p.Waiting {
@@ -26,12 +26,33 @@ func (c *Service) ListWaiting() (rows []sums.Row) {
 			row := sums.Row{At: p.Seen, Count: w.Count, Entry: w.Model, Caller: sums.Caller{Org: w.Org, Key: w.Key}}
 			row.Result = outcomes.Waiting
 			row.Streamed = w.Streamed
-			row.Wait = time.Duration(w.Seconds) * time.Second
+			row.Route.API = w.Route
+			row.Lane = outcomes.Lane(w.Lane)
+			if w.HasContent {
+				row.Pause = time.Duration(w.Seconds) * time.Second
+			} else {
+				row.Wait = time.Duration(w.Seconds) * time.Second
+			}
 			row.Move = outcomes.Move{From: w.MovedFrom, To: w.Model, By: w.MovedBy}
 			rows = append(rows, row)
 		}
 	}
 	return rows
+}
+
+// listOutagesFor returns the models with an outage, for a gateway that can read them in its lease. One caller's
+// rejections are no reason to give up on a stream.
+func listOutagesFor(s *state.State, b *order.Beat) (models []string) {
+	if !slices.Contains(b.Features, order.FeatureOutages) {
+		return nil
+	}
+	for model, record := range s.Outages {
+		if record.IsOpen() && !record.Figures.IsOneCallersRejection && slices.Contains(b.Models, model) {
+			models = append(models, model)
+		}
+	}
+	slices.Sort(models)
+	return models
 }
 
 func viewCounts(counts sums.Counts) api.Outcomes {

@@ -7,6 +7,7 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 )
@@ -26,7 +27,9 @@ func NameOutageSignal(model string, start time.Time) string {
 // ExplainOutage returns the signal that opens the case of an outage. It names no callers, because they are its victims.
 func ExplainOutage(b outage.Began) incident.SignalSpec {
 	severity := incident.Sev3
-	if b.IsWidespread {
+	if b.Figures.IsOneCallersRejection {
+		severity = incident.Sev4 // It pages nobody.
+	} else if b.IsWidespread {
 		severity = incident.Sev2
 	}
 	return incident.SignalSpec{
@@ -39,5 +42,33 @@ func ExplainOutage(b outage.Began) incident.SignalSpec {
 		ObservedAt: b.Figures.From,
 		Dedup:      b.Signal,
 		Group:      b.Group,
+	}
+}
+
+// NameLaneSignal returns the deduplication key for the trouble of a lane. It changes once a day, so that a tier which
+// comes and goes opens no more cases than that.
+func NameLaneSignal(model string, lane outcomes.Lane, now time.Time) string {
+	return NameOutageSignal(model+" "+string(lane), now.UTC().Truncate(24*time.Hour))
+}
+
+// ExplainLaneTrouble returns the signal that opens a case about requests which say nothing about the model's other
+// callers. It pages nobody.
+func ExplainLaneTrouble(model, provider string, lane outcomes.Lane, figures outage.Figures, dedup string) incident.SignalSpec {
+	requests := "requests in a best-effort tier, such as flex"
+	advice := "The tier may lack capacity. If these requests cannot wait, send them in the standard tier."
+	if lane == outcomes.OwnKey {
+		requests = "requests with the callers' own provider keys"
+		advice = "Ask those callers to check their accounts at the provider."
+	}
+	return incident.SignalSpec{
+		Type:       signaltype.UpstreamFailing,
+		Source:     cleanLine("provider:" + provider),
+		Title:      cleanLine(model + " no longer serves most " + requests),
+		Text:       "Of the " + requests + ", " + figures.Describe(cleanLine(provider)) + ". " + advice,
+		Severity:   incident.Sev4,
+		Subject:    incident.Subject{Models: cleanNames([]string{model})},
+		ObservedAt: figures.From,
+		Dedup:      dedup,
+		Group:      dedup,
 	}
 }

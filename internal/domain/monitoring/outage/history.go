@@ -23,10 +23,10 @@ const ReportPeriod = 11 * time.Second
 // MinSuccesses is how many successes in a row show a recovery.
 const MinSuccesses = 10
 
-const (
-	freezeSkew = 2 * time.Second // A wait is known only to the second, and so is a slot.
+// MinRequests is the least number of requests that can show an outage.
+const MinRequests = 20
 
-	minRequests    = 20 // at least half of which must fail
+const (
 	minWithdrawals = 3  // in a row
 	minOwnFailures = 10 // before another caller's success shows that they are one caller's own
 
@@ -105,7 +105,7 @@ type Failure struct {
 	// sent, so that it is compared with the requests that were sent beside it.
 	NoticedAfter time.Duration
 
-	// IsSilent means that no signal upstream.failing reports it, because it is a hang or a common error.
+	// IsSilent means that no signal upstream.failing reports it, because it is a stall, an empty response or a rejection.
 	IsSilent bool
 }
 
@@ -214,6 +214,12 @@ func sum(slots []slot) (total tally) {
 	return total
 }
 
+// The values of Figures.Mode.
+const (
+	ModeStreamed   = "streamed"
+	ModeUnstreamed = "unstreamed"
+)
+
 // Figures say how a model has failed in a period.
 type Figures struct {
 	From     time.Time `json:"from"`
@@ -226,6 +232,13 @@ type Figures struct {
 	// These describe an error that nearly all requests got.
 	Code   string `json:"code,omitempty"`
 	Option string `json:"option,omitempty"`
+
+	// These are set if only some of the model's requests are affected. The counts are then those of such requests.
+	Route string `json:"route,omitempty"` // as in outcomes.Route.API
+	Mode  string `json:"mode,omitempty"`  // ModeStreamed or ModeUnstreamed
+
+	// IsOneCallersRejection says that the provider rejects the model's only caller, whose own requests may have changed.
+	IsOneCallersRejection bool `json:"one_caller,omitzero"`
 
 	IsSilent bool `json:"silent,omitzero"` // most of the failures sent no signal that a trigger could count
 }
@@ -279,12 +292,9 @@ func (h *History) FindStart(from, until time.Time, hasFailedOver bool) (start ti
 			continue
 		}
 		served := total.served + earlier.served
-		failsHalf := total.failed >= served && total.failed+max(0, served-h.servedSince) >= minRequests // A success never opens a case.
+		failsHalf := total.failed >= served && total.failed+max(0, served-h.servedSince) >= MinRequests // A success never opens a case.
 		isWithdrawn := isAfterLastSuccess && lateWithdrawals >= minWithdrawals
-		// Callers with a fixed number of connections send nothing more once all of them hang. Their few requests would
-		// never outweigh the successes just before.
-		isFrozen := total.silent >= minRequests && h.lastSuccess.Before(s.start.Add(freezeSkew))
-		if failsHalf || isFrozen || isWithdrawn || hasFailedOver && isAfterLastSuccess {
+		if failsHalf || isWithdrawn || hasFailedOver && isAfterLastSuccess {
 			start = s.start
 			isFailing = true
 		}
@@ -319,11 +329,11 @@ func (h *History) hasFailedForOneCallerOnly(from, until time.Time) bool {
 }
 
 func (h *History) hasServedSinceLastFailure(now time.Time) bool {
-	return showsRecovery(h.servedSince, now.Sub(h.lastFailure))
+	return ShowsRecovery(h.servedSince, now.Sub(h.lastFailure))
 }
 
-// showsRecovery reports whether some successes are enough, in a period without failures.
-func showsRecovery(served int64, period time.Duration) bool {
+// ShowsRecovery reports whether some successes are enough, in a period without failures.
+func ShowsRecovery(served int64, period time.Duration) bool {
 	return served >= MinSuccesses || served > 0 && period >= quietRecovery
 }
 
@@ -333,7 +343,7 @@ func showsRecovery(served int64, period time.Duration) bool {
 func (h *History) HasRecovered(start, lastHang, now time.Time) bool {
 	from := timex.Later(now.Add(-recoveryWindow), start.Add(time.Second))
 	recent := sum(h.between(from, now))
-	if recent.served >= minRequests && 10*recent.failed <= recent.served && !h.lastSuccess.Before(lastHang.Add(-ReportPeriod)) {
+	if recent.served >= MinRequests && 10*recent.failed <= recent.served && !h.lastSuccess.Before(lastHang.Add(-ReportPeriod)) {
 		return true
 	}
 	lastFailure := timex.Later(start, lastHang)
@@ -341,5 +351,5 @@ func (h *History) HasRecovered(start, lastHang, now time.Time) bool {
 		return h.hasServedSinceLastFailure(now)
 	}
 	served := sum(h.between(lastFailure.Add(time.Second), now)).served
-	return showsRecovery(served, now.Sub(lastFailure))
+	return ShowsRecovery(served, now.Sub(lastFailure))
 }

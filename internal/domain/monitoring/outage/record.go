@@ -98,6 +98,12 @@ const ErrorDisabled = "disabled"
 // ErrorHang is the error of a request that was left waiting.
 const ErrorHang = "hang"
 
+// ErrorStall is the error of a stream that has made no progress after its first content.
+const ErrorStall = "stall"
+
+// ErrorEmpty is the error of a response without content.
+const ErrorEmpty = order.TroubleEmpty
+
 // errorPhrases has what a provider did to some requests, for the errors that are not a status.
 var errorPhrases = map[string]string{
 	"unreachable": "was unreachable for",
@@ -105,6 +111,8 @@ var errorPhrases = map[string]string{
 	"key_refused": "refused the gateway's credentials for",
 	"broke_off":   "closed the connection on",
 	ErrorHang:     "sent no response to",
+	ErrorStall:    "stalled on",
+	ErrorEmpty:    "returned an empty response to",
 	ErrorDisabled: "reported a disabled account for",
 	ErrorNoCredit: "reported an empty balance or a spending cap for",
 }
@@ -112,7 +120,11 @@ var errorPhrases = map[string]string{
 // Describe returns the figures as a clause, such as "provider primary returned status 503 to 24 of 25 requests since
 // 12:11:05 UTC".
 func (f Figures) Describe(provider string) string {
-	return f.DescribeErrors(provider) + " since " + FormatTime(f.From)
+	text := f.DescribeErrors(provider) + " since " + FormatTime(f.From)
+	if f.IsOneCallersRejection {
+		text += ". They come from one API key, so its own requests may have changed"
+	}
+	return text
 }
 
 // DescribeErrors is Describe without the time.
@@ -123,7 +135,10 @@ func (f Figures) DescribeErrors(provider string) string {
 	} else if phrase := errorPhrases[f.Error]; phrase != "" {
 		did = phrase
 	}
-	requests := words.Number(f.Requests) + " " + words.Metric(f.Requests, "requests")
+	requests := words.Join(" ", words.Number(f.Requests), f.Mode, words.Metric(f.Requests, "requests"))
+	if f.Route != "" {
+		requests += " on the route " + f.Route
+	}
 	return fmt.Sprintf("provider %s %s %s of %s", provider, did, words.Number(f.Failed), requests)
 }
 
@@ -146,7 +161,7 @@ func FormatTime(at time.Time) string { return at.UTC().Format("15:04:05 UTC") }
 // ListMissingSettings returns the settings that a model needs to fail over by itself after such errors, but lacks at
 // some gateway. reports has what each gateway says about the model.
 func (f Figures) ListMissingSettings(reports []order.ModelNames) (missing []string) {
-	if slices.Contains(errorsWithoutFailover, f.Error) && f.Cause != order.CauseWithdrawn {
+	if (f.IsOneCallersRejection || slices.Contains(errorsWithoutFailover, f.Error)) && f.Cause != order.CauseWithdrawn {
 		return nil
 	}
 	if slices.ContainsFunc(reports, func(m order.ModelNames) bool { return m.Fallback == "" }) {
@@ -183,8 +198,9 @@ func DescribeSettings(missing []string, upstream string) string {
 	return strings.Join(parts, ", and ")
 }
 
-// errorsWithoutFailover are rate limits and mistakes in the configuration. Only older gateways report "402".
-var errorsWithoutFailover = []string{"402", "429", "redirect", "web_page"}
+// errorsWithoutFailover are rate limits, mistakes in the configuration, and streams that have already begun. Only older
+// gateways report "402".
+var errorsWithoutFailover = []string{"402", "429", "redirect", "web_page", ErrorStall}
 
 // requestFailures has the codes of recorded requests that failed at the provider, in words.
 var requestFailures = map[string]string{
@@ -202,6 +218,8 @@ var requestFailures = map[string]string{
 // DescribeRequest says how the provider failed a recorded request, without a period. It returns "" if it did not.
 func DescribeRequest(r *order.RecordedRequest) string {
 	switch {
+	case r.Trouble != "":
+		return strings.TrimSuffix(order.DescribeTrouble(r.Trouble), ".")
 	case r.Code != "" || r.Outcome != order.OutcomeFailed:
 		return requestFailures[r.Code]
 	case r.Status == 0:

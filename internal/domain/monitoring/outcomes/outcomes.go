@@ -25,7 +25,7 @@ const (
 	Refused   Result = "refused"   // Andon refused or ended the request.
 )
 
-// MinWait is how long a request must have had no content to count as left waiting.
+// MinWait is how long a running request must have made no progress to count against its deployment.
 const MinWait = 30 * time.Second
 
 // LatestMoved is the number of moved requests by which a failover is judged.
@@ -74,7 +74,7 @@ type Error struct {
 	Option string // the parameter that the provider has rejected
 
 	// Digest tells the provider's messages apart. It is empty for a rejection that can never be an outage, because it
-	// comes from a content policy or concerns the caller's own provider key.
+	// comes from a content policy or concerns a model ID that the caller has chosen.
 	Digest string
 }
 
@@ -99,18 +99,24 @@ type Facts struct {
 	Move       Move
 	Error      Error
 	Refusal    Refusal
+	Trouble    Trouble
+	Lane       Lane
+
+	IsPolicyRefusal bool // The provider's content policy has rejected the request, so the provider works.
 }
 
 // Timing is about requests that were counted together.
 type Timing struct {
-	Wait time.Duration // the mean time without content, to the nearest second
-	Span time.Duration // from the end of the first request to that of the last
+	Wait  time.Duration // the mean time until the first content, or until the end without any, to the nearest second
+	Pause time.Duration // likewise for the longest pause after that; for a stalled request, it is the last pause
+	Span  time.Duration // from the end of the first request to that of the last
 }
 
 // The fields of a signal that have its Timing.
 const (
-	fieldWait = "wait_seconds"
-	fieldSpan = "span_ms"
+	fieldWait  = "wait_seconds"
+	fieldPause = "pause_seconds"
+	fieldSpan  = "span_ms"
 )
 
 // Encode returns the data of a signal. It leaves out the fields that are zero.
@@ -131,11 +137,17 @@ func Encode(f *Facts, t Timing) map[string]string {
 		"refusal":       string(f.Refusal.Intent),
 		"refusal_cause": f.Refusal.Cause,
 		"refused_by":    f.Refusal.Correction,
-		fieldWait:       formatNumber(int64(t.Wait.Round(time.Second) / time.Second)),
+		fieldWait:       formatSeconds(t.Wait),
+		"trouble":       string(f.Trouble),
+		"lane":          string(f.Lane),
+		fieldPause:      formatSeconds(t.Pause),
 		fieldSpan:       formatNumber(t.Span.Milliseconds()),
 	}
 	if f.Streamed {
 		data["streamed"] = "true"
+	}
+	if f.IsPolicyRefusal {
+		data["policy_refusal"] = "true"
 	}
 	if f.Route.OwnFormat {
 		data["own_format"] = "true"
@@ -154,10 +166,15 @@ func Decode(data map[string]string) (Facts, Timing) {
 		Move:       Move{From: data["moved_from"], To: data["moved_to"], By: data["moved_by"]},
 		Error:      Error{Status: parseNumber(data["status"]), Code: data["error_code"], Option: data["error_option"], Digest: data["error_digest"]},
 		Refusal:    Refusal{Intent: Intent(data["refusal"]), Cause: data["refusal_cause"], Correction: data["refused_by"]},
+		Trouble:    Trouble(data["trouble"]),
+		Lane:       Lane(data["lane"]),
+
+		IsPolicyRefusal: data["policy_refusal"] == "true",
 	}
 	timing := Timing{
-		Wait: time.Duration(parseNumber(data[fieldWait])) * time.Second,
-		Span: time.Duration(parseNumber(data[fieldSpan])) * time.Millisecond,
+		Wait:  time.Duration(parseNumber(data[fieldWait])) * time.Second,
+		Pause: time.Duration(parseNumber(data[fieldPause])) * time.Second,
+		Span:  time.Duration(parseNumber(data[fieldSpan])) * time.Millisecond,
 	}
 	return facts, timing
 }
@@ -165,7 +182,12 @@ func Decode(data map[string]string) (Facts, Timing) {
 // RemoveTiming removes the Timing from the data of a signal, so that signals with the same facts have the same data.
 func RemoveTiming(data map[string]string) {
 	delete(data, fieldWait)
+	delete(data, fieldPause)
 	delete(data, fieldSpan)
+}
+
+func formatSeconds(d time.Duration) string {
+	return formatNumber(int64(d.Round(time.Second) / time.Second))
 }
 
 func formatNumber(n int64) string {

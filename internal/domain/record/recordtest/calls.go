@@ -254,6 +254,7 @@ func (g *Generator) addActivity(c *record.Call) {
 		c.Hook = pick(g, "", "", "codex")
 	}
 	c.Declined = declined.NewKnown(pick(g, declined.Unchecked, declined.Answered, declined.Declined))
+	c.Trouble = pick(g, "", order.TroubleEmpty, order.TroubleStalled)
 	c.Tools = calledtools.List{Incomplete: g.isOneIn(40)}
 	for _, name := range pickSome(g, 5, Tools...) {
 		tool := order.CalledTool{Name: name, Unchecked: g.isOneIn(10)}

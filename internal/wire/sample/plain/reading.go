@@ -93,7 +93,8 @@ func (r *reading) hasUsedUpLimit() bool {
 	return r.isCutOff && !hasOnlyInput
 }
 
-// isContent reports whether a piece is text, reasoning or a tool call.
+// isContent reports whether a piece is text, reasoning or a tool call. Unlike fault.FindOutput, it takes nothing unknown
+// for content, because a test has to prove that a model works.
 func isContent(p wire.Piece) bool {
 	switch p.Kind {
 	case wire.PieceText, wire.PieceReasoning, wire.PieceRefusal, wire.PieceToolName, wire.PieceToolArguments:

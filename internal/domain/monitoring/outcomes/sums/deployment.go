@@ -12,11 +12,15 @@ import (
 
 // deployment has the sums of one entry.
 type deployment struct {
-	history   outage.History // of its attempts that have ended
-	counts    recentCounts   // of the requests that have ended there
-	profile   Profile
-	responses map[string][]response // by route, the oldest first
-	rejection *commonError          // nil unless a route has one now
+	failures outage.History // has its successes and plain failures, which need no past to be an outage
+	history  outage.History // also has its stalls that have ended, and the other harm of its troubles
+	counts   recentCounts   // of the requests that have ended there
+	profile  Profile
+
+	results     latestResults
+	stalls      []*result // of the requests that are stalled now
+	troubles    map[outcomes.Lane]*trouble
+	recoveredAt map[outcomes.Lane]time.Time // A later trouble cannot begin before this.
 
 	// lastHang is when a waiting request last became a hang. It stays if that request ends without a report of its failure.
 	lastHang time.Time
@@ -40,39 +44,71 @@ func (s *Sums) openLocked(entry string) *deployment {
 		s.deployments = map[string]*deployment{}
 	}
 	if s.deployments[entry] == nil {
-		s.deployments[entry] = &deployment{responses: map[string][]response{}}
+		s.deployments[entry] = &deployment{troubles: map[outcomes.Lane]*trouble{}, recoveredAt: map[outcomes.Lane]time.Time{}}
 	}
 	return s.deployments[entry]
 }
 
 func (d *deployment) advance(now, complete time.Time) {
+	d.failures.Forget(now)
 	d.history.Forget(now)
 	d.lastHang = timex.Earlier(d.lastHang, now)
 	d.counts.forget(now)
 	d.profile.Routes = slices.DeleteFunc(d.profile.Routes, func(u RouteUse) bool { return now.Sub(u.UsedAt) > profileFor })
-	for api, responses := range d.responses {
-		d.responses[api] = slices.DeleteFunc(responses, func(r response) bool { return now.Sub(r.at) > outage.Window || r.at.After(now) })
+	d.results.forget(now, &d.profile)
+	d.followTroubles(d.beginComparison(now, complete))
+}
+
+func (d *deployment) beginComparison(now, complete time.Time) *comparison {
+	return &comparison{profile: &d.profile, results: d.listResults(), now: now, complete: complete}
+}
+
+// listResults returns the latest results together with the requests that are stalled now, the oldest first. Those are
+// never stored, because they may still be served. The list is only for reading.
+func (d *deployment) listResults() []*result {
+	if len(d.stalls) == 0 {
+		return d.results.list
 	}
-	d.countCommonErrors(complete)
+	all := slices.Concat(d.results.list, d.stalls)
+	slices.SortStableFunc(all, compareTimes)
+	return all
+}
+
+// addResult counts requests that have ended.
+func (d *deployment) addResult(r *Row, next result, hasOutage bool) {
+	next.isInOutage = hasOutage
+	if r.Result == outcomes.Served {
+		isLearned := d.profile.noteServed(r, hasOutage)
+		next.hasUsualTimes = !isLearned && !hasOutage
+	}
+	if next.harm.isStall() && r.Lane == "" {
+		d.history.AddFailure(next.describeFailure())
+	}
+	d.results.add(next)
+}
+
+func (d *deployment) addServed(r *Row) {
+	for _, h := range []*outage.History{&d.failures, &d.history} {
+		h.AddServed(r.At, r.Caller.String(), r.Count)
+		h.NoteLastSuccess(r.At.Add(r.Span))
+	}
 }
 
 func (d *deployment) isEmpty(now time.Time) bool {
 	return len(d.profile.Routes) == 0 && len(d.counts.bySecond) == 0 && now.Sub(timex.Later(d.history.LastRequest(), d.askedAt)) > profileFor
 }
 
-// readHistoryLocked returns a deployment's history together with the requests that it is leaving waiting now. Those
-// are never stored, because they may still be served.
+// readHistoryLocked returns a deployment's history together with the requests that are stalled now.
 func (s *Sums) readHistoryLocked(entry string) *outage.History {
 	d := s.findLocked(entry)
-	history := &d.history
-	for i := range s.waiting {
-		if s.waiting[i].Entry != entry {
-			continue
+	if len(d.stalls) == 0 {
+		return &d.history
+	}
+	history := d.history.Clone()
+	for _, stall := range d.stalls {
+		if stall.kind.Lane == "" {
+			history.AddFailure(stall.describeFailure())
 		}
-		if history == &d.history {
-			history = history.Clone()
-		}
-		d.profile.addHangTo(history, &s.waiting[i])
 	}
 	return history
 }
@@ -96,27 +132,37 @@ type OutageQuery struct {
 func (s *Sums) FindOutage(q OutageQuery) (outage.Figures, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if found := s.findLocked(q.Entry).rejection; found != nil {
-		figures := s.measureLocked(q.Entry, timex.Later(found.since, q.From), q.Until)
-		if 2*figures.Failed >= outcomes.MinRejections { // Otherwise, most of them belong to the previous outage.
-			return figures, true
-		}
+	if start, isFailing := s.findPlainFailuresLocked(q); isFailing {
+		figures := s.measureLocked(q.Entry, start, q.Until)
+		figures.IsOneCallersRejection = false
+		return figures, true
 	}
+	d := s.findLocked(q.Entry)
+	found := d.troubles[""]
+	if found != nil && found.since.Before(q.From) { // Its earlier requests belong to the previous outage.
+		found = d.beginComparison(s.now, s.complete).findTrouble("", q.From)
+	}
+	if found == nil {
+		return outage.Figures{}, false
+	}
+	figures := found.measure(d.listResults(), found.since)
+	return figures, figures.Failed > 0
+}
+
+// findPlainFailuresLocked returns since when a deployment has failed most attempts. Gateways report those at once, so
+// such an outage is known before the comparison has its results.
+func (s *Sums) findPlainFailuresLocked(q OutageQuery) (start time.Time, isFailing bool) {
 	findWorking := func(entry string) *outage.History {
 		if q.Known[entry].IsOpen() {
 			return nil
 		}
-		return &s.findLocked(entry).history
+		return &s.findLocked(entry).failures
 	}
-	history := s.readHistoryLocked(q.Entry)
-	if history.LastFailure().Before(q.From) {
-		return outage.Figures{}, false
+	failures := &s.findLocked(q.Entry).failures
+	if failures.LastFailure().Before(q.From) {
+		return time.Time{}, false
 	}
-	start, isFailing := history.OmitOneCallersFailovers(q.From, q.Until, findWorking).FindStart(q.From, q.Until, q.HasFailedOver)
-	if !isFailing {
-		return outage.Figures{}, false
-	}
-	return s.measureLocked(q.Entry, start, q.Until), true
+	return failures.OmitOneCallersFailovers(q.From, q.Until, findWorking).FindStart(q.From, q.Until, q.HasFailedOver)
 }
 
 // Measure returns how a deployment has failed since a time. The figures are zero if it has not.
@@ -127,12 +173,24 @@ func (s *Sums) Measure(entry string, from time.Time) outage.Figures {
 }
 
 func (s *Sums) measureLocked(entry string, from, until time.Time) outage.Figures {
+	d := s.findLocked(entry)
 	figures := s.readHistoryLocked(entry).Measure(from, until)
-	if found := s.findLocked(entry).rejection; found != nil && figures.Failed > 0 {
-		figures.Code = found.err.Code
-		figures.Option = found.err.Option
+	found := d.troubles[""]
+	if found == nil {
+		return figures
 	}
-	return figures
+	compared := found.measure(d.listResults(), from)
+	hasFailedEverywhere := found.scope.api == "" && !compared.IsSilent
+	if hasFailedEverywhere || 2*compared.Failed < figures.Failed { // Only the history has attempts that a fallback has repeated.
+		figures.Code = compared.Code
+		figures.Option = compared.Option
+		return figures
+	}
+	if !compared.IsSilent {
+		compared.Cause = figures.Cause
+		compared.Error = figures.Error
+	}
+	return compared
 }
 
 // Activity says what a deployment has done last.
@@ -153,7 +211,7 @@ func (s *Sums) ReadActivity(entry string, start time.Time) Activity {
 	activity := Activity{
 		LastRequest:  history.LastRequest(),
 		LastFailure:  history.LastFailure(),
-		HasRecovered: d.rejection == nil && history.HasRecovered(start, d.lastHang, s.now),
+		HasRecovered: d.troubles[""] == nil && history.HasRecovered(start, d.lastHang, s.now),
 	}
 	if d.askedAt.Before(start) && d.movedAt.After(start) {
 		activity.FallbackFor = d.lastMove.From
@@ -188,12 +246,18 @@ func (s *Sums) JudgeHealth(entry string, since time.Time) Health {
 	defer s.mu.Unlock()
 	served, failed := s.readHistoryLocked(entry).CountLatest(since, s.now)
 	switch {
-	case s.findLocked(entry).rejection != nil, failed > 0 && failed >= served:
+	case s.findLocked(entry).hasTroubleSince(since), failed > 0 && failed >= served:
 		return Failing
 	case served > 0:
 		return Serving
 	}
 	return Idle
+}
+
+// hasTroubleSince reports whether ordinary requests have a trouble that has harmed one of them since a time.
+func (d *deployment) hasTroubleSince(since time.Time) bool {
+	found := d.troubles[""]
+	return found != nil && !findLastHarm(found.selectResults(d.listResults()), found.since).Before(since)
 }
 
 // FailsMostRequests reports whether most of the installation's requests have failed since a time.
@@ -203,7 +267,7 @@ func (s *Sums) FailsMostRequests(since time.Time) bool {
 	var failed, served int64
 	for entry, d := range s.deployments {
 		figures := s.measureLocked(entry, since, s.complete)
-		if 2*figures.Failed <= figures.Requests { // Its successes may be dated a little before the time.
+		if 2*figures.Failed <= figures.Requests || figures.Route != "" { // Its successes may be dated a little before the time.
 			served += d.counts.sumSince(since.Add(-outage.ReportPeriod)).Served
 		} else {
 			served += figures.Requests - figures.Failed

@@ -99,8 +99,9 @@ type Moved struct {
 	LastAt   time.Time
 
 	// These describe the most common way in which the latest requests were not served.
-	Result outcomes.Result
-	Error  outcomes.Error
+	Result  outcomes.Result
+	Error   outcomes.Error
+	Trouble outcomes.Trouble
 }
 
 // JudgeMoved returns what the requests got that were moved since a time, which may be zero. The fallback is failing if
@@ -134,6 +135,7 @@ func (s *Sums) judgeMovedLocked(by Mover, since time.Time) Moved {
 			most = byError[r.Error]
 			result.Result = r.Result
 			result.Error = r.Error
+			result.Trouble = r.Trouble
 		}
 	}
 	hasMostlyFailed := result.Latest.Total() >= minMoved && 2*result.Latest.Served <= result.Latest.Total()
@@ -150,7 +152,7 @@ func (s *Sums) awaitsOtherCallersLocked(rows []Row, since time.Time) bool {
 	if slices.ContainsFunc(rows, func(r Row) bool { return r.Caller != last.Caller }) {
 		return false
 	}
-	patience, _ := s.findLocked(last.Move.To).profile.findPatience(false)
+	patience, _ := s.findLocked(last.Move.To).profile.findPatience(RequestKind{}, false)
 	isSlow := patience > outcomes.MinWait
 	if !isSlow || s.now.Sub(since) >= patience {
 		return false
@@ -162,12 +164,12 @@ func (s *Sums) awaitsOtherCallersLocked(rows []Row, since time.Time) bool {
 func (s *Sums) listMovedLocked(by Mover) []Row {
 	rows := slices.Clone(s.findMovedLocked(by).latest)
 	for _, r := range s.waiting {
-		if !slices.Contains(listMovers(r.Move), by) {
+		if r.Lane != "" || !slices.Contains(listMovers(r.Move), by) {
 			continue
 		}
 		patience := s.choosePatienceLocked(&r)
-		if r.Wait >= patience {
-			r.At = r.At.Add(patience - r.Wait) // Requests that were served since then are later ones.
+		if r.measureSilence() >= patience {
+			r.At = r.At.Add(patience - r.measureSilence()) // Requests that were served since then are later ones.
 			rows = insertByTime(rows, r, maxMovedRows, findRowTime)
 		}
 	}
@@ -176,7 +178,7 @@ func (s *Sums) listMovedLocked(by Mover) []Row {
 
 // choosePatienceLocked returns the wait from which a row's deployment is to blame, although the caller has not left.
 func (s *Sums) choosePatienceLocked(r *Row) time.Duration {
-	if patience, isKnown := s.findLocked(r.Entry).profile.findPatience(r.Streamed); isKnown {
+	if patience, isKnown := s.findLocked(r.Entry).profile.findPatience(r.findKind(), r.hasContent()); isKnown {
 		return patience
 	}
 	return unknownPatience
@@ -260,6 +262,8 @@ func (m Moved) DescribeFailure() string {
 	switch {
 	case m.Result == outcomes.Waiting:
 		why = "its provider left them waiting"
+	case m.Trouble == outcomes.Empty:
+		why = "its responses were empty"
 	case m.Result == outcomes.Refused:
 		why = fmt.Sprintf("Andon refused them with status %d", m.Error.Status)
 	case m.Error.Status < http.StatusBadRequest:

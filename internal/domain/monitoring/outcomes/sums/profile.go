@@ -2,32 +2,29 @@ package sums
 
 import (
 	"cmp"
-	"github.com/go-json-experiment/json"
 	"slices"
 	"time"
 
-	"andon/internal/domain/monitoring/outage"
+	"github.com/go-json-experiment/json"
+
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 )
 
 const (
-	profileFor    = 7 * 24 * time.Hour // how long a route is remembered after its last use
-	usedWithin    = 24 * time.Hour     // of a deployment's last request, for a route that its callers still use
-	maxRoutes     = 32
-	maxServedOrgs = 100
-	maxWaits      = 100
-
-	// hangFactor is how many times longer than usual a request must wait to count as left waiting.
-	hangFactor = 3
+	profileFor       = 7 * 24 * time.Hour // how long a route is remembered after its last use
+	usedWithin       = 24 * time.Hour     // of a deployment's last request, for a route that its callers still use
+	maxRoutes        = 32
+	maxServedCallers = 200
 )
 
 // Profile is what a deployment has served before.
 type Profile struct {
 	Routes []RouteUse `json:"routes,omitempty"`
+	Pasts  []Past     `json:"pasts,omitempty"`
 
-	// These are the latest waits for content, in seconds.
+	// Release 0.6 has saved these instead of Pasts.
 	StreamedWaits   []int `json:"streamed_waits,omitempty"`
 	UnstreamedWaits []int `json:"unstreamed_waits,omitempty"`
 }
@@ -39,7 +36,10 @@ type RouteUse struct {
 	UsedAt     time.Time `json:"used_at"`               // by a request that was not rejected
 	ServedAt   time.Time `json:"served_at,omitzero"`
 	FailedAt   time.Time `json:"failed_at,omitzero"`
-	Orgs       []string  `json:"orgs,omitempty"` // the latest that it has served; never changed in place
+
+	// Callers has the latest API keys that it has served, or organizations without one. It is never changed in place.
+	// Release 0.6 has saved only organizations.
+	Callers []string `json:"orgs,omitempty"`
 
 	// These are UsedAt for each kind of request. Both are zero in a profile that release 0.6 has saved.
 	StreamedAt   time.Time `json:"streamed_at,omitzero"`
@@ -78,16 +78,15 @@ func (p *Profile) noteUse(r *Row) *RouteUse {
 	return use
 }
 
-func (p *Profile) add(r *Row, hasOutage bool) {
-	switch r.Result {
-	case outcomes.Failed, outcomes.Waiting:
+// add notes how a judged row has used its route.
+func (p *Profile) add(r *Row) {
+	switch {
+	case r.Result == outcomes.Served:
+		p.addServed(r)
+	case r.Lane != "", r.Trouble == outcomes.Empty: // Such a request alone does not show that the route fails.
+	case r.Result == outcomes.Failed, r.Result == outcomes.Waiting:
 		use := p.noteUse(r)
 		use.FailedAt = timex.Later(use.FailedAt, r.At.Add(r.Span))
-	case outcomes.Served:
-		p.addServed(r)
-		if !hasOutage {
-			p.addWait(r)
-		}
 	}
 }
 
@@ -95,17 +94,9 @@ func (p *Profile) addServed(r *Row) {
 	use := p.noteUse(r)
 	use.ServedAt = timex.Later(use.ServedAt, r.At.Add(r.Span))
 	use.TokenLimit = cmp.Or(r.TokenLimit, use.TokenLimit)
-	if !slices.Contains(use.Orgs, r.Caller.findOrg()) {
-		use.Orgs = appendLatest(use.Orgs, r.Caller.findOrg(), maxServedOrgs)
-	}
-}
-
-func (p *Profile) addWait(r *Row) {
-	seconds := int(r.Wait / time.Second)
-	if r.Streamed {
-		p.StreamedWaits = appendLatest(p.StreamedWaits, seconds, maxWaits)
-	} else {
-		p.UnstreamedWaits = appendLatest(p.UnstreamedWaits, seconds, maxWaits)
+	name := cmp.Or(r.Caller.Key, r.Caller.Org)
+	if !slices.Contains(use.Callers, name) {
+		use.Callers = appendLatest(use.Callers, name, maxServedCallers)
 	}
 }
 
@@ -115,49 +106,15 @@ func appendLatest[T any](list []T, item T, limit int) []T {
 	return list[max(0, len(list)-limit):]
 }
 
-// hasServed reports whether a row's route has served its organization before.
+// hasServed reports whether a row's route has served its caller before. If it has served too many to remember them all,
+// that is assumed.
 func (p *Profile) hasServed(r *Row) bool {
 	use := p.findRoute(r.Route.API)
-	return use != nil && slices.Contains(use.Orgs, r.Caller.findOrg())
-}
-
-// findPatience returns the wait from which a request counts as left waiting. It reports false if the deployment has
-// not served such a request before. The usual wait is the one that nine in ten stay within.
-func (p *Profile) findPatience(isStreamed bool) (patience time.Duration, isKnown bool) {
-	waits := p.UnstreamedWaits // A stream begins no later than a whole response would arrive.
-	if isStreamed && len(p.StreamedWaits) > 0 {
-		waits = p.StreamedWaits
+	if use == nil {
+		return false
 	}
-	if len(waits) == 0 {
-		return 0, false
-	}
-	sorted := slices.Sorted(slices.Values(waits))
-	usual := time.Duration(sorted[len(sorted)*9/10]) * time.Second
-	return max(outcomes.MinWait, hangFactor*usual), true
-}
-
-// findHang returns the failure of requests without content, or false unless they have waited far longer than usual.
-func (p *Profile) findHang(r *Row) (outage.Failure, bool) {
-	patience, isKnown := p.findPatience(r.Streamed)
-	if !isKnown || r.Wait < patience {
-		return outage.Failure{}, false
-	}
-	return outage.Failure{At: r.At.Add(-r.Wait), NoticedAfter: patience, Count: r.Count, Caller: r.Caller.String(), Error: outage.ErrorHang, IsSilent: true}, true
-}
-
-// addHangTo adds requests without content to a history, if they hang.
-func (p *Profile) addHangTo(h *outage.History, r *Row) {
-	if hang, isHang := p.findHang(r); isHang {
-		h.AddFailure(hang)
-	}
-}
-
-// FindPatience returns the wait from which an unstreamed request to a deployment counts as left waiting. It reports
-// false if the deployment has not served such a request before.
-func (s *Sums) FindPatience(entry string) (patience time.Duration, isKnown bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.findLocked(entry).profile.findPatience(false)
+	isCaller := func(name string) bool { return name == r.Caller.Org || name != "" && name == r.Caller.Key }
+	return len(use.Callers) == maxServedCallers || slices.ContainsFunc(use.Callers, isCaller)
 }
 
 // ListServedRoutes returns the routes that a deployment has served in the last week.
@@ -202,6 +159,7 @@ func (s *Sums) UnmarshalProfiles(data []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for entry, profile := range profiles {
+		profile.upgradeWaits()
 		s.openLocked(entry).profile = profile
 	}
 	return nil

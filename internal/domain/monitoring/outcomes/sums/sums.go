@@ -27,9 +27,6 @@ type Caller struct{ Org, Key string }
 // String returns the name by which an outage.History tells callers apart.
 func (c Caller) String() string { return c.Org + " " + c.Key }
 
-// findOrg returns the caller's organization. An API key without one counts as an organization of its own.
-func (c Caller) findOrg() string { return cmp.Or(c.Org, c.Key) }
-
 // Row is a number of requests with the same facts.
 type Row struct {
 	outcomes.Facts
@@ -47,7 +44,7 @@ type Row struct {
 }
 
 // HasFailed reports whether the requests ended with an error that no operator has intended: the provider has failed or
-// rejected them or has left them waiting, or Andon has refused them without intent.
+// rejected them or has left them waiting, or Andon has refused them without intent. Call Sums.JudgeRow first.
 func (r *Row) HasFailed() bool {
 	return isFailure(r.Result) || r.isRefusedWithoutIntent()
 }
@@ -93,27 +90,28 @@ func (s *Sums) addToTotalLocked(r Row) {
 func (s *Sums) Add(r Row, hasOutage bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.findLocked(r.Entry).profile.judgeRow(&r)
 	s.addToTotalLocked(r)
 	if r.Route.API == "" && !r.IsLegacy {
 		return
 	}
 	s.assignShutdownLocked(&r)
-	s.addMovedLocked(&r)
 	d := s.openLocked(r.Entry)
-	d.counts.add(&r)
+	if r.Lane == "" {
+		s.addMovedLocked(&r)
+		d.counts.add(&r)
+	}
 	s.noteOriginLocked(&r)
-	switch r.Result {
-	case outcomes.Served:
-		d.history.AddServed(r.At, r.Caller.String(), r.Count)
-		d.history.NoteLastSuccess(r.At.Add(r.Span))
-	case outcomes.Waiting:
-		d.profile.addHangTo(&d.history, &r)
+	if r.Result == outcomes.Served {
+		d.addServed(&r)
 	}
 	if r.IsLegacy {
 		return
 	}
-	s.addResponseLocked(d, &r)
-	d.profile.add(&r, hasOutage)
+	if next, counts := s.readResultLocked(&r); counts {
+		d.addResult(&r, next, hasOutage)
+	}
+	d.profile.add(&r)
 	if r.Move.From != "" && r.Result == outcomes.Served {
 		s.openLocked(r.Move.From).profile.noteUse(&r)
 	}
@@ -126,7 +124,7 @@ func (s *Sums) assignShutdownLocked(r *Row) {
 	if r.Result != outcomes.Waiting || r.Error.Code != explain.CodeShuttingDown {
 		return
 	}
-	if r.Wait >= s.choosePatienceLocked(r) {
+	if r.measureSilence() >= s.choosePatienceLocked(r) {
 		r.Error = outcomes.Error{}
 		return
 	}
@@ -138,7 +136,9 @@ func (s *Sums) assignShutdownLocked(r *Row) {
 func (s *Sums) AddFailure(entry string, f outage.Failure) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.openLocked(entry).history.AddFailure(f)
+	d := s.openLocked(entry)
+	d.failures.AddFailure(f)
+	d.history.AddFailure(f)
 }
 
 // Advance sets the present, and replaces the requests that still wait for content. All gateways must have reported
@@ -162,19 +162,28 @@ func (s *Sums) Advance(now, complete time.Time, waiting []Row) {
 	maps.DeleteFunc(s.unlisted, func(_ string, u *Unlisted) bool { return now.Sub(u.LastAt) > unlistedFor })
 }
 
-// noteHangsLocked finds the waiting requests that hang.
+// noteHangsLocked finds the waiting requests that have made no progress for far longer than usual.
 func (s *Sums) noteHangsLocked() {
 	s.hanging = nil
+	for _, d := range s.deployments {
+		d.stalls = nil
+	}
 	for _, row := range s.waiting {
 		d := s.findLocked(row.Entry)
-		if hang, isHang := d.profile.findHang(&row); isHang {
-			d.lastHang = timex.Later(d.lastHang, hang.At.Add(hang.NoticedAfter))
-			s.hanging = append(s.hanging, row)
+		patience, isKnown := d.profile.findPatience(row.findKind(), row.hasContent())
+		if !isKnown || row.measureSilence() < patience {
+			continue
+		}
+		stall := describeStall(&row, row.At.Add(-row.measureSilence()), patience)
+		d.stalls = append(d.stalls, &stall)
+		s.hanging = append(s.hanging, row)
+		if row.Lane == "" {
+			d.lastHang = timex.Later(d.lastHang, stall.knownAt)
 		}
 	}
 }
 
-// ListHanging returns the requests that still wait for content, and have done so far longer than usual.
+// ListHanging returns the running requests that have made no progress for far longer than usual.
 func (s *Sums) ListHanging() []Row {
 	s.mu.Lock()
 	defer s.mu.Unlock()
