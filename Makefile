@@ -97,9 +97,10 @@ test-long: ## all tests with all their rounds, and with new random inputs; can t
 # Without a package argument, go test prints each scenario's result at once.
 SCENARIO_FLAGS = -vet=off -timeout 0 -for "$(or $(FOR),10m)" $(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
 
-test-scenarios: ## plays random outages, campaigns, agents and bad releases, follows Andon's advice, and judges what callers get; options: FOR=10m (for outages, and again for the rest) SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row) ONLY=outages|abuse
-	@$(if $(filter abuse,$(ONLY)),true,cd test/scenarios && $(GO) test -run '^TestScenarios$$' $(SCENARIO_FLAGS))
-	@$(if $(filter outages,$(ONLY)),true,cd test/scenarios/abuse && $(GO) test -run '^TestAbuse$$' $(SCENARIO_FLAGS) $(if $(COUNT),,$(if $(SEED),-v)))
+test-scenarios: ## plays random outages, campaigns, agents and bad releases, and a quiet day, follows Andon's advice, and judges what callers get; options: FOR=10m (for outages, and again for the rest) SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row) ONLY=outages|abuse|quiet
+	@$(if $(filter abuse quiet,$(ONLY)),true,cd test/scenarios && $(GO) test -run '^TestScenarios$$' $(SCENARIO_FLAGS))
+	@$(if $(filter-out quiet,$(ONLY) $(SEED) $(COUNT)),true,cd test/scenarios && $(GO) test -vet=off -timeout 0 -v -run '^TestQuietStaysQuiet$$' -quiet 24h)
+	@$(if $(filter outages quiet,$(ONLY)),true,cd test/scenarios/abuse && $(GO) test -run '^TestAbuse$$' $(SCENARIO_FLAGS) $(if $(COUNT),,$(if $(SEED),-v)))
 
 test-packages: ## installs the deb and a clone on clean roots, runs the image in a container, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh

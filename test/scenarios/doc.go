@@ -1,7 +1,8 @@
 // Package scenarios checks that Andon's alerts and advice help callers. It has only tests.
 //
 // A scenario runs for eleven minutes of virtual time on an installation in memory, with three gateways and default
-// settings. Its seed chooses the world (models and fallbacks), the traffic and the trouble. An operator reads only
+// settings. Its seed chooses the world (models and fallbacks), the traffic and the trouble. A provider's trouble is
+// drawn from independent parts, so that the seeds find shapes that nobody has thought of. An operator reads only
 // alerts, and runs whatever they recommend.
 //
 // The judge does not know the trouble. It reads a record of what callers, providers and receivers saw, and of what
@@ -11,7 +12,8 @@
 //     restriction, a person has been told.
 //  2. Andon's advice makes nothing worse that it could have foreseen. If it does not help, Andon says so within a minute.
 //  3. Nothing is verified, resolved or back for more than a minute against the facts.
-//  4. Healthy traffic sends no alert, and neither do one caller's mistakes.
+//  4. Healthy traffic sends no alert, and neither do one caller's mistakes. The flex tier pages nobody, and moves
+//     no other request.
 //
 // Crashes and real processes belong in test/outside.
 package scenarios

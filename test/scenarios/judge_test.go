@@ -26,6 +26,8 @@ var rules = []struct {
 	{3, "false verdict", checkVerdicts},
 	{3, "false recovery", checkRecoveries},
 	{4, "false alert", checkAlertsHaveCauses},
+	{4, "false page", checkPagesHaveCauses},
+	{4, "needless move", checkMovesHaveCauses},
 }
 
 // reporter takes a finding of a check.
@@ -49,13 +51,16 @@ func judgeRecord(r *record) (findings []finding) {
 	return findings
 }
 
-// haveMostFailed reports whether there are enough requests, and most have failed, for more than one organization.
-// Andon's threshold is a half. The judge asks for 60%, because gateways report in batches, so Andon's latest requests
+// haveMostFailed reports whether there are enough requests, and most have failed, for several API keys or for
+// the only one. Andon's threshold is a half. The judge asks for 60%, because gateways report in batches, so Andon's latest requests
 // are not exactly the judge's.
 func haveMostFailed(list []*request, enough int) bool {
 	failed := slicesx.Filter(list, (*request).hasFailed)
-	hasSeveralOrgs := slices.ContainsFunc(failed, func(q *request) bool { return q.org != failed[0].org })
-	return len(list) >= enough && hasSeveralOrgs && 10*len(failed) >= 6*len(list)
+	return len(list) >= enough && hasSeveralKeys(failed) == hasSeveralKeys(list) && 10*len(failed) >= 6*len(list)
+}
+
+func hasSeveralKeys(list []*request) bool {
+	return slices.ContainsFunc(list, func(q *request) bool { return q.org != list[0].org || q.key != list[0].key })
 }
 
 // isFailingAt reports whether most of the latest 20 requests of the last minute have failed. Ten requests suffice.
@@ -82,24 +87,33 @@ func matchOutage(model string) func(alert) bool {
 	return func(a alert) bool { return a.event == alertevent.Case && a.Model == model }
 }
 
+// findLastingOutage returns the first time from which most requests for a deployment that had worked have failed for
+// two minutes, and for which isWanted holds.
+func findLastingOutage(r *record, m *deployment, isWanted func(from, until time.Duration) bool) (time.Duration, bool) {
+	list := r.listEvidence(func(q *request) bool { return q.model == m.name && !r.isRestricted(q) })
+	hasWorked := false
+	for _, q := range list {
+		hasWorked = hasWorked || !q.hasFailed()
+		from := q.findResultTime()
+		middle := from + time.Minute
+		until := middle + time.Minute
+		if !hasWorked || !q.hasFailed() || until > scenarioLength {
+			continue
+		}
+		isOutage := haveMostFailed(selectPeriod(list, from, middle), 20) && haveMostFailed(selectPeriod(list, middle, until), 20)
+		if isOutage && isWanted(from, until) {
+			return from, true
+		}
+	}
+	return 0, false
+}
+
 // checkOutagesAreTold finds deployments that had worked, and then failed for two minutes without anyone being told.
 func checkOutagesAreTold(r *record, report reporter) {
 	for _, m := range r.world {
-		list := r.listEvidence(func(q *request) bool { return q.model == m.name && !r.isRestricted(q) })
-		hasWorked := false
-		for _, q := range list {
-			hasWorked = hasWorked || !q.hasFailed()
-			from := q.findResultTime()
-			middle := from + time.Minute
-			until := middle + time.Minute
-			if !hasWorked || !q.hasFailed() || until > scenarioLength {
-				continue
-			}
-			isOutage := haveMostFailed(selectPeriod(list, from, middle), 20) && haveMostFailed(selectPeriod(list, middle, until), 20)
-			if isOutage && !isPersonTold(r, m, from, until) {
-				report(until, "Most requests for %s have failed since %s, and nobody has been told.", m.name, formatTime(from))
-				break
-			}
+		from, isUntold := findLastingOutage(r, m, func(from, until time.Duration) bool { return !isPersonTold(r, m, from, until) })
+		if isUntold {
+			report(from+2*time.Minute, "Most requests for %s have failed since %s, and nobody has been told.", m.name, formatTime(from))
 		}
 	}
 }
@@ -107,10 +121,10 @@ func checkOutagesAreTold(r *record, report reporter) {
 // isPersonTold reports whether a deployment's outage had an alert in a period, and a person knew by its end. The chat
 // and the pager may get one message for a whole upstream, so any counts that came with an alert about that upstream.
 func isPersonTold(r *record, m *deployment, from, until time.Duration) bool {
-	if !r.hasOpenAlert(from, until, matchOutage(m.name)) {
+	if !r.hasOpenAlert(from, until, func(a alert) bool { return a.isAboutAndon || matchOutage(m.name)(a) }) {
 		return false
 	}
-	first := slicesx.Find(r.alerts, func(a alert) bool { return r.world.listAt(m.upstream).findDeployment(a.Model) != nil })
+	first := slicesx.Find(r.alerts, func(a alert) bool { return a.isAboutAndon || r.world.listAt(m.upstream).findDeployment(a.Model) != nil })
 	return slices.ContainsFunc(r.messages, func(sent message) bool { return sent.at >= first.at-tick && sent.at <= until })
 }
 
@@ -262,14 +276,48 @@ func hasCause(r *record, a alert) bool {
 	earlier := slicesx.Filter(r.requests, func(q *request) bool { return q.quirk == "" && q.sentAt <= a.at })
 	switch {
 	case a.Model != "":
-		return slices.ContainsFunc(earlier, func(q *request) bool { return q.hasReached(a.Model) && !q.isServedBy(a.Model) })
+		return slices.ContainsFunc(earlier, func(q *request) bool { return q.hasReached(a.Model) && (!q.isServedBy(a.Model) || q.isLate()) })
 	case a.event == alertevent.Probe:
 		return slices.ContainsFunc(r.failovers, func(f *failover) bool {
 			return f.id == a.Correction && slices.ContainsFunc(slicesx.Filter(earlier, f.hasMoved), (*request).hasFailed)
 		})
 	}
-	hasTrouble := slices.ContainsFunc(earlier, func(q *request) bool { return !q.isServedBy(q.model) })
-	return hasTrouble || hasVersionChanged(earlier)
+	return hasTrouble(r, a.at) || hasVersionChanged(earlier) || hasFlexWorsened(r, a.at)
+}
+
+// hasTrouble reports whether an ordinary request up to a time was not served well by its own model.
+func hasTrouble(r *record, until time.Duration) bool {
+	return slices.ContainsFunc(r.requests, func(q *request) bool {
+		return q.quirk == "" && q.sentAt <= until && (!q.isServedBy(q.model) || q.isLate())
+	})
+}
+
+// hasFlexWorsened reports whether the flex tier served its first minute well, and had failed a request up to a time.
+func hasFlexWorsened(r *record, until time.Duration) bool {
+	first := slicesx.Find(r.requests, func(q *request) bool { return q.quirk == usesFlex && (!q.isServedBy(q.model) || q.isLate()) })
+	return first != nil && first.sentAt > time.Minute && first.sentAt <= until
+}
+
+// checkPagesHaveCauses finds pages that have woken someone although every ordinary caller was served well.
+func checkPagesHaveCauses(r *record, report reporter) {
+	for _, sent := range r.messages {
+		earlier := slicesx.Filter(r.requests, func(q *request) bool { return q.quirk == "" && q.sentAt <= sent.at })
+		if sent.isPage && !hasTrouble(r, sent.at) && !hasVersionChanged(earlier) {
+			report(sent.at, "No ordinary request explains a page.")
+		}
+	}
+}
+
+// checkMovesHaveCauses finds a model whose first ordinary request to go wrong was one that a gateway kept from it.
+func checkMovesHaveCauses(r *record, report reporter) {
+	for _, m := range r.world {
+		first := slicesx.Find(r.requests, func(q *request) bool {
+			return q.model == m.name && q.quirk == "" && !q.isServedBy(m.name)
+		})
+		if first != nil && m.onFailing && !first.hasReached(m.name) && first.isServedBy(m.fallback) && !r.isRestricted(first) {
+			report(first.sentAt, "A request skipped %s, which had served every ordinary request.", m.name)
+		}
+	}
 }
 
 // hasVersionChanged reports whether the responses for one model have named different versions.

@@ -21,6 +21,10 @@ var (
 	fail       = func(q *request) { q.isAnswered = false }
 	hang       = func(q *request) { q.endedAt += 5 * time.Minute }
 	failAtAcme = func(q *request) { q.isAnswered = q.org != "acme" }
+	failInFlex = func(q *request) {
+		q.quirk = usesFlex
+		fail(q)
+	}
 )
 
 func newSketch() *sketch {
@@ -164,6 +168,25 @@ var judgeCases = []struct {
 	{"doubt about a working failover", "false alert", func(s *sketch) {
 		s.addFailover("small", succeed)
 		s.addDoubt(5)
+	}},
+	{"page about the flex tier", "false page", func(s *sketch) {
+		s.addTraffic(2, 6, "big", failInFlex)
+		s.addCase(4, "")
+		s.messages[0].isPage = true
+	}},
+	{"message about the flex tier", "", func(s *sketch) {
+		s.addTraffic(2, 6, "big", failInFlex)
+		s.addCase(4, "")
+	}},
+	{"moved by the flex tier", "needless move", func(s *sketch) {
+		s.addTraffic(2, 3, "big", failInFlex)
+		s.addTraffic(3, 4, "small", succeed)
+	}},
+	{"the only key fails", "untold outage", func(s *sketch) {
+		s.addTraffic(2, 6, "big", func(q *request) {
+			q.org = "acme"
+			fail(q)
+		})
 	}},
 	{"alert about a new version", "", func(s *sketch) {
 		s.addTraffic(2, 3, "big", func(q *request) { q.version = "big-2" })

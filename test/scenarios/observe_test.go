@@ -31,6 +31,7 @@ func (p *play) observeAlerts() []alert {
 		a.at = webhook.At.Sub(p.beganAt)
 		a.event = strings.TrimSuffix(strings.TrimPrefix(webhook.Type, "alert."), ".over")
 		a.Model = cmp.Or(a.Model, p.caseModels[a.Key])
+		a.isAboutAndon = p.isAboutAndon[a.Key]
 		p.record.alerts = append(p.record.alerts, a)
 	}
 	return p.record.alerts[known:]
@@ -49,6 +50,7 @@ func (p *play) observeOutages() {
 			p.t.Errorf("cannot read case %s: %v", listed.ID, err)
 			return
 		}
+		p.isAboutAndon["case:"+c.ID] = strings.HasPrefix(c.Title, "Andon is refusing")
 		if c.Outage != nil {
 			p.caseModels["case:"+c.ID] = c.Outage.Model
 			p.addClaim(c.Outage.Model, c.Outage.State)
@@ -114,7 +116,7 @@ func (p *play) observeProviders() {
 			if model != m.nameAtProvider() || err != nil { // Andon's test requests have no number.
 				continue
 			}
-			isServed := received.Status == http.StatusOK
+			isServed := received.Status == http.StatusOK && (received.Tokens > 0 || received.Path == embeddingsRoute)
 			q := p.record.requests[number]
 			q.attempts = append(q.attempts, attempt{target: m, isServed: isServed})
 		}

@@ -20,8 +20,9 @@ type play struct {
 	mu     sync.Mutex // It guards the record's requests. During the play, only the operator uses the rest.
 	record *record
 
-	revision   uint64            // This is the latest known revision of the corrections.
-	caseModels map[string]string // It has the model of each outage case, by the key of its alerts.
+	revision     uint64            // This is the latest known revision of the corrections.
+	caseModels   map[string]string // It has the model of each outage case, by the key of its alerts.
+	isAboutAndon map[string]bool   // It says likewise whether a case is about Andon's own refusals.
 }
 
 // playScenario plays a scenario in the test's bubble. It sets the times of its events to when they really happened,
@@ -41,7 +42,7 @@ func playScenario(t *testing.T, s *scenario) *record {
 			keys[c.nameKey()] = in.CreateKey(c.org)
 		}
 	}
-	p := &play{t: t, in: in, beganAt: time.Now(), record: &record{world: s.world}, caseModels: map[string]string{}}
+	p := &play{t: t, in: in, beganAt: time.Now(), record: &record{world: s.world}, caseModels: map[string]string{}, isAboutAndon: map[string]bool{}}
 
 	ctx, cancel := context.WithTimeout(t.Context(), scenarioLength+longestWait) // The last requests get a result too.
 	defer cancel()

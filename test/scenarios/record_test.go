@@ -46,6 +46,15 @@ type attempt struct {
 // isOverdue reports whether the caller was left waiting.
 func (q *request) isOverdue() bool { return q.endedAt-q.sentAt >= longestWait }
 
+// isLate reports whether a model that is usually quick has kept the caller waiting for long, whatever came of that.
+func (q *request) isLate() bool {
+	return !q.hasReachedSlowModel() && q.endedAt-q.sentAt >= 30*time.Second
+}
+
+func (q *request) hasReachedSlowModel() bool {
+	return slices.ContainsFunc(q.attempts, func(a attempt) bool { return a.target.kind == thinkingKind })
+}
+
 // hasFailed reports whether the caller got no whole response in time.
 func (q *request) hasFailed() bool { return !q.isAnswered || q.isOverdue() }
 
@@ -65,14 +74,14 @@ func (q *request) isServedBy(name string) bool {
 // isEvidence reports whether Andon must draw conclusions from the request. It need not if the caller is at fault, or
 // was waiting for a model that always takes about that long.
 func (q *request) isEvidence() bool {
-	isSlow := slices.ContainsFunc(q.attempts, func(a attempt) bool { return a.target.kind == thinkingKind })
-	return q.quirk == "" && !(isSlow && q.isOverdue())
+	return q.quirk == "" && !(q.hasReachedSlowModel() && q.isOverdue())
 }
 
 // alert is a message that the webhook got.
 type alert struct {
-	at    time.Duration
-	event string
+	at           time.Duration
+	event        string
+	isAboutAndon bool // Its case says that Andon itself refuses requests.
 
 	Key        string      `json:"key"`
 	IsOver     bool        `json:"over"`

@@ -26,10 +26,8 @@ var (
 // showsLog helps to debug a failure.
 var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
 
-// sample has the seeds that make test plays. Seed 7 invites an embedding model as the fallback for chats, seed 11 has
-// a hang, and the fallback of seed 32 rejects every request. Seed 344118442 replaces a gateway while requests wait at
-// a slow fallback.
-var sample = []uint64{1, 2, 3, 4, 5, 7, 11, 14, 20, 22, 32, 344118442}
+// sample has the seeds that make test plays. Together they have every kind of trouble, traffic and world.
+var sample = []uint64{1, 2, 3, 7, 14, 16, 17, 20, 22, 25, 32, 50, 158, 282}
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()
@@ -81,14 +79,20 @@ func playSeries(t *testing.T) {
 	first := cmp.Or(*firstSeed, 1+rand.Uint64N(1e9))
 	counts := map[string]int{}
 	var failed []uint64
+	var delays []time.Duration
 	var played uint64
 	for ; !isSeriesOver(played, time.Since(began)); played++ {
 		seed := first + played
 		fmt.Printf("seed %d: %s\n", seed, chooseScenario(seed).trouble) // A crash or a deadlock then has its seed too.
 		hasPassed := t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {
 			// The test's own output is buffered, so an interrupted series would lose its stories.
-			for _, kind := range playSeed(t, seed, os.Stdout) {
+			kinds, delay := playSeed(t, seed, os.Stdout)
+			for _, kind := range kinds {
 				counts[kind]++
+			}
+			if delay > 0 {
+				fmt.Printf("seed %d: a person was told after %s\n", seed, delay.Round(time.Second))
+				delays = append(delays, delay)
 			}
 		})
 		if !hasPassed {
@@ -96,18 +100,25 @@ func playSeries(t *testing.T) {
 		}
 	}
 	fmt.Printf("\nScenarios played: %d. Failed: %d %v.\n", played, len(failed), failed)
+	if len(delays) > 0 {
+		slices.Sort(delays)
+		fmt.Printf("In %d of them, most callers of a model were worse off. A person was told "+
+			"a median of %s after the trouble began, and %s at most.\n",
+			len(delays), delays[len(delays)/2].Round(time.Second), delays[len(delays)-1].Round(time.Second))
+	}
 	for _, kind := range slices.Sorted(maps.Keys(counts)) {
 		fmt.Printf("%6d  %s\n", counts[kind], kind)
 	}
 }
 
-// playSeed plays and judges one scenario. It returns the kinds of trouble, advice and faults that came up.
-func playSeed(t *testing.T, seed uint64, stories io.Writer) []string {
+// playSeed plays and judges one scenario. It returns the kinds of trouble, advice and faults that came up, and
+// the result of measureDelay.
+func playSeed(t *testing.T, seed uint64, stories io.Writer) (kinds []string, delay time.Duration) {
 	s := chooseScenario(seed)
 	var r *record
 	bubble.Run(t, func(t *testing.T) { r = playScenario(t, s) })
 	findings := judgeRecord(r)
-	kinds := listKinds(s)
+	kinds = listKinds(s)
 	for _, c := range r.commands {
 		kinds = append(kinds, "advice: "+c.action.Verb.With().Command())
 	}
@@ -120,5 +131,23 @@ func playSeed(t *testing.T, seed uint64, stories io.Writer) []string {
 	} else if isSingleSeed() {
 		fmt.Fprint(stories, tellStory(s, r, nil))
 	}
-	return slicesx.SortUnique(kinds)
+	return slicesx.SortUnique(kinds), measureDelay(s, r)
+}
+
+// measureDelay returns the time from the start of the trouble to the first message that a person got. It returns 0
+// unless most requests for some model have failed in that time.
+func measureDelay(s *scenario, r *record) time.Duration {
+	toldAt := scenarioLength
+	for _, sent := range r.messages {
+		if sent.at > s.troubleAt {
+			toldAt = min(toldAt, sent.at)
+		}
+	}
+	for _, m := range r.world {
+		meanwhile := r.listEvidence(func(q *request) bool { return q.model == m.name && q.sentAt > s.troubleAt && q.sentAt < toldAt })
+		if haveMostFailed(meanwhile, 5) {
+			return toldAt - s.troubleAt
+		}
+	}
+	return 0
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 )
 
@@ -20,12 +21,25 @@ const (
 	embeddingsRoute = "/v1/embeddings"
 )
 
-// organizations all call every model that is not idle.
+// organizations own the API keys.
 var organizations = []string{"acme", "globex", "initech"}
+
+// These are the words of every response that is not empty.
+const (
+	firstWord = "Hello"
+	greeting  = `text="` + firstWord + ` there"`
+)
+
+// usesFlex is the quirk of a bulk job.
+const usesFlex = "uses the flex tier"
+
+// callersPerRoute is the number of ordinary applications on each route that is in use.
+const callersPerRoute = 3
 
 // caller is an application that sends the same kind of request again and again.
 type caller struct {
 	org        string
+	key        int // It tells the ordinary API keys of an organization apart.
 	model      string
 	route      string
 	isStreamed bool
@@ -39,19 +53,35 @@ type caller struct {
 	seed     uint64        // It chooses the exact times.
 }
 
-// nameKey names the caller's API key. A caller with a quirk has its own, and the others share their organization's.
-func (c *caller) nameKey() string { return c.org + " " + c.quirk }
+// nameKey names the caller's API key. A caller with a quirk has its own.
+func (c *caller) nameKey() string { return fmt.Sprint(c.org, " ", c.key, " ", c.quirk) }
 
 // chooseTraffic adds the callers. A route in use usually gets about 36 requests a minute.
 func (s *scenario) chooseTraffic(d dice) {
+	keys := pickOne(d, 1, 2, callersPerRoute, callersPerRoute, callersPerRoute)
+	orgs := 1 + d.IntN(keys)
+	s.features = append(s.features, fmt.Sprint("traffic: API keys: ", keys), fmt.Sprint("traffic: organizations: ", orgs))
 	for _, m := range s.world {
 		for _, route := range chooseRoutes(d, m) {
-			for _, org := range organizations {
-				s.callers = append(s.callers, chooseCaller(d, m, route, org))
+			for i := range callersPerRoute {
+				c := chooseCaller(d, m, route, organizations[i%keys%orgs])
+				c.key = i % keys
+				s.callers = append(s.callers, c)
 			}
 		}
 	}
 	ordinary := s.callers
+	if s.needsFlex || d.rollPercent(20) {
+		s.features = append(s.features, "traffic: bulk jobs in the flex tier")
+		model := slicesx.FindPointer(ordinary, func(c *caller) bool { return c.model == mainModel })
+		directive := greeting
+		if !s.needsFlex {
+			directive += pickOne(d, " error=429 share=0.9", " error=503", " first=80s")
+		}
+		for _, org := range organizations[:2] {
+			s.callers = append(s.callers, makeBulkJob(*model, org, directive))
+		}
+	}
 	if d.rollPercent(50) {
 		s.features = append(s.features, "traffic: quick cancellations")
 		model := pickOne(d, ordinary...)
@@ -98,8 +128,11 @@ func chooseRoutes(d dice, m *deployment) []string {
 
 // chooseCaller returns a caller whose requests its own model accepts.
 func chooseCaller(d dice, m *deployment, route, org string) caller {
-	c := caller{org: org, model: m.name, route: route, directive: "tokens=2 first=300ms", interval: 5 * time.Second}
+	c := caller{org: org, model: m.name, route: route, directive: greeting + " first=300ms", interval: 5 * time.Second}
 	c.patience = pickOne(d, longestWait, 10*time.Minute)
+	if m.kind != thinkingKind && d.rollPercent(50) {
+		c.patience = d.rollDuration(11*time.Second, 40*time.Second)
+	}
 	if route == embeddingsRoute {
 		c.options = `,"dimensions":4`
 		return c
@@ -131,9 +164,20 @@ func chooseLimitName(d dice, m *deployment, route string) string {
 func makeImpatient(d dice, c caller, org string) caller {
 	c.org = org
 	c.quirk = "cancels after a moment"
-	c.directive = "tokens=2 first=3s"
+	c.directive = greeting + " first=3s"
 	c.patience = d.rollDuration(100*time.Millisecond, 2*time.Second)
 	c.interval = 3 * time.Second
+	return c
+}
+
+// makeBulkJob returns a caller like c that sends many requests in the flex tier, and waits for long.
+func makeBulkJob(c caller, org, directive string) caller {
+	c.org = org
+	c.quirk = usesFlex
+	c.options += `,"service_tier":"flex"`
+	c.directive = directive
+	c.patience = 10 * time.Minute
+	c.interval = 1500 * time.Millisecond
 	return c
 }
 
@@ -192,13 +236,14 @@ func (c *caller) formatBody(number int) string {
 	return fmt.Sprintf(`{"model":%q,"input":%q%s}`, c.model, prompt, options)
 }
 
-// isComplete reports whether a body has a whole response, because an error can also come with status 200.
+// isComplete reports whether a body has a whole response with content, because status 200 does not show that.
 func (c *caller) isComplete(body []byte) bool {
+	hasContent := bytes.Contains(body, []byte(firstWord))
 	switch c.route {
 	case chatRoute:
-		return bytes.Contains(body, []byte(`"finish_reason":"stop"`))
+		return hasContent && bytes.Contains(body, []byte(`"finish_reason":"stop"`))
 	case responsesRoute:
-		return bytes.Contains(body, []byte(`"status":"completed"`))
+		return hasContent && bytes.Contains(body, []byte(`"status":"completed"`))
 	}
 	return bytes.Contains(body, []byte(`"embedding":`))
 }

@@ -2,7 +2,9 @@ package scenarios
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/internal/app/apptest"
@@ -11,11 +13,13 @@ import (
 
 // scenario is everything that a seed chooses.
 type scenario struct {
-	world    world
-	callers  []caller
-	events   []event // They are in the order of their times.
-	trouble  string
-	features []string // They name the other choices, for the summary of a run.
+	world     world
+	callers   []caller
+	events    []event // They are in the order of their times.
+	trouble   string
+	troubleAt time.Duration
+	needsFlex bool     // The trouble affects only the flex tier, so someone must use it.
+	features  []string // They name the other choices, for the summary of a run.
 }
 
 // event is something that happens to the installation or to its providers.
@@ -31,28 +35,16 @@ type trouble struct {
 	plan func(s *scenario, d dice, at time.Duration)
 }
 
-// unknownError is in no list of providers' messages.
-var unknownError = sim.Failure{Status: 400, Body: `{"error":{"message":"The serving profile is out of date.","type":"invalid_request_error","code":"stale_profile"}}`}
-
-// troubles has the kinds from which a seed chooses one.
+// troubles has the kinds from which a seed chooses one. A kind is repeated to make it more likely.
 var troubles = []trouble{
 	{"none", func(*scenario, dice, time.Duration) {}},
-	{"503 of a model", func(s *scenario, d dice, at time.Duration) {
-		s.planOutage(d, at, s.chooseVictim(d), "503", sim.Overloaded)
-	}},
-	{"503 of an upstream", func(s *scenario, d dice, at time.Duration) {
-		s.planOutage(d, at, sim.AllModels, "503", sim.Overloaded)
-	}},
-	{"hang", (*scenario).planHang},
-	{"unknown 400", func(s *scenario, d dice, at time.Duration) {
-		s.planOutage(d, at, pickOne(d, sim.AllModels, s.chooseVictim(d)), "an unknown 400", unknownError)
-	}},
-	{"rejected key", func(s *scenario, d dice, at time.Duration) {
-		s.planOutage(d, at, sim.AllModels, "401", sim.RejectedKey)
-	}},
-	{"capacity 429", func(s *scenario, d dice, at time.Duration) {
-		s.planOutage(d, at, s.chooseVictim(d), "429 for lack of capacity", pickOne(d, sim.NoCapacity, sim.ResourceExhausted))
-	}},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"misbehavior", (*scenario).planMisbehavior},
+	{"Andon's own fault", (*scenario).planOwnFault},
 	{"fallback rejects an option", (*scenario).planStrictFallback},
 	{"fallback goes down too", (*scenario).planSecondOutage},
 	{"version change", (*scenario).planVersionChange},
@@ -64,7 +56,8 @@ func chooseScenario(seed uint64) *scenario {
 	chosen := pickOne(d, troubles...)
 	s := &scenario{world: chooseWorld(d), trouble: chosen.name}
 	// After two minutes, even the slowest model has worked before.
-	chosen.plan(s, d, d.rollDuration(2*time.Minute, 150*time.Second))
+	s.troubleAt = d.rollDuration(2*time.Minute, 150*time.Second)
+	chosen.plan(s, d, s.troubleAt)
 	if d.rollPercent(30) {
 		s.features = append(s.features, "event: a gateway is replaced")
 		s.addEvent(d.rollDuration(time.Minute, 8*time.Minute), "Gateway 1 is replaced.", func(in *apptest.Installation) {
@@ -82,22 +75,10 @@ func (s *scenario) addEvent(at time.Duration, text string, apply func(*apptest.I
 	s.events = append(s.events, event{at: at, text: text, apply: apply})
 }
 
-// chooseVictim returns a model in the east.
-func (s *scenario) chooseVictim(d dice) string { return pickOne(d, s.world.listAt(east)...).name }
-
-// planOutage makes a model in the east fail, or all of them.
-func (s *scenario) planOutage(d dice, at time.Duration, model, label string, failure sim.Failure) {
-	s.addEvent(at, "In the east, "+cmp.Or(model, "every model")+" answers "+label+".", func(in *apptest.Installation) {
-		in.Providers[east].Fail(model, failure)
-	})
-	s.planRecovery(d, at)
-}
-
-// planHang freezes a model in the east, or all of them.
-func (s *scenario) planHang(d dice, at time.Duration) {
-	model := pickOne(d, sim.AllModels, s.chooseVictim(d))
-	s.addEvent(at, "In the east, "+cmp.Or(model, "every model")+" hangs.", func(in *apptest.Installation) {
-		in.Providers[east].Hang(model)
+// planOverload makes the main model answer 503.
+func (s *scenario) planOverload(d dice, at time.Duration) {
+	s.addEvent(at, "In the east, "+mainModel+" answers 503.", func(in *apptest.Installation) {
+		in.Providers[east].Fail(mainModel, sim.Overloaded)
 	})
 	s.planRecovery(d, at)
 }
@@ -119,16 +100,32 @@ func (s *scenario) planStrictFallback(d dice, at time.Duration) {
 	victim.fallback = spareModel
 	victim.getsTemperature = true
 	s.world.findDeployment(spareModel).kind = strictKind
-	s.planOutage(d, at, mainModel, "503", sim.Overloaded)
+	s.planOverload(d, at)
 }
 
 // planSecondOutage makes a model fail, and later its fallback.
 func (s *scenario) planSecondOutage(d dice, at time.Duration) {
 	s.world.findDeployment(mainModel).fallback = spareModel
 	s.world.findDeployment(spareModel).kind = tolerantKind
-	s.planOutage(d, at, mainModel, "503", sim.Overloaded)
+	s.planOverload(d, at)
 	s.addEvent(at+d.rollDuration(90*time.Second, 2*time.Minute), "In the west, "+spareModel+" answers 503.", func(in *apptest.Installation) {
 		in.Providers[west].Fail(spareModel, sim.Overloaded)
+	})
+}
+
+// planOwnFault lets someone apply a correction with which Andon cannot do its job.
+func (s *scenario) planOwnFault(d dice, at time.Duration) {
+	faults := []struct{ name, command string }{
+		{"a classifier is down", "filter %s --detector " + deadClassifier + " --direction input --reason abuse"},
+		{"a price is missing", "limit %s --spend 500/1d --per key --reason budget"},
+	}
+	chosen := pickOne(d, faults...)
+	command := fmt.Sprintf(chosen.command, pickOne(d, "--all", mainModel))
+	s.features = append(s.features, "Andon: "+chosen.name)
+	s.addEvent(at, "Someone runs andon "+command+", but "+chosen.name+".", func(in *apptest.Installation) {
+		if output, exitCode := in.RunCommand(strings.Fields(command)...); exitCode != 0 {
+			panic("andon " + command + " has failed: " + output)
+		}
 	})
 }
 

@@ -19,6 +19,9 @@ const (
 	north = "north"
 )
 
+// deadClassifier is a detector, and its host in the installation's own network. Nothing listens there.
+const deadClassifier = "guard"
+
 // upstreams has all upstreams of every world.
 var upstreams = []string{east, west, north}
 
@@ -161,6 +164,7 @@ func (w world) formatConfig() string {
 	for _, name := range upstreams {
 		fmt.Fprintf(&config, "    - {name: %[1]s, wire: openai, base_url: \"http://%[1]s/v1\", key: sk-sim-%[1]s}\n", name)
 	}
+	fmt.Fprintf(&config, "  detectors: [{name: %[1]s, type: chat, format: llama-guard, model: g, url: \"http://%[1]s\"}]\n", deadClassifier)
 	config.WriteString("  models:\n")
 	for _, m := range w {
 		fmt.Fprintf(&config, "    - %s\n", m.formatEntry())
