@@ -70,7 +70,8 @@ func TestProviderResponses_CaseAndFailoverAgree(t *testing.T) {
 
 				status, _ := in.RunCommand("status")
 				if c.says == "" {
-					if moved > 0 || strings.Contains(status, "failing") {
+					isBlamedOnProvider := strings.Contains(status, "failing") && !strings.Contains(status, "its own requests may have changed")
+					if moved > 0 || isBlamedOnProvider || len(in.Pager.Taken()) > 0 {
 						t.Errorf("%d requests have moved, and the status is:\n%s", moved, status)
 					}
 					return

@@ -115,6 +115,16 @@ func TestComparison_SilenceAfterOneKeysTroubleOpensNoOutage(t *testing.T) {
 	}
 }
 
+func TestComparison_NewKeysShowThatALoneKeyIsNotToBlame(t *testing.T) {
+	t.Parallel()
+	tr := new(traffic).play("a", 40).play("a?", 30)
+	wasLone := tr.found.IsOneCallersRejection
+	found := tr.play("x? y? x?", 1).Measure("big", start)
+	if !wasLone || found.IsOneCallersRejection {
+		t.Errorf("at first it was one key: %t; now: %+v", wasLone, found)
+	}
+}
+
 func TestComparison_NoticesARelapse(t *testing.T) {
 	t.Parallel()
 	tr := new(traffic).play("a b c", 10).play("a! b! c!", 100).play("a b c", 10)

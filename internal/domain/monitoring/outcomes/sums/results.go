@@ -172,14 +172,16 @@ func describeStall(r *Row, since time.Time, patience time.Duration) result {
 }
 
 // isNewRejectionLocked reports whether a rejection has made its caller worse off. A caller that the route has never
-// served may simply be wrong. A failover's requests count against that failover, since the fallback may well serve its
-// own callers.
+// served may simply be wrong, so it counts only as a second opinion on one caller's trouble. A failover's requests count
+// against that failover, since the fallback may well serve its own callers.
 func (s *Sums) isNewRejectionLocked(r *Row) bool {
 	switch {
 	case r.Error.Digest == "":
 		return false
 	case r.Move.By == "":
-		return s.findLocked(r.Entry).profile.hasServed(r)
+		d := s.findLocked(r.Entry)
+		isSecondOpinion := d.troubles[""] != nil && d.troubles[""].isOneCaller
+		return isSecondOpinion || d.profile.hasServed(r)
 	case r.Move.By == outcomes.ByCorrection:
 		return s.findLocked(r.Entry).profile.hasServed(r) || s.findLocked(r.Move.From).profile.hasServed(r)
 	}
