@@ -62,8 +62,9 @@ func (v *visit) overview() error {
 			return v.around(http.StatusOK, "first", "overview", "Set up", o, first)
 		}
 	}
-	if o.Recent != nil && o.Recent.Declined > 0 { // The card's own figures count declined responses as served.
-		card.Recent = o.Recent.Says
+	// The card's own figures go by outcomes, which count declined, empty, stalled and rejected requests as served.
+	if o.Recent != nil && o.Recent.Declined+o.Recent.Failed > 0 {
+		card.Recent = o.Recent
 	}
 	d := &overviewData{Card: card, Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
 	d.MoreIncidents = len(listUnresolved(o.Incidents)) + o.MoreIncidents - len(d.Incidents)

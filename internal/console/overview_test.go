@@ -60,6 +60,13 @@ func TestOverview_DoesNotWaitForSilentGateways(t *testing.T) {
 	})
 }
 
+func TestOverview_ShowsErrorsThatOutcomesHide(t *testing.T) {
+	t.Parallel()
+	o := silentFleet()
+	o.Recent = &api.RecentRequests{Outcomes: api.Outcomes{Failed: 121}, Says: "Last 5 minutes: 170 requests, 121 errors"}
+	says(t, answers{"/overview": o}.markup(t, "/"), o.Recent.Says, "include empty, stalled and rejected requests")
+}
+
 func TestOverview_ShowsDeclinedResponsesBesideErrors(t *testing.T) {
 	o := silentFleet()
 	o.Recent = &api.RecentRequests{Declined: 73, Says: "Last 5 minutes: 170 requests, 0 errors, 73 declined by the model"}

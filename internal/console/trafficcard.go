@@ -70,7 +70,7 @@ func explainUnavailable(err error) string {
 
 // trafficCard is a row of summary figures, and the chart of the selected one.
 type trafficCard struct {
-	Recent string // the status line, if the model has declined requests in the last five minutes
+	Recent *api.RecentRequests // nil unless requests have gone wrong or were declined in the last five minutes
 
 	Since, Selected string // the parameters since and chart
 	Figures         []trafficFigure
