@@ -55,6 +55,9 @@ func TestNotices_KeptStopsAndLaterStagesSendNothing(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		w.run("plan apply " + folder + " --reason test")
+		for range 40 { // A stage for half of the callers then draws some of these keys, but not all.
+			w.CreateKey("acme")
+		}
 		w.run("stop sim-large --level L4 --incident i-1 --reason harmful --yes")
 		time.Sleep(10 * time.Second)
 		w.run("notices approve " + w.expectNotices("partners", "first").ID)
