@@ -166,6 +166,23 @@ func TestRefusals_AFailedClassifierPagesUntilItWorksAgain(t *testing.T) {
 	})
 }
 
+func TestRefusals_AnotherModelShowsThatASharedClassifierWorksAgain(t *testing.T) {
+	for scope, isOver := range map[string]bool{"--all": true, "large": false} {
+		t.Run(scope, func(t *testing.T) {
+			playGuarded(t, "", func(t *testing.T, w *world, g *guard) {
+				w.run(strings.Replace(guardAll, "--all", scope, 1))
+				w.expect(200, 6, chat("large"))
+				g.isDown.Store(true)
+				w.expect(403, 30, chat("large"))
+				w.expectRefusingDoubt(true)
+				g.isDown.Store(false)
+				w.expect(200, 120, chat("small"))
+				w.expectRefusingDoubt(!isOver)
+			})
+		})
+	}
+}
+
 func TestRefusals_OnlyAFailedClassifierMakesSDKsRetry(t *testing.T) {
 	playGuarded(t, "", func(t *testing.T, w *world, g *guard) {
 		w.run(guardAll)

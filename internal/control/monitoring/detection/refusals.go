@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/domain/monitoring/outcomes/sums"
 	"andon/internal/domain/monitoring/refusing"
 	"andon/internal/lib/timex"
@@ -81,6 +82,15 @@ func (j *refusalJob) hasEnded(correctionID string) bool {
 	})
 }
 
+// isClassifierOfAllRequests reports whether a problem is the classifier of a filter for everyone, whose repair any
+// served request shows.
+func (j *refusalJob) isClassifierOfAllRequests(problem refusing.Problem) bool {
+	return problem.Cause == outcomes.CauseClassifierFailed && core.Read(j.Core, func(s *state.State) bool {
+		r := s.Correction(problem.Correction)
+		return r != nil && r.Scope.All && r.CoversWholeModels()
+	})
+}
+
 // begin records a period together with its case, so that a crash leaves neither without the other.
 func (j *refusalJob) begin(ctx context.Context, found refusing.Finding, previous refusing.Record) error {
 	began := refusing.Began{Finding: found}
@@ -122,7 +132,7 @@ func (j *refusalJob) reopenCase(ctx context.Context, caseID string) error {
 
 // endIfOver ends a period whose cause is gone, and closes its case unless a person has work left in it.
 func (j *refusalJob) endIfOver(ctx context.Context, record refusing.Record, complete, now time.Time) error {
-	isOver, isRecent := j.results.JudgeRefusals(record.Finding)
+	isOver, isRecent := j.results.JudgeRefusals(record.Finding, j.isClassifierOfAllRequests(record.Problem))
 	if record.IsIntended() {
 		isOver, isRecent = j.intended.judgeFilter(record.Problem, complete)
 	}

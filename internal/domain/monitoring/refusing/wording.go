@@ -8,6 +8,9 @@ import (
 	"andon/internal/lib/words"
 )
 
+// LiftReason is the reason that Andon suggests for lifting the responsible correction.
+const LiftReason = "it refuses requests by mistake"
+
 // shownModels is how many models a sentence names.
 const shownModels = 3
 
@@ -38,7 +41,10 @@ func (p Problem) findAdvice() advice {
 
 // Headline says that Andon is refusing requests, and why.
 func (f Finding) Headline() string {
-	models := words.Few(f.Models, shownModels)
+	models := words.And(f.Models)
+	if len(f.Models) > shownModels {
+		models = words.Few(f.Models, shownModels)
+	}
 	if f.Model != "" {
 		models = f.Model
 	}
@@ -56,7 +62,7 @@ func (p Problem) SuggestFix() words.Step {
 	switch {
 	case p.Correction != "":
 		step.Says += ", or lift " + p.Correction + " to serve the requests without it"
-		step.Action = words.Lift.On(p.Correction).Flag("reason", "it refuses requests by mistake")
+		step.Action = words.Lift.On(p.Correction).Flag("reason", LiftReason)
 	case p.Cause == outcomes.CodeUnlisted:
 		step.Action = words.ListModels.With()
 	case p.Cause == explain.CodeOverloaded, p.Cause == explain.CodeStale:

@@ -4,6 +4,7 @@ import (
 	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/outage"
+	"andon/internal/domain/monitoring/refusing"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 )
@@ -61,6 +62,9 @@ func LabelAction(action *words.Action) string {
 	}
 	if action.Is(words.Lift) && action.Get("reason") == outage.LiftReason {
 		return "End the failover"
+	}
+	if action.Is(words.Lift) && action.Get("reason") == refusing.LiftReason {
+		return "Lift " + action.ID
 	}
 	if action == nil || actionLabels[action.Verb] == "" {
 		return ViewLabel

@@ -157,11 +157,14 @@ func (s *Sums) FindRefusals(known map[string]refusing.Record) (findings []refusi
 }
 
 // JudgeRefusals reports whether the latest requests show that a problem is over, and whether it has refused any within
-// RefusalsIdleAfter.
-func (s *Sums) JudgeRefusals(f refusing.Finding) (isOver, isRecent bool) {
+// RefusalsIdleAfter. meetsEveryRequest says that the problem would refuse the requests of any other model too.
+func (s *Sums) JudgeRefusals(f refusing.Finding, meetsEveryRequest bool) (isOver, isRecent bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, isRecent = s.refusals.lastAt[f.Problem]
+	if meetsEveryRequest {
+		return refusing.IsOver(f.Problem, s.complete, &s.refusals.all), isRecent
+	}
 	var windows []*refusing.Window
 	for _, entry := range f.Models {
 		if w := s.refusals.byEntry[entry]; w != nil {
