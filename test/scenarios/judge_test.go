@@ -282,7 +282,7 @@ func hasCause(r *record, a alert) bool {
 			return f.id == a.Correction && slices.ContainsFunc(slicesx.Filter(earlier, f.hasMoved), (*request).hasFailed)
 		})
 	}
-	return hasTrouble(r, a.at) || hasVersionChanged(earlier) || hasFlexWorsened(r, a.at)
+	return hasTrouble(r, a.at) || hasVersionChanged(r, a.at) || hasFlexWorsened(r, a.at)
 }
 
 // hasTrouble reports whether an ordinary request up to a time was not served well by its own model.
@@ -301,8 +301,7 @@ func hasFlexWorsened(r *record, until time.Duration) bool {
 // checkPagesHaveCauses finds pages that have woken someone although every ordinary caller was served well.
 func checkPagesHaveCauses(r *record, report reporter) {
 	for _, sent := range r.messages {
-		earlier := slicesx.Filter(r.requests, func(q *request) bool { return q.quirk == "" && q.sentAt <= sent.at })
-		if sent.isPage && !hasTrouble(r, sent.at) && !hasVersionChanged(earlier) {
+		if sent.isPage && !hasTrouble(r, sent.at) && !hasVersionChanged(r, sent.at) {
 			report(sent.at, "No ordinary request explains a page.")
 		}
 	}
@@ -320,10 +319,14 @@ func checkMovesHaveCauses(r *record, report reporter) {
 	}
 }
 
-// hasVersionChanged reports whether the responses for one model have named different versions.
-func hasVersionChanged(list []*request) bool {
+// hasVersionChanged reports whether the responses for one model have named different versions up to a time. A caller
+// with a quirk can be the first to see that.
+func hasVersionChanged(r *record, until time.Duration) bool {
 	versions := map[string]string{}
-	for _, q := range list {
+	for _, q := range r.requests {
+		if q.sentAt > until || q.quirk != "" && q.version == "" {
+			continue
+		}
 		previous, isKnown := versions[q.model]
 		if isKnown && previous != q.version {
 			return true
