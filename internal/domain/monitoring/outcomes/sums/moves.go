@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/domain/monitoring/outage"
 	"andon/internal/domain/monitoring/outcomes"
 	"andon/internal/lib/timex"
 )
@@ -139,9 +140,26 @@ func (s *Sums) judgeMovedLocked(by Mover, since time.Time) Moved {
 		}
 	}
 	hasMostlyFailed := result.Latest.Total() >= minMoved && 2*result.Latest.Served <= result.Latest.Total()
+	if by.by == outcomes.ByGateway && hasMostlyFailed && s.mayBeOneCallersPromptsLocked(rows) {
+		return result
+	}
 	result.IsUndecided = hasMostlyFailed && s.awaitsOtherCallersLocked(rows, since)
 	result.IsFailing = hasMostlyFailed && !result.IsUndecided
 	return result
+}
+
+// mayBeOneCallersPromptsLocked reports whether gateways have moved only one caller's requests, from a model that serves
+// its other callers or may still turn out to do so. Such requests fail at any model. There must be at least one row.
+func (s *Sums) mayBeOneCallersPromptsLocked(rows []Row) bool {
+	latest := takeLatest(rows)
+	first := &latest[len(latest)-1]
+	if slices.ContainsFunc(latest, func(r Row) bool { return r.Caller != first.Caller }) {
+		return false
+	}
+	model := s.findLocked(first.Move.From)
+	hasOtherCallers := slices.ContainsFunc(model.profile.Routes, func(u RouteUse) bool { return len(u.Callers) > 1 })
+	awaitsReports := hasOtherCallers && s.now.Sub(rows[0].At) <= 2*outage.ReportPeriod
+	return awaitsReports || model.history.HasServedAnyoneBut(first.Caller.String(), first.At, s.now)
 }
 
 // awaitsOtherCallersLocked reports whether all results so far are one caller's, while a slow fallback may still be

@@ -196,6 +196,31 @@ func TestJudgeMoved_WaitsForOtherCallersAtASlowFallback(t *testing.T) {
 	}
 }
 
+func TestJudgeMoved_OneCallersPromptsDoNotFailAnAutomaticFailover(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		name              string
+		servedAt, elapsed int // when the model has served the other caller, and the time since the first move
+		isFailing         bool
+	}{
+		{"the model serves the other caller", 105, 60, false},
+		{"its successes may not be reported yet", 0, 22, false},
+		{"it serves nobody", 0, 23, true},
+	} {
+		var s Sums
+		s.Add(makeRow(0, "acme", outcomes.Served, 1), false)
+		s.Add(makeRow(test.servedAt, "globex", outcomes.Served, 1), false)
+		row := makeRow(100, "acme", outcomes.Failed, 10)
+		row.Move = outcomes.Move{From: "big", To: "small", By: outcomes.ByGateway}
+		s.Add(row, true)
+		now := at(100 + test.elapsed)
+		s.Advance(now, now, nil)
+		if got := s.JudgeMoved(Automatically("big"), start).IsFailing; got != test.isFailing {
+			t.Errorf("%s: failing is %t", test.name, got)
+		}
+	}
+}
+
 func TestUnlisted_InventedNamesDoNotDisplaceARealOne(t *testing.T) {
 	t.Parallel()
 	var s Sums
