@@ -20,8 +20,12 @@ const (
 	// activeBefore is how long before a period a caller's last request can be for that caller to be active in it.
 	activeBefore = time.Minute
 
-	// minOthersAgainst keeps one caller's flood of mistakes from becoming everyone's trouble through another's slip.
+	// minOthersAgainst is how many requests of other callers show that a trouble is not one caller's own.
 	minOthersAgainst = 3
+
+	// minOthersBesideServed is that number while some callers are still served. It keeps one caller's flood of mistakes
+	// from becoming an outage through the others' occasional empty responses.
+	minOthersBesideServed = 10
 
 	// minDeviations is the evidence against chance. It is high, because the comparison is repeated every second.
 	minDeviations = 4
@@ -143,19 +147,21 @@ func (c *comparison) sumPast(s scope, results []*result) (total Share, workedSin
 	return total, workedSince
 }
 
-// listServedCallers returns two of the callers whose last request was recently served on any route, or fewer if there
-// are no more. That is enough to tell whether anyone but a given caller is served.
+// listServedCallers returns two of the callers of whose last two requests one was recently served on any route, or
+// fewer if there are no more. That is enough to tell whether anyone but a given caller is served.
 func (c *comparison) listServedCallers(lane outcomes.Lane) (served []Caller) {
-	isSeen := map[Caller]bool{}
+	const lastRequests = 2 // A single empty response can be genuine.
+	seen := map[Caller]int64{}
 	for _, r := range slices.Backward(c.results) {
 		if len(served) == 2 || c.now.Sub(r.at) > Recent {
 			break
 		}
-		if r.kind.Lane != lane || isSeen[r.caller] {
+		if r.kind.Lane != lane || seen[r.caller] >= lastRequests {
 			continue
 		}
-		isSeen[r.caller] = true
+		seen[r.caller] += r.count
 		if !r.isAgainst() {
+			seen[r.caller] = lastRequests
 			served = append(served, r.caller)
 		}
 	}
@@ -214,11 +220,12 @@ func (p *period) noteActive(caller Caller) {
 // hasEnoughRequests leaves out the latest successes, so that a success never opens a case.
 func (p *period) hasEnoughRequests() bool { return p.total()-p.servedAfter >= outage.MinRequests }
 
-func (p *period) isOneCaller() bool { return p.Against-p.byCaller[p.worst].Against < minOthersAgainst }
+func (p *period) countOthersAgainst() int64 { return p.Against - p.byCaller[p.worst].Against }
+func (p *period) isOneCaller() bool         { return p.countOthersAgainst() < minOthersAgainst }
 
 // affectsMostCallers reports whether the harm is more than the result of what some callers send.
 func (p *period) affectsMostCallers(stillServed []Caller, now time.Time) bool {
-	if p.isOneCaller() {
+	if p.countOthersAgainst() < minOthersBesideServed {
 		isCurrent := now.Sub(p.lastKnown) <= activeBefore // Otherwise the others' silence alone would open a case later.
 		return isCurrent && !slices.ContainsFunc(stillServed, func(caller Caller) bool { return caller != p.worst })
 	}

@@ -68,6 +68,8 @@ func TestComparison(t *testing.T) {
 		{"one key floods", healthy, "a? a? a? a? a? a? a? a? b a? a? a? a? a? a? a? a? c", 5, ""},
 		{"one key floods while the others are quiet for four minutes", healthy, "a?", 240, ""},
 		{"the others have been quiet for over five minutes", healthy, "a?", 305, "one key"},
+		{"one key floods while each other has one empty response", "a b c x", strings.Repeat("x? ", 30) + "a! b! c!", 1, ""},
+		{"one key floods while each other has two", "a b c x", strings.Repeat("x? ", 30) + "a! b! c! a! b! c!", 1, "mixed"},
 		{"two of four keys", "a b c d", "a? b? a? b? a? b? c d", 10, ""},
 		{"three of five keys", "a b c d e", "a? b? c? a? b? c? d e", 10, "400"},
 		{"two new keys are wrong from the start", "a", "x? y? x? y? x? y? a", 10, ""},
