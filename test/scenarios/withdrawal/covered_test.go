@@ -200,6 +200,23 @@ func TestPin_PreviewTakesNoWeakerStopAsAReplacement(t *testing.T) {
 	})
 }
 
+func TestPin_PreviewKeepsTheFallbackOfTheFirstStop(t *testing.T) {
+	runHosted(t, listedConfig, listMovedAliases(), func(h *hosted) {
+		stopWithFallback := stopSnapshot + " --fallback spare"
+		h.useModel("acme", "gpt-x", badSnapshot, 20)
+		h.run(stopWithFallback)
+		h.run("pin gpt-x " + goodSnapshot)
+		h.run(stopSnapshot + " --fallback none")
+		h.expectOutput(h.run("lift c-2 --preview"), "next: andon "+stopWithFallback)
+
+		h.run("lift c-3")
+		h.run(stopWithFallback)
+		h.expectOutput(h.run("lift c-2 --preview"), "next: andon lift c-1 c-2")
+		h.run("lift c-1 c-2")
+		h.expectServed("acme", chat, badSnapshot, "spare")
+	})
+}
+
 // After a withdrawal, the stop and the pin stay for months, and must not confuse the next incident.
 func TestPin_LeavesACoveredNameToLaterIncidents(t *testing.T) {
 	runHosted(t, listedConfig, listMovedAliases(), func(h *hosted) {

@@ -23,12 +23,16 @@ func (c *Service) SuggestReplacing(s *state.State, op *state.Operator, stop *sta
 	return suggestSameStop(s, stop)
 }
 
-// replaces reports whether a stop is at least as strict as an earlier one, apart from the names that the earlier covers.
+// replaces reports whether a stop is at least as strict as an earlier one and has the same fallback. Only the names that
+// the earlier one covers may differ.
 func (c *Service) replaces(s *state.State, later, earlier *state.Record) bool {
+	if len(later.Covers) > 0 || later.Fallback != earlier.Fallback {
+		return false
+	}
 	const models = correction.DimModels | correction.DimVersions
 	hasSameModels := reflect.DeepEqual(later.Scope.Only(models), earlier.Scope.Only(models))
 	isLasting := later.ExpiresAt.IsZero() && !later.IsFailover()
-	return len(later.Covers) == 0 && hasSameModels && isLasting && c.IsActiveStop(later, earlier.Level()) && stopsSameCallers(s, later, earlier)
+	return hasSameModels && isLasting && c.IsActiveStop(later, earlier.Level()) && stopsSameCallers(s, later, earlier)
 }
 
 // suggestSameStop returns the command that applies a stop again, or nil if none repeats it exactly.
