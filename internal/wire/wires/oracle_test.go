@@ -12,7 +12,8 @@ import (
 )
 
 // The oracle decodes bodies with encoding/json/v2 into plain structs, as a provider's server
-// would, and derives the expected envelope from them.
+// would, and derives the expected envelope from them. A struct has only the members of its own API, because a provider
+// accepts any value under another API's name.
 
 type named struct {
 	Name string `json:"name"`
@@ -25,10 +26,15 @@ type tool struct {
 	Function *named  `json:"function"`
 	Custom   *named  `json:"custom"`
 	Model    *string `json:"model"`
-	Max      *int64  `json:"max_tokens"`
 	Tools    []*tool `json:"tools"`
 }
 
+// turn is a message of a conversation.
+type turn struct {
+	Role string `json:"role"`
+}
+
+// item is an input of OpenAI's Responses API.
 type item struct {
 	Role  string  `json:"role"`
 	Type  string  `json:"type"`
@@ -160,7 +166,6 @@ func oracleOpenAI(rt wire.Route, body []byte) (s said, err error) {
 		try(err)
 		s.max(v)
 	}
-	var items []*item
 	if rt.API == "openai.chat" || rt.API == "openai.responses" {
 		list, err := decode[[]*tool](in.Tools)
 		try(err)
@@ -177,12 +182,13 @@ func oracleOpenAI(rt wire.Route, body []byte) (s said, err error) {
 			s.tool([]*tool{{Type: "web_search"}})
 		}
 		s.HasTools = s.HasTools || !isNull(in.Call)
-		items, err = decode[[]*item](in.Messages)
+		messages, err := decode[[]*turn](in.Messages)
 		try(err)
-		for _, m := range items {
+		for _, m := range messages {
 			s.Prior = s.Prior || m != nil && m.Role == "assistant"
 		}
 	case "openai.responses":
+		var items []*item
 		if in.Input.Kind() == '[' {
 			items, err = decode[[]*item](in.Input)
 			try(err)
@@ -212,22 +218,36 @@ func oracleOpenAI(rt wire.Route, body []byte) (s said, err error) {
 	return s, err
 }
 
+type anthropicTool struct {
+	Type  string  `json:"type"`
+	Name  string  `json:"name"`
+	Model *string `json:"model"`
+}
+
+type anthropicFallback struct {
+	Model *string `json:"model"`
+	Max   *int64  `json:"max_tokens"`
+}
+
+type anthropicContainer struct {
+	ID string `json:"id"`
+}
+
 type anthropicBody struct {
-	Model     *string        `json:"model"`
-	Stream    bool           `json:"stream"`
-	Messages  []*item        `json:"messages"`
-	Tools     []*tool        `json:"tools"`
-	Servers   []*named       `json:"mcp_servers"`
-	Max       *int64         `json:"max_tokens"`
-	Container jsontext.Value `json:"container"`
-	Fallbacks jsontext.Value `json:"fallbacks"`
+	Model     *string          `json:"model"`
+	Stream    bool             `json:"stream"`
+	Messages  []*turn          `json:"messages"`
+	Tools     []*anthropicTool `json:"tools"`
+	Servers   []*named         `json:"mcp_servers"`
+	Max       *int64           `json:"max_tokens"`
+	Container jsontext.Value   `json:"container"`
+	Fallbacks jsontext.Value   `json:"fallbacks"`
 	Metadata  struct {
 		UserID string `json:"user_id"`
 	} `json:"metadata"`
 }
 
 func oracleAnthropic(_ wire.Route, body []byte) (s said, err error) {
-	// Only the role of a message is read; its other members are not decoded.
 	in, err := decode[anthropicBody](body)
 	if err != nil {
 		return s, err
@@ -238,12 +258,11 @@ func oracleAnthropic(_ wire.Route, body []byte) (s said, err error) {
 	s.Model, s.Stream = *in.Model, in.Stream
 	s.max(in.Max)
 	for _, t := range in.Tools {
+		s.HasTools = true
 		if t != nil {
-			t.Label, t.Function, t.Custom, t.Tools = "", nil, nil, nil
-			t.Type = cmp.Or(t.Type, "custom")
+			s.tool([]*tool{{Type: cmp.Or(t.Type, "custom"), Name: t.Name, Model: t.Model}})
 		}
 	}
-	s.tool(in.Tools)
 	for _, v := range in.Servers {
 		s.tool([]*tool{{Type: "mcp", Function: v}})
 	}
@@ -254,7 +273,7 @@ func oracleAnthropic(_ wire.Route, body []byte) (s said, err error) {
 		s.Users = []string{in.Metadata.UserID}
 	}
 	if in.Container.Kind() == '{' {
-		v, err := decode[item](in.Container)
+		v, err := decode[anthropicContainer](in.Container)
 		if err != nil {
 			return s, err
 		}
@@ -271,7 +290,7 @@ func oracleAnthropic(_ wire.Route, body []byte) (s said, err error) {
 		s.Others = append(s.Others, v)
 		return s, err
 	}
-	list, err := decode[[]*tool](in.Fallbacks)
+	list, err := decode[[]*anthropicFallback](in.Fallbacks)
 	for _, f := range list {
 		if f != nil {
 			s.max(f.Max)
@@ -336,7 +355,7 @@ func oracleGemini(rt wire.Route, body []byte) (s said, err error) {
 		return s, err
 	}
 	s.max(bound)
-	contents, err := repeated[*item](in["contents"])
+	contents, err := repeated[*turn](in["contents"])
 	if err != nil {
 		return s, err
 	}
