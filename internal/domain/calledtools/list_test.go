@@ -43,6 +43,9 @@ func TestCalledTools_Limits(t *testing.T) {
 	if name := captureCalls(budget, "a"+strings.Repeat("é", 100), "ls").Check().Calls[0].Name; name != "a"+strings.Repeat("é", 63) {
 		t.Errorf("a long name became %q", name)
 	}
+	if name := captureCalls(budget, "bash\x00mailer", "ls").Check().Calls[0].Name; name != "bash\ufffdmailer" {
+		t.Errorf("a name with the byte that precedes a server in a record became %q", name)
+	}
 	if got := listCalls(captureCalls(budget, "bash", "terraform destroy", "ls", "ls").ListNames().Calls); got != "bash (not checked), ls (not checked)" {
 		t.Errorf("calls that were not checked became %q", got)
 	}

@@ -3,6 +3,7 @@ package record
 import (
 	"math"
 	"reflect"
+	"strings"
 	"testing"
 
 	"andon/internal/domain/calledtools"
@@ -48,10 +49,13 @@ func FuzzActivity(f *testing.F) {
 			t.Fatalf("read %d tools", len(tools.Calls))
 		}
 		name = valid(name)
-		if len(session) > maxName || len(name) > maxName {
+		if len(session) > maxName || len(name) > order.MaxToolNameBytes {
 			return
 		}
-		want := calledtools.List{Calls: []order.CalledTool{{Name: name, Matched: []string{name}}, {Name: "b", Unchecked: true}}, Incomplete: true}
+		if strings.Contains(name, serverSeparator) { // Package calledtools keeps it out of names.
+			return
+		}
+		want := calledtools.List{Calls: []order.CalledTool{{Name: name, Server: name, Rules: []string{name}}, {Name: "b", Matched: []string{"set"}, Unchecked: true}}, Incomplete: true}
 		gotSession, got := read(appendActivity(nil, session, want, byte(declined.Declined)<<verdictShift))
 		if gotSession != session || !reflect.DeepEqual(got, want) {
 			t.Fatalf("read the session %q and %+v", gotSession, got)
