@@ -122,6 +122,7 @@ func hasNode(t *testing.T) bool {
 // script is a running check.mjs or check.py.
 type script struct {
 	t      *testing.T
+	ctx    context.Context // It ends when the script has run out of time.
 	cmd    *exec.Cmd
 	lines  *bufio.Scanner
 	stderr bytes.Buffer
@@ -135,7 +136,8 @@ func startNode(t *testing.T, target Target, mode string) *script {
 // startScript runs a program in a folder with the target in its environment.
 func startScript(t *testing.T, target Target, dir, program string, args ...string) *script {
 	t.Helper()
-	s := &script{t: t, cmd: exec.CommandContext(within(t), program, args...)}
+	ctx := within(t)
+	s := &script{t: t, ctx: ctx, cmd: exec.CommandContext(ctx, program, args...)}
 	s.cmd.Dir = dir
 	s.cmd.Env = append(os.Environ(), "BASE_URL="+target.URL, "KEY="+target.Key, "MODEL="+target.Model, "OPENAI_LOG=off", "ANTHROPIC_LOG=off")
 	s.cmd.Stderr = &s.stderr
@@ -152,11 +154,19 @@ func startScript(t *testing.T, target Target, dir, program string, args ...strin
 	return s
 }
 
+// explainEnd returns why a script has ended. One that was killed for taking too long says nothing itself.
+func (s *script) explainEnd() string {
+	if s.ctx.Err() != nil {
+		return "It ran out of time. Check whether the machine is overloaded.\n" + s.stderr.String()
+	}
+	return s.stderr.String()
+}
+
 // ready waits until the script has opened what it wants to open.
 func (s *script) ready() (streams, plain int) {
 	s.t.Helper()
 	if !s.lines.Scan() {
-		s.t.Fatalf("the script ended early: %s", s.stderr.String())
+		s.t.Fatalf("the script ended early: %s", s.explainEnd())
 	}
 	var v struct {
 		Ready struct{ Streams, Plain int }
@@ -179,7 +189,7 @@ func (s *script) rest() map[string]Seen {
 		seen[v.Check] = v
 	}
 	if err := s.cmd.Wait(); err != nil {
-		s.t.Fatalf("check.mjs: %v\n%s", err, s.stderr.String())
+		s.t.Fatalf("check.mjs: %v\n%s", err, s.explainEnd())
 	}
 	return seen
 }

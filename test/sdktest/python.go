@@ -105,7 +105,7 @@ func (s *script) part(word string) map[string]Seen {
 		}
 		seen[v.Check] = v.Seen
 	}
-	s.t.Fatalf("the script ended before %s was done: %s", word, s.stderr.String())
+	s.t.Fatalf("the script ended before %s was done: %s", word, s.explainEnd())
 	return nil
 }
 
