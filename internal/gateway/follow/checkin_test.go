@@ -26,15 +26,36 @@ type scriptedPlanes struct {
 	refusal     error
 	isConnected bool
 	list        func([]byte) ([]byte, error)
+	calls       planeCalls
+}
+
+// planeCalls are what the agent has asked of scriptedPlanes.
+type planeCalls struct {
 	handedIn    map[string]int  // the number of emergency orders in the last check-in, by address
 	fetchedFrom map[string]bool // by address
 	rejoinedAt  []string
 	checkIns    int
 }
 
+func newScriptedPlanes(r *rig) *scriptedPlanes {
+	calls := planeCalls{handedIn: map[string]int{}, fetchedFrom: map[string]bool{}}
+	return &scriptedPlanes{r: r, answers: map[string]order.CheckInAnswer{}, calls: calls}
+}
+
+// copyCalls returns a copy, because the agent goes on calling while a test reads it.
+func (p *scriptedPlanes) copyCalls() planeCalls {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	calls := p.calls
+	calls.handedIn = maps.Clone(calls.handedIn)
+	calls.fetchedFrom = maps.Clone(calls.fetchedFrom)
+	calls.rejoinedAt = slices.Clone(calls.rejoinedAt)
+	return calls
+}
+
 // becomePod restarts the agent as a pod whose bus is down, and that finds no control plane yet.
 func (r *rig) becomePod() *scriptedPlanes {
-	p := &scriptedPlanes{r: r, answers: map[string]order.CheckInAnswer{}, handedIn: map[string]int{}, fetchedFrom: map[string]bool{}}
+	p := newScriptedPlanes(r)
 	r.planes = p
 	r.bus.answers = nil
 	r.restart()
@@ -66,7 +87,7 @@ func (p *scriptedPlanes) IsBusConnected() (isConnected bool) {
 func (p *scriptedPlanes) CheckIn(_ context.Context, address string, q order.CheckIn) (order.CheckInAnswer, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.checkIns++
+	p.calls.checkIns++
 	if p.refusal != nil {
 		return order.CheckInAnswer{}, p.refusal
 	}
@@ -74,14 +95,14 @@ func (p *scriptedPlanes) CheckIn(_ context.Context, address string, q order.Chec
 	if !isUp {
 		return answer, errScripted
 	}
-	p.handedIn[address] = len(q.Emergencies)
+	p.calls.handedIn[address] = len(q.Emergencies)
 	return answer, nil
 }
 
 func (p *scriptedPlanes) FetchPolicy(_ context.Context, address, subject string, data []byte) ([]byte, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.fetchedFrom[address] = true
+	p.calls.fetchedFrom[address] = true
 	switch {
 	case subject == order.SubjectSync:
 		return p.r.answerSync(data)
@@ -92,7 +113,7 @@ func (p *scriptedPlanes) FetchPolicy(_ context.Context, address, subject string,
 }
 
 func (p *scriptedPlanes) Rejoin(_ context.Context, address string) error {
-	p.change(func() { p.rejoinedAt = append(p.rejoinedAt, address) })
+	p.change(func() { p.calls.rejoinedAt = append(p.calls.rejoinedAt, address) })
 	return errScripted
 }
 
@@ -109,7 +130,7 @@ func TestCheckIn_TakesThePolicyOfTheBestControlPlane(t *testing.T) {
 		r.sleep(5 * checkInEvery)
 		r.expectReady("")
 		expectEqual(t, "revision", r.gateway.InForce().Revision, 1)
-		expectEqual(t, "sources", slices.Sorted(maps.Keys(planes.fetchedFrom)), []string{secondPlane})
+		expectEqual(t, "sources", slices.Sorted(maps.Keys(planes.copyCalls().fetchedFrom)), []string{secondPlane})
 		expectEqual(t, "leased", r.isLeased(), false)
 	})
 }
@@ -152,16 +173,18 @@ func TestCheckIn_AReadyGatewayTakesOnlyEmergencyOrders(t *testing.T) {
 func TestCheckIn_HandsInAnEmergencyOrderAtOnce(t *testing.T) {
 	t.Parallel()
 	withSyncedRig(t, "while heartbeats work", func(t *testing.T, r *rig) {
-		planes := &scriptedPlanes{r: r, isConnected: true, handedIn: map[string]int{}, answers: map[string]order.CheckInAnswer{firstPlane: r.describeState()}}
+		planes := newScriptedPlanes(r)
+		planes.isConnected = true
+		planes.answer(firstPlane, r.describeState())
 		r.planes = planes
 		r.restart()
 		r.sleep(time.Minute + checkInEvery/2)
-		expectEqual(t, "check-ins of a healthy gateway", planes.checkIns, 0)
+		expectEqual(t, "check-ins of a healthy gateway", planes.copyCalls().checkIns, 0)
 
 		_, _, err := r.a.Emergency(t.Context(), must(order.Sign(newEmergency(), emergencyKey)), time.Now())
 		r.expectError(err, "")
 		r.sleep(time.Millisecond)
-		expectEqual(t, "orders", planes.handedIn[firstPlane], 1)
+		expectEqual(t, "orders", planes.copyCalls().handedIn[firstPlane], 1)
 	})
 }
 
@@ -177,8 +200,8 @@ func TestCheckIn_JoinsAgainAtTheLeader(t *testing.T) {
 		planes.answer(firstPlane, caretaker)
 		planes.answer(secondPlane, leader)
 		r.sleep(rejoinPause)
-		expectEqual(t, "attempts", planes.rejoinedAt, []string{secondPlane})
+		expectEqual(t, "attempts", planes.copyCalls().rejoinedAt, []string{secondPlane})
 		r.sleep(rejoinPause)
-		expectEqual(t, "attempts after the pause", planes.rejoinedAt, []string{secondPlane, secondPlane})
+		expectEqual(t, "attempts after the pause", planes.copyCalls().rejoinedAt, []string{secondPlane, secondPlane})
 	})
 }

@@ -49,7 +49,7 @@ func TestReadiness_OfARestartedPod(t *testing.T) {
 		planes.answer(firstPlane, order.CheckInAnswer{Withheld: "another gateway has a newer policy"})
 		r.sleep(catchUpTime + time.Second)
 		r.expectReady("")
-		expectEqual(t, "sources", len(planes.fetchedFrom), 0)
+		expectEqual(t, "sources", len(planes.copyCalls().fetchedFrom), 0)
 	})
 	withSyncedRig(t, "it waits longer for a leader, but not forever", func(t *testing.T, r *rig) {
 		planes := r.becomePod()
