@@ -297,12 +297,12 @@ func (p *player) sendBurst(requests []request) error {
 	}
 	asked := time.Now()
 	who := p.callers[requests[0].callerIndex]
-	explained, err := p.explain(who)
+	explained, holdsEverywhere, err := p.explain(who)
 	if err != nil {
 		return err
 	}
 	sent, err := p.send(requests, before)
-	if err != nil || !p.hasSettled(before, p.last, asked) {
+	if err != nil || !holdsEverywhere || !p.hasSettled(before, p.last, asked) {
 		return err
 	}
 	for _, x := range sent {
@@ -320,18 +320,31 @@ func (p *player) sendBurst(requests []request) error {
 	return nil
 }
 
-func (p *player) explain(who *caller) ([]explanation, error) {
-	var answer struct{ Models []explanation }
+// unopenedStageNote is how andon explain says that gateways differ, for example while a restarted one waits for its lease.
+const unopenedStageNote = "The result is for a gateway on which the stage is not open."
+
+// explain returns what Andon predicts for a caller, and whether it claims that for every gateway.
+func (p *player) explain(who *caller) (models []explanation, holdsEverywhere bool, err error) {
+	var answer struct {
+		Models []explanation
+		Notes  []string
+	}
 	query := url.Values{"key": {who.keyID}, "model": {p.large, p.small}}
 	if err := p.in.operator.call("GET", "/explain?"+query.Encode(), nil, &answer); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	var outcomes []string
 	for _, e := range answer.Models {
 		outcomes = append(outcomes, e.String())
 	}
 	p.note("andon explain key=%s   # %s", who.keyID, strings.Join(outcomes, ", "))
-	return answer.Models, nil
+	for _, note := range answer.Notes {
+		if strings.HasSuffix(note, unopenedStageNote) {
+			p.note("#     %s", note)
+			return answer.Models, false, nil
+		}
+	}
+	return answer.Models, true, nil
 }
 
 // hasSettled reports whether every gateway had the same corrections from one view until the next, so that a
