@@ -65,7 +65,7 @@ func (x *exchange) addCallersHeaders(m *catalog.Model, req *upstream.Outbound) {
 	x.trace.addHeaders(req, rules)
 	connection := x.r.Header["Connection"]
 	for k, vs := range x.r.Header {
-		if !rules.Forwards(k) || x.keepsHeader(m, k) || len(connection) > 0 && upstream.IsHopByHop(connection, k) {
+		if !rules.Forwards(k) || x.withholdsHeader(m, k) || len(connection) > 0 && upstream.IsHopByHop(connection, k) {
 			continue
 		}
 		for _, v := range vs {
@@ -76,8 +76,8 @@ func (x *exchange) addCallersHeaders(m *catalog.Model, req *upstream.Outbound) {
 	}
 }
 
-// keepsHeader reports whether the gateway replaces a caller's header, or must not show it to a model's provider.
-func (x *exchange) keepsHeader(m *catalog.Model, name string) bool {
+// withholdsHeader reports whether the gateway replaces a caller's header, or must not show it to a model's provider.
+func (x *exchange) withholdsHeader(m *catalog.Model, name string) bool {
 	switch {
 	case x.trace.replacesHeader(name), x.provider.claude.replacesHeader(name):
 		return true
