@@ -174,7 +174,7 @@ func TestPin_PreviewLeadsToALiftThatRefusesNobody(t *testing.T) {
 			{"lift c-1 c-2", "c-3 replaces c-1"},
 		} {
 			next := "next: andon " + step.command + " --reason '" + step.reason + "'"
-			h.expectOutput(h.run("lift c-2 --preview"), "Without the pin, c-1 refuses requests for gpt-x", next)
+			h.expectOutput(h.run("lift c-2 --preview"), "Without the pin, c-1 refuses requests for gpt-x, even if", next)
 			if output := h.run(step.command); strings.Contains(output, "Without the pin") {
 				h.t.Error("the suggested command warns:", output)
 			}
@@ -207,7 +207,7 @@ func TestPin_PreviewKeepsTheFallbackOfTheFirstStop(t *testing.T) {
 		h.run(stopWithFallback)
 		h.run("pin gpt-x " + goodSnapshot)
 		h.run(stopSnapshot + " --fallback none")
-		h.expectOutput(h.run("lift c-2 --preview"), "next: andon "+stopWithFallback)
+		h.expectOutput(h.run("lift c-2 --preview"), "or sends them to a fallback model", "next: andon "+stopWithFallback)
 
 		h.run("lift c-3")
 		h.run(stopWithFallback)

@@ -56,7 +56,11 @@ func (c *Service) warnOfCoveredNames(s *state.State, op *state.Operator, lifted 
 			continue
 		}
 		warning := api.Warning{Code: api.WarningNameCovered}
-		warning.Detail = "Without the pin, " + stop.ID + " refuses requests for " + words.And(refused) + ", even if the provider now answers them with another version. "
+		effect := "refuses requests for " + words.And(refused)
+		if stop.Fallback != correction.NoFallback {
+			effect += " or sends them to a fallback model"
+		}
+		warning.Detail = "Without the pin, " + stop.ID + " " + effect + ", even if the provider now answers them with another version. "
 		if s.Correction(lifted[pinIndex]).EndRecorded() {
 			warning.Detail += "To serve them, apply the pin again."
 		} else {
