@@ -115,8 +115,7 @@ func (r *Recorder) Erase(users map[uint64]bool) {
 	r.mu.Lock()
 	r.drainLocked()
 	r.flushLocked()
-	clear(r.users)
-	clear(r.before)
+	r.users = recentUsers{}
 	for _, s := range r.segments {
 		if s.erase(users) && r.files != nil {
 			if r.files.of == s {

@@ -18,15 +18,15 @@ import (
 type listed struct {
 	correction.List
 	pseudonyms *Pseudonyms
-	users      map[uint64]string // by pseudonym
-	addrs      sync.Map          // netip.Addr of a pseudonym → bool, whether the list has it
+	users      *recentUsers
+	addrs      sync.Map // netip.Addr of a pseudonym → bool, whether the list has it
 }
 
 func (l *listed) Has(value string) bool {
 	if l.Dimension() != "users" || strings.HasPrefix(value, "~") {
 		return l.List.Has(value)
 	}
-	name, known := l.users[parse(value)]
+	name, known := l.users.findName(parse(value))
 	return known && l.List.Has(name)
 }
 
@@ -51,26 +51,6 @@ func parse(pseudonym string) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// known returns the users whose names are in memory, by pseudonym.
-func (r *Recorder) known() map[uint64]string {
-	if r.queue == nil { // It only judges the rows of a database.
-		return map[uint64]string{}
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.drainLocked()
-	out := make(map[uint64]string, 2*len(r.users))
-	for _, users := range []map[string]alias{r.before, r.users} {
-		for name, a := range users {
-			out[a.written] = name
-			if a.folded != 0 {
-				out[a.folded] = correction.FoldUser(name)
-			}
-		}
-	}
-	return out
-}
-
 // withLists replaces the named lists by ones that accept pseudonyms.
 func (r *Recorder) withLists(lists correction.Lists, names []string, p *plan) correction.Lists {
 	if len(names) == 0 {
@@ -86,7 +66,7 @@ func (r *Recorder) withLists(lists correction.Lists, names []string, p *plan) co
 			continue
 		}
 		if l.Dimension() == "users" && p.known == nil {
-			p.known = r.known()
+			p.known = r.copyRecentUsers()
 		}
 		lists[name] = &listed{List: l, pseudonyms: r.names, users: p.known}
 	}
@@ -99,7 +79,7 @@ func (p *plan) hasUnknownUser(q *correction.Request) bool {
 		return false
 	}
 	for _, u := range q.Users {
-		if _, ok := p.known[parse(u)]; !ok {
+		if _, ok := p.known.findName(parse(u)); !ok {
 			return !slices.ContainsFunc(p.reach, func(l *listed) bool { return slices.ContainsFunc(q.Aliases(marked), l.List.Has) })
 		}
 	}

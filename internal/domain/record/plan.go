@@ -35,14 +35,14 @@ type plan struct {
 	tariff   func(*profile) spend.Tariff
 	unpriced func(model, derivative string) bool // nil: prices do not matter
 
-	users, addr bool              // full cannot decide calls with a user, or with an address
-	absent      bool              // it uses a list that is still being loaded: full can decide nothing
-	byList      bool              // it uses a list of values that differ within a profile
-	known       map[uint64]string // names of users by pseudonym, if a list needs them; else nil
-	reach       []*listed         // lists of users that alone decide about a user whose pseudonym they have
-	names       bool              // it depends on tools or use cases, of which a profile may lack some
-	cutUsers    bool              // it depends on users, of which a row may lack some
-	byProfile   bool              // it has the same effect on all calls of a profile
+	users, addr bool         // full cannot decide calls with a user, or with an address
+	absent      bool         // it uses a list that is still being loaded: full can decide nothing
+	byList      bool         // it uses a list of values that differ within a profile
+	known       *recentUsers // nil unless a list needs the names of users
+	reach       []*listed    // lists of users that alone decide about a user whose pseudonym they have
+	names       bool         // it depends on tools or use cases, of which a profile may lack some
+	cutUsers    bool         // it depends on users, of which a row may lack some
+	byProfile   bool         // it has the same effect on all calls of a profile
 
 	dims       []known
 	incomplete bool // recorded calls cannot show all that the correction reaches

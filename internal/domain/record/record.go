@@ -158,21 +158,19 @@ type Recorder struct {
 	erasures int        // how often an erasure has rewritten an archived file
 	total    int
 	table    table
-	activity []byte           // memory for packing the activity of a call
-	users    map[string]alias // recently used pseudonyms; never written to disk
-	before   map[string]alias // the previous users, when that was full
-	addrs    [256]addrAlias   // the same for addresses, by their last byte
-	files    *files           // nil: nothing is stored on disk
-	from     time.Time        // since when all calls are listed
-	deleted  bool             // earlier ones were deleted
+	activity []byte // memory for packing the activity of a call
+	users    recentUsers
+	addrs    [256]addrAlias // recently used pseudonyms of addresses, by their last byte
+	files    *files         // nil: nothing is stored on disk
+	from     time.Time      // since when all calls are listed
+	deleted  bool           // earlier ones were deleted
 	traffic  ended
 }
 
 const (
-	queued   = 1 << 13               // calls that can wait for the worker
-	gather   = 50 * time.Millisecond // how long the worker waits for more calls
-	parts    = 32                    // number of segments when Config.Requests calls are stored
-	keepUser = 1 << 16               // number of pseudonyms in users
+	queued = 1 << 13               // calls that can wait for the worker
+	gather = 50 * time.Millisecond // how long the worker waits for more calls
+	parts  = 32                    // number of segments when Config.Requests calls are stored
 )
 
 // New creates a Recorder, and reads the calls that are stored in Config.Dir.
@@ -191,7 +189,7 @@ func New(cfg Config, names *Pseudonyms) *Recorder {
 		cfg.Now = time.Now
 	}
 	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
-		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
+		table: newTable(), from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
 	r.unchecked = queue.NewFair[calledtools.Caller, uncheckedCall](maxUnchecked, turnWork)
 	r.memoryTurn = make(turn, 1)
 	r.fileTurn = make(turn, 1)

@@ -177,7 +177,7 @@ func (x *row) name(r *Recorder, users []string) {
 		if u == "" {
 			continue
 		}
-		a := r.aliasLocked(u)
+		a := r.users.findAlias(u, r.names)
 		more := 1
 		if a.folded != 0 {
 			more = 2
@@ -202,7 +202,7 @@ func (x *row) name(r *Recorder, users []string) {
 // places that name has left free.
 func (x *row) addAliases(r *Recorder, names []string) {
 	for _, name := range names {
-		a := r.aliasLocked(name)
+		a := r.users.findAlias(name, r.names)
 		pseudonym := cmp.Or(a.folded, a.written)
 		if slices.Contains(x.users[:], pseudonym) {
 			continue
@@ -261,28 +261,6 @@ func (x *row) counted(out []uint64) []uint64 {
 		}
 	}
 	return out
-}
-
-// alias holds the pseudonym of a user, and that of the normalized form if it differs; else
-// folded is 0.
-type alias struct{ written, folded uint64 }
-
-func (r *Recorder) aliasLocked(name string) alias {
-	if a, ok := r.users[name]; ok {
-		return a
-	}
-	if len(r.users) >= keepUser {
-		r.before, r.users = r.users, make(map[string]alias, keepUser)
-	}
-	a, ok := r.before[name]
-	if !ok {
-		a.written = r.names.number(name)
-		if f := correction.FoldUser(name); f != name && f != "" {
-			a.folded = r.names.number(f)
-		}
-	}
-	r.users[name] = a
-	return a
 }
 
 func small(n int64) uint32 { return uint32(min(max(n, 0), math.MaxUint32)) }

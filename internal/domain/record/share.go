@@ -15,7 +15,7 @@ const (
 // than enforcement does, so it uses the names that the recorder still has in memory.
 type shareDraw struct {
 	policy *correction.Policy // Refuses exactly the callers in the share.
-	names  map[uint64]string  // By pseudonym.
+	users  *recentUsers
 }
 
 // newShareDraw returns the draw of a correction's share; nil if the correction applies to all callers in its scope.
@@ -26,7 +26,7 @@ func (r *Recorder) newShareDraw(c *correction.Correction) (*shareDraw, error) {
 	block := correction.Correction{ID: c.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"},
 		Scope: correction.Scope{All: true}, Share: c.Share}
 	policy, err := compile(nil, block)
-	return &shareDraw{policy, r.known()}, err
+	return &shareDraw{policy, r.copyRecentUsers()}, err
 }
 
 // isInShare reports whether the caller of a recorded call is in the previewed correction's share.
@@ -38,7 +38,7 @@ func (w *worker) isInShare(q *correction.Request) bool {
 	caller, isExact := correction.Request{Key: q.Key, Org: q.Org, IP: q.IP}, q.Key != "" || q.Org != "" || !q.IP.IsValid()
 	if len(q.Users) > 0 {
 		var name string
-		if name, isExact = draw.names[parse(q.Users[0])]; !isExact {
+		if name, isExact = draw.users.findName(parse(q.Users[0])); !isExact {
 			name = q.Users[0]
 		}
 		caller.Users = []string{name}

@@ -37,7 +37,7 @@ func TestPreview_AShareDrawsTheCallersThatEnforcementDraws(t *testing.T) {
 			t.Errorf("share %g: the preview refuses %d with notes %q, enforcement %d (%v)", block.Share, got.Refused, got.Notes, want, err)
 		}
 	}
-	clear(r.users) // as after a restart
+	r.users = recentUsers{} // as after a restart
 	if got, err := r.Preview(block, nil, correction.At(noon)); err != nil || !slices.Contains(got.Notes, noteShareEstimated) {
 		t.Errorf("without the names, the notes are %q (%v)", got.Notes, err)
 	}
