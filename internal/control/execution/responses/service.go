@@ -75,7 +75,8 @@ func (c *Service) Module() core.Module {
 // job has what only the background job uses.
 type job struct {
 	*Service
-	follower *signallog.Follower // nil while no stop is watched
+	follower *signallog.Follower // nil if no stop has been watched for signalsFrom
+	watched  time.Time           // when a round last found a stop
 	leads    map[leadKey]*lead
 	polled   time.Time
 }
@@ -97,6 +98,7 @@ func (j *job) runRound(ctx context.Context) {
 		}
 	})
 	if hasStops {
+		j.watched = time.Now()
 		j.readSignals(ctx)
 		if time.Since(j.polled) >= pollEvery {
 			j.polled = time.Now()
@@ -119,12 +121,14 @@ func (c *Service) view(read func(*state.State)) {
 
 // forgetLocked drops all that matters only while a stop is active.
 func (j *job) forgetLocked() {
-	j.follower = nil
+	if time.Since(j.watched) > signalsFrom { // Until then, the next stop reads less if it goes on from here.
+		j.follower = nil
+		clear(j.answered)
+	}
 	j.hasReadSignals = false
 	clear(j.leads)
 	clear(j.rules)
 	clear(j.revisions)
-	clear(j.answered)
 	clear(j.leaks)
 	clear(j.withheld)
 }
