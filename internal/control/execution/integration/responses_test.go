@@ -211,6 +211,40 @@ func TestUnnamedResponses_MakeTheStopOfAnUnconfiguredVersionDoubtful(t *testing.
 	})
 }
 
+func TestUnnamedResponses_CountWhenAStopFollowsALiftedOne(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause         time.Duration // between the two stops
+		isDuringPause bool
+	}{
+		"during the first stop": {time.Minute, false},
+		"during a short pause":  {time.Minute, true},
+		"late in a long pause":  {20 * time.Minute, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runAliasWorld(t, aliasConfig, func(w *aliasWorld) {
+				getUnnamedResponse := func() {
+					w.expectServed("acme", "gpt-x", promptUnnamed, badSnapshot)
+					time.Sleep(reportTime)
+				}
+				w.change("stop flash")
+				if !c.isDuringPause {
+					getUnnamedResponse()
+				}
+				w.change("lift c-1")
+				time.Sleep(c.pause)
+				if c.isDuringPause {
+					getUnnamedResponse()
+				}
+				w.change(stopSnapshot)
+				doubts := w.getCorrection("c-2").Assessment.Doubts
+				if len(doubts) != 1 || doubts[0].Code != api.DoubtEndpointGap {
+					w.t.Errorf("the doubts are %+v, want one about the unnamed response", doubts)
+				}
+			})
+		})
+	}
+}
+
 func TestUnnamedResponses_LeaveOtherStopsVerified(t *testing.T) {
 	versioned := strings.Replace(aliasConfig, "gpt-x,", "gpt-x, version: "+goodSnapshot+", versions: [{version: "+badSnapshot+"}],", 1)
 	for name, c := range map[string]struct{ config, model, command string }{
