@@ -15,6 +15,10 @@ const patience = 2 * time.Minute
 // mostLeftOut is the share of its rounds that a steady load may leave out.
 const mostLeftOut = 0.05
 
+// plainRoundsAtOnce lets the steady load keep its rate while both cores are busy for a moment, such as with a garbage
+// collection. Its calls then take longer, but real callers would not send fewer.
+const plainRoundsAtOnce = 8
+
 // load is one kind of work that is begun at a fixed rate.
 type load struct {
 	name     string
@@ -34,7 +38,7 @@ type load struct {
 
 func (f *fleet) loads() []*load {
 	loads := []*load{
-		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: 4, round: f.plainCalls, isSteady: true},
+		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: plainRoundsAtOnce, round: f.plainCalls, isSteady: true},
 		{name: fmt.Sprint(refusedEach, " refused calls"), every: 100 * time.Millisecond, together: 4, round: f.refusedCalls},
 		{name: "call under a limit", every: 250 * time.Millisecond, together: 4, round: f.limitedCall},
 		{name: "stream read to its end", every: 500 * time.Millisecond, together: 8, round: f.wholeStream},
