@@ -13,7 +13,7 @@ export GOTOOLCHAIN ?= $(shell sed -n 's/^toolchain //p' go.mod)
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-image test-suites test-agents
-.PHONY: golden docs screenshots formatting vet lint vulncheck check bench soak fuzz shots suites agents
+.PHONY: golden docs screenshots formatting vet lint vulncheck check check-ci bench soak fuzz shots suites agents
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -152,8 +152,13 @@ lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes 
 vulncheck: ## govulncheck over the programs; fails if it cannot reach its database; options: VULNDB=file:///PATH or VULNDB=proxy, PACKAGES=./ledger/...
 	@GO="$(GO)" VULNDB="$(VULNDB)" PACKAGES="$(PACKAGES)" sh .ci/vulncheck.sh
 
-check: ## what CI runs: formatting, build, test, vet, lint, test-sdks, test-slow, test-race, and a tree that stays clean
-	@GO="$(GO)" sh .ci/check.sh
+CI_PARTS := formatting build test vet lint test-sdks
+
+check: ## check-ci, and also test-slow and test-race
+	@GO="$(GO)" sh .ci/check.sh $(CI_PARTS) test-slow test-race
+
+check-ci: ## what CI runs: formatting, build, test, vet, lint, test-sdks, and a tree that stays clean
+	@GO="$(GO)" sh .ci/check.sh $(CI_PARTS)
 
 bench: ## measures Andon next to nginx, HAProxy and Envoy, and rewrites the published tables (see test/bench/README.md); options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
