@@ -61,9 +61,10 @@ test: ## all but the slow tests, the long ones with fewer rounds; may install th
 	@echo "not run  $(words $(SLOW_TESTS)) (in make test-slow), $(words $(LONG_TESTS)) (in make test-long), the providers' Go and Python SDKs (in make test-sdks)"
 
 # Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
+# With empty caches, compiling every earlier release can take most of an hour.
 test-slow: ## a browser, the npm SDKs, real processes and clusters, ClickHouse, earlier releases, and the manual's commands
 	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
-		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 45m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
+		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 90m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
 
 # One test downloads the newest SDKs. Go's test cache does not see them, so it is turned off.
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
