@@ -165,8 +165,8 @@ bench: ## measures Andon next to nginx, HAProxy and Envoy, and rewrites the publ
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 
-soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goroutines, descriptors and disk have to stay flat; options: FOR=30m OUT=DIR PROGRAM=FILE (already built)
-	@$(GO) run ./test/bench/soak/run $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
+soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goroutines, descriptors and disk have to stay flat; options: STRETCH=2 (the same load in twice the time, for a slow machine) FOR=30m OUT=DIR PROGRAM=FILE (already built)
+	@$(GO) run ./test/bench/soak/run $(if $(STRETCH),-stretch "$(STRETCH)") $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
 
 fuzz: ## every fuzz target, and keeps the message and the input of each failure; options: FUZZTIME=20s ONLY=Proxy (a regular expression for names or folders) OUT=fuzz-failures
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" ONLY='$(value ONLY)' OUT="$(OUT)" sh .ci/fuzz.sh

@@ -67,6 +67,9 @@ func (f *fleet) loads() []*load {
 	if f.envoy != nil {
 		loads = append(loads, &load{name: "3 calls through Envoy", every: 250 * time.Millisecond, together: 4, round: f.callEnvoy})
 	}
+	for _, l := range loads {
+		l.every *= time.Duration(f.o.Stretch)
+	}
 	return loads
 }
 
@@ -132,7 +135,8 @@ func (l *load) checkRate(took time.Duration) error {
 		return nil
 	}
 	return fmt.Errorf("growth cannot be judged, because only %d of %d rounds of %q were sent; "+
-		"repeat the test on two idle cores, and if that does not help, look for a slowdown in Andon", begun, due, l.name)
+		"repeat the test on two idle cores, or with a larger STRETCH if the machine is slow; "+
+		"if this machine has kept the rate before, look for a slowdown in Andon", begun, due, l.name)
 }
 
 // verdict says why a load that has ended did not really happen; nil if it did. judged has the number of

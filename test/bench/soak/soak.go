@@ -30,13 +30,19 @@ type Options struct {
 	Out     string        // folder for the results; those of an earlier run are replaced
 	For     time.Duration // how long the load lasts
 	WarmUp  time.Duration // growth is judged from then on, if at least shortest is left
+	Stretch int           // multiplies the time between the rounds of every load; 1 is the usual rate
 	Print   io.Writer     // gets the progress and the table, from several goroutines
 	Envoy   bool          // also install and use a real Envoy; the current folder must be the repository's root
 }
 
-// DefaultWarmUp is long enough to fill the largest bounded tables on two cores. Those are the 400,000 callers and the
-// 400,000 prompts among which the control plane looks for campaigns.
-const DefaultWarmUp = 20 * time.Minute
+// These durations hold at the usual rate. A stretched run needs Options.Stretch times as long for the same work.
+const (
+	DefaultDuration = time.Hour
+
+	// DefaultWarmUp is long enough to fill the largest bounded tables. Those are the 400,000 callers and the 400,000
+	// prompts among which the control plane looks for campaigns.
+	DefaultWarmUp = 20 * time.Minute
+)
 
 const (
 	samplePace = 10 * time.Second

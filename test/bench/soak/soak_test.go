@@ -138,19 +138,22 @@ func TestALoadHasToHappen(t *testing.T) {
 
 func TestGrowthIsJudgedOnlyAtTheFullRequestRate(t *testing.T) {
 	for _, test := range []struct {
-		name     string
-		share    float64 // of the rounds that were due
-		isJudged bool
+		name            string
+		stretch         int
+		roundsPerSecond float64
+		isJudged        bool
 	}{
-		{"an idle machine", 1, true},
-		{"a short stall", 0.96, true},
-		{"a busy machine", 0.9, false},
+		{"an idle machine", 1, 10, true},
+		{"a short stall", 1, 9.6, true},
+		{"a busy machine", 1, 9, false},
+		{"a slow machine in a stretched run", 2, 5, true},
+		{"a machine that is too slow even for that", 2, 4.5, false},
 	} {
-		r := &run{fleet: fleet{o: &Options{For: time.Hour}}, from: warm}
+		r := &run{fleet: fleet{o: &Options{For: time.Hour, Stretch: test.stretch}}, from: warm}
 		r.samples.of = map[string][]float64{seconds: make([]float64, hour)}
 		r.loads = r.fleet.loads()
 		ordinaryRequests := r.loads[0]
-		ordinaryRequests.done = int(test.share * float64(time.Hour/ordinaryRequests.every))
+		ordinaryRequests.done = int(test.roundsPerSecond * time.Hour.Seconds())
 		if err := r.checkGrowthCanBeJudged(); (err == nil) != test.isJudged {
 			t.Errorf("%s: the error is %v, want judged=%t", test.name, err, test.isJudged)
 		}

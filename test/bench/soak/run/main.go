@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -17,10 +18,13 @@ func main() {
 	o := soak.Options{Print: os.Stdout, Envoy: true}
 	flag.StringVar(&o.Program, "program", "bin/andon", "the `file` of the program to run")
 	flag.StringVar(&o.Out, "out", "bin/soak", "the `folder` for samples, chart, table, logs and profiles")
-	flag.DurationVar(&o.For, "for", time.Hour, "how long the load lasts")
-	flag.DurationVar(&o.WarmUp, "warm-up", soak.DefaultWarmUp, "how long from the start growth is not judged")
+	flag.IntVar(&o.Stretch, "stretch", 1, "spread the same load over `n` times the time, for a slow machine")
+	flag.DurationVar(&o.For, "for", 0, fmt.Sprintf("how long the load lasts (default %s times -stretch)", soak.DefaultDuration))
+	flag.DurationVar(&o.WarmUp, "warm-up", 0, fmt.Sprintf("how long from the start growth is not judged (default %s times -stretch)", soak.DefaultWarmUp))
 	flag.Parse()
-	if flag.NArg() > 0 || o.For <= 0 || o.WarmUp <= 0 {
+	o.For = cmp.Or(o.For, soak.DefaultDuration*time.Duration(o.Stretch))
+	o.WarmUp = cmp.Or(o.WarmUp, soak.DefaultWarmUp*time.Duration(o.Stretch))
+	if flag.NArg() > 0 || o.Stretch < 1 || o.For <= 0 || o.WarmUp <= 0 {
 		flag.Usage()
 		os.Exit(2)
 	}
