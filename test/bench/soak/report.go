@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -118,4 +119,5 @@ func size(bytes float64) string {
 	return fmt.Sprintf("%.0f B", bytes)
 }
 
-func whole(n float64) string { return fmt.Sprintf("%.0f", n) }
+// whole rounds a count. It converts to an integer, because a float would print a small decrease as -0.
+func whole(n float64) string { return strconv.Itoa(int(math.Round(n))) }
