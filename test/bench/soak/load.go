@@ -134,9 +134,9 @@ func (l *load) checkRate(took time.Duration) error {
 	if !l.isSteady || float64(due-begun) <= mostLeftOut*float64(due) {
 		return nil
 	}
-	return fmt.Errorf("growth cannot be judged, because only %d of %d rounds of %q were sent; "+
-		"repeat the test on two idle cores, or with a larger STRETCH if the machine is slow; "+
-		"if this machine has kept the rate before, look for a slowdown in Andon", begun, due, l.name)
+	return fmt.Errorf("growth cannot be judged, because only %d of %d rounds of %q were sent. "+
+		"Repeat the test on two idle cores. If this machine has kept the rate before, look for a slowdown in Andon. "+
+		"Otherwise, lower the rate with make soak STRETCH=2 or a larger number", begun, due, l.name)
 }
 
 // verdict says why a load that has ended did not really happen; nil if it did. judged has the number of
