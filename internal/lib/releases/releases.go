@@ -18,4 +18,5 @@ var All = []Release{
 	{Name: "0.4", Commit: "344610f8", EntryTypes: 238, PostgreSQL: true},
 	{Name: "0.5", Commit: "4eb5cffc", EntryTypes: 285, PostgreSQL: true},
 	{Name: "0.6", Commit: "41fde828d", EntryTypes: 300, PostgreSQL: true},
+	{Name: "0.7", Commit: "22512c149", EntryTypes: 301, PostgreSQL: true},
 }

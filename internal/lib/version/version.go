@@ -15,7 +15,7 @@ import (
 
 // Number is the number of the next release, until that is tagged and recorded in package releases. Raise it then.
 // A test keeps the Helm chart equal to it.
-const Number = "0.7.0"
+const Number = "0.8.0"
 
 const (
 	releaseTag        = "v" + Number
