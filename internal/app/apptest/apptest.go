@@ -97,6 +97,7 @@ type Installation struct {
 	t          *testing.T
 	log        io.Writer
 	configFile string
+	token      string // It is that of the first administrator.
 	control    *process
 	balancer   *balancer
 	gateways   []*process // The oldest one is first.
@@ -151,7 +152,8 @@ func (in *Installation) startControl(alertDetails bool) {
 	authorities, err := credential.ReadPool(in.locateCA())
 	in.failOnError(err)
 	trusted := &credential.Trusted{CA: authorities}
-	in.Operator, err = client.NewWithDialer(ControlURL, in.control.OperatorToken, trusted, bubble.Network(in.t).DialContext)
+	in.token = unwrapApp(in.control).OperatorToken
+	in.Operator, err = client.NewWithDialer(ControlURL, in.token, trusted, bubble.Network(in.t).DialContext)
 	in.failOnError(err)
 }
 
@@ -168,7 +170,7 @@ func (in *Installation) CreateKey(org string) string {
 
 // RunCommand runs andon with these arguments as the first administrator. The output includes the error messages.
 func (in *Installation) RunCommand(args ...string) (output string, exitCode int) {
-	return in.RunCommandAs(in.control.OperatorToken, args...)
+	return in.RunCommandAs(in.token, args...)
 }
 
 // RunCommandAs is RunCommand for the operator who has a token.

@@ -19,12 +19,24 @@ const JoinSecret = "the-join-secret-of-an-installation-in-memory"
 
 // process is what one andon serve runs.
 type process struct {
-	*app.App
+	program
 	host string
 	cfg  *config.Config
 
 	endStart func() // It interrupts a start in the background, and waits for its end.
 }
+
+// program hides the type *app.App from the packages that import this one. Go compiles the methods of a generic type
+// again in every package that can reach the type, even through unexported fields. For those below app.App, that takes
+// about eight seconds in each package of tests.
+type program interface {
+	Start(context.Context) error
+	Drain(context.Context)
+	Stop(context.Context) error
+}
+
+// unwrapApp is not a method, because the result of a method is reachable too.
+func unwrapApp(p *process) *app.App { return p.program.(*app.App) }
 
 // loadConfig reads the installation's file for a process with these flags and a new data folder.
 func (in *Installation) loadConfig(flags map[string]string) *config.Config {
@@ -42,7 +54,7 @@ func (in *Installation) newProcess(host string, cfg *config.Config, parts app.Pa
 	created, err := app.New(cfg, parts, log.With("host", host))
 	in.failOnError(err)
 	created.Network = bubble.Hosts(in.t).Host(host)
-	p := &process{App: created, host: host, cfg: cfg, endStart: func() {}}
+	p := &process{program: created, host: host, cfg: cfg, endStart: func() {}}
 	in.t.Cleanup(func() { in.stopProcess(p) })
 	return p
 }

@@ -33,9 +33,7 @@ func (in *Installation) StartControl(clockLead time.Duration) {
 // StartControlWithClock is StartControl with any clock.
 func (in *Installation) StartControlWithClock(now func() time.Time) {
 	in.t.Helper()
-	old := in.control
-	in.control = in.newProcess(ControlHost, old.cfg, app.Control)
-	in.control.Now = now
+	in.control = in.newProcess(ControlHost, in.control.cfg, app.Control)
+	unwrapApp(in.control).Now = now
 	in.failOnError(in.control.Start(in.t.Context()))
-	in.control.OperatorToken = old.OperatorToken // Only the first start creates one.
 }
