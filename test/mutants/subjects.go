@@ -17,10 +17,10 @@ type subject struct {
 }
 
 const (
-	app     = "internal/app"
-	control = "internal/control"
-	gateway = "internal/gateway"
-	probes  = "internal/control/execution/probes"
+	app         = "internal/app"
+	control     = "internal/control"
+	gateway     = "internal/gateway"
+	integration = "test/integration"
 )
 
 // subjects says what is mutated. Choose its files by what they do, never by how well they are tested.
@@ -30,13 +30,13 @@ var subjects = []subject{
 		"internal/domain/effect/*.go",
 		"internal/gateway/gateway_enforce.go",
 		"internal/gateway/gateway_sweep.go",
-	}, []string{control, gateway, probes, "internal/control/execution/preview"}},
+	}, []string{control, gateway, integration, "internal/control/execution/preview"}},
 	{"orders", []string{
 		"order/*.go",
 		"internal/gateway/follow/*.go",
 		"internal/gateway/emergency/*.go",
 		"internal/gateway/ruleset/ruleset.go",
-	}, []string{control, gateway, probes, "internal/control/platform/trust"}},
+	}, []string{control, gateway, integration, "internal/control/platform/trust"}},
 	{"ledger", []string{
 		"ledger/*.go",
 	}, []string{control, "cmd/andon-verify"}},
@@ -88,7 +88,7 @@ var subjects = []subject{
 		"internal/gateway/stage/*.go",
 		"internal/gateway/request_09_restoration.go",
 		"recovery/stage/*.go",
-	}, []string{app, control, gateway, "internal/control/recovery/integration"}},
+	}, []string{app, control, gateway, integration}},
 	{"credentials", []string{
 		"internal/control/platform/operators/*.go",
 		"internal/control/platform/trust/*.go",

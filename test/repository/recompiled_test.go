@@ -16,7 +16,6 @@ const maxRecompiled = 19
 
 // mayRecompile has the folders whose tests may make Go compile other packages again, because those are few.
 var mayRecompile = []string{
-	"internal/control/overview",
 	"internal/domain/execution/probe/verdict",
 	"internal/domain/record",
 	"internal/lib/bus",
@@ -73,13 +72,50 @@ func countRecompiled(listing string) map[string]int {
 
 // suggestFolder says where the external tests of a folder belong.
 func suggestFolder(folder string) string {
-	target := path.Join(folder, "integration")
-	if group := path.Dir(folder); path.Dir(group) == "internal/control" {
-		target = path.Join(group, "integration")
-	}
 	name := path.Base(folder)
-	return fmt.Sprintf(`Move its files that declare "package %s_test" to %s, as %s_NAME_test.go with "package integration". `+
-		`See "Where a test goes" in CONTRIBUTING.md.`, name, target, name)
+	return fmt.Sprintf(`Move its files that declare "package %s_test" to test/integration, as %s_NAME_test.go with "package integration". `+
+		`See "Where a test goes" in CONTRIBUTING.md.`, name, name)
+}
+
+// linksControlPlane has the folders whose tests may contain a whole control plane, besides those of the scenarios.
+var linksControlPlane = []string{
+	"cmd/andon",
+	"internal/app",
+	"internal/app/apptest",
+	"internal/app/demo",
+	"internal/cli",
+	"internal/control",
+	"test/bench",
+	"test/bench/fleet",
+	"test/integration",
+	"test/sdktest",
+	"test/sdktest/suites",
+}
+
+// Each program with a control plane takes about ten seconds to link, after almost every edit.
+func TestTests_LinkFewControlPlanes(t *testing.T) {
+	t.Parallel()
+	packages(t) // Go's test cache notices a new file only in a folder that the test itself has read.
+	const format = `{{range .Deps}}{{if eq . "andon/internal/control"}}{{$.ImportPath}}{{end}}{{end}}`
+	list := exec.CommandContext(t.Context(), "go", "list", "-tags", "slow", "-test", "-f", format, "./...")
+	list.Dir = root
+	list.Stderr = os.Stderr
+	listing, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(listing), "andon/test/integration.test") {
+		t.Fatalf("Not even test/integration seems to link a control plane, so this test finds nothing:\n%s", listing)
+	}
+	for line := range strings.Lines(string(listing)) {
+		tested, isProgram := strings.CutSuffix(strings.TrimSpace(line), ".test")
+		folder := strings.TrimPrefix(tested, "andon/")
+		isScenario := isUnder(folder, "test/scenarios", "test/outages", "test/failures")
+		if isProgram && !isScenario && !slices.Contains(linksControlPlane, folder) {
+			t.Errorf(`The tests in %s link a whole control plane. Move those that need it to test/integration. `+
+				`See "Where a test goes" in CONTRIBUTING.md.`, folder)
+		}
+	}
 }
 
 func TestCountRecompiled_CountsOnlyOtherPackages(t *testing.T) {
@@ -98,15 +134,10 @@ andon/high [andon/high.test]
 	}
 }
 
-func TestSuggestFolder_SharesOneForEachGroupOfTheControlPlane(t *testing.T) {
+func TestSuggestFolder_NamesTheFolderAndTheFile(t *testing.T) {
 	t.Parallel()
-	for folder, want := range map[string]string{
-		"internal/control/platform/fleet": " to internal/control/platform/integration, as fleet_NAME_test.go ",
-		"internal/control/overview":       " to internal/control/overview/integration, ",
-		"internal/gateway/job":            " to internal/gateway/job/integration, ",
-	} {
-		if got := suggestFolder(folder); !strings.Contains(got, want) {
-			t.Errorf("%s: %s", folder, got)
-		}
+	const want = " to test/integration, as fleet_NAME_test.go "
+	if got := suggestFolder("internal/control/platform/fleet"); !strings.Contains(got, want) {
+		t.Errorf("want %q in %q", want, got)
 	}
 }
