@@ -8,17 +8,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/anthropics/anthropic-sdk-go"
-	anthropicoption "github.com/anthropics/anthropic-sdk-go/option"
-	"github.com/openai/openai-go/v3"
-	"github.com/openai/openai-go/v3/option"
+	"github.com/anthropics/anthropic-sdk-go/v2"
+	anthropicoption "github.com/anthropics/anthropic-sdk-go/v2/option"
+	"github.com/openai/openai-go/v4"
+	"github.com/openai/openai-go/v4/option"
 
 	"andon/internal/sim"
 )
 
 func TestAdminRoutes_OpenAI(t *testing.T) {
 	t.Parallel()
-	sdk := openai.NewClient(option.WithBaseURL(provider(t).URL()+"/v1"), option.WithAPIKey(sim.KeyPrefix+"key_01"),
+	sdk := openai.NewClient(option.WithBaseURL(provider(t).URL()+"/v1"), option.WithUnsafeAllowHTTP(), option.WithAPIKey(sim.KeyPrefix+"key_01"),
 		option.WithAdminAPIKey("admin"), option.WithProject("proj_01"), option.WithHTTPClient(client(t)), option.WithMaxRetries(0))
 	chat := openai.ChatCompletionNewParams{Model: "gpt-x", Messages: []openai.ChatCompletionMessageParamUnion{openai.UserMessage("sim: tokens=9")}}
 	_, err := sdk.Chat.Completions.New(t.Context(), chat)

@@ -5,9 +5,9 @@ package sdktest
 import (
 	"testing"
 
-	"github.com/openai/openai-go/v3"
-	"github.com/openai/openai-go/v3/azure"
-	"github.com/openai/openai-go/v3/option"
+	"github.com/openai/openai-go/v4"
+	"github.com/openai/openai-go/v4/azure"
+	"github.com/openai/openai-go/v4/option"
 )
 
 const azureVersion = "2024-10-21"

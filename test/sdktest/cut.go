@@ -9,9 +9,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/anthropics/anthropic-sdk-go"
-	"github.com/openai/openai-go/v3"
-	"github.com/openai/openai-go/v3/packages/ssestream"
+	"github.com/anthropics/anthropic-sdk-go/v2"
+	"github.com/openai/openai-go/v4"
+	"github.com/openai/openai-go/v4/packages/ssestream"
 	"google.golang.org/genai"
 )
 
@@ -161,6 +161,7 @@ func Cut(t *testing.T, target Target, pull func(streams, plain int) Refusal) {
 		return func(r Refusal) { r.openai(t, "responses stream", s.Err(), true) }
 	})
 	stream(func(said func()) judge {
+		//lint:ignore SA1019 Andon serves this route as long as callers use it.
 		s := o.Completions.NewStreaming(ctx, openai.CompletionNewParams{Model: openai.CompletionNewParamsModel(target.Model),
 			Prompt: openai.CompletionNewParamsPromptUnion{OfString: openai.String(longStream)}})
 		for s.Next() {

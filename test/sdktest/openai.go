@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/openai/openai-go/v3"
-	"github.com/openai/openai-go/v3/option"
-	"github.com/openai/openai-go/v3/packages/ssestream"
-	"github.com/openai/openai-go/v3/responses"
-	"github.com/openai/openai-go/v3/shared"
+	"github.com/openai/openai-go/v4"
+	"github.com/openai/openai-go/v4/option"
+	"github.com/openai/openai-go/v4/packages/ssestream"
+	"github.com/openai/openai-go/v4/responses"
+	"github.com/openai/openai-go/v4/shared"
 )
 
 func newOpenAI(t *testing.T, target Target) openai.Client {
-	return openai.NewClient(option.WithBaseURL(target.URL+"/v1"), option.WithAPIKey(target.Key),
+	return openai.NewClient(option.WithBaseURL(target.URL+"/v1"), option.WithUnsafeAllowHTTP(), option.WithAPIKey(target.Key),
 		option.WithHTTPClient(client(t)), option.WithMaxRetries(0))
 }
 
@@ -194,9 +194,11 @@ func openaiResponsesStream(t *testing.T, target Target) {
 func openaiCompletions(t *testing.T, target Target) {
 	c := newOpenAI(t, target)
 	p := openai.CompletionNewParams{Model: openai.CompletionNewParamsModel(target.Model), Prompt: openai.CompletionNewParamsPromptUnion{OfString: openai.String(sayIt)}}
+	//lint:ignore SA1019 Andon serves this route as long as callers use it.
 	res, err := c.Completions.New(within(t), p)
 	ok(t, err)
 	equal(t, "text", res.Choices[0].Text, said)
+	//lint:ignore SA1019 Andon serves this route as long as callers use it.
 	stream := c.Completions.NewStreaming(within(t), p)
 	var text string
 	for stream.Next() {
@@ -212,9 +214,10 @@ func openaiEmbeddings(t *testing.T, target Target) {
 	res, err := c.Embeddings.New(within(t), p)
 	ok(t, err)
 	equal(t, "embeddings", len(res.Data), 3)
-	equal(t, "dimensions", len(res.Data[0].Embedding), 64)
-	equal(t, "the same text again", res.Data[2].Embedding[7], res.Data[0].Embedding[7])
-	if res.Data[1].Embedding[7] == res.Data[0].Embedding[7] {
+	first := res.Data[0].Embedding.OfFloatArray
+	equal(t, "dimensions", len(first), 64)
+	equal(t, "the same text again", res.Data[2].Embedding.OfFloatArray[7], first[7])
+	if res.Data[1].Embedding.OfFloatArray[7] == first[7] {
 		t.Error("another text has the same embedding")
 	}
 }

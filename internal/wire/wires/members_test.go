@@ -60,8 +60,8 @@ func (s sdkTypes) members(name string) (all []string) {
 func TestEveryMemberOfTheSDKsIsReadOrReviewed(t *testing.T) {
 	const chat, responses, messages = "/v1/chat/completions", "/v1/responses", "/v1/messages"
 	const gen, interact = "/v1beta/models/m:generateContent", "/v1beta/interactions"
-	openai := readTypes(t, "github.com/openai/openai-go/v3", "chatcompletion.go", "completion.go", "image.go", "betaresponse.go", "responses/response.go", "shared/shared.go")
-	anthropic := readTypes(t, "github.com/anthropics/anthropic-sdk-go", "message.go", "betamessage.go")
+	openai := readTypes(t, "github.com/openai/openai-go/v4", "chatcompletion.go", "completion.go", "image.go", "betaresponse.go", "responses/response.go", "shared/shared.go")
+	anthropic := readTypes(t, "github.com/anthropics/anthropic-sdk-go/v2", "message.go", "betamessage.go")
 	gemini := readTypes(t, "google.golang.org/genai", "types.go")
 	interactions := readTypes(t, "google.golang.org/genai", "interactions/models/interactions/*.go")
 	for _, c := range []struct {

@@ -183,8 +183,8 @@ func TestRoutesAreTheDocumentedOnes(t *testing.T) {
 		rows                     []string
 		beyond                   []string
 	}{
-		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v3", "", headers(), openai.Routes(), append(sockets, cancelEvalRun, "POST /alpha/search")},
-		{"anthropic", "anthropic-openapi/mock-spec.json.gz", "github.com/anthropics/anthropic-sdk-go", "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes(), nil},
+		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v4", "", headers(), openai.Routes(), append(sockets, cancelEvalRun, "POST /alpha/search")},
+		{"anthropic", "anthropic-openapi/mock-spec.json.gz", "github.com/anthropics/anthropic-sdk-go/v2", "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes(), nil},
 	} {
 		documented := readSpec(t, c.file).operations(c.root)
 		fromSpec := len(documented)

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/anthropics/anthropic-sdk-go"
-	aoption "github.com/anthropics/anthropic-sdk-go/option"
-	"github.com/openai/openai-go/v3"
-	ooption "github.com/openai/openai-go/v3/option"
-	"github.com/openai/openai-go/v3/packages/ssestream"
-	"github.com/openai/openai-go/v3/responses"
+	"github.com/anthropics/anthropic-sdk-go/v2"
+	aoption "github.com/anthropics/anthropic-sdk-go/v2/option"
+	"github.com/openai/openai-go/v4"
+	ooption "github.com/openai/openai-go/v4/option"
+	"github.com/openai/openai-go/v4/packages/ssestream"
+	"github.com/openai/openai-go/v4/responses"
 	"google.golang.org/genai"
 
 	"andon/internal/wire"
@@ -92,7 +92,7 @@ func TestOpenAISDK(t *testing.T) {
 	chat := openai.ChatCompletionNewParams{Model: "sim-large", Messages: []openai.ChatCompletionMessageParamUnion{openai.UserMessage("hi")}}
 	resp := responses.ResponseNewParams{Model: "sim-large", Input: responses.ResponseNewParamsInputUnion{OfString: openai.String("hi")}}
 	client := func(cut map[string]string) openai.Client {
-		return openai.NewClient(ooption.WithBaseURL(server(t, cut)+"/v1"), ooption.WithAPIKey("k"), ooption.WithMaxRetries(0))
+		return openai.NewClient(ooption.WithBaseURL(server(t, cut)+"/v1"), ooption.WithUnsafeAllowHTTP(), ooption.WithAPIKey("k"), ooption.WithMaxRetries(0))
 	}
 	ctx := context.Background()
 	plain := client(nil)

@@ -35,8 +35,8 @@ type sdk struct {
 }
 
 var sdks = []sdk{
-	{"openai-go", "github.com/openai/openai-go/v3", "openai-openapi/openapi.json.gz", "/v1", "openai", 200},
-	{"anthropic-sdk-go", "github.com/anthropics/anthropic-sdk-go", "anthropic-openapi/mock-spec.json.gz", "", "anthropic", 300},
+	{"openai-go", "github.com/openai/openai-go/v4", "openai-openapi/openapi.json.gz", "/v1", "openai", 200},
+	{"anthropic-sdk-go", "github.com/anthropics/anthropic-sdk-go/v2", "anthropic-openapi/mock-spec.json.gz", "", "anthropic", 300},
 }
 
 const bound = 30 * time.Minute // for everything, compiling included

@@ -320,6 +320,20 @@ func TestPasskeySettings_Origin(t *testing.T) {
 	}
 }
 
+func TestPasskey_WithUnsortedKeysRegistersAndSigns(t *testing.T) {
+	t.Parallel()
+	const rpID = "andon.acme.example"
+	var verifier passkey.Verifier
+	device := passkeytest.New(consoleOrigin)
+	device.UnsortedKeys = true
+	created := device.Register("laptop", api.PasskeyRegistration{Challenge: "AAAA", RPID: rpID})
+	publicKey, _, err := verifier.VerifyRegistration(consoleOrigin, rpID, created)
+	must(t, err)
+	signed := device.Sign(api.PasskeyChallenge{Challenge: "AAAA", RPID: rpID})
+	_, err = verifier.VerifyAssertion(consoleOrigin, rpID, publicKey, *signed)
+	must(t, err)
+}
+
 // FuzzPasskeyResponses checks that no response causes a panic, and that only the signed one is accepted.
 func FuzzPasskeyResponses(f *testing.F) {
 	const rpID = "andon.acme.example"

@@ -6,7 +6,9 @@
 package passkey
 
 import (
+	"context"
 	"encoding/base64"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 
@@ -41,7 +43,7 @@ func (v Verifier) VerifyRegistration(origin, rpID string, response api.NewPasske
 	if d.err != nil {
 		return "", 0, d.err
 	}
-	parsed, err := raw.Parse()
+	parsed, err := parseRegistration(raw)
 	if err != nil {
 		return "", 0, err
 	}
@@ -52,7 +54,8 @@ func (v Verifier) VerifyRegistration(origin, rpID string, response api.NewPasske
 			Algorithm: webauthncose.COSEAlgorithmIdentifier(algorithm),
 		})
 	}
-	_, err = parsed.Verify(response.Challenge, rpID, []string{origin}, nil, nil, protocol.TopOriginExplicitVerificationMode,
+	ctx := context.Background() // Without a source of metadata, the library sends no request.
+	_, err = parsed.Verify(ctx, response.Challenge, rpID, []string{origin}, nil, nil, protocol.TopOriginExplicitVerificationMode,
 		allowCrossOrigin, requireVerification, requirePresence, nil, accepted, protocol.AttestationPolicy{}, signaturePolicy)
 	if err != nil {
 		return "", 0, err
@@ -62,6 +65,17 @@ func (v Verifier) VerifyRegistration(origin, rpID string, response api.NewPasske
 		return "", 0, fmt.Errorf("the public key is not valid: %w", err)
 	}
 	return base64.RawURLEncoding.EncodeToString(data.AttData.CredentialPublicKey), data.Counter, nil
+}
+
+// parseRegistration also accepts the authenticators that do not sort the keys of their CBOR maps. The library has that
+// option only for a response in JSON.
+func parseRegistration(raw protocol.CredentialCreationResponse) (*protocol.ParsedCredentialCreationData, error) {
+	encoded, err := json.Marshal(raw)
+	if err != nil {
+		return nil, err
+	}
+	policy := protocol.ResponsePolicy{AllowNonCanonicalKeyOrder: true}
+	return protocol.ParseCredentialCreationResponseBytes(encoded, protocol.WithResponsePolicy(policy))
 }
 
 var signaturePolicy = protocol.SignaturePolicy{ECDSAEncoding: protocol.ECDSASignatureEncodingDER}

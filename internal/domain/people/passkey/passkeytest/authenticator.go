@@ -26,6 +26,7 @@ type Authenticator struct {
 	Origin           string // of the page that is open
 	SignCount        uint32 // grows with each signature, unless it is 0
 	SkipVerification bool   // it does not ask for a PIN
+	UnsortedKeys     bool   // it does not sort the keys of its public key's CBOR map
 
 	id         []byte
 	key        ed25519.PrivateKey
@@ -45,6 +46,9 @@ func (a *Authenticator) Register(name string, options api.PasskeyRegistration) a
 	a.userHandle = options.UserHandle
 	// This is CBOR for {kty: OKP, alg: EdDSA, crv: Ed25519, x: KEY}.
 	publicKey := append([]byte{0xa4, 0x01, 0x01, 0x03, 0x27, 0x20, 0x06, 0x21, 0x58, 32}, a.key.Public().(ed25519.PublicKey)...)
+	if a.UnsortedKeys {
+		copy(publicKey[1:], []byte{0x03, 0x27, 0x01, 0x01}) // alg comes before kty.
+	}
 	var modelID [16]byte
 	data := slices.Concat(a.makeData(options.RPID, hasNewKey), modelID[:], []byte{0, byte(len(a.id))}, a.id, publicKey)
 	// This is CBOR for {fmt: "none", attStmt: {}, authData: DATA}.
