@@ -4,16 +4,18 @@ GO      ?= go
 FUZZTIME ?= 20s
 PREFIX  ?= /usr/local
 
-# Every target compiles as a release does, so all of them share the build cache.
-export GOFLAGS := -trimpath $(shell GOTOOLCHAIN=local $(GO) env GOFLAGS 2>/dev/null)
+# Every target compiles as a release does, so all of them share the build cache. The linker drops a debugger's data from
+# every program, so the compiler need not write it.
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell GOTOOLCHAIN=local $(GO) env GOFLAGS 2>/dev/null)
 export CGO_ENABLED ?= 0
 
 # Go's library is part of the program, so every target uses the version that go.mod names. Go downloads it if necessary.
 export GOTOOLCHAIN ?= $(shell sed -n 's/^toolchain //p' go.mod)
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-race test-stress test-release test-real test-long test-scenarios test-mutants test-packages test-image test-suites test-agents
-.PHONY: golden docs screenshots formatting vet lint vulncheck check check-ci bench soak fuzz shots suites agents
+.PHONY: help run demo build install dist test check test-release
+.PHONY: test-scenarios test-browser test-race test-slow test-sdks test-stress test-long test-real test-mutants test-packages test-image test-suites test-agents
+.PHONY: golden docs screenshots formatting vet lint vulncheck bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -44,46 +46,79 @@ DB      := initdb=postgresql
 POOLER  := pgbouncer=pgbouncer
 PIP     := pip3=python3-pip
 
-# make test leaves out the files with the build tag slow. make test-slow runs their tests, except for these long random
-# runs, measurements and tools, which only make test-long runs.
+# These folders play whole incidents, which takes longer than all other tests together.
+SCENARIO_FOLDERS := test/scenarios test/outages test/failures
+TEST_PACKAGES = $(filter-out $(SCENARIO_FOLDERS:%=andon/%) $(SCENARIO_FOLDERS:%=andon/%/%),$(shell $(GO) list -e -find ./...))
+
+# Each file with the build tag slow belongs to one target. Only test-long runs LONG_FILES, which are long random runs,
+# measurements and tools. test-browser runs those of internal/app, except CLUSTER_FILES, and test-slow runs the rest.
+TAGGED_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow\b' cmd internal packaging test)
 LONG_FILES := test/outside/% test/bench/% packaging/% internal/domain/% internal/gateway/% internal/lib/sensitive/% \
 	cmd/andon/soak_% cmd/andon/crash_% cmd/andon/notices_% cmd/andon/related_% cmd/andon/replacement%
-TAGGED_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
+CLUSTER_FILES := $(addprefix internal/app/,cluster% podhistories% stopsfaults% ordinary% promise/%)
 WAREHOUSE := internal/domain/record/warehouse
 CLICKHOUSE_FILES = $(filter-out $(WAREHOUSE)/bench%,$(filter $(WAREHOUSE)/%,$(TAGGED_FILES)))
-SLOW_FILES = $(filter-out $(LONG_FILES),$(TAGGED_FILES)) $(CLICKHOUSE_FILES)
-list_tests = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(1))
-SLOW_TESTS = $(call list_tests,$(SLOW_FILES))
-LONG_TESTS = $(call list_tests,$(filter-out $(SLOW_FILES),$(TAGGED_FILES)))
+BROWSER_FILES = $(filter-out $(CLUSTER_FILES),$(filter internal/app/%,$(TAGGED_FILES)))
+SLOW_FILES = $(filter-out $(LONG_FILES) $(BROWSER_FILES),$(TAGGED_FILES)) $(CLICKHOUSE_FILES)
 
-test: ## all but the slow tests, the long ones with fewer rounds; may install the Debian packages postgresql and softhsm2
-	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 20m
-	@echo "not run  $(words $(SLOW_TESTS)) (in make test-slow), $(words $(LONG_TESTS)) (in make test-long), the providers' Go and Python SDKs (in make test-sdks)"
+# test_files FILES runs the tests of these slow files. Some of them build the program themselves. Go's test cache does not
+# see its sources, so it is turned off.
+list_tests = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(1) | paste -s -d '|' -)
+test_files = GO="$(GO)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(1))))" BUILD_FLAGS="-tags slow" \
+	sh .ci/test.sh -short -count=1 -run '$(or $(value ONLY),^($(call list_tests,$(1)))$$)'
 
-# Some slow tests build the program themselves. Go's test cache does not see its sources, so it is turned off.
+RUN_ONLY = $(if $(ONLY),-run '$(value ONLY)')
+
+test: ## after a change: the tests of all packages; options: PACKAGES=./ledger/... ONLY=Hold
+	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(TEST_PACKAGES))" \
+		sh .ci/test.sh -short -timeout 20m $(RUN_ONLY)
+	@echo "not run  the scenarios, the browser and the race detector (in make check), and the long tests (in make test-release)"
+
+check: ## what CI runs: formatting, build, test, vet, lint, test-scenarios, test-browser, test-race, and a tree that stays clean
+	@GO="$(GO)" sh .ci/check.sh formatting build test "&vet lint" test-scenarios test-browser test-race
+
+# test-long includes the tests of test-slow and test-sdks.
+test-release: ## before a release: check, and every other test; takes hours, and needs root
+	@GO="$(GO)" sh .ci/parts.sh check "vet lint SDKS=1" vulncheck test-long "test-race ALL=1" test-stress "test-scenarios FOR=10m" \
+		fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
+
+# Without a package argument, go test prints each scenario's result at once.
+SCENARIO_FLAGS = -vet=off -timeout 0 -for "$(or $(FOR),10m)" $(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
+
+test-scenarios: ## plays outages, campaigns, agents and bad releases with fixed seeds, follows Andon's advice, and judges what callers get; to play other seeds instead: FOR=10m (for outages, and again for the rest) SEED=7 (only this one, with its story) COUNT=40 (seeds in a row) ONLY=outages|abuse|quiet
+ifeq ($(FOR)$(SEED)$(COUNT)$(ONLY),)
+	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(SCENARIO_FOLDERS:%=./%/...))" sh .ci/test.sh -short -timeout 30m
+else
+	@$(if $(filter-out outages abuse quiet,$(ONLY)),echo "ONLY must be outages or abuse or quiet."; exit 2)
+	@$(if $(filter abuse quiet,$(ONLY)),true,cd test/scenarios && $(GO) test -run '^TestScenarios$$' $(SCENARIO_FLAGS))
+	@$(if $(filter-out quiet,$(ONLY) $(SEED) $(COUNT)),true,cd test/scenarios && $(GO) test -vet=off -timeout 0 -v -run '^TestQuietStaysQuiet$$' -quiet 24h)
+	@$(if $(filter outages quiet,$(ONLY)),true,cd test/scenarios/abuse && $(GO) test -run '^TestAbuse$$' $(SCENARIO_FLAGS) $(if $(COUNT),,$(if $(SEED),-v)))
+endif
+
+test-browser: ## the console in Chromium, and the manual's commands; option: ONLY=Tutorial
+	@sh .ci/want.sh $(BROWSER)
+	@command -v chromium >/dev/null || { echo "The console's tests need chromium, which is not on your PATH. Install it, and try again."; exit 1; }
+	@WANT="$(NODE) $(DB)" $(call test_files,$(BROWSER_FILES)) -timeout 45m
+
+RACE_PACKAGES = $(if $(ALL),./internal/control/... ./internal/gateway/... ./test/integration,./internal/control/core ./internal/gateway) ./internal/app/apptest
+
+test-race: ## the race detector on a whole gateway, the control plane's core and one installation; needs a C compiler; options: ALL=1 (all of the control plane and the gateway) PACKAGES=./ledger/... ONLY=Hold
+	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(RACE_PACKAGES))" \
+		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(RUN_ONLY)
+
 # With empty caches, compiling every earlier release can take most of an hour.
-test-slow: ## a browser, the npm SDKs, real processes and clusters, ClickHouse, earlier releases, and the manual's commands
-	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
-		BUILD_FLAGS="-tags slow" sh .ci/test.sh -short -count=1 -timeout 90m -run '^($(shell echo $(SLOW_TESTS) | tr ' ' '|'))$$'
+test-slow: ## real processes and clusters, ClickHouse, the npm SDKs and earlier releases; option: ONLY=Cluster
+	@WANT="$(NODE) $(DB) $(POOLER) $(PIP)" $(call test_files,$(SLOW_FILES)) -timeout 90m
 
 # One test downloads the newest SDKs. Go's test cache does not see them, so it is turned off.
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" RAPID_SEED=1 PACKAGES="./test/sdktest ./test/sdktest/lists ./internal/wire/wires" BUILD_FLAGS="-tags gosdk" \
-		sh .ci/test.sh -count=1 -timeout 30m
+		sh .ci/test.sh -count=1 -timeout 30m $(RUN_ONLY)
 
-test-race: PACKAGES ?= ./internal/control/... ./internal/gateway ./internal/app/apptest
-test-race: ## the short tests of the control plane, a whole gateway and a whole installation with the race detector, which needs a C compiler; options: PACKAGES=./ledger/... ONLY=Hold
-	@GO="$(GO)" CGO_ENABLED=1 WANT="gcc=build-essential $(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" \
-		BUILD_FLAGS=-race sh .ci/test.sh -short -timeout 45m $(if $(ONLY),-run "$(ONLY)")
-
-test-stress: ## the tests of make test beside a busy processor, paused at random for up to 3 s; options: PACKAGES=./ledger/... ONLY=Hold COUNT=10
+test-stress: ## the tests of packages and scenarios beside a busy processor, paused at random for up to 3 s; options: PACKAGES=./ledger/... ONLY=Hold COUNT=10
 	@case "$(COUNT)" in *[!0-9]* | 0*) echo "COUNT must be a positive number, such as 10."; exit 2 ;; esac
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(PACKAGES)" STRESS=1 \
-		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(if $(ONLY),-run '$(value ONLY)')
-
-test-release: ## what a release needs besides make check: known vulnerabilities, long runs, more of the race detector, stress, scenarios, fuzzing, other people's programs, packages and the soak test; takes hours, and needs root
-	@GO="$(GO)" sh .ci/parts.sh vulncheck test-long "test-race PACKAGES=./internal/gateway/..." \
-		test-stress test-scenarios fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
+		sh .ci/test.sh -short -timeout 90m -count "$(or $(COUNT),1)" $(RUN_ONLY)
 
 USE_LATEST = $(filter-out 0,$(LATEST))
 REAL_TESTS = $(or $(ONLY),$(if $(USE_LATEST),^Test(Agent|CodingAgents|Copilot|Prices)))
@@ -94,14 +129,6 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 
 test-long: ## all tests with all their rounds, and with new random inputs; can take over an hour on two cores
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER) $(PIP)" BUILD_FLAGS="-tags gosdk,slow" sh .ci/test.sh -count=1 -timeout 120m
-
-# Without a package argument, go test prints each scenario's result at once.
-SCENARIO_FLAGS = -vet=off -timeout 0 -for "$(or $(FOR),10m)" $(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
-
-test-scenarios: ## plays random outages, campaigns, agents and bad releases, and a quiet day, follows Andon's advice, and judges what callers get; options: FOR=10m (for outages, and again for the rest) SEED=7 (plays only this one, and prints its story) COUNT=40 (seeds in a row) ONLY=outages|abuse|quiet
-	@$(if $(filter abuse quiet,$(ONLY)),true,cd test/scenarios && $(GO) test -run '^TestScenarios$$' $(SCENARIO_FLAGS))
-	@$(if $(filter-out quiet,$(ONLY) $(SEED) $(COUNT)),true,cd test/scenarios && $(GO) test -vet=off -timeout 0 -v -run '^TestQuietStaysQuiet$$' -quiet 24h)
-	@$(if $(filter outages quiet,$(ONLY)),true,cd test/scenarios/abuse && $(GO) test -run '^TestAbuse$$' $(SCENARIO_FLAGS) $(if $(COUNT),,$(if $(SEED),-v)))
 
 test-packages: ## installs the deb and a clone on clean roots, runs the image in a container, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
@@ -144,22 +171,18 @@ formatting: ## checks that gofmt would change nothing
 	@files=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || find . -name '*.go')) && [ -z "$$files" ] || \
 		{ echo "These files are not formatted. Run gofmt -w on them:"; echo "$$files"; exit 1; }
 
-vet: ## go vet over code and tests
-	@$(GO) vet -tags gosdk,slow,real ./...
+# Compiling the providers' Go SDKs takes minutes, so only the release check looks at the tests that use them.
+CHECKED_TAGS = slow,real$(if $(SDKS),$(COMMA)gosdk)
+COMMA := ,
 
-lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
-	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
+vet: ## go vet over code and tests; SDKS=1 adds the tests with the providers' Go SDKs
+	@$(GO) vet -tags $(CHECKED_TAGS) ./...
+
+lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time; SDKS=1 as for vet
+	@$(GO) tool -modfile=tools/go.mod staticcheck -tags $(CHECKED_TAGS) ./...
 
 vulncheck: ## govulncheck over the programs; fails if it cannot reach its database; options: VULNDB=file:///PATH or VULNDB=proxy, PACKAGES=./ledger/...
 	@GO="$(GO)" VULNDB="$(VULNDB)" PACKAGES="$(PACKAGES)" sh .ci/vulncheck.sh
-
-CI_PARTS := formatting build test vet lint test-sdks
-
-check: ## check-ci, and also test-slow and test-race
-	@GO="$(GO)" sh .ci/check.sh $(CI_PARTS) test-slow test-race
-
-check-ci: ## what CI runs: formatting, build, test, vet, lint, test-sdks, and a tree that stays clean
-	@GO="$(GO)" sh .ci/check.sh $(CI_PARTS)
 
 bench: ## measures Andon next to nginx, HAProxy and Envoy, and rewrites the published tables (see test/bench/README.md); options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) PEERS=exposed (even if Portkey must listen on all interfaces) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
@@ -170,9 +193,3 @@ soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goro
 
 fuzz: ## every fuzz target, and keeps the message and the input of each failure; options: FUZZTIME=20s ONLY=Proxy (a regular expression for names or folders) OUT=fuzz-failures
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" ONLY='$(value ONLY)' OUT="$(OUT)" sh .ci/fuzz.sh
-
-# Earlier names of targets.
-suites: test-suites
-agents: test-agents
-shots:
-	@$(MAKE) --no-print-directory screenshots PAGES=1

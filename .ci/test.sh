@@ -23,8 +23,8 @@ trap 'exit 1' INT TERM
 packages=${PACKAGES:-./...}
 # go test prints nothing while it compiles. go list -export fills the same cache, and can show progress.
 echo "compiling the tests (the first time takes minutes)"
-sh .ci/compile.sh list -v -export -deps -test ${BUILD_FLAGS:-} $packages || exit 1
-"$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
+sh .ci/compile.sh list -v -export -deps -test -debug-actiongraph="$tmp/compile.json" ${BUILD_FLAGS:-} $packages || exit 1
+"$GO" build -o "$tmp/summary" ./test/summary || exit 1
 
 echo "running the tests"
 # Many tests wait for a timer or another process, so two more packages run than there are processors. The race detector
@@ -35,4 +35,5 @@ if [ -n "${STRESS:-}" ]; then
 	"$GO" build -o "$tmp/stress" ./test/stress || exit 1
 	jobs=$((jobs * 2)) # Each program is paused for more than half of the time.
 fi
-"$tmp/summary" -started "$start" ${STRESS:+"$tmp/stress"} "$GO" test -vet=off -p "$jobs" -json ${BUILD_FLAGS:-} $packages "$@"
+"$tmp/summary" -started "$start" -compile-graph "$tmp/compile.json" -test-graph "$tmp/test.json" ${STRESS:+"$tmp/stress"} \
+	"$GO" test -vet=off -p "$jobs" -json -debug-actiongraph="$tmp/test.json" ${BUILD_FLAGS:-} $packages "$@"

@@ -13,10 +13,10 @@ import (
 	"andon/internal/lib/testx/bubble"
 )
 
-// stopBrowser stops Chromium, if a test of make test-slow has started it.
+// stopBrowser stops Chromium, if a slow test has started it.
 var stopBrowser = func() {}
 
-// removeProgram deletes the program, if a test of make test-slow has built it.
+// removeProgram deletes the program, if a slow test has built it.
 var removeProgram = func() {}
 
 func TestMain(m *testing.M) {

@@ -63,6 +63,6 @@ func chooseVersion(t testing.TB, pin, prefix string, findNewest ...string) strin
 	}
 	chosen := prefix + string(version)
 	chosenVersions.byPin[pin] = chosen
-	fmt.Printf("latest   %s (pinned: %s)\n", chosen, strings.TrimPrefix(pin, prefix)) // .ci/summary.go shows this line.
+	fmt.Printf("latest   %s (pinned: %s)\n", chosen, strings.TrimPrefix(pin, prefix)) // test/summary shows this line.
 	return chosen
 }

@@ -80,7 +80,7 @@ func waitForCapacity(d dice, c *caller, elapsed time.Duration) {
 	c.directive += " first=" + d.rollDuration(time.Second, 3*time.Minute).String()
 }
 
-// TestQuietStaysQuiet plays 25 minutes by default. make test-scenarios plays a day.
+// TestQuietStaysQuiet plays 25 minutes by default. make test-scenarios ONLY=quiet plays a day.
 func TestQuietStaysQuiet(t *testing.T) {
 	t.Parallel()
 	length := cmp.Or(*quietFor, 25*time.Minute)

@@ -26,7 +26,7 @@ var (
 // showsLog helps to debug a failure.
 var showsLog = flag.Bool("log", false, "add Andon's warnings to the output of a failure")
 
-// sample has the seeds that make test plays. Together they have every kind of trouble, traffic and world.
+// sample has the seeds that make test-scenarios plays by default. They cover every kind of trouble, traffic and world.
 var sample = []uint64{1, 2, 3, 7, 9, 14, 16, 17, 18, 20, 22, 25, 32, 33, 36, 42, 50, 72, 158, 204, 282}
 
 func TestScenarios(t *testing.T) {

@@ -20,7 +20,7 @@ var (
 	seedCount = flag.Uint64("seeds", 0, "play this many seeds in a row")
 )
 
-// sample has the seeds that make test plays.
+// sample has the seeds that make test-scenarios plays by default.
 var sample = []uint64{1, 2, 4, 7, 8, 14, 21, 61}
 
 const (

@@ -15,7 +15,7 @@ var (
 	seedCount = flag.Uint64("seeds", 1, "play this many seeds in a row, from -seed")
 )
 
-// sample has the seeds that make test plays.
+// sample has the seeds that make test-scenarios plays by default.
 var sample = []uint64{1, 2}
 
 const (

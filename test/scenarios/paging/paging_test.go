@@ -18,7 +18,7 @@ var (
 	seedCount = flag.Uint64("seeds", 1, "play this many seeds in a row, from -seed")
 )
 
-// sample has the seeds that make test plays.
+// sample has the seeds that make test-scenarios plays by default.
 var sample = []uint64{1, 2, 3, 4, 5, 6, 10, 13}
 
 // randomSteps is how many steps a scenario has before it ends all harm. They take less than the hour after which a

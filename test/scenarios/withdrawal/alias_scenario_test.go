@@ -9,7 +9,7 @@ import (
 	"andon/internal/lib/testx/bubble"
 )
 
-// aliasSample has the seeds of the hosted model's scenario that make test plays.
+// aliasSample has the seeds of the hosted model's scenario that make test-scenarios plays by default.
 var aliasSample = []uint64{1, 2, 4, 5, 6}
 
 // The names of the hosted model's scenario. Its other snapshots are goodSnapshot and badSnapshot.
