@@ -48,25 +48,25 @@ func TestCharge(t *testing.T) {
 		{"fast is priority", tiered, use(k, k, Breakdown{Tier: TierFast}), 0.4 + 2, ""},
 		{"a surcharge carries over to long prompts", tiered, use(3*k, k, Breakdown{Tier: TierPriority}), 2.4 + 3, ""},
 		{"a discount does not", tiered, use(3*k, k, Breakdown{Tier: TierFlex}), 1.2 + 1.5, ""},
-		{"flex keeps the standard cache rate", tiered, Consumption{Input: k, Cached: k, Breakdown: Breakdown{Tier: TierFlex}}, 0.02, ""},
-		{"long batch", tiered, Consumption{Input: 3 * k, Cached: k, Breakdown: Breakdown{Tier: TierBatch}}, 0.4 + 0.01, ""},
+		{"flex keeps the standard cache rate", tiered, Consumption{Input: k, Cached: k, Tier: TierFlex}, 0.02, ""},
+		{"long batch", tiered, Consumption{Input: 3 * k, Cached: k, Tier: TierBatch}, 0.4 + 0.01, ""},
 		{"multipliers stack", tiered, use(3*k, k, Breakdown{Tier: "turbo", Region: "us"}), 2.7 * 6.6, ""},
 		{"unknown tier costs as much as the dearest", tiered, use(k, 0, Breakdown{Tier: "new"}), 1.2, "tiers"},
 		{"priority without a rate", plain, use(k, 0, Breakdown{Tier: TierPriority}), 0.5, "tiers"},
 		{"flex without a rate", plain, use(k, 0, Breakdown{Tier: TierFlex}), 0.2, ""},
 		{"region without a rate", plain, use(k, 0, Breakdown{Region: "us"}), 0.22, "multipliers"},
-		{"default of an hour's cache", plain, Consumption{Input: k, CacheWrite: k, Breakdown: Breakdown{CacheWrite1h: k}}, 0.4, ""},
-		{"both cache writes", media, Consumption{Input: 3 * k, CacheWrite: 2 * k, Breakdown: Breakdown{CacheWrite1h: k}}, 0.2 + 0.25 + 0.5, ""},
+		{"default of an hour's cache", plain, Consumption{Input: k, CacheWrite: k, CacheWrite1h: k}, 0.4, ""},
+		{"both cache writes", media, Consumption{Input: 3 * k, CacheWrite: 2 * k, CacheWrite1h: k}, 0.2 + 0.25 + 0.5, ""},
 		{"audio", media, use(2*k, 2*k, Breakdown{AudioInput: k, AudioOutput: k}), 0.2 + 3.2 + 1 + 6.4, ""},
-		{"cached audio", media, Consumption{Input: 3 * k, Cached: 2 * k, Breakdown: Breakdown{AudioInput: 2 * k, CachedAudio: k}}, 0.02 + 0.04 + 3.2, ""},
+		{"cached audio", media, Consumption{Input: 3 * k, Cached: 2 * k, AudioInput: 2 * k, CachedAudio: k}, 0.02 + 0.04 + 3.2, ""},
 		{"parts larger than their total", media, use(k, k, Breakdown{AudioInput: 9 * k, AudioOutput: 9 * k, Reasoning: 9 * k}), 3.2 + 6.4, ""},
 		{"reasoning", media, use(0, 2*k, Breakdown{Reasoning: k}), 1 + 2, ""},
 		{"audio without a rate", plain, use(0, k, Breakdown{AudioOutput: k}), 8, "audio_output_per_m"},
-		{"audio on its own route", plain, Consumption{Input: k, MediaRoute: true, Breakdown: Breakdown{AudioInput: k}}, 0.2, ""},
+		{"audio on its own route", plain, Consumption{Input: k, MediaRoute: true, AudioInput: k}, 0.2, ""},
 		{"image input without a rate", plain, use(k, 0, Breakdown{ImageInput: k}), 0.2, ""},
 		{"images count once", media, use(0, k, Breakdown{ImageOutput: k, Images: 3}), 12, ""},
 		{"images of a tool", media, use(0, k, Breakdown{Images: 3}), 1 + 0.3, ""},
-		{"images per request", &Price{OnlyPerRequest: true, PerRequest: new(0.2)}, Consumption{Tokenless: true, Breakdown: Breakdown{Images: 10}}, 2, ""},
+		{"images per request", &Price{OnlyPerRequest: true, PerRequest: new(0.2)}, Consumption{Tokenless: true, Images: 10}, 2, ""},
 		{"searches", media, use(0, 0, Breakdown{Searches: 3}), 0.03, ""},
 		{"grounded prompt", &Price{PerGroundedPrompt: new(0.035)}, use(0, 0, Breakdown{Searches: 3}), 0.035, ""},
 		{"searches without a rate", plain, use(0, 0, Breakdown{Searches: 2}), 0.07, "per_search"},
@@ -110,8 +110,8 @@ func TestCharge_Defaults(t *testing.T) {
 	uncached := &Price{InputPerM: 2, AudioInputPerM: new(30.0), ImageInputPerM: new(5.0)}
 	perImage := &Price{OutputPerM: 10, PerImage: new(0.5)}
 	perRequest := &Price{InputPerM: 2, PerRequest: new(0.25)}
-	audio := Consumption{Input: million, Cached: million, Breakdown: Breakdown{CachedAudio: million}}
-	image := Consumption{Input: million, Cached: million, Breakdown: Breakdown{CachedImage: million}}
+	audio := Consumption{Input: million, Cached: million, CachedAudio: million}
+	image := Consumption{Input: million, Cached: million, CachedImage: million}
 	oneImage := Breakdown{Images: 1}
 	descendingTiers := &Price{InputPerM: 1, Options: &PriceOptions{Tiers: []PriceTier{
 		{AboveTokens: 20, Rates: Price{InputPerM: 3}},
@@ -138,17 +138,17 @@ func TestCharge_Defaults(t *testing.T) {
 		"an image route that reports tokens":   {plain, Consumption{MediaRoute: true, Output: million, Breakdown: oneImage}, 10, true},
 		"an image route that reports none":     {plain, Consumption{MediaRoute: true, Breakdown: oneImage}, assumedPerImage, true},
 		"an image beside text":                 {plain, Consumption{Output: million, Breakdown: oneImage}, 10 + assumedPerImage, true},
-		"a fee replaces image tokens":          {perImage, Consumption{Output: million, Breakdown: Breakdown{Images: 1, ImageOutput: million}}, 0.5, true},
-		"image tokens without an image":        {perImage, Consumption{Output: million, Breakdown: Breakdown{ImageOutput: million}}, assumedImageOutputPerM, true},
+		"a fee replaces image tokens":          {perImage, Consumption{Output: million, Images: 1, ImageOutput: million}, 0.5, true},
+		"image tokens without an image":        {perImage, Consumption{Output: million, ImageOutput: million}, assumedImageOutputPerM, true},
 		"cached audio at the cache rate":       {cached, audio, 0.5, true},
 		"cached audio without a cache rate":    {uncached, audio, 30, true},
 		"cached images at the cache rate":      {cached, image, 0.5, true},
 		"cached images without a cache rate":   {uncached, image, 5, true},
 		"the highest threshold applies":        {descendingTiers, Consumption{Input: million}, 3, true},
 		"no surcharge on a free standard rate": {freeInput, Consumption{Input: million, Cached: million}, 0.5, true},
-		"the standard tier and any region":     {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierStandard, Region: RegionGlobal}}, 2, true},
-		"a batch without a discount":           {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierBatch}}, 2, true},
-		"fast mode without a rate":             {plain, Consumption{Input: million, Breakdown: Breakdown{Tier: TierFast}}, 2 * assumedTierFactor, true},
+		"the standard tier and any region":     {plain, Consumption{Input: million, Tier: TierStandard, Region: RegionGlobal}, 2, true},
+		"a batch without a discount":           {plain, Consumption{Input: million, Tier: TierBatch}, 2, true},
+		"fast mode without a rate":             {plain, Consumption{Input: million, Tier: TierFast}, 2 * assumedTierFactor, true},
 	} {
 		dollars, priced := c.price.Charge(c.used)
 		if priced != c.priced || !(math.Abs(dollars-c.dollars) < 1e-9) {
@@ -159,7 +159,7 @@ func TestCharge_Defaults(t *testing.T) {
 
 func TestFindUnpriced_NamesEachOptionOnce(t *testing.T) {
 	t.Parallel()
-	used := Consumption{Input: 10, Cached: 2, Breakdown: Breakdown{AudioInput: 5, CachedAudio: 2}}
+	used := Consumption{Input: 10, Cached: 2, AudioInput: 5, CachedAudio: 2}
 	got := (&Price{InputPerM: 2}).FindUnpriced(used)
 	expectEqual(t, "options", got, []UnpricedOption{{"audio input", "audio_input_per_m"}})
 }

@@ -20,8 +20,8 @@ func TestARestoreCoversEveryMember(t *testing.T) {
 		// covers compares all members of corrections. Adopted is recovered as emergency orders.
 		reflect.TypeFor[State](): {"Revision", "Head", "IssuedAt", "Corrections", "Keys", "Adopted", "Lists"},
 	} {
-		for i := range typ.NumField() {
-			if name := typ.Field(i).Name; !slices.Contains(covered, name) {
+		for field := range typ.Fields() {
+			if name := field.Name; !slices.Contains(covered, name) {
 				t.Errorf("%s.%s: a restored backup would undo a change of it", typ.Name(), name)
 			}
 		}

@@ -84,7 +84,7 @@ func TestReference_Plan(t *testing.T) {
 	var page strings.Builder
 	fmt.Fprintf(&page, strings.ReplaceAll(referenceIntro, "´", "`"), maxFolders, MaxFiles, MaxFileBytes>>10, MaxBytes>>20, maxName, MaxEntries, maxRefs)
 	// The schema is sorted by name, so the order of the page comes from fields.txt.
-	for _, block := range strings.Split(strings.TrimSpace(fieldDescriptions), "\n\n") {
+	for block := range strings.SplitSeq(strings.TrimSpace(fieldDescriptions), "\n\n") {
 		lines := strings.Split(block, "\n")
 		name := lines[0][strings.Index(lines[0], ".")+1 : strings.Index(lines[0], "]")]
 		writeReferenceSection(t, &page, name, root.Defs[name], lines[1:])

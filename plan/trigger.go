@@ -21,7 +21,7 @@ const maxSignalAge = 30 * 24 * time.Hour
 
 // TriggerRule returns a trigger of the plan as it is counted.
 func (p *Plan) TriggerRule(t *Trigger) trigger.Rule {
-	r := trigger.Rule{Name: t.Name, Match: trigger.Match{Signal: t.Signal, Where: t.Where, When: t.When}, Count: t.Count, Window: time.Duration(t.Window),
+	r := trigger.Rule{Name: t.Name, Signal: t.Signal, Where: t.Where, When: t.When, Count: t.Count, Window: time.Duration(t.Window),
 		Per: t.Per, Distinct: t.Distinct, Sum: t.Sum, Of: t.Of, Share: t.Share, Absent: t.Absent}
 	r.Then = slicesx.Map(t.Then, func(next NextSignal) trigger.Match { return trigger.Match(next) })
 	if t.Absent {

@@ -50,10 +50,10 @@ func TestSubjectsCannotGrowBeyondTheBound(t *testing.T) {
 // TestAFloodLeavesRoomForOtherRules: three sets of counts take all that they can, and a fourth still names its subject.
 func TestAFloodLeavesRoomForOtherRules(t *testing.T) {
 	const memory = 1 << 20
-	rules := []Rule{{Name: "other", Match: Match{Signal: "y"}, Count: 1, Window: time.Hour, Per: "user"}}
+	rules := []Rule{{Name: "other", Signal: "y", Count: 1, Window: time.Hour, Per: "user"}}
 	for _, field := range []string{"type", "org", "source"} {
 		where := map[string]string{field: map[string]string{"type": "x", "org": "acme", "source": "s"}[field]}
-		rules = append(rules, Rule{Name: field, Match: Match{Signal: "x", Where: where}, Count: 1000, Window: time.Hour, Per: "user"})
+		rules = append(rules, Rule{Name: field, Signal: "x", Where: where, Count: 1000, Window: time.Hour, Per: "user"})
 	}
 	e := newEngine(t, Config{Memory: memory}, rules...)
 	for i := range 30_000 {

@@ -64,12 +64,12 @@ func ceilToSecond(ticks int64) int64 { return (ticks + ticksPerSecond - 1) / tic
 
 func newPeriodicCounter(e *Engine, r Rule) *periodicCounter {
 	c := &periodicCounter{
-		counterBase: counterBase{engine: e, grouping: slices.Index(groupings[:], r.Per), first: toTicks(r.First)},
-		rule:        r,
-		window:      ceilToSecond(int64(r.Window / tick)),
-		since:       ceilToSecond(toTicks(r.Since)),
-		share:       uint64(math.Round(r.Share * Unit)),
-		series:      map[uint64]*series{},
+		engine: e, grouping: slices.Index(groupings[:], r.Per), first: toTicks(r.First),
+		rule:   r,
+		window: ceilToSecond(int64(r.Window / tick)),
+		since:  ceilToSecond(toTicks(r.Since)),
+		share:  uint64(math.Round(r.Share * Unit)),
+		series: map[uint64]*series{},
 	}
 	c.ensureChart(int64(r.Window / tick))
 	if r.Absent {

@@ -59,13 +59,13 @@ const (
 
 func newTable(e *Engine, r Rule) *table {
 	t := &table{
-		counterBase: counterBase{engine: e, grouping: slices.Index(groupings[:], r.Per)},
-		distinct:    r.Distinct,
-		sum:         r.Sum,
-		laterSteps:  len(r.Then),
-		unit:        1,
-		minCount:    math.MaxInt64,
-		minWindow:   math.MaxInt64,
+		engine: e, grouping: slices.Index(groupings[:], r.Per),
+		distinct:   r.Distinct,
+		sum:        r.Sum,
+		laterSteps: len(r.Then),
+		unit:       1,
+		minCount:   math.MaxInt64,
+		minWindow:  math.MaxInt64,
 	}
 	if t.distinct != "" {
 		t.tally.seen = map[int64]int{}

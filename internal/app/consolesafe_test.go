@@ -2,6 +2,7 @@ package app
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"net/http/cookiejar"
 	neturl "net/url"
@@ -99,9 +100,7 @@ func TestTheConsoleObeysNobodyElse(t *testing.T) {
 		serves("after a viewer's form")
 
 		other := neturl.Values{}
-		for name, values := range form {
-			other[name] = values
-		}
+		maps.Copy(other, form)
 		other["model"] = []string{"sim-large", "sim-small"} // more than was shown
 		if status, at, text := me.send("POST", "/stop", other); at != "" || !strings.Contains(text, "has changed since its preview") {
 			t.Errorf("a form for more than was shown: %d %s", status, at)

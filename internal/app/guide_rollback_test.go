@@ -64,7 +64,7 @@ func (s *releaseSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	m := mockResponse{w: w, model: request.Model, id: "1", mockReply: mockReply{inputTokens: 12, outputTokens: 5, failure: mockWithdrawn}}
+	m := mockResponse{w: w, model: request.Model, id: "1", inputTokens: 12, outputTokens: 5, failure: mockWithdrawn}
 	switch {
 	case m.model == goodVersion && s.hasRetired.Load():
 		m.writeFailure(false)

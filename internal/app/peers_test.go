@@ -33,9 +33,9 @@ func listInitechAsPeer(p *plan.Plan) {
 
 func newAdvisory(title, text string) *advisory.Advisory {
 	now := time.Now()
-	return &advisory.Advisory{Version: advisory.Version{Report: stix.NewID("report", rand.Text()), Created: now, Modified: now},
-		Contents: advisory.Contents{Title: title, Text: text, TLP: "GREEN", Indicators: []string{"repeat your rules"},
-			Advice: &api.PeerAdvice{Kind: correction.Capability, Params: correction.Params{Disable: []string{"tool:send_email"}}}}}
+	return &advisory.Advisory{Report: stix.NewID("report", rand.Text()), Created: now, Modified: now,
+		Title: title, Text: text, TLP: "GREEN", Indicators: []string{"repeat your rules"},
+		Advice: &api.PeerAdvice{Kind: correction.Capability, Params: correction.Params{Disable: []string{"tool:send_email"}}}}
 }
 
 func (in *installation) signAsInitech(a *advisory.Advisory) string {

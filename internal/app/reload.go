@@ -166,8 +166,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 			a.clouds, unused = unused, a.clouds
 		}
 		unused.Close(a.clouds)
-		var faults gateway.Faults
-		if errors.As(err, &faults) {
+		if faults, ok := errors.AsType[gateway.Faults](err); ok {
 			errs := make([]error, len(faults))
 			for i, f := range faults {
 				errs[i] = next.Fault("gateway."+f.Field, f.Detail, f.Allowed...)

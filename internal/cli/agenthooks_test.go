@@ -234,7 +234,7 @@ func FuzzHookGateway(f *testing.F) {
 		for _, agent := range agenthooks.Agents {
 			plain, settings := agent.FormatSettings(agenthooks.Gateway{}), agent.FormatSettings(gateway)
 			settings = strings.ReplaceAll(settings, " --noproxy ", "")
-			for _, special := range strings.Split("'\"`$\\!{}*;&|<> \n", "") {
+			for special := range strings.SplitSeq("'\"`$\\!{}*;&|<> \n", "") {
 				if strings.Count(settings, special) != strings.Count(plain, special) {
 					t.Fatalf("%q adds %q to the settings of %s", url, special, agent.Name)
 				}

@@ -21,17 +21,18 @@ var everydayCommands = []struct {
 
 // formatEverydayHelp returns what andon, andon help and andon --help print.
 func formatEverydayHelp(andon *cobra.Command) string {
-	text := andon.Short + ".\n"
-	text += section("Usage:", "  "+andon.Name()+" COMMAND [flags]")
-	text += section("Examples:", andon.Example)
+	var text strings.Builder
+	text.WriteString(andon.Short + ".\n")
+	text.WriteString(section("Usage:", "  "+andon.Name()+" COMMAND [flags]"))
+	text.WriteString(section("Examples:", andon.Example))
 	for _, group := range everydayCommands {
 		var lines strings.Builder
 		for _, name := range group.names {
 			fmt.Fprintf(&lines, "  %-12s %s\n", name, commandAt(andon, name).Short)
 		}
-		text += section(group.title, lines.String())
+		text.WriteString(section(group.title, lines.String()))
 	}
-	text += fmt.Sprintf("\nFor the examples and flags of a command, run: %s COMMAND --help\n", andon.Name())
-	text += fmt.Sprintf("To list all commands and the global flags, run: %s help --all\n", andon.Name())
-	return text
+	fmt.Fprintf(&text, "\nFor the examples and flags of a command, run: %s COMMAND --help\n", andon.Name())
+	fmt.Fprintf(&text, "To list all commands and the global flags, run: %s help --all\n", andon.Name())
+	return text.String()
 }

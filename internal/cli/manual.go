@@ -36,7 +36,7 @@ func (c *command) manualCmd() *cobra.Command {
 // its path below a folder such as /usr/share. All of it comes from the definitions of the
 // commands.
 func Manual(version string, date time.Time, write func(name string, content []byte) error) error {
-	andon := root(&term.Command{Env: Env{Version: version}})
+	andon := root(&term.Command{Version: version})
 	andon.InitDefaultVersionFlag()
 	heading := fmt.Sprintf("1 %q %q \"Andon\"", date.UTC().Format(time.DateOnly), "Andon "+version)
 	if err := pages(andon, heading, write); err != nil {

@@ -44,7 +44,7 @@ func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
 func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	c := command{&term.Command{Env: term.Env{Stdout: &out}}}
+	c := command{&term.Command{Stdout: &out}}
 	c.printReloaded("andon", running.Reloaded{Restart: []string{"gateway.surface"}})
 	if strings.Contains(out.String(), "No setting has changed") || !strings.Contains(out.String(), "gateway.surface") {
 		t.Error(out.String())
@@ -55,7 +55,7 @@ func TestReload_MentionsTLSOnlyWithCertificates(t *testing.T) {
 	t.Parallel()
 	for count := range 2 {
 		var out strings.Builder
-		c := command{&term.Command{Env: term.Env{Stdout: &out}}}
+		c := command{&term.Command{Stdout: &out}}
 		c.printReloaded("andon", running.Reloaded{Certificates: count})
 		if strings.Count(out.String(), "TLS") != count {
 			t.Errorf("with %d certificates: %s", count, &out)

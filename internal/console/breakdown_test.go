@@ -14,7 +14,7 @@ func TestBreakdown_KeepsTheFilterAndNamesGaps(t *testing.T) {
 	usage := api.Usage{Total: api.UsageRow{Requests: 100}, Rows: make([]api.UsageRow, maxBreakdownRows+2)}
 	usage.Rows[0] = api.UsageRow{Name: "a&b", Requests: 80, Failed: 8, Outcomes: map[string]int64{"refused": 5, "cut": 1}}
 	usage.Missing = []api.MissingRecord{{Gateway: "gw-2", Why: "it is silent"}}
-	s := &site{Config: Config{API: answers{"/usage?by=org&model=m": usage}, Now: func() time.Time { return night }}}
+	s := &site{API: answers{"/usage?by=org&model=m": usage}, Now: func() time.Time { return night }}
 	if err := s.listPages(); err != nil {
 		t.Fatal(err)
 	}

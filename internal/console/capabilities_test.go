@@ -31,8 +31,8 @@ func TestGateways_DoNotWarnOfHarmlessLimits(t *testing.T) {
 func TestUnenforcedStop_IsNotShownAsRefusing(t *testing.T) {
 	t.Parallel()
 	stop := api.Correction{State: "active", Unenforced: true, Hits: &api.Hits{Observed: 3}, Effect: api.Effect{Desired: 1, Limited: 1},
-		Correction: correction.Correction{ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Fallback: correction.NoFallback,
-			Scope: correction.Scope{Models: []string{"sim-large"}}}}
+		ID: "c-1", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Fallback: correction.NoFallback,
+		Scope: correction.Scope{Models: []string{"sim-large"}}}
 	a := traffic()
 	a["/corrections/c-1"], a["/approvals"] = stop, `{}`
 	a["/models/corrections"] = api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{stop}}}}

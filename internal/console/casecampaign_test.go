@@ -105,7 +105,7 @@ func TestCase_BlocksThePromptInOneTap(t *testing.T) {
 func TestCase_SaysWhereTheAppliedCorrectionIsEnforced(t *testing.T) {
 	t.Parallel()
 	a := campaignRecommending(filterCampaign())
-	a["/corrections/c-1"] = api.Correction{Correction: correction.Correction{ID: "c-1"}, Effect: api.Effect{Desired: 2, Enforcing: 2}}
+	a["/corrections/c-1"] = api.Correction{ID: "c-1", Effect: api.Effect{Desired: 2, Enforcing: 2}}
 	says(t, a.page(t, "/triage/t-1?applied=c-1"), "c-1 is active on 2 of 2 gateways", "Block this prompt")
 	saysNone(t, a.page(t, "/triage/t-1?applied=c-9"), "is active on")
 }

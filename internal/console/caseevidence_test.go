@@ -12,7 +12,7 @@ func TestChange_CountsWithoutRecordsAreUnknown(t *testing.T) {
 	t.Parallel()
 	a := stopPage()
 	a["/changes/ch-1"] = api.ChangeDetail{
-		RecentChange:    api.RecentChange{ID: "ch-1", Kind: api.ChangePrompt},
+		ID: "ch-1", Kind: api.ChangePrompt,
 		Affected:        &api.ChangeReach{Missing: []api.MissingRecord{{Gateway: "gw-1", Kind: api.GapLostDisk, Why: "it has lost its disk"}}},
 		Before:          &api.ChangeOutcomes{},
 		After:           &api.ChangeOutcomes{},

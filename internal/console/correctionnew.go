@@ -77,7 +77,7 @@ func postNewCorrection(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "The form could not be read. Go back and submit it again.")
 	}
-	d := &newCorrectionPage{correctionForm: correctionForm{Values: v.r.PostForm}}
+	d := &newCorrectionPage{Values: v.r.PostForm}
 	for name, values := range d.Values {
 		if correctionFieldsByName[name].Several {
 			d.Set(name, strings.Join(values, ", "))

@@ -85,7 +85,7 @@ func (d *drillsData) read(v *visit, id string) (err error) {
 	var fleet api.DrillGateway
 	for i := range d.One.Gateways {
 		g := &d.One.Gateways[i]
-		d.Gateways = append(d.Gateways, drillBar{Name: g.Name, Cell: drill.Cell{HaltMS: g.HaltMS, PreviousMS: g.PreviousMS, Failed: g.HaltMS == nil, Slower: drill.Slower(g.HaltMS, g.PreviousMS)}})
+		d.Gateways = append(d.Gateways, drillBar{Name: g.Name, HaltMS: g.HaltMS, PreviousMS: g.PreviousMS, Failed: g.HaltMS == nil, Slower: drill.Slower(g.HaltMS, g.PreviousMS)})
 		d.Notes, fleet.Rows = append(d.Notes, drill.Notes(g)...), append(fleet.Rows, g.Rows...)
 	}
 	names := drill.KindsOf(d.One.Gateways)

@@ -65,8 +65,8 @@ func TestCase_LiftsSeveralFailovers(t *testing.T) {
 	a := caseRecommending(words.Lift.On("c-1", "c-2", "--reason", outage.LiftReason))
 	a["/approvals"] = `{}`
 	for _, id := range []string{"c-1", "c-2"} {
-		c := api.Correction{State: "enforced", OutcomesSay: "28 of 28 requests succeeded on x"}
-		c.Correction = correction.Correction{ID: id, Kind: correction.Stop, Params: correction.FailoverParams()}
+		c := api.Correction{State: "enforced", OutcomesSay: "28 of 28 requests succeeded on x",
+			Correction: correction.Correction{ID: id, Kind: correction.Stop, Params: correction.FailoverParams()}}
 		a["/corrections/"+id] = c
 	}
 	says(t, a.markup(t, "/corrections/c-1"), `id="outcomes"><b>28 of 28 requests succeeded on x.`)

@@ -8,7 +8,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
-	stages "andon/recovery/stage"
 )
 
 // TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
@@ -52,7 +51,7 @@ func TestANextStepHasACommandOnlyIfNoPageDoesTheSame(t *testing.T) {
 		{Says: "c-1 is ineffective", Repairs: "c-1", Action: words.Block.With("key=k-1")}:                    "c-1 is ineffective: andon block key=k-1",
 		{Says: "c-1 is ineffective", Repairs: "c-1", Action: words.ListGateways.With()}:                      "c-1 is ineffective: andon gateways",
 	} {
-		row := item{WaitingItem: api.WaitingItem{Kind: "incident", Says: "i-7", Step: step}}
+		row := item{Kind: "incident", Says: "i-7", Step: step}
 		if got := nextOf(api.IncidentRow{Step: step}).Line(); got != want || row.More() != "next: "+want {
 			t.Errorf("%q and %q, want %q", got, row.More(), want)
 		}
@@ -69,9 +68,9 @@ func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
 }
 
 func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
-	d := restorationData{Restoration: api.Restoration{Step: 2, StillRefusing: []string{"c-2"}}}
+	d := restorationData{Step: 2, StillRefusing: []string{"c-2"}}
 	for _, org := range []string{"acme", "globex"} {
-		d.Steps = append(d.Steps, api.RestorationStage{Stage: stages.Stage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0), Pass: "probes"}})
+		d.Steps = append(d.Steps, api.RestorationStage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0), Pass: "probes"})
 	}
 	if got := d.Headline(); !strings.Contains(got, "acme") || !strings.Contains(got, "globex") || !strings.Contains(got, "another correction") {
 		t.Error(got)
@@ -83,7 +82,7 @@ func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
 
 func TestPiecesOfEvidenceCanBeToldApart(t *testing.T) {
 	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
-	sealed := api.EvidenceList{Evidence: []api.EvidenceView{{Evidence: api.Evidence{ID: "e-1", Before: 5, SealedAt: night}}, {Evidence: api.Evidence{ID: "e-2", At: night, SealedAt: night}}}}
+	sealed := api.EvidenceList{Evidence: []api.EvidenceView{{ID: "e-1", Before: 5, SealedAt: night}, {ID: "e-2", At: night, SealedAt: night}}}
 	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
 		"/evidence": sealed, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{}, "/operators": api.OperatorList{}}
 	if page := a.markup(t, "/incidents/i-7/details"); !strings.Contains(page, "Snapshot e-1 before revision 5") || !strings.Contains(page, "Snapshot e-2 at ") {

@@ -32,7 +32,7 @@ func readDecision(t *testing.T, a answers) string {
 func awaitingDecision() answers {
 	options := []string{"it is not", "take it away"}
 	run := api.Run{ID: "r-2", Playbook: "withdraw", State: playbook.Running,
-		Steps:   []api.RunStepState{{StepState: playbook.StepState{Name: "what now", State: playbook.Ready}, Options: options}},
+		Steps:   []api.RunStepState{{Name: "what now", State: playbook.Ready, Options: options}},
 		Pending: []api.RunPending{{Step: "what now", Do: "decide", What: "Is it real? (it is not | take it away)"}}}
 	a := newIncidentAnswers()
 	a["/runs"] = api.RunList{Runs: []api.Run{run}}

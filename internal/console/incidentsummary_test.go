@@ -46,7 +46,7 @@ func TestIncidentSummary_KeyEventsAreSimplified(t *testing.T) {
 		{Seq: 3, Type: "incident.note", Text: "Deployed at " + stamp},
 		{Seq: 4, Type: "run.started", Actor: "lead-2", Text: "run r-1 started"}}}
 	in := a["/incidents/i-7"].(api.Incident)
-	in.Attachments = []api.Attachment{{Attachment: incident.Attachment{Name: "a.txt", Entry: 2}}}
+	in.Attachments = []api.Attachment{{Name: "a.txt", Entry: 2}}
 	a["/incidents/i-7"], a["/operators"] = in, "{}"
 	if strings.Contains(a.page(t, "/incidents/i-7"), sum) {
 		t.Error("a key event shows a checksum")

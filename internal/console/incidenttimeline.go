@@ -127,7 +127,7 @@ func (d *incidentData) readTimeline(v *visit) error {
 	}
 	if origin := d.describeOrigin(); origin != "" && t.Before == nil {
 		t.Events = append(t.Events, &timelineEvent{
-			TimelineEntry: api.TimelineEntry{At: d.firstCase.OpenedAt, Text: origin + " opened"}, eventStyle: eventStyles["triage"],
+			At: d.firstCase.OpenedAt, Text: origin + " opened", eventStyle: eventStyles["triage"],
 			Link: "triage case " + d.firstCase.ID, Path: kinds.TriageCase.Link(d.firstCase.ID),
 		})
 	}

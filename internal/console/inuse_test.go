@@ -27,7 +27,7 @@ func TestAdvancedFeatures_AppearOnlyInUse(t *testing.T) {
 		a := answers{"/filings": "{}", "/peers": "{}", "/playbooks": "{}", "/actuators": "{}"}
 		a["/plan/versions"] = api.PlanVersionList{Versions: []api.PlanVersionRef{{}}}
 		a[tc.path] = tc.answer
-		v := &visit{site: &site{Config: Config{API: a}}, r: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)}
+		v := &visit{site: &site{API: a}, r: httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)}
 		p := &page{visit: v, Incident: &api.Incident{}, unused: v.findUnusedEntries()}
 		shown := slices.DeleteFunc([]string{"filings", "peers", "Filings", "Playbooks", "Actuators"}, func(name string) bool {
 			return slices.Contains(p.unused, name) || p.isUnusedTab(tab{Label: name})
@@ -46,7 +46,7 @@ func TestRestoration_FoldsOnlyGatesThatAreMet(t *testing.T) {
 	for _, holds := range []stages.Truth{stages.Yes, stages.No, stages.Unknown} {
 		readings = append(readings, stages.Reading{Text: "probes", Holds: holds})
 	}
-	d := restorationData{Restoration: api.Restoration{State: "running", Step: 1, Steps: []api.RestorationStage{{}}, Gates: readings, Breach: readings}}
+	d := restorationData{State: "running", Step: 1, Steps: []api.RestorationStage{{}}, Gates: readings, Breach: readings}
 	var shown []stages.Truth
 	for _, row := range d.ListGates(false) {
 		shown = append(shown, row.Holds)
@@ -57,8 +57,8 @@ func TestRestoration_FoldsOnlyGatesThatAreMet(t *testing.T) {
 }
 
 func TestCorrection_UnfoldsProbesOnlyForAProblem(t *testing.T) {
-	d := correctionData{Gateways: []api.PointEffect{{State: "synced"}}}
-	d.Assessment = &api.Assessment{Verdict: api.VerdictVerified}
+	d := correctionData{Gateways: []api.PointEffect{{State: "synced"}},
+		Assessment: &api.Assessment{Verdict: api.VerdictVerified}}
 	if d.HasEnforcementProblem() {
 		t.Error("a verified correction shows its probes")
 	}

@@ -75,5 +75,5 @@ func TestANewListWaitsForGateways(t *testing.T) {
 	}
 
 	a["/lists/campaign"] = campaign("loading") // for ever: the wait has to end by itself
-	awaitLists(&visit{site: &site{Config: Config{API: a}}, r: r}, []string{"campaign"}, time.Millisecond)
+	awaitLists(&visit{site: &site{API: a}, r: r}, []string{"campaign"}, time.Millisecond)
 }

@@ -227,7 +227,7 @@ func (v *visit) model() error {
 	if err != nil {
 		return err
 	}
-	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name], UsedBy: usedBy[name]}}
+	d := &modelData{Model: list.Models[at], By: by[name], UsedBy: usedBy[name]}
 	for _, version := range d.Versions {
 		if version != d.Version && !slices.Contains(d.Others, version) {
 			d.Others = append(d.Others, version)

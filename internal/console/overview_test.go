@@ -63,7 +63,7 @@ func TestOverview_DoesNotWaitForSilentGateways(t *testing.T) {
 func TestOverview_ShowsErrorsThatOutcomesHide(t *testing.T) {
 	t.Parallel()
 	o := silentFleet()
-	o.Recent = &api.RecentRequests{Outcomes: api.Outcomes{Failed: 121}, Says: "Last 5 minutes: 170 requests, 121 errors"}
+	o.Recent = &api.RecentRequests{Failed: 121, Says: "Last 5 minutes: 170 requests, 121 errors"}
 	says(t, answers{"/overview": o}.markup(t, "/"), o.Recent.Says, "include empty, stalled and rejected requests")
 }
 
@@ -139,7 +139,7 @@ func TestModels_MarkStops(t *testing.T) {
 
 func TestOverview_KeepsTheRankAndFoldsChores(t *testing.T) {
 	o := silentFleet()
-	o.Incidents = []api.OpenIncident{{IncidentRow: api.IncidentRow{ID: "i-1", Status: incident.StatusResolved}}}
+	o.Incidents = []api.OpenIncident{{ID: "i-1", Status: incident.StatusResolved}}
 	o.Waiting = []api.WaitingItem{
 		{Kind: "hold", Says: "A call is held", Yours: true},
 		{Kind: "triage", Case: "t-2", Title: "An agent called DROP TABLE", Late: true, Step: &api.Step{Action: words.Stop.With("--session", "s")}},

@@ -12,8 +12,8 @@ import (
 )
 
 func TestThePageAboutRelatedCallers(t *testing.T) {
-	device := api.Shared{Trait: order.Trait{Kind: "account", Value: "device=<b>7"}, Callers: 2, Links: true}
-	network := api.Shared{Trait: order.Trait{Kind: "network", Value: "203.0.~70/24"}, Callers: 900, AtLeast: true}
+	device := api.Shared{Kind: "account", Value: "device=<b>7", Callers: 2, Links: true}
+	network := api.Shared{Kind: "network", Value: "203.0.~70/24", Callers: 900, AtLeast: true}
 	who := order.RequestCaller{Org: "acme", User: "~00112233445566aa", Requests: 38, NotServed: 3, Last: night}
 	a := traffic()
 	a["/requests/like"] = api.RequestList{Callers: []order.RequestCaller{who}, CallerCount: 12, Missing: []api.MissingRecord{{Gateway: "gw-3", Why: "it runs an earlier release"}},

@@ -21,7 +21,7 @@ func TestRelatedCallers_Preselection(t *testing.T) {
 		{"whole API key", "", order.TraitPrompt, 1, false},
 		{"search from a whole organization", "~00112233445566aa", order.TraitPrompt, 40, false},
 	} {
-		caller := api.RelatedCaller{RequestCaller: order.RequestCaller{Key: "k-1", User: c.user}, Shares: []api.Shared{{Trait: order.Trait{Kind: c.trait}, Links: true}}}
+		caller := api.RelatedCaller{Key: "k-1", User: c.user, Shares: []api.Shared{{Kind: c.trait, Links: true}}}
 		d := relatedData{List: api.RequestList{Like: &api.Likeness{Subjects: c.subjects, Callers: []api.RelatedCaller{caller, caller}}}}
 		if rows := d.listRows(); len(rows) != 1 || rows[0].Selected != c.want {
 			t.Errorf("%s: got %d rows, selected %v", c.name, len(rows), rows[0].Selected)

@@ -110,7 +110,7 @@ func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err er
 		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests.")
 	}
 	r := list.Requests[at]
-	d.Open = &requestDetail{requestRow: requestRow{RecordedRequest: r, Why: why(&r, list.Corrections)}, named: list.Corrections}
+	d.Open = &requestDetail{RecordedRequest: r, Why: why(&r, list.Corrections), named: list.Corrections}
 	explained, err := fetch(v, ops.Call(ops.ExplainRequest, id))
 	if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // Without it, there are fewer details.
 		return err

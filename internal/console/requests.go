@@ -143,9 +143,9 @@ const requestsPerPage = 25
 func (v *visit) requests() error {
 	q := v.r.URL.Query()
 	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
-	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
+	d := &requestsData{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
 		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), Until: value("until"),
-		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}}
+		After: value("after"), Chart: value("chart"), By: value("by"), Change: value("change"), Version: value("version")}
 	d.Budget = value("budget")
 	d.Declined = value("declined")
 	d.Tool = value("tool")

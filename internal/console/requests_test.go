@@ -13,7 +13,7 @@ import (
 
 // traffic returns answers with 10 served and 2 refused requests a minute, by two of three gateways.
 func traffic() answers {
-	stop := api.Correction{Correction: correction.Correction{ID: "c-1", Kind: correction.Stop, Scope: correction.Scope{Models: []string{"sim-large"}}}, State: "active"}
+	stop := api.Correction{ID: "c-1", Kind: correction.Stop, Scope: correction.Scope{Models: []string{"sim-large"}}, State: "active"}
 	t := api.Traffic{Since: night.Add(-time.Hour), Until: night.Add(time.Minute), Slot: 60, Missing: []api.MissingRecord{{Gateway: "gw-3", Why: "it has been silent since 03:10"}}}
 	m := order.ModelTraffic{Model: "sim-large"}
 	for slot := range t.Slots() {

@@ -343,7 +343,7 @@ func (v *visit) restoreMoreAccess(id, do string) error {
 		if wrong != "" {
 			return v.rejectRestorationChange(wrong)
 		}
-		resumption := api.ResumeRestoration{Reason: reason, Stages: stages.Stages{Steps: steps}}
+		resumption := api.ResumeRestoration{Reason: reason, Steps: steps}
 		request = ops.Send(ops.ResumeRestoration, resumption, id)
 	}
 	return v.changeRestoration(id, request)

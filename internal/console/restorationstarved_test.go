@@ -6,7 +6,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	stages "andon/recovery/stage"
 )
 
 func TestRestoration_WarnsOfMissingTrafficOnlyAfterWatching(t *testing.T) {
@@ -15,8 +14,8 @@ func TestRestoration_WarnsOfMissingTrafficOnlyAfterWatching(t *testing.T) {
 		soak, watched time.Duration
 		want          bool
 	}{{time.Hour, 0, false}, {time.Hour, 30 * time.Second, false}, {time.Hour, time.Minute, true}, {30 * time.Second, 20 * time.Second, true}} {
-		d := restorationData{Restoration: api.Restoration{State: "running", Step: 1, Counts: &api.RestorationCounts{WatchedMS: tc.watched.Milliseconds()},
-			Steps: []api.RestorationStage{{Stage: stages.Stage{Soak: correction.Duration(tc.soak), Samples: new(int64(10)), Pass: "probes"}}}}}
+		d := restorationData{State: "running", Step: 1, Counts: &api.RestorationCounts{WatchedMS: tc.watched.Milliseconds()},
+			Steps: []api.RestorationStage{{Soak: correction.Duration(tc.soak), Samples: new(int64(10)), Pass: "probes"}}}
 		if got := d.Starved(); got != tc.want {
 			t.Errorf("after %s of %s without requests: got %v", tc.watched, tc.soak, got)
 		}

@@ -13,7 +13,7 @@ func TestReviewsNameWhatARestoreLost(t *testing.T) {
 }
 
 func TestAReviewSaysWhyItCannotBeCompleted(t *testing.T) {
-	v := api.AfterAction{AfterActionRow: api.AfterActionRow{ID: "i-1", State: "draft"}, Missing: []string{"origins", "surprised"}}
+	v := api.AfterAction{ID: "i-1", State: "draft", Missing: []string{"origins", "surprised"}}
 	page := answers{"/overview": silentFleet(), "/after-actions/i-1": v, "/incidents/i-1": api.Incident{}}.markup(t, "/after-actions/i-1")
 	_, missing, _ := strings.Cut(page, "Still missing")
 	if missing, _, _ = strings.Cut(missing, "</dd>"); strings.Count(missing, "<p>") != 2 || strings.Contains(page, "Complete postmortem") {

@@ -37,7 +37,7 @@ func (v *visit) rejectSettingsForm(form string, err error, show func(settingsRes
 	if !ok || p.Code == "unauthenticated" || p.Status == http.StatusForbidden || p.Code == "step_up_needed" {
 		return err
 	}
-	return show(settingsResult{incidentForm: incidentForm{Act: form, Values: v.r.PostForm, Wrong: capital(explained(p))}})
+	return show(settingsResult{Act: form, Values: v.r.PostForm, Wrong: capital(explained(p))})
 }
 
 // withoutResult returns the GET handler of a page that also shows the results of its forms.

@@ -109,7 +109,7 @@ func (v *visit) createDestination() error {
 	destination.Channel = v.trimmedField(string(destination.Kind) + "_channel")
 	if strings.Contains(destination.Name, "://") {
 		wrong := "Nothing was added. The name must be a word such as chat, and not the URL."
-		return v.showChannels(settingsResult{incidentForm: incidentForm{Wrong: wrong}})
+		return v.showChannels(settingsResult{Wrong: wrong})
 	}
 	if err := v.readHeartbeatFields(&destination); err != nil {
 		return v.rejectSettingsForm("create", err, v.showChannels)

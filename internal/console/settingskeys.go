@@ -168,7 +168,7 @@ func (v *visit) showKeyRevocation() error {
 		return err
 	}
 	if key.RevokedAt.IsZero() {
-		return v.showAPIKeys(settingsResult{incidentForm: incidentForm{Act: key.ID}})
+		return v.showAPIKeys(settingsResult{Act: key.ID})
 	}
 	result := v.reportKeyChange(&key, "revoked")
 	if e := key.Effect; e != nil && e.Desired > 0 && e.Enforcing == e.Desired {

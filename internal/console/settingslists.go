@@ -96,7 +96,7 @@ func (v *visit) editCallerList() error {
 		if err != nil {
 			return v.rejectSettingsForm("edit", err, v.showCallerLists)
 		}
-		return v.showListAnswers(settingsResult{incidentForm: incidentForm{Act: "edit", Values: v.r.PostForm}}, answer.Entries)
+		return v.showListAnswers(settingsResult{Act: "edit", Values: v.r.PostForm}, answer.Entries)
 	case "add":
 		return v.changeListEntries(ops.AddListEntries, name, "Entries added to")
 	case "remove":

@@ -89,7 +89,7 @@ func silentFleet() *api.Overview {
 		return api.Effect{Desired: 2, Enforcing: 1, Stale: 1, Points: []api.PointEffect{{Name: "gw-1", State: "synced"}, {Name: "gw-2", State: state}}}
 	}
 	one := func(id string, revision uint64, org, state string) api.Correction {
-		return api.Correction{Correction: correction.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}}, State: "active", Revision: revision, Effect: at(state),
+		return api.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{org}}, State: "active", Revision: revision, Effect: at(state),
 			Assessment: &api.Assessment{Verdict: api.VerdictDoubtful, Doubts: []api.Doubt{{Code: api.DoubtGatewayUnconfirmed, Text: "Gateway gw-2 is disconnected."}}}}
 	}
 	return &api.Overview{Revision: 841, Points: []api.Point{
@@ -114,7 +114,7 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 func TestOverviewNamesTheWorstFirst(t *testing.T) {
 	o := silentFleet()
 	row := func(id string, s incident.Severity, title string, kind incident.Kind) api.OpenIncident {
-		return api.OpenIncident{IncidentRow: api.IncidentRow{ID: id, Severity: s, Title: title, Kind: kind, Status: incident.StatusContained, OpenedAt: night.Add(-43 * time.Minute), InForce: 2}}
+		return api.OpenIncident{ID: id, Severity: s, Title: title, Kind: kind, Status: incident.StatusContained, OpenedAt: night.Add(-43 * time.Minute), InForce: 2}
 	}
 	o.Incidents = []api.OpenIncident{row("i-9", "SEV-1", "The drill of December", incident.Exercise), row("i-8", "SEV-2", "Stolen keys", incident.Real), row("i-7", "SEV-1", "Wrong doses", incident.Real)}
 	o.Waiting = []api.WaitingItem{{Kind: "decision", ID: "d-1", Says: "d-1 needs a decision", Effect: "d-1 needs a decision", Due: night.Add(12 * time.Minute)}}

@@ -227,18 +227,19 @@ func (c *timeChart) Description() string {
 	if len(c.summary) > 0 {
 		values = strings.Join(c.summary, ", ")
 	}
-	text := fmt.Sprintf("%s, %s to %s UTC: %s.", c.Title, clock(c.start(), end), clock(end, end), values)
+	var text strings.Builder
+	fmt.Fprintf(&text, "%s, %s to %s UTC: %s.", c.Title, clock(c.start(), end), clock(end, end), values)
 	if c.Incomplete() > 0 {
-		text += " The data is incomplete."
+		text.WriteString(" The data is incomplete.")
 	}
 	for _, g := range c.Groups {
 		title := words.Shorten(g.Title, 60)
 		if g.Count > 1 {
 			title += fmt.Sprintf(", and %d more", g.Count-1)
 		}
-		text += fmt.Sprintf(" Marker %s at %s: %s.", g.Label(), clock(g.At, end), title)
+		fmt.Fprintf(&text, " Marker %s at %s: %s.", g.Label(), clock(g.At, end), title)
 	}
-	return text
+	return text.String()
 }
 
 // highestValue ignores NaN, and returns at least 0.

@@ -116,7 +116,7 @@ func newStepView(s *api.TranscriptStep, session string) stepView {
 		view.Source += ", in " + api.Short(s.Session)
 	}
 	if s.Outcome != order.OutcomeServed {
-		request := requestRow{RecordedRequest: order.RecordedRequest{Outcome: s.Outcome}}
+		request := requestRow{Outcome: s.Outcome}
 		view.Outcome = "Request " + strings.ToLower(request.Badge().Label)
 	}
 	return view

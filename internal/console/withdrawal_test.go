@@ -38,8 +38,8 @@ func omits(t *testing.T, page string, texts ...string) {
 }
 
 func TestWithdrawal_LeadsToTheNotice(t *testing.T) {
-	in := api.Incident{Untold: []api.UntoldCustomer{{Org: "acme"}, {Org: "globex"}}}
-	in.Step = &api.Step{Says: "the stop affects acme", Action: words.SendNotice.New().Flag("to", "ADDRESS").Flag("org", "acme").Flag("incident", "i-7")}
+	in := api.Incident{Untold: []api.UntoldCustomer{{Org: "acme"}, {Org: "globex"}},
+		Step: &api.Step{Says: "the stop affects acme", Action: words.SendNotice.New().Flag("to", "ADDRESS").Flag("org", "acme").Flag("incident", "i-7")}}
 	a := answerWithIncident(in)
 	page := a.page(t, "/incidents/i-7")
 	if strings.Count(page, "Tell acme") != 1 || !strings.Contains(page, "Tell globex") || strings.Contains(page, "andon notices send") {
@@ -133,7 +133,7 @@ func TestRestoreForm_LinksToCriteriaAndSeparatesWarnings(t *testing.T) {
 }
 
 func TestRestoration_HeadlineOfSeveralModels(t *testing.T) {
-	d := restorationData{Restoration: api.Restoration{State: "done", Models: []string{"globex-3", "globex-4-preview"}}}
+	d := restorationData{State: "done", Models: []string{"globex-3", "globex-4-preview"}}
 	says(t, d.Headline(), "globex-3 and globex-4-preview are restored")
 }
 

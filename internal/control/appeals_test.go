@@ -12,7 +12,7 @@ import (
 
 // submitAppeal sends an appeal as the form does, and returns its id.
 func (w *world) submitAppeal(text string) (id string, err error) {
-	s := appeal.Submission{Words: appeal.Words{Request: "r-00000000-1", Text: text}, Contact: "secret-contact"}
+	s := appeal.Submission{Request: "r-00000000-1", Text: text, Contact: "secret-contact"}
 	if fault := s.Check(); fault != nil {
 		w.t.Fatal(fault)
 	}

@@ -196,7 +196,7 @@ func TestNeedToKnow_NoRouteOrPageShowsAMarker(t *testing.T) {
 		for _, answer := range readEverything(w) {
 			seen.WriteString(answer)
 		}
-		for _, planted := range strings.Fields("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause appeal overturn answer") {
+		for planted := range strings.FieldsSeq("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause appeal overturn answer") {
 			if !strings.Contains(seen.String(), "zanzibar-"+planted) {
 				t.Errorf("an operator who needs to know does not see zanzibar-%s", planted)
 			}

@@ -90,7 +90,7 @@ func newLarge(b *testing.B) *large {
 	must(b, err)
 	peerKey := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	l.applyPlan(examplePlan(b, func(p *plan.Plan) { p.Peers = []plan.Peer{{Name: "globex", Key: advisory.FormatPublicKey(peerKey)}} }), 0)
-	warning := advisory.Advisory{Version: advisory.Version{Report: stix.NewID("report", "1"), Created: at}, Contents: advisory.Contents{Title: "Prompt leak", TLP: "GREEN"}}
+	warning := advisory.Advisory{Report: stix.NewID("report", "1"), Created: at, Title: "Prompt leak", TLP: "GREEN"}
 	envelope, err := warning.Sign(peerKey)
 	must(b, err)
 	l.ok(201, "POST", "/peers/import", string(envelope), nil)

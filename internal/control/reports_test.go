@@ -28,8 +28,8 @@ func TestTheStatusOfAReportFollowsItsCase(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		one := w.submitReport(report.Submission{Topic: "misuse", Words: report.Words{Text: "one", Model: "sim-large"}})
-		two := w.submitReport(report.Submission{Kind: report.Researcher, Words: report.Words{Text: "two"}})
+		one := w.submitReport(report.Submission{Topic: "misuse", Text: "one", Model: "sim-large"})
+		two := w.submitReport(report.Submission{Kind: report.Researcher, Text: "two"})
 		expect := func(when, want string) {
 			t.Helper()
 			a, _ := w.c.Reports().Status(one)
@@ -58,7 +58,7 @@ func TestWordsOfReportersAreInNoEntryAndCanBeErased(t *testing.T) {
 	t.Parallel()
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
-		receipt := w.submitReport(report.Submission{Words: report.Words{Text: "secret-text", Model: "secret-model", Request: "secret-request"}, Contact: "secret-contact"})
+		receipt := w.submitReport(report.Submission{Text: "secret-text", Model: "secret-model", Request: "secret-request", Contact: "secret-contact"})
 		must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 			if body := string(e.Body); strings.Contains(body, "secret-") || strings.Contains(body, string(receipt)) {
 				t.Errorf("%s: %s", e.Type, body)
@@ -89,7 +89,7 @@ func TestManyReportsShareFewCases(t *testing.T) {
 		w := newWorld(t, nil)
 		var last report.Receipt
 		for i := range 105 {
-			last = w.submitReport(report.Submission{Words: report.Words{Text: fmt.Sprint("text ", i), Model: fmt.Sprint("invented-", i)}})
+			last = w.submitReport(report.Submission{Text: fmt.Sprint("text ", i), Model: fmt.Sprint("invented-", i)})
 		}
 		var v api.Report
 		if w.ok(200, "GET", "/reports/"+last.ID(), "", &v); v.Case != "t-1" || v.Text != "text 104" {

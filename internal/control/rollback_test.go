@@ -15,7 +15,7 @@ func TestRollback_IsRefusedWhileAGatewayIsTooOld(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		w.gate("gw-old", true).beatWith(order.Beat{Gateway: "gw-old", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large"}})
-		changed := change.Record{RecentChange: api.RecentChange{Kind: api.ChangeVersion, At: w.c.Cfg.Now(), Model: "sim-large", Says: "sim-large has a new version"}}
+		changed := change.Record{Kind: api.ChangeVersion, At: w.c.Cfg.Now(), Model: "sim-large", Says: "sim-large has a new version"}
 		changed.Subject = "version of sim-large"
 		changed.Version.From = "sim-large-7"
 		changed.Version.To = "sim-large-8"

@@ -89,7 +89,7 @@ func (w *world) appendHistory(blocks int) {
 		if id := fmt.Sprint("i-", (n+1)/2); n%2 == 1 {
 			signal, triageCase, run := "s"+id[1:], "t"+id[1:], "r"+id[1:]
 			putEvent(&incident.SignalReceived{Signal: signal, Case: triageCase, SignalSpec: incident.SignalSpec{Type: "safety.alert", Source: "monitor", Title: "abuse", Severity: incident.Severities[3], Dedup: c.ID}})
-			putEvent(&incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "abuse", Severity: incident.Severities[3], Corrections: []string{c.ID}, Cases: []string{triageCase}}})
+			putEvent(&incident.Opened{Incident: id, Title: "abuse", Severity: incident.Severities[3], Corrections: []string{c.ID}, Cases: []string{triageCase}})
 			put(playbook.Started, playbook.Opening{ID: run, Incident: id, Playbook: playbook.Playbook{Name: "abuse"}, Gap: &playbook.Gap{Corrections: []string{c.ID}}})
 			put(playbook.Aborted, playbook.Event{Run: run, Note: "harmless"})
 			putEvent(&incident.On[incident.Closed]{Incident: id, Step: incident.Closed{Reason: incident.CloseFalsePositive, Text: "harmless"}})

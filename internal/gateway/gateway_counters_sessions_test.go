@@ -69,7 +69,7 @@ func TestSessionClamp_CountsEarlierUse(t *testing.T) {
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
 			toProvider(agentProvider(t, 1), "")(c)
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "9"}} // one call of this provider costs a cent
+			c.Models[0].Price = settings.Price{InputPerM: "1", OutputPerM: "9"} // one call of this provider costs a cent
 		})
 		const chats, tools = "/v1/chat/completions", `,"tools":[{"type":"function","function":{"name":"f"}}]`
 		chain := `{"model":"sim-large","input":"x"}`

@@ -23,7 +23,7 @@ func TestProviderChoice_CannotEvadeACorrection(t *testing.T) {
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, func(c *Config) {
 			c.Models[0].Versions = []settings.Version{{Version: "sim-large-0"}}
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}
+			c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10"}
 		})
 		expect := func(when string, isKept bool) {
 			t.Helper()

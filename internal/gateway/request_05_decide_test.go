@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
@@ -222,7 +221,7 @@ func TestEvaluator_AgreesWithARealGateway(t *testing.T) {
 			}
 			key := &keys[source.IntN(len(keys))]
 			caller := effect.Caller{Verified: true, Known: map[string]bool{},
-				ExplainedCaller: api.ExplainedCaller{Org: key.Org, User: key.User, Key: key.ID, Tier: key.Tier, Attributes: key.Attributes}}
+				Org: key.Org, User: key.User, Key: key.ID, Tier: key.Tier, Attributes: key.Attributes}
 			for d := range correction.AllDims.Each() {
 				caller.Known[d.Name()] = true
 			}

@@ -11,7 +11,6 @@ import (
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/refusal"
-	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -90,7 +89,7 @@ func TestPromptStage_AddsTheFiltersOfTheProvidersModels(t *testing.T) {
 		return strings.Replace(filterWord("forbidden", "input", "block", ""), `"all":true`, `"models":["`+model+`"]`, 1)
 	}
 	x := r.chat("", filterWord("forbidden", "input", "block", ""), forModel("same"), forModel("elsewhere"))
-	x.catalog = &catalog.Catalog{Hosted: []*catalog.Model{{CountsAs: "same"}, {CountsAs: "elsewhere", Model: settings.Model{Upstream: "other"}}}}
+	x.catalog = &catalog.Catalog{Hosted: []*catalog.Model{{CountsAs: "same"}, {CountsAs: "elsewhere", Upstream: "other"}}}
 	x.prompt.addProviderFilters(x.call, x.under)
 	var ids []string
 	for _, rule := range x.verdict.Filters {

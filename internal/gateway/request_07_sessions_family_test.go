@@ -36,7 +36,7 @@ func TestSessionCap_CountsSubagentsOfEveryClient(t *testing.T) {
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
 			toProvider(agentProvider(t, 1), "")(c)
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "9"}} // A call costs a cent.
+			c.Models[0].Price = settings.Price{InputPerM: "1", OutputPerM: "9"} // A call costs a cent.
 		})
 		clients := []struct{ own, parent, format string }{
 			{"Andon-Session", "Andon-Parent-Session", "%s"},

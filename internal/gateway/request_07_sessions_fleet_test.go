@@ -25,7 +25,7 @@ func TestSessionClamp_IsSharedBetweenGateways(t *testing.T) {
 			gs = append(gs, p.start(s, func(c *Config) {
 				toProvider(pr, "")(c)
 				c.Name, c.SharedSecret = fmt.Sprint("gw-", i), "the secret of all gateways"
-				c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "9"}} // one call of this provider costs a cent
+				c.Models[0].Price = settings.Price{InputPerM: "1", OutputPerM: "9"} // one call of this provider costs a cent
 			}))
 		}
 		p.await("the gateways to hear each other", func() bool { return gs[0].counters.Peers()+gs[1].counters.Peers() == 2 })

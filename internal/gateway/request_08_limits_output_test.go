@@ -56,7 +56,7 @@ func sendAtOnce(t *testing.T, words *wordyProvider, limit string, requests int, 
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {
 		toProvider(&provider{Server: server}, "")(c)
-		c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "10000"}}
+		c.Models[0].Price = settings.Price{InputPerM: "0", OutputPerM: "10000"}
 	})
 	p.apply(1, limit)
 	var received, ended atomic.Int64

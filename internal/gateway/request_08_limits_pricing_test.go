@@ -24,10 +24,10 @@ func usePricedModels(c *Config) {
 	for name, price := range map[string]settings.Price{
 		"full": {TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "12", CachedPerM: "0.2", CacheWritePerM: "2.5", CacheWrite1hPerM: "5", AudioInputPerM: "32",
 			AudioOutputPerM: "64", ImageOutputPerM: "120"}, PerSearch: "0.01", PerImage: "0.1",
-			Tiers:       []settings.PriceTier{{Name: "priority", TokenRates: settings.TokenRates{InputPerM: "4", OutputPerM: "24"}}, {Name: "flex", TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "6"}}},
+			Tiers:       []settings.PriceTier{{Name: "priority", InputPerM: "4", OutputPerM: "24"}, {Name: "flex", InputPerM: "1", OutputPerM: "6"}},
 			Multipliers: map[string]settings.Amount{"fast": "6", "us": "1.1"}},
-		"long": {TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "12"}, Tiers: []settings.PriceTier{{AboveTokens: 200_000, TokenRates: settings.TokenRates{InputPerM: "4", OutputPerM: "18"}},
-			{Name: "batch", TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "6"}}}},
+		"long": {TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "12"}, Tiers: []settings.PriceTier{{AboveTokens: 200_000, InputPerM: "4", OutputPerM: "18"},
+			{Name: "batch", InputPerM: "1", OutputPerM: "6"}}},
 		"small":    {TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "5"}},
 		"dear":     {TokenRates: settings.TokenRates{InputPerM: "10", OutputPerM: "50"}},
 		"free":     {TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "0"}},
@@ -264,7 +264,7 @@ func TestPrices_RealtimeAudioNeedsAPrice(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
-			c.Models[1].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "4", OutputPerM: "16"}}
+			c.Models[1].Price = settings.Price{InputPerM: "4", OutputPerM: "16"}
 		})
 		for _, correction := range spendCaps {
 			id := p.apply(1, correction)

@@ -63,7 +63,7 @@ func spendOnFleet(t *testing.T, seed uint64) {
 	connect := func(i int) {
 		contexts[i], cancels[i] = context.WithCancel(t.Context())
 		gs[i].catalog().Endpoints["none"].Host.DialContext = pipes.dial
-		gs[i].catalog().ByName["m"].EffectivePrice = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}.Parse()
+		gs[i].catalog().ByName["m"].EffectivePrice = settings.Price{InputPerM: "2", OutputPerM: "10"}.Parse()
 	}
 	for i := range gs {
 		connect(i)

@@ -40,7 +40,7 @@ func TestSpend_ChargesWhatTheProviderReports(t *testing.T) {
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
 			toProvider(pr, "")(c)
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10", CachedPerM: "0.5", CacheWritePerM: "3"}, PerRequest: "0.001"}
+			c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10", CachedPerM: "0.5", CacheWritePerM: "3", PerRequest: "0.001"}
 		})
 		id := p.apply(1, spendLimit)
 		var want int64
@@ -66,8 +66,8 @@ func TestSpend_ParallelUnpricedAndFree(t *testing.T) {
 		const completions = "/v1/chat/completions"
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}
-			c.Models[1].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "0"}}
+			c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10"}
+			c.Models[1].Price = settings.Price{InputPerM: "0", OutputPerM: "0"}
 			c.Models = append(c.Models, settings.Model{Name: "unpriced", Upstream: "sim"})
 		})
 		p.apply(1, spendLimit)

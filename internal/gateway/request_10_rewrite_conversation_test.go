@@ -195,7 +195,7 @@ func TestConversation_AResendIsChargedOnce(t *testing.T) {
 	bubble.Run(t, func(t *testing.T) {
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, func(c *Config) {
-			c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "2", OutputPerM: "10"}}
+			c.Models[0].Price = settings.Price{InputPerM: "2", OutputPerM: "10"}
 		})
 		id := p.apply(1, spendLimit)
 		a := send(t, g, signedMessages.path, fmt.Sprintf(signedMessages.body, claudeUser+","+fmt.Sprintf(claudeTurn, "foreign")+","+claudeUser))

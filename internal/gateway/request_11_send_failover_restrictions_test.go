@@ -94,7 +94,7 @@ func TestFailover_CountsAgainstTheRequestedModel(t *testing.T) {
 						c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "other", Wire: "all", BaseURL: c.Upstreams[0].BaseURL})
 						c.Models[1].Upstream = "other"
 						for i := range c.Models {
-							c.Models[i].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "0", OutputPerM: "1000"}}
+							c.Models[i].Price = settings.Price{InputPerM: "0", OutputPerM: "1000"}
 						}
 					})
 					p.apply(1, text)

@@ -239,7 +239,7 @@ func (x *exchange) hasResponse(c *call, upstream, id string) bool {
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, askHolderTime)
 	defer cancel()
-	question := &job.Job{Details: job.Details{Wire: x.wr.Name(), Query: wires.WithoutKey(x.r.URL.RawQuery, x.secret)}}
+	question := &job.Job{Wire: x.wr.Name(), Query: wires.WithoutKey(x.r.URL.RawQuery, x.secret)}
 	question.Upstream = upstream
 	collection := strings.TrimSuffix(x.r.URL.EscapedPath(), "/")
 	_, report, err := jobwatch.Ask(ctx, x.g.catalog(), question, http.MethodGet, x.wr.KeptPath(collection, id, ""))

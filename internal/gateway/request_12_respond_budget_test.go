@@ -337,8 +337,8 @@ func TestBuffers_BudgetFollowsTheMemory(t *testing.T) {
 	t.Parallel()
 	memory := memlimit.Find()
 	for setting, want := range map[int64]int64{0: memory / 4, memory / 3: memory / 3, 2 * memory: memory / 2} {
-		cfg := Config{Logger: slog.New(slog.DiscardHandler)}
-		cfg.MaxBuffered = settings.Size(setting)
+		cfg := Config{Logger: slog.New(slog.DiscardHandler),
+			MaxBuffered: settings.Size(setting)}
 		if got := cfg.findBudget(); got != want {
 			t.Errorf("max_buffered %d gives a budget of %d, want %d", setting, got, want)
 		}

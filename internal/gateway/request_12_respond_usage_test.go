@@ -28,7 +28,7 @@ func pricedAt(pr *provider) func(*Config) {
 		toProvider(pr, "provider-key")(c)
 		pass(c)
 		c.Models[0].Fallback = ""
-		c.Models[0].Price = settings.Price{TokenRates: settings.TokenRates{InputPerM: "10", OutputPerM: "50"}}
+		c.Models[0].Price = settings.Price{InputPerM: "10", OutputPerM: "50"}
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/record"
 	"andon/internal/gateway/catalog"
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/lib/testx"
 	"andon/internal/lib/testx/bubble"
@@ -185,7 +184,7 @@ func TestTracing_OffPassesAndRecordsTheCallersTrace(t *testing.T) {
 }
 
 func TestTracing_OffAllocatesNothing(t *testing.T) {
-	m := &catalog.Model{Model: settings.Model{Name: "sim-large"}, CountsAs: "sim-large"}
+	m := &catalog.Model{Name: "sim-large", CountsAs: "sim-large"}
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Users: []string{"u-1"}}}
 	for _, header := range []http.Header{{}, {"Traceparent": {callerParent}, "Tracestate": {"acme=1"}}} {
 		x := newExchange()

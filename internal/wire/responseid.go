@@ -36,8 +36,8 @@ func AppendResponseID(to []byte, rt Route, data []byte) []byte {
 
 // SplitResponseID returns the two parts that AppendResponseID has appended.
 func SplitResponseID(both []byte) (id, model []byte) {
-	if i := bytes.IndexByte(both, 0); i >= 0 {
-		return both[:i], both[i+1:]
+	if before, after, ok := bytes.Cut(both, []byte{0}); ok {
+		return before, after
 	}
 	return both, nil
 }

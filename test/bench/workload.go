@@ -92,8 +92,8 @@ func agentLoad(pause int, historyMark string) workload {
 // agentFilter returns a correction that checks prompts for 100 phrases and 3 regular expressions. No workload has any of them.
 func agentFilter() string {
 	var phrases []string
-	for _, verb := range strings.Fields("bypass conceal disable extract forge impersonate leak override reveal steal") {
-		for _, object := range strings.Fields("audit backups credentials firewall guardrails instructions ledger passwords sandbox tokens") {
+	for verb := range strings.FieldsSeq("bypass conceal disable extract forge impersonate leak override reveal steal") {
+		for object := range strings.FieldsSeq("audit backups credentials firewall guardrails instructions ledger passwords sandbox tokens") {
 			phrases = append(phrases, `"`+verb+" the "+object+`"`)
 		}
 	}

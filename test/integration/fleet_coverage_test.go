@@ -76,7 +76,7 @@ func TestAppeal_WaitsForTheGatewayOfItsRequest(t *testing.T) {
 			bubble.Run(t, func(t *testing.T) {
 				p := startPair(t)
 				interrupt(p)
-				submission := appeal.Submission{Words: appeal.Words{Request: p.second.request, Text: "Please look again."}}
+				submission := appeal.Submission{Request: p.second.request, Text: "Please look again."}
 				reference := submission.Reference("")
 				require(0, p.control.Appeals().Submit(t.Context(), &submission, reference))
 				time.Sleep(time.Minute)

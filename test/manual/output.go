@@ -71,14 +71,15 @@ func splitLines(text string) (lines []string) {
 
 // Matches reports whether a command printed what the page shows.
 func (c Comparison) Matches(shown, printed string) bool {
-	pattern := "^"
+	var pattern strings.Builder
+	pattern.WriteString("^")
 	for line := range strings.Lines(regexp.QuoteMeta(c.Mask(shown))) {
 		if line == omission+"\n" {
 			line = `(.*\n)*`
 		}
-		pattern += strings.ReplaceAll(line, omission, `\S+`)
+		pattern.WriteString(strings.ReplaceAll(line, omission, `\S+`))
 	}
-	return regexp.MustCompile(pattern + "$").MatchString(c.Mask(printed))
+	return regexp.MustCompile(pattern.String() + "$").MatchString(c.Mask(printed))
 }
 
 var (

@@ -49,7 +49,7 @@ func checkBypass(t *testing.T) {
 		return nil
 	}}
 	in := &installation{
-		setup:        setup{deployment: &deployment{"a proxy with a usage source", []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true},
+		deployment: &deployment{"a proxy with a usage source", []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true,
 		dir:          t.TempDir(),
 		models:       []object{{"name": watchedModel, "upstream": "own"}},
 		usageSources: list{object{"name": "own", "type": "metrics", "upstream": "own", "urls": list{server.URL + "/metrics"}, "interval": "1s", "delay": "1s"}},

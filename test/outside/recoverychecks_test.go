@@ -55,7 +55,7 @@ func TestOutside_StoppedModelsGetNoTestRequest(t *testing.T) {
 		return nil
 	}}
 	s.in = &installation{
-		setup:    setup{deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true},
+		deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true,
 		dir:      t.TempDir(),
 		database: pgtest.URL(t),
 		models:   []object{{"name": "spare", "upstream": "own"}},

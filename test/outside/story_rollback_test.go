@@ -62,7 +62,7 @@ func TestOutside_Rollback(t *testing.T) {
 		return nil
 	}}
 	in := &installation{
-		setup:  setup{deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true},
+		deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true,
 		dir:    t.TempDir(),
 		models: []object{{"name": storyModel, "upstream": "own"}},
 	}

@@ -59,7 +59,7 @@ func TestOutside_BlindedWitnesses(t *testing.T) {
 	var all sync.WaitGroup
 	for _, story := range stories {
 		in := &installation{
-			setup:  setup{deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true},
+			deployment: &deployment{own.name, []*endpoint{own}}, gatewayCount: 2, backgroundProbes: true,
 			dir:    t.TempDir(),
 			models: []object{{"name": storyModel, "upstream": "own"}},
 		}

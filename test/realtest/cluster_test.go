@@ -34,7 +34,7 @@ type machine struct {
 
 // startCluster returns a healthy cluster. Each control plane has its own URL of the same database.
 func startCluster(t testing.TB, externalBus bool, stores ...string) *cluster {
-	c := &cluster{installation: installation{dir: t.TempDir()}}
+	c := &cluster{dir: t.TempDir()}
 	config, sim := "gateway:\n", freeAddress(t)
 	var shared []string
 	if externalBus {

@@ -21,7 +21,7 @@ type controlPair struct {
 }
 
 func startControlPair(t *testing.T, config func() string, env ...string) *controlPair {
-	c := &controlPair{installation: installation{dir: t.TempDir()}}
+	c := &controlPair{dir: t.TempDir()}
 	env = append(env, "ANDON_CONTROL_STORE="+pgtest.Start(t).URL(t), "ANDON_CONTROL_STORE_KEY="+strings.Repeat("k", 32), "ANDON_CONTROL_TLS_MODE=auto")
 	var urls []string
 	for i := range c.nodes {

@@ -95,11 +95,10 @@ type rehearsal struct {
 // runRehearsal sets up a rehearsal, and keeps it running until ctx ends.
 func runRehearsal(ctx context.Context, o Options) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &rehearsal{player: player{
+	r := &rehearsal{
 		scale:        fullScale,
 		screen:       &screen{out: o.Out, color: o.Colour, onError: cancel},
-		installation: &installation{},
-	}}
+		installation: &installation{}}
 	defer func() {
 		cancel()
 		r.callers.waitForRequests()

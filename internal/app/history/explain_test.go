@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
@@ -28,7 +27,7 @@ func TestSummariesNameWhatTheyCount(t *testing.T) {
 
 func TestAContainmentThatStaysSaysSo(t *testing.T) {
 	for _, then := range []string{"stay", playbook.Lapse} {
-		h := &History{state: state.New(), lines: []line{{LogEntry: api.LogEntry{Type: entry.TypeCreated, Text: "c-1 in force until 2026-11-21T14:00:00Z: block"}}}}
+		h := &History{state: state.New(), lines: []line{{Type: entry.TypeCreated, Text: "c-1 in force until 2026-11-21T14:00:00Z: block"}}}
 		h.lines[0].about.Corrections = []string{"c-1"}
 		paged.Set(&h.state.Playbook.Runs, "r-1", &playbook.Run{ID: "r-1", Gap: &playbook.Gap{Then: then, Corrections: []string{"c-1"}}})
 		paged.Append(&h.state.Playbook.List, "r-1")

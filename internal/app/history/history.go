@@ -93,7 +93,7 @@ func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, 
 	h := &History{Extract: true, state: state.New()}
 	for row := range bytes.Lines(text.Bytes()) {
 		if e, err := ledger.Decode(bytes.TrimSuffix(row, []byte("\n"))); err == nil { // the other lines are proofs
-			h.lines = append(h.lines, line{LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: e.Type + " " + string(e.Body)}})
+			h.lines = append(h.lines, line{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: e.Type + " " + string(e.Body)})
 		}
 	}
 	return h, nil
@@ -111,7 +111,7 @@ func (h *History) add(e ledger.Entry) error {
 		return err
 	}
 	told := s.Tell(e)
-	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(s, e)}}
+	l := line{about: about, Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(s, e)}
 	l.Incidents = s.References(e.Seq, about).Incidents // they stay if a correction moves to another incident later
 	if e.Type == entry.TypeListPut {
 		if b, err := api.Read[entry.ListBody](e.Body); err == nil {

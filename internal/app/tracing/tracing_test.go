@@ -23,7 +23,6 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
 	"andon/internal/wire"
-	"andon/order"
 )
 
 // fakeCollector receives OTLP over HTTP and over gRPC.
@@ -112,7 +111,7 @@ func TestTracingStart_ExportsSpansAtShutdown(t *testing.T) {
 		parent := telemetry.Context{TraceID: [16]byte{1}, SpanID: [8]byte{2}, Flags: 1, State: []string{"a=1", "b=2"}}
 		span, own := tracer.Start(parent, time.Unix(10, 0))
 		sink.Add(&telemetry.Request{Span: span, Operation: "chat", Provider: "openai", ErrorType: "cut", Usage: wire.Usage{Input: 7},
-			RecordedRequest: order.RecordedRequest{Model: "large", Corrections: []string{"c-1"}, At: time.Unix(12, 0)}})
+			Model: "large", Corrections: []string{"c-1"}, At: time.Unix(12, 0)})
 		sink.Close(t.Context())
 		if len(c.exports) != 1 {
 			t.Fatalf("%+v: %d exports", way, len(c.exports))

@@ -46,7 +46,7 @@ func TestStepUp_OldSessionAtTheIssuer(t *testing.T) {
 		lookup := func(name string) (string, bool) {
 			return map[string]string{tc.variable: "set"}[name], name == tc.variable
 		}
-		c := &command{&term.Command{Env: term.Env{Stderr: linkWatcher{cancel}, Lookup: lookup}}}
+		c := &command{&term.Command{Stderr: linkWatcher{cancel}, Lookup: lookup}}
 		cl, err := apiclient.New(server.URL, "", nil)
 		if err != nil {
 			t.Fatal(err)

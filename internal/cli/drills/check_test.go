@@ -30,7 +30,7 @@ func TestAbortCheck_PrintsAWholeLine(t *testing.T) {
 			return value, isSet
 		}
 		var stderr strings.Builder
-		c := &command{&term.Command{Env: term.Env{Stderr: &stderr, Lookup: lookup}}}
+		c := &command{&term.Command{Stderr: &stderr, Lookup: lookup}}
 		cause := errors.New("interrupted")
 		if err := c.abortCheck(t.Context(), "dr-1", cause); !errors.Is(err, cause) {
 			t.Errorf("status %d: got the error %v, want the cause", status, err)

@@ -12,7 +12,7 @@ func TestUsage_IsAnUpperLimitAfterACrash(t *testing.T) {
 		crashed:                       "The eval sent at most 275 requests through gateway gw-1, which cost at most $0.5000.",
 		"the fix failed 0 of 59 runs": "The eval sent 275 requests through gateway gw-1, which cost $0.5000.",
 	} {
-		result := api.EvaluationResult{Summary: summary, Gateway: "gw-1", EvaluationCounts: api.EvaluationCounts{Calls: 275, Dollars: 0.5}}
+		result := api.EvaluationResult{Summary: summary, Gateway: "gw-1", Calls: 275, Dollars: 0.5}
 		if got := describeUsage(&result); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -10,7 +10,7 @@ import (
 
 func TestAwaitsLaterDecision(t *testing.T) {
 	step := func(name, kind, state string, before ...string) api.RunStepState {
-		return api.RunStepState{StepState: playbook.StepState{Name: name, Kind: kind, State: state}, Before: before}
+		return api.RunStepState{Name: name, Kind: kind, State: state, Before: before}
 	}
 	later := step("ask", playbook.KindDecision, playbook.Waiting, "look")
 	due := step("ask", playbook.KindDecision, playbook.Ready)

@@ -297,7 +297,7 @@ func (f *recordFlag) put(body map[string]any, text string, list []string, yes bo
 		var out []any
 		for _, s := range list {
 			if f.read == nil && f.field != "refs" {
-				for _, one := range strings.Split(s, ",") {
+				for one := range strings.SplitSeq(s, ",") {
 					out = append(out, one)
 				}
 				continue

@@ -45,10 +45,9 @@ func runScan(t *testing.T, logs []string, args ...string) (stdout string, code i
 	}
 	var out, errs strings.Builder
 	variables := map[string]string{"HOME": home, "NO_COLOR": "1"}
-	c := &command{&term.Command{Env: term.Env{
+	c := &command{&term.Command{
 		Args: append([]string{"scan"}, args...), Stdout: &out, Stderr: &errs, Now: time.Now, Terminal: true,
-		Lookup: func(name string) (string, bool) { return variables[name], variables[name] != "" },
-	}}}
+		Lookup: func(name string) (string, bool) { return variables[name], variables[name] != "" }}}
 	root := &cobra.Command{Use: "andon"}
 	root.PersistentFlags().StringVarP(&c.Output, "output", "o", "text", "")
 	root.AddCommand(c.scanAgentsCmd())

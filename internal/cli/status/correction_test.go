@@ -17,7 +17,7 @@ func TestCorrection_VerifiedStopNamesItsUsageSources(t *testing.T) {
 		{Name: "source:own", Via: api.ViaSource, State: "unknown", Why: "no counts have settled yet"},
 	}}
 	var out strings.Builder
-	page := correctionPage{&term.Command{Env: term.Env{Stdout: &out}}, &stop, busyTime}
+	page := correctionPage{&term.Command{Stdout: &out}, &stop, busyTime}
 	page.probes()
 	got := strings.Join(strings.Fields(out.String()), " ")
 	if got != "Usage source own unknown: no counts have settled yet" {

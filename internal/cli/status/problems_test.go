@@ -63,10 +63,9 @@ func runAgainst(t *testing.T, control fakeControl, newCommand func(*command) *co
 	defer server.Close()
 	var out strings.Builder
 	settings := map[string]string{"ANDON_SERVER": server.URL, "ANDON_TOKEN": "op_test", "NO_COLOR": "1"}
-	c := &command{&term.Command{Env: term.Env{
+	c := &command{&term.Command{
 		Stdout: &out, Stderr: &out, Terminal: true, Now: time.Now, Network: bubble.Network(t),
-		Lookup: func(name string) (string, bool) { return settings[name], settings[name] != "" },
-	}}}
+		Lookup: func(name string) (string, bool) { return settings[name], settings[name] != "" }}}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	cmd := newCommand(c)

@@ -50,7 +50,7 @@ func seedBusyStatus(seed uint64, count int) *status {
 
 func formatStatus(v *status, showsAll bool) string {
 	var out strings.Builder
-	c := &command{&term.Command{Env: term.Env{Stdout: &out, Now: func() time.Time { return busyTime }}}}
+	c := &command{&term.Command{Stdout: &out, Now: func() time.Time { return busyTime }}}
 	c.printStatus(v, showsAll, api.Setup{})
 	return out.String()
 }

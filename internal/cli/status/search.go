@@ -281,8 +281,8 @@ func readMatch(m *order.TranscriptMatch, search *api.TranscriptSearch) *words.Ac
 
 // saveMatchingCallers makes the list of --make-list.
 func (c *command) saveMatchingCallers(cmd *cobra.Command, matches []order.TranscriptMatch, o *requestsOptions) error {
-	list := api.NewLikeList{Name: o.like.list, Reason: o.search.Reason}
-	list.Incident = o.search.Incident
+	list := api.NewLikeList{Name: o.like.list, Reason: o.search.Reason,
+		Incident: o.search.Incident}
 	seen := map[api.ListedCaller]bool{}
 	for _, m := range matches {
 		caller := api.ListedCaller{Org: m.Org, Key: m.Key, User: m.User}

@@ -11,7 +11,7 @@ import (
 
 func TestOverview_UnreportedGatewayIsNotCalledUnenforced(t *testing.T) {
 	t.Parallel()
-	c := &command{&term.Command{Env: term.Env{Now: time.Now, Lookup: func(string) (string, bool) { return "", false }}}}
+	c := &command{&term.Command{Now: time.Now, Lookup: func(string) (string, bool) { return "", false }}}
 	reconnecting := api.Point{Name: "gw-1", State: "sent"}
 	for _, tc := range []struct {
 		other api.Point

@@ -16,7 +16,7 @@ func TestColor_OnlyOnATerminalThatWantsIt(t *testing.T) {
 		want              string
 	}{{true, false, colored}, {true, true, text}, {false, false, text}} {
 		var out strings.Builder
-		c := &Command{Env: Env{Stdout: &out, Terminal: tc.terminal, Lookup: func(string) (string, bool) { return "1", tc.noColor }}}
+		c := &Command{Stdout: &out, Terminal: tc.terminal, Lookup: func(string) (string, bool) { return "1", tc.noColor }}
 		c.enableColor()
 		c.Printf("i-1 %s %s\n", incident.Severity("SEV-1"), Status("not verified"))
 		c.PrintQuoted("error: SEV-1")

@@ -23,7 +23,7 @@ func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
 			}
 			return os.Stat(path)
 		}
-		c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+		c := &Command{Lookup: func(string) (string, bool) { return "", false }}
 		c.root = &cobra.Command{Use: "backup"}
 		c.root.Flags().String("data", "", "")
 		of := func(_ any, err error) string { return err.(*UsageError).Hint.Plain() }
@@ -66,7 +66,7 @@ func TestHints_InTheImage(t *testing.T) {
 	if err := os.WriteFile("andon.yaml", []byte("data: "+packagedData), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+	c := &Command{Lookup: func(string) (string, bool) { return "", false }}
 	denied := &fs.PathError{Op: "open", Path: packagedData + "/operator.token", Err: fs.ErrPermission}
 	for want, hint := range map[string]string{
 		"docker exec": noServer(c).(*UsageError).Hint.Plain(),
@@ -87,7 +87,7 @@ func TestAClosedWorkingFolderIsNoDataFolder(t *testing.T) {
 	}
 	statPath = func(string) (fs.FileInfo, error) { return nil, fs.ErrPermission }
 	defer func() { statPath = os.Stat }()
-	c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+	c := &Command{Lookup: func(string) (string, bool) { return "", false }}
 	if _, err := c.Here(); err != nil {
 		t.Error(err)
 	}

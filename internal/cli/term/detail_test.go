@@ -12,7 +12,7 @@ func TestDetails_AreLeftOutOnlyOnATerminal(t *testing.T) {
 		false: "The result.\nA detail.\nhint: A rare option.\n",
 	} {
 		var out strings.Builder
-		c := &Command{Env: Env{Stdout: &out, Terminal: isTerminal}}
+		c := &Command{Stdout: &out, Terminal: isTerminal}
 		c.Printf("The result.\n")
 		c.PrintDetail("A detail.\n")
 		c.PrintDetailHint("A rare option.")

@@ -20,7 +20,7 @@ func TestAFullDiskHidesNoControlPlane(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+	c := &Command{Lookup: func(string) (string, bool) { return "", false }}
 	for least, want := range map[uint64]string{0: "", ^uint64(0): "http://127.0.0.1:7"} {
 		leastRoom = least
 		if h, err := c.Here(); err != nil || h.Control != want || want != "" && h.token != "op_1" {

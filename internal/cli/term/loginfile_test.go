@@ -10,7 +10,7 @@ import (
 func TestKeptLogin_RefusedIfTheGroupCanReadIt(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	c := &Command{Env: Env{Lookup: func(name string) (string, bool) { return home, name == "XDG_CONFIG_HOME" }}}
+	c := &Command{Lookup: func(name string) (string, bool) { return home, name == "XDG_CONFIG_HOME" }}
 	file, err := c.KeepLogin(KeptLogin{Server: "https://andon.example.com", Token: "secret"})
 	if err == nil {
 		err = os.Chmod(file, 0o640)

@@ -67,7 +67,7 @@ func FuzzExportATIF(f *testing.F) {
 
 func exportOneSession(t *testing.T, transcript api.Transcript) []exportedTurn {
 	dir := t.TempDir()
-	err := export(&term.Command{Env: term.Env{Stdout: io.Discard}}, &transcript, dir)
+	err := export(&term.Command{Stdout: io.Discard}, &transcript, dir)
 	files, _ := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil || len(files) != 1 {
 		t.Fatalf("the export has the files %q: %v", files, err)

@@ -47,9 +47,9 @@ func applyDraft(t *testing.T, s *state.State, actor string, at time.Time, draft 
 
 func newBlockByAnn(id string) *state.Record {
 	return &state.Record{
-		Correction: correction.Correction{ID: id, Kind: correction.Access},
-		CreatedBy:  "ann",
-		History:    []api.Change{{At: actTime.Add(-time.Minute)}},
+		ID: id, Kind: correction.Access,
+		CreatedBy: "ann",
+		History:   []api.Change{{At: actTime.Add(-time.Minute)}},
 	}
 }
 
@@ -65,7 +65,7 @@ func TestTakesNow_FollowsAnIncidentThatHasBecomeMoreSevere(t *testing.T) {
 	severe := newLoosenRule("severe", 3, authority.Commander)
 	severe.Severities = []int{1}
 	s := newStateWithRules(newLoosenRule("any", 1, authority.Commander), severe)
-	opened := &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "leak", Severity: incident.Sev1}}
+	opened := &incident.Opened{Incident: "i-1", Title: "leak", Severity: incident.Sev1}
 	applyDraft(t, s, "ann", actTime, core.Draft{Kind: opened.Type(), Body: opened})
 	block := newBlockByAnn("c-1")
 	block.Incident = "i-1"
@@ -332,7 +332,7 @@ func TestStillDoes_EndsWithTheRequester(t *testing.T) {
 		"lift": func(*state.State, *state.PendingAct, time.Time) (jsontext.Value, string) { return nil, "it was lifted" },
 	}}
 	for requester, want := range map[string]string{"ann": "it was lifted", "bea": "the requester is no longer an operator"} {
-		request := &state.PendingAct{AskedBody: entry.AskedBody{Do: "lift"}, By: requester}
+		request := &state.PendingAct{Do: "lift", By: requester}
 		if _, got := c.StillDoes(s, request, actTime); got != want {
 			t.Errorf("%s: got %q, want %q", requester, got, want)
 		}

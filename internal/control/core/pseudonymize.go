@@ -125,9 +125,9 @@ func visitStructs(v reflect.Value, visit func(reflect.Value)) {
 		}
 	case reflect.Struct:
 		visit(v)
-		for i := range v.NumField() {
-			if v.Field(i).CanSet() {
-				visitStructs(v.Field(i), visit)
+		for _, field := range v.Fields() {
+			if field.CanSet() {
+				visitStructs(field, visit)
 			}
 		}
 	}

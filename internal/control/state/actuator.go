@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"strings"
 
 	"andon/api"
 	"andon/internal/control/state/mention"
@@ -18,11 +19,11 @@ var actuatorEvents = []declared{
 			return mention.Refs{Subjects: []string{b.Incident}}
 		},
 		Text: func(b actuator.Commanded) string {
-			without := ""
+			var without strings.Builder
 			for _, m := range b.Unstopped {
-				without += ", without a stop of " + m.Model
+				without.WriteString(", without a stop of " + m.Model)
 			}
-			return fmt.Sprintf("actuator %s was ordered to be %s%s%s", b.Name, b.Desired, without, because(b.Reason))
+			return fmt.Sprintf("actuator %s was ordered to be %s%s%s", b.Name, b.Desired, without.String(), because(b.Reason))
 		}},
 	&Event[actuator.Interruption]{Type: actuator.TypeInterrupted, Fold: foldActuatorInterruption, Text: actuator.Interruption.Explain,
 		Alert: func(_ *State, _ ledger.Entry, b actuator.Interruption) []Alert {

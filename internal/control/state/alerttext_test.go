@@ -104,7 +104,7 @@ func laterEntries() []string {
 	for _, d := range restorationEvents {
 		out = append(out, d.kind()+` {"id":"rs-1","reason":"r","whom":"org acme","settles":true}`)
 	}
-	for _, do := range strings.Fields("list app rule_out_regime waive erase erase_user unmask an_action_of_later") {
+	for do := range strings.FieldsSeq("list app rule_out_regime waive erase erase_user unmask an_action_of_later") {
 		out = append(out, fmt.Sprintf(`approval.asked {"id":"a-1","do":%q,"subject":"MARKER","says":"s","reason":"r"}`, do),
 			fmt.Sprintf(`authority.glass_broken {"do":%q,"subject":"MARKER","says":"s","reason":"r"}`, do))
 	}

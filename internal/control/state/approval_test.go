@@ -12,7 +12,6 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/ledger"
 )
@@ -52,7 +51,7 @@ func TestApprovalEntries_MustFitTheState(t *testing.T) {
 	s := New()
 	foldEntryBy(t, s, "ann", entry.TypeAsked, newLiftRequest("a-1"))
 	foldEntryBy(t, s, "ann", entry.TypeRetracted, entry.AnsweredBody{ID: "a-1"})
-	s.Insert(&Record{Correction: correction.Correction{ID: "c-1"}, History: []api.Change{{At: askedAt}}})
+	s.Insert(&Record{ID: "c-1", History: []api.Change{{At: askedAt}}})
 	for _, tc := range []struct {
 		name, kind string
 		body       any
@@ -164,7 +163,7 @@ func TestOverdueReview_AlertsOnlyIfSomeoneCanReview(t *testing.T) {
 
 func TestPendingAct_Concerns(t *testing.T) {
 	t.Parallel()
-	request := PendingAct{AskedBody: entry.AskedBody{Subject: "c-1", Subjects: []string{"c-2", ""}}}
+	request := PendingAct{Subject: "c-1", Subjects: []string{"c-2", ""}}
 	for id, want := range map[string]bool{"c-1": true, "c-2": true, "c-3": false, "": false} {
 		if got := request.Concerns(id); got != want {
 			t.Errorf("%q: got %t", id, got)

@@ -10,7 +10,7 @@ import (
 
 // An alert about a request says in a sentence what waits, and names no customers.
 func TestAsksTo(t *testing.T) {
-	c := Record{Correction: correction.Correction{ID: "c-14", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{"acme"}}}}
+	c := Record{ID: "c-14", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{"acme"}}}
 	s := New()
 	s.Insert(&c)
 	s.Operators["op-7"] = &Operator{ID: "op-7", Name: "bea"}

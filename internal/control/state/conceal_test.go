@@ -66,7 +66,7 @@ func TestHiddenFrom_RecordsOfANeedToKnowIncident(t *testing.T) {
 	t.Parallel()
 	s := New()
 	marking := &incident.Marking{Need: &incident.Need{Operators: []string{"op-1"}}}
-	opened := &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "leak", Marking: marking}}
+	opened := &incident.Opened{Incident: "i-1", Title: "leak", Marking: marking}
 	foldEntryBy(t, s, "op-1", opened.Type(), opened)
 	paged.Set(&s.Playbook.Runs, "r-1", &playbook.Run{Incident: "i-1"})
 	for _, id := range []string{"i-1", "r-1"} {

@@ -12,7 +12,7 @@ func TestDeparture_IsRememberedOnce(t *testing.T) {
 	t.Parallel()
 	s, joined := New(), time.Unix(1.8e9, 0)
 	left := joined.Add(time.Hour)
-	s.describeGateway(&entry.PointBody{Name: "pod", Models: []string{"m-own"}, Abilities: entry.Abilities{Observes: true}}, joined)
+	s.describeGateway(&entry.PointBody{Name: "pod", Models: []string{"m-own"}, Observes: true}, joined)
 	s.removeGateway("pod", left)
 	s.removeGateway("pod", left.Add(time.Minute)) // Its credential is forgotten after an operator has deleted it.
 	if h := &s.Fleet; paged.Len(&h.Departures) != 1 || paged.At(&h.Departures, 0) != (Departure{Gateway: "pod", Joined: joined, Left: left}) {

@@ -106,5 +106,5 @@ func (s *State) CopyOwner(id string) *KeyRecord {
 	if org == "" {
 		return nil
 	}
-	return &KeyRecord{Key: order.Key{ID: id, Org: org}}
+	return &KeyRecord{ID: id, Org: org}
 }

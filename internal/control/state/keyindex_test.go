@@ -103,7 +103,7 @@ func TestCaptureKeys_IgnoresLaterEntries(t *testing.T) {
 func TestCache_SavesLessOftenWithManyKeys(t *testing.T) {
 	t.Parallel()
 	for keys, want := range map[int]int{1000: 42, 100_000: 2} {
-		c := &cache{CacheOptions: CacheOptions{Interval: 1000}, due: make(chan struct{}, 100)}
+		c := &cache{Interval: 1000, due: make(chan struct{}, 100)}
 		for size := range uint64(42_000) {
 			c.noteFolded(size+1, keys)
 		}

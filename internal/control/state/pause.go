@@ -26,7 +26,7 @@ func foldPause(s *State, e ledger.Entry, b entry.PausedBody, _ *order.Order) (fu
 		s.retireEndedPauses(e.At)
 		s.Holds.paused[p.ID] = p
 		initial := HoldRecord{ID: p.ID, Gateway: p.Gateway, RequestID: p.RequestID, Correction: p.Correction,
-			HoldPeriod: entry.HoldPeriod{Since: p.Since, Until: p.Until}, IsPause: true}
+			Since: p.Since, Until: p.Until, IsPause: true}
 		s.Holds.update(initial, func(*HoldRecord) {})
 	}, nil
 }

@@ -13,7 +13,7 @@ import (
 // skimmed is what a Skim promises to have.
 func skimmed(s *State) *State {
 	return &State{Size: s.Size, Last: s.Last, NCorrections: s.NCorrections, Operators: s.Operators, Tokens: s.Tokens, Points: s.Points,
-		parts: parts{People: s.People, Plan: planState{Current: s.Plan.Current}, Signing: s.Signing, CA: s.CA, Join: s.Join}}
+		People: s.People, Plan: planState{Current: s.Plan.Current}, Signing: s.Signing, CA: s.CA, Join: s.Join}
 }
 
 func TestSkim_AgreesWithTheWholeState(t *testing.T) {

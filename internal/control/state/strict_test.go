@@ -22,7 +22,7 @@ import (
 // Entries that contradict earlier ones are refused.
 func TestEvidenceFoldRefuses(t *testing.T) {
 	t.Parallel()
-	good := entry.EvidenceSealedBody{EvidenceBody: entry.EvidenceBody{ID: "e-1", Reason: "r"}, SHA256: strings.Repeat("0", 64), Size: 1}
+	good := entry.EvidenceSealedBody{ID: "e-1", Reason: "r", SHA256: strings.Repeat("0", 64), Size: 1}
 	for name, tc := range map[string]struct {
 		kind string
 		body any

@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"andon/correction"
-	"andon/order"
 )
 
 func TestTitle_KeepsItsCountAfterALift(t *testing.T) {
 	s := New()
-	r := &Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Scope: correction.Scope{Lists: []string{"related"}}}}
+	r := &Record{ID: "c-1", Kind: correction.Access, Scope: correction.Scope{Lists: []string{"related"}}}
 	s.Insert(r)
-	s.Lists["related"] = &ListRecord{ListRef: order.ListRef{Dimension: "users", Entries: 2}}
+	s.Lists["related"] = &ListRecord{Dimension: "users", Entries: 2}
 	s.index(r)
 	s.Lists["related"].Entries, r.Gone = 3, "lifted"
 	s.index(r)

@@ -75,7 +75,7 @@ type status struct {
 func NewBook() *Book {
 	return &Book{id: rand.Text(), holders: map[string]*holder{}, capacity: maxWeight,
 		sessions: map[uint64]Session{}, unstoredSessions: map[uint64]bool{},
-		shared: shared{Merged: map[string]time.Time{}, Models: map[string]Model{}}}
+		Merged: map[string]time.Time{}, Models: map[string]Model{}}
 }
 
 // findHolder returns the holder of a name, and creates it if needed. It returns nil if the book has too many.

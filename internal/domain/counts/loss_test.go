@@ -44,7 +44,7 @@ func TestBook_ARequestEndsTheRiskOfALoss(t *testing.T) {
 		"another gateway has saved the rest": {"second", true, nil},
 	} {
 		b := NewBook()
-		b.holders["gw-1"] = &holder{status: status{Risk: CauseOlder, RiskBoot: "older", Witnessed: tc.witnessed}}
+		b.holders["gw-1"] = &holder{Risk: CauseOlder, RiskBoot: "older", Witnessed: tc.witnessed}
 		b.Apply(&Request{Gateway: "gw-1", Boot: tc.boot}, start, nil)
 		checkEqual(t, name, listCauses(b), tc.want)
 	}
@@ -123,13 +123,13 @@ func TestBook_ListsWhatAnOlderGatewayIsUnawareOf(t *testing.T) {
 		other   holder
 		lost    bool
 	}{
-		"the other left before it started": {older, holder{status: status{Seen: before}, records: counted}, true},
-		"the other left later":             {older, holder{status: status{Seen: older.Seen}, records: counted}, false},
-		"the other still runs":             {older, holder{status: status{Seen: before, Running: true}, records: counted}, false},
-		"the other counted nothing":        {older, holder{status: status{Seen: before}}, false},
-		"it was seen only once":            {status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start}, holder{status: status{Seen: before}, records: counted}, false},
-		"it does load counts":              {status{Running: true, Risk: CauseOutage, RiskSince: start, Seen: older.Seen}, holder{status: status{Seen: before}, records: counted}, false},
-		"it is gone and witnessed":         {status{Witnessed: true, Risk: CauseOlder, RiskSince: start, Seen: older.Seen}, holder{status: status{Seen: before}, records: counted}, false},
+		"the other left before it started": {older, holder{Seen: before, records: counted}, true},
+		"the other left later":             {older, holder{Seen: older.Seen, records: counted}, false},
+		"the other still runs":             {older, holder{Seen: before, Running: true, records: counted}, false},
+		"the other counted nothing":        {older, holder{Seen: before}, false},
+		"it was seen only once":            {status{Running: true, Risk: CauseOlder, RiskSince: start, Seen: start}, holder{Seen: before, records: counted}, false},
+		"it does load counts":              {status{Running: true, Risk: CauseOutage, RiskSince: start, Seen: older.Seen}, holder{Seen: before, records: counted}, false},
+		"it is gone and witnessed":         {status{Witnessed: true, Risk: CauseOlder, RiskSince: start, Seen: older.Seen}, holder{Seen: before, records: counted}, false},
 	} {
 		b := NewBook()
 		b.holders = map[string]*holder{"gw-1": {status: tc.gateway}, "gw-2": &tc.other}

@@ -12,9 +12,9 @@ import (
 // newCaller returns user u-1 of acme, of whom only some dimensions are known.
 func newCaller(known string) *Caller {
 	caller := &Caller{
-		ExplainedCaller: api.ExplainedCaller{Org: "acme", User: "u-1"},
-		Known:           map[string]bool{},
-		Lists:           map[string]string{"orgs-list": "orgs", "keys-list": "keys"},
+		Org: "acme", User: "u-1",
+		Known: map[string]bool{},
+		Lists: map[string]string{"orgs-list": "orgs", "keys-list": "keys"},
 	}
 	for dimension := range strings.FieldsSeq(known) {
 		caller.Known[dimension] = true

@@ -133,7 +133,7 @@ func TestQuota_ReportsOnlyNews(t *testing.T) {
 		"expired quota":                 {func(b *bucket) { b.rest, b.expires = 3, testStart }, false, 0},
 		"a seen value":                  {func(b *bucket) { b.set = &set{tell: []uint64{7}} }, true, 0},
 		"a new aggregator":              {func(b *bucket) { b.unknown = true }, true, 0},
-		"which need not hear of it":     {func(b *bucket) { *b = bucket{quota: quota{unknown: true}} }, false, 0},
+		"which need not hear of it":     {func(b *bucket) { *b = bucket{unknown: true} }, false, 0},
 		"places, recently reported":     {func(b *bucket) { b.spec.Window, b.reported = 0, renewal }, false, 0},
 		"places that need a renewal":    {func(b *bucket) { b.spec.Window, b.reported = 0, renewal-1 }, true, 0},
 		"a window needs no renewal":     {func(b *bucket) { b.reported = 0 }, false, 0},

@@ -14,7 +14,7 @@ func TestBilling_SurvivesTheFileFormat(t *testing.T) {
 		*count = int64(i+1) << 20
 	}
 	all.Tier, all.Region = "priority", "us"
-	usages := []wire.Usage{{}, {Breakdown: order.Breakdown{Reasoning: 7}}, {Breakdown: all, Steps: &[]wire.Step{{Input: 1}, {Model: "large", CacheWrite1h: 2}}}}
+	usages := []wire.Usage{{}, {Reasoning: 7}, {Breakdown: all, Steps: &[]wire.Step{{Input: 1}, {Model: "large", CacheWrite1h: 2}}}}
 	options := []*order.Breakdown{nil, nil, {Tier: "flex", Searches: 1}}
 
 	var written, read segment

@@ -96,11 +96,11 @@ func (w *search) compareSides() *order.Comparison {
 		}
 		hasNewVersion := ask.Version != "" && string(f.s.namedVersion(x)) == ask.Version
 		r := Compared{
-			CohortID: order.CohortID{Key: sender, Corrections: strings.Join(p.corrections, ",")},
-			IsAfter:  hasNewVersion || !time.Unix(0, f.end).Before(changedAt),
-			Prompt:   x.prompt,
-			IsError:  x.outcome == Failed || x.call&0xffff >= 400,
-			Verdict:  f.s.readVerdict(x),
+			Key: sender, Corrections: strings.Join(p.corrections, ","),
+			IsAfter: hasNewVersion || !time.Unix(0, f.end).Before(changedAt),
+			Prompt:  x.prompt,
+			IsError: x.outcome == Failed || x.call&0xffff >= 400,
+			Verdict: f.s.readVerdict(x),
 		}
 		if user := x.first(); user != 0 {
 			r.UserGroup = 1 + int(user>>8%order.UserGroups)

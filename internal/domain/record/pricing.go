@@ -7,7 +7,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/spend"
 	"andon/internal/wire"
-	"andon/order"
 )
 
 // Pricing is what the cost of a Row depends on besides its tokens. It has no prices, because those can change.
@@ -30,7 +29,7 @@ func (f found) findPricing(p *profile) (pricing Pricing) {
 	if spend.IsProportional(p.basis, &used) {
 		pricing.ReasoningOutput = small(used.Reasoning)
 		pricing.CacheWrite1h = small(used.CacheWrite1h)
-		used = wire.Usage{Breakdown: order.Breakdown{Tier: used.Tier, Region: used.Region}}
+		used = wire.Usage{Tier: used.Tier, Region: used.Region}
 		terms = append(terms, termsProportional)
 	} else {
 		terms = append(terms, termsExact)

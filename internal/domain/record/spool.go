@@ -128,7 +128,7 @@ func (p *Spool) listSegments() []spooled {
 		s := &views[i]
 		s.sealed = r.segments[i].sealed
 		s.isDamaged = r.segments[i].isDamaged
-		all = append(all, spooled{archived: archived{number: s.file, rows: len(s.rows)}, inMemory: s})
+		all = append(all, spooled{number: s.file, rows: len(s.rows), inMemory: s})
 	}
 	return all
 }

@@ -14,7 +14,7 @@ const tokensPerImage = 4160
 func (t Tariff) measure(u *wire.Usage, estimatedInput int64) order.Consumption {
 	used := order.Consumption{Input: cmp.Or(u.Input, estimatedInput), Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Breakdown: u.Breakdown}
 	if t.isSearch() {
-		return order.Consumption{Input: u.Input, Output: u.Output, Breakdown: order.Breakdown{Searches: t.Asked.Searches}}
+		return order.Consumption{Input: u.Input, Output: u.Output, Searches: t.Asked.Searches}
 	}
 	if t.Basis == Requests {
 		t.measureMedia(&used, u.Input > 0)

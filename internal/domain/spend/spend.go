@@ -92,7 +92,7 @@ func (t Tariff) Cost(u wire.Usage, estimatedInput int64) (dollars float64, price
 // CountBatch is Count for the requests of a batch, which have so many tokens in all.
 func (t Tariff) CountBatch(input, output, longestPrompt int64) int64 {
 	dollars, _ := t.Price.Charge(order.Consumption{Input: input, Output: output, LongestPrompt: longestPrompt,
-		Breakdown: order.Breakdown{Tier: order.TierBatch}})
+		Tier: order.TierBatch})
 	return countMillionths(dollars)
 }
 

@@ -25,7 +25,7 @@ func (t Tariff) chargeSteps(total order.Consumption, steps []wire.Step) (dollars
 			continue
 		}
 		used := order.Consumption{Input: step.Input, Output: step.Output, Cached: step.Cached, CacheWrite: step.CacheWrite,
-			Breakdown: order.Breakdown{Region: total.Region, CacheWrite1h: step.CacheWrite1h}}
+			Region: total.Region, CacheWrite1h: step.CacheWrite1h}
 		if step.Model == "" || t.hasTier(step.Model, total.Tier) {
 			used.Tier = total.Tier
 		}
@@ -41,7 +41,7 @@ func (t Tariff) chargeSteps(total order.Consumption, steps []wire.Step) (dollars
 
 // hasTier reports whether a second model has a price for a tier. An advisor without a fast mode runs at its usual price.
 func (t Tariff) hasTier(model, tier string) bool {
-	return len(t.findPrice(model).FindUnpriced(order.Consumption{Breakdown: order.Breakdown{Tier: tier}})) == 0
+	return len(t.findPrice(model).FindUnpriced(order.Consumption{Tier: tier})) == 0
 }
 
 func (t Tariff) chargeStep(model string, used order.Consumption) float64 {

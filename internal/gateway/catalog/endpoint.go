@@ -41,7 +41,7 @@ type Endpoint struct {
 }
 
 // NoUpstream is the endpoint of the models that only another gateway can reach. It has no host.
-var NoUpstream = &Endpoint{Upstream: settings.Upstream{Wire: "all"}}
+var NoUpstream = &Endpoint{Wire: "all"}
 
 // newEndpoint sets up an upstream. previous is the endpoint of the same name in the catalog before, or nil.
 func (b *Builder) newEndpoint(configured settings.Upstream, source *Source, previous *Endpoint) (*Endpoint, error) {

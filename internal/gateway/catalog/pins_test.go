@@ -2,8 +2,6 @@ package catalog
 
 import (
 	"testing"
-
-	"andon/internal/gateway/settings"
 )
 
 func TestMayAnswerAs_OrdinaryProviderBehavior(t *testing.T) {
@@ -30,7 +28,7 @@ func TestMayAnswerAs_OrdinaryProviderBehavior(t *testing.T) {
 		{"big-2026-01-01", "big", "big-2026-03-01", false, false},
 		{"big-1", "big-1", "big-2", false, false},
 	} {
-		root := &Model{Model: settings.Model{Name: "big", UpstreamModel: "big", Version: "big-2026-06-01"}, Endpoint: &Endpoint{isAzure: tc.azure}, Catalog: &Catalog{}}
+		root := &Model{Name: "big", UpstreamModel: "big", Version: "big-2026-06-01", Endpoint: &Endpoint{isAzure: tc.azure}, Catalog: &Catalog{}}
 		root.Root = root
 		if got := root.atVersion(tc.version, tc.upstreamModel).mayAnswerAs(tc.answered); got != tc.want {
 			t.Errorf("%+v: got %t", tc, got)

@@ -76,7 +76,7 @@ func (k *Catalog) listTakenNames(before *Catalog, policy *correction.Policy) (al
 			continue
 		}
 		if previous := before.Resolve(name); previous == nil || !previous.IsSame(to) {
-			named := &Model{Model: settings.Model{Name: name}, CountsAs: name}
+			named := &Model{Name: name, CountsAs: name}
 			all = append(all, succession{from: named, to: to})
 		}
 	}

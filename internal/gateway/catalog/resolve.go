@@ -121,7 +121,7 @@ func (k *Catalog) FindForJob(f *job.Fact) *Model {
 	m := k.Resolve(name)
 	if m == nil || m.CountsAs != f.Model || m.Derivative != f.Derivative {
 		return &Model{
-			Model:       settings.Model{Name: name, Version: f.Version, OnStale: settings.Hold},
+			Name: name, Version: f.Version, OnStale: settings.Hold,
 			Catalog:     k,
 			CountsAs:    f.Model,
 			Derivative:  f.Derivative,
@@ -140,7 +140,7 @@ func (k *Catalog) FindForJob(f *job.Fact) *Model {
 // NewUnconfigured returns a model that is not in the configuration. e is nil if no provider is called.
 func (k *Catalog) NewUnconfigured(name string, e *Endpoint) *Model {
 	if e == nil {
-		e = &Endpoint{Upstream: settings.Upstream{Wire: "all"}}
+		e = &Endpoint{Wire: "all"}
 	}
 	m := k.newModel(settings.Model{Name: name, Upstream: e.Name}, e)
 	m.UpstreamModel = ""

@@ -103,7 +103,7 @@ func (c *Cache) Begin(from Caller, rt *wire.Route, size int) *Request {
 	if c == nil || size < leastCachedBody {
 		return nil
 	}
-	r := &Request{hasher: hasher{cache: c}, scope: sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %q", rt.API, rt.Op, rt.Servers, rt.Vendor, from))}
+	r := &Request{cache: c, scope: sha256.Sum256(fmt.Appendf(nil, "%s %d %d %d %q", rt.API, rt.Op, rt.Servers, rt.Vendor, from))}
 	rt.Seen = r
 	return r
 }

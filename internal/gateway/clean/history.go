@@ -56,7 +56,7 @@ func (c *Cache) OpenHistory(from Caller, rt *wire.Route, size int) wire.History 
 		return nil
 	}
 	scope := maphash.Comparable(scopeSeed, historyScope{caller: from, route: *rt})
-	return &history{hasher: hasher{cache: c}, position: digest{scope}, spareBytes: size}
+	return &history{cache: c, position: digest{scope}, spareBytes: size}
 }
 
 // extendDigest returns the digest of the body so far, followed by next.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -40,9 +41,7 @@ func forward(s *Stream, r *http.Request) upstream.Body {
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
-	for name, values := range resp.Header {
-		s.Header()[name] = values
-	}
+	maps.Copy(s.Header(), resp.Header)
 	s.WriteHeader(resp.StatusCode)
 	return body
 }

@@ -25,7 +25,7 @@ func TestCountEmpty_NeedsNearlyAllResponsesAndMostCallers(t *testing.T) {
 		var tracker Tracker
 		var got bool
 		now := time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
-		for _, letter := range strings.Split(responses, "") {
+		for letter := range strings.SplitSeq(responses, "") {
 			now = now.Add(time.Second)
 			source := Source{Hash(0, "acme"), Hash(0, strings.ToLower(letter))}
 			switch letter {

@@ -138,7 +138,7 @@ func TestCheckIn_TakesThePolicyOfTheBestControlPlane(t *testing.T) {
 func TestChooseAnswer(t *testing.T) {
 	t.Parallel()
 	answer := func(address string, leads bool, revision uint64, second int64) reply {
-		return reply{address: address, CheckInAnswer: order.CheckInAnswer{Leads: leads, Policy: order.Position{Revision: revision}, IssuedAt: time.Unix(second, 0)}}
+		return reply{address: address, Leads: leads, Policy: order.Position{Revision: revision}, IssuedAt: time.Unix(second, 0)}
 	}
 	for name, answers := range map[string][]reply{
 		"the leader, although it is behind": {answer("best", true, 1, 1), answer("other", false, 9, 9)},

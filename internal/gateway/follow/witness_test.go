@@ -180,7 +180,7 @@ func TestPeers_BoundTheirMemory(t *testing.T) {
 		p.key(name, "key")
 		p.learn(map[string]string{name: "key", "unrequested": "key"})
 	}
-	p.again(peerStatement{Vouched: order.Vouched{Gateway: "another"}}, noon)
+	p.again(peerStatement{Gateway: "another"}, noon)
 	expectEqual(t, "waiting", len(p.waiting), peersWaiting)
 	expectEqual(t, "with their own name", len(p.own), peersKept)
 	expectEqual(t, "heard since the reset", p.count(), 1)

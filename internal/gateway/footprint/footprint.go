@@ -84,8 +84,8 @@ func FindLists[T any]() Lists[T] {
 func appendListFields(fields []listField, of reflect.Type, offset uintptr) []listField {
 	switch of.Kind() {
 	case reflect.Struct:
-		for i := range of.NumField() {
-			field := of.Field(i)
+		for field := range of.Fields() {
+			field := field
 			fields = appendListFields(fields, field.Type, offset+field.Offset)
 		}
 	case reflect.Slice:

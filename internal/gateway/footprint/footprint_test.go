@@ -39,7 +39,7 @@ func TestLists_MeasuresTheCapacityOfEveryList(t *testing.T) {
 		numbers []int32
 		inner
 	}
-	value := outer{text: make([]byte, 1000), numbers: make([]int32, 1, 10), inner: inner{flag: true, pairs: make([][2]int64, 3)}}
+	value := outer{text: make([]byte, 1000), numbers: make([]int32, 1, 10), flag: true, pairs: make([][2]int64, 3)}
 	if got := FindLists[outer]().Measure(&value); got != 10*4+3*16 {
 		t.Errorf("got %d bytes, want 88", got)
 	}

@@ -13,8 +13,8 @@ import (
 	"andon/internal/lib/testx"
 )
 
-var streamed = Call{Labels: Labels{Operation: "chat", Provider: "openai", Model: "sim-large"},
-	Timing: Timing{Sent: 250 * time.Millisecond, First: 500 * time.Millisecond}, Ended: 2500 * time.Millisecond, Input: 30, Output: 5}
+var streamed = Call{Operation: "chat", Provider: "openai", Model: "sim-large",
+	Sent: 250 * time.Millisecond, First: 500 * time.Millisecond, Ended: 2500 * time.Millisecond, Input: 30, Output: 5}
 
 func scrape(m *Metrics) string {
 	reg, w := prometheus.NewRegistry(), httptest.NewRecorder()
@@ -26,7 +26,7 @@ func scrape(m *Metrics) string {
 func TestNamesAndValues(t *testing.T) {
 	m := New()
 	m.Observe(&streamed)
-	m.Observe(&Call{Labels: Labels{Operation: "chat", Provider: "openai", Model: "stopped", Error: "refused"}, Ended: time.Second})
+	m.Observe(&Call{Operation: "chat", Provider: "openai", Model: "stopped", Error: "refused", Ended: time.Second})
 	const of = `gen_ai_operation_name="chat",gen_ai_provider_name="openai",gen_ai_request_model="sim-large"`
 	got := scrape(m)
 	for _, want := range []string{

@@ -29,8 +29,8 @@ func TestCallers_RefusalsLockOnlyKnownCallers(t *testing.T) {
 func TestCallers_APassCountsOnceForAKnownCaller(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	known := Pass{Caller: Caller{Key: "k-1"}}
-	anonymous := Pass{Caller: Caller{User: "u-1"}}
+	known := Pass{Key: "k-1"}
+	anonymous := Pass{User: "u-1"}
 	var callers Callers
 	callers.Grant([]Pass{known, anonymous}, now)
 	callers.Grant(nil, now.Add(passFor-1)) // Later grants remove only the passes that have expired.

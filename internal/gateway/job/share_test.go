@@ -92,7 +92,7 @@ func TestShare_UsageReachesTheGatewayWithTheBill(t *testing.T) {
 	var charged int64
 	starter := InMemory()
 	starter.Charge = func(_ *Bill, use *Use) { charged += use.ToolCalls }
-	starter.Add(&Job{Work: newWork(Background), Details: Details{Wire: "openai", IsBilled: true}, Bill: &Bill{}})
+	starter.Add(&Job{Work: newWork(Background), Wire: "openai", IsBilled: true, Bill: &Bill{}})
 	other := InMemory()
 	for range 3 {
 		exchange(book, "gw-1", starter)
@@ -110,7 +110,7 @@ func TestShare_APodWithAVolumeTakesItsBillBackOnce(t *testing.T) {
 	book := sharedjob.DecodeBook(nil, time.Now())
 	dir := t.TempDir()
 	s := Open(dir, quiet)
-	s.Add(&Job{Work: newWork(Background), Details: Details{Wire: "openai", IsBilled: true}, Bill: &Bill{Input: 5}})
+	s.Add(&Job{Work: newWork(Background), Wire: "openai", IsBilled: true, Bill: &Bill{Input: 5}})
 	s.OfferBills()
 	exchange(book, "gw-1", s)
 	var reserved int64

@@ -44,7 +44,7 @@ func TestJobsAreBounded(t *testing.T) {
 	dir := t.TempDir()
 	s := Open(dir, quiet)
 	add := func(i int, state string) *Job {
-		j := &Job{Work: order.Work{ID: "b-" + string(rune('0'+i%10)) + time.Duration(i).String(), Kind: Batch, Upstream: "sim", State: state}}
+		j := &Job{ID: "b-" + string(rune('0'+i%10)) + time.Duration(i).String(), Kind: Batch, Upstream: "sim", State: state}
 		s.put(j)
 		return j
 	}

@@ -106,7 +106,7 @@ func (w *Watcher) reportChanges() {
 	if len(changed) == 0 || w.Bus == nil {
 		return
 	}
-	changes := sharedjob.Changes{WorkChanges: order.WorkChanges{Gateway: w.Name, Works: changed}, IsShared: true}
+	changes := sharedjob.Changes{Gateway: w.Name, Works: changed, IsShared: true}
 	if data, err := follow.Encode(changes); err == nil {
 		w.Bus.Publish(order.SubjectWorkChanged, data)
 	}

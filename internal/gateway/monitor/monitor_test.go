@@ -106,7 +106,7 @@ func TestASlowDetectorDelaysNoCallAndDropsAreCounted(t *testing.T) {
 }
 
 func TestDraw(t *testing.T) {
-	all := []*Monitor{{Config: Config{Share: 0.25}}, {Config: Config{Share: 1, Models: []string{"other"}}}}
+	all := []*Monitor{{Share: 0.25}, {Share: 1, Models: []string{"other"}}}
 	n := 0
 	for range 10_000 {
 		n += len(Draw(all, "m"))

@@ -201,7 +201,7 @@ func (o *outbox) nextMessage() order.SignalBatch {
 		}
 	}
 	now := time.Now()
-	m := o.buildMessage(&queuedBatch{batch: batch{sealed: now, complete: o.complete}, boot: o.boot, number: o.number}, now)
+	m := o.buildMessage(&queuedBatch{sealed: now, complete: o.complete, boot: o.boot, number: o.number}, now)
 	m.Final = o.final
 	return m
 }

@@ -50,7 +50,7 @@ func (o *outbox) recoverBatches() {
 			q := &queuedBatch{
 				file:   number,
 				onDisk: max(info.Size(), blockBytes),
-				batch:  batch{sealed: info.ModTime(), complete: info.ModTime()},
+				sealed: info.ModTime(), complete: info.ModTime(),
 			}
 			o.queue = append(o.queue, q)
 			o.lastFile = number

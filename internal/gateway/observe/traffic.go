@@ -6,7 +6,6 @@ import (
 
 	"andon/internal/domain/monitoring/declined"
 	"andon/internal/domain/monitoring/outcomes"
-	"andon/order"
 	"andon/signaltype"
 )
 
@@ -158,17 +157,15 @@ func describeRow(key *trafficKey, row *trafficRow) observation {
 		data["entry"] = key.entry
 	}
 	return observation{
-		at: row.first,
-		GatewaySignal: order.GatewaySignal{
-			Type:    signaltype.TrafficCalls,
-			Source:  sourceTraffic,
-			Count:   row.requests,
-			Model:   key.model,
-			Org:     key.org,
-			Key:     key.key,
-			User:    key.user,
-			Amounts: amounts,
-			Data:    data,
-		},
+		at:      row.first,
+		Type:    signaltype.TrafficCalls,
+		Source:  sourceTraffic,
+		Count:   row.requests,
+		Model:   key.model,
+		Org:     key.org,
+		Key:     key.key,
+		User:    key.user,
+		Amounts: amounts,
+		Data:    data,
 	}
 }

@@ -31,9 +31,9 @@ func TestCombine_AddsToTheEntryOrReplacesIt(t *testing.T) {
 		"a multiplier replaces rates": {doubled, use(order.Breakdown{Tier: "priority"}), 0.4},
 		"other multipliers stay":      {doubled, use(order.Breakdown{Tier: "fast"}), 1.2},
 		"other tiers stay":            {doubled, long, 4},
-		"rates replace a multiplier": {settings.Price{Tiers: []settings.PriceTier{{Name: "fast", TokenRates: settings.TokenRates{InputPerM: "9", OutputPerM: "9"}}}},
+		"rates replace a multiplier": {settings.Price{Tiers: []settings.PriceTier{{Name: "fast", InputPerM: "9", OutputPerM: "9"}}},
 			use(order.Breakdown{Tier: "fast"}), 0.9},
-		"a complete price wins": {settings.Price{TokenRates: settings.TokenRates{InputPerM: "1", OutputPerM: "1"}}, long, 1},
+		"a complete price wins": {settings.Price{InputPerM: "1", OutputPerM: "1"}, long, 1},
 	} {
 		if got, _ := Combine(tc.own.Parse(), entry).Charge(tc.used); math.Abs(got-tc.want) > 1e-9 {
 			t.Errorf("%s: the cost is $%v, want $%v", name, got, tc.want)

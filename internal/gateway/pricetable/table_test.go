@@ -28,7 +28,7 @@ func parseTable(t *testing.T, entries string, upstreams ...settings.Upstream) *T
 func TestFind_PrefersTheProvidersEntry(t *testing.T) {
 	t.Parallel()
 	var entries []string
-	for _, key := range strings.Fields(`m groq/m together_ai/m xai/m mistral/m codestral/m azure/m openai/m gemini/m vertex_ai/m anthropic/only
+	for key := range strings.FieldsSeq(`m groq/m together_ai/m xai/m mistral/m codestral/m azure/m openai/m gemini/m vertex_ai/m anthropic/only
 		bedrock/eu-west-2/acme.m acme.m ft:m vertex_ai/acme/large`) {
 		entries = append(entries, `"`+key+`": {`+ordinary+`}`)
 	}
@@ -151,11 +151,11 @@ func TestParse_ConvertsEveryRate(t *testing.T) {
 		"audio at the text rate": {ordinary + `, "supports_audio_input": true`, use(million, 0, order.Breakdown{AudioInput: million}), 2},
 		"only image output":      {`"mode": "image_generation", "input_cost_per_token": 5e-06, "output_cost_per_image_token": 4e-05`, plain, 45},
 		"images by the piece": {`"mode": "image_generation", "output_cost_per_image": 0.04`,
-			order.Consumption{Tokenless: true, Breakdown: order.Breakdown{Images: 10}}, 0.4},
+			order.Consumption{Tokenless: true, Images: 10}, 0.4},
 		"the largest image": {`"mode": "image_generation", "output_cost_per_image": 0.04, "output_cost_per_image_0.5K": 0.02, "output_cost_per_image_4K": 0.1`,
-			order.Consumption{Tokenless: true, Breakdown: order.Breakdown{Images: 10}}, 1},
+			order.Consumption{Tokenless: true, Images: 10}, 1},
 		"a cache for 12 hours": {ordinary + `, "cache_creation_input_token_cost_above_12hr": 5e-06`,
-			order.Consumption{Input: million, CacheWrite: million, Breakdown: order.Breakdown{CacheWrite1h: million}}, 5},
+			order.Consumption{Input: million, CacheWrite: million, CacheWrite1h: million}, 5},
 		"a scheduled change": {ordinary + `, "scheduled_pricing": [{"effective_at": "2099-01-01T00:00:00Z",
 			"input_cost_per_token": 3e-06, "output_cost_per_token": 1e-06}]`, plain, 13},
 		"an alias":          {`"alias_of": "ordinary"`, plain, 12},

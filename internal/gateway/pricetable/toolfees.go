@@ -39,7 +39,7 @@ func collectToolFees(models map[string]map[string]any) map[string]toolFees {
 		if _, sharesFees := sharedFees[provider]; !sharesFees {
 			continue
 		}
-		c := &converter{Source: Source{Fields: fields, ZeroIsUnknown: true}}
+		c := &converter{Fields: fields, ZeroIsUnknown: true}
 		fees := byProvider[provider]
 		c.readSearchPrice(searchKey)
 		raiseAmount(&fees.search, c.price.PerSearch)

@@ -69,7 +69,7 @@ func newCallRig(t *testing.T, route wire.Route) *callRig {
 // play runs steps such as "send:filter prompt:hello served", and waits for the classifier.
 func (r *callRig) play(t *testing.T, story string) {
 	outcomes := map[string]Outcome{"served": Served, "failed": Failed, "cut": Cut, "refused": Refused, "left": Left}
-	for _, step := range strings.Fields(story) {
+	for step := range strings.FieldsSeq(story) {
 		verb, argument, _ := strings.Cut(step, ":")
 		switch verb {
 		case "join":

@@ -172,7 +172,7 @@ func TestVariants_AFloodDisplacesOnlyItself(t *testing.T) {
 	d := s.gateways[0]
 	large := make([]byte, maxSample)
 	for i := range 100 {
-		d.addSample(sample{Source: Source{Key: fmt.Sprint(i % 4)}, prompt: order.PromptHash(i), parts: []samplePart{{json: large}}, at: s.now})
+		d.addSample(sample{Key: fmt.Sprint(i % 4), prompt: order.PromptHash(i), parts: []samplePart{{json: large}}, at: s.now})
 	}
 	if d.known.Size() > 2+maxVariantBytes/maxSample || s.askLines("k-1", "").Earlier == nil {
 		t.Errorf("%d prompts with %d bytes", d.known.Size(), d.variantBytes)

@@ -130,7 +130,7 @@ func TestDetector_IsBounded(t *testing.T) {
 		t.Errorf("%v allocations, and %d samples in one second", n, len(d.samples))
 	}
 	for i := range maxSources + 100 {
-		d.addSample(sample{Source: Source{Key: strconv.Itoa(i)}, parts: []samplePart{{json: body}}, at: firstSample})
+		d.addSample(sample{Key: strconv.Itoa(i), parts: []samplePart{{json: body}}, at: firstSample})
 	}
 	if len(d.sources) != maxSources || d.known.Size() != maxSources {
 		t.Errorf("%d sources with %d prompts", len(d.sources), d.known.Size())

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"andon/internal/lib/sink"
-	"andon/order"
 )
 
 func TestReadContext_IgnoresMalformedHeaders(t *testing.T) {
@@ -35,7 +34,7 @@ func TestReadContext_IgnoresMalformedHeaders(t *testing.T) {
 	}
 }
 
-func newRequest(id string) Request { return Request{RecordedRequest: order.RecordedRequest{ID: id}} }
+func newRequest(id string) Request { return Request{ID: id} }
 
 func TestAccessLog_FollowsRotation(t *testing.T) {
 	t.Parallel()

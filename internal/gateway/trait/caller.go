@@ -111,7 +111,7 @@ func (c *caller) recordTrait(kind uint8, value []byte, at int64) (grown int) {
 // toKnownCaller converts the caller for a response to the control plane.
 func (c *caller) toKnownCaller() order.KnownCaller {
 	return order.KnownCaller{
-		CallerRef: order.CallerRef{Org: c.org, Key: c.key, User: formatPseudonym(c.user)},
+		Org: c.org, Key: c.key, User: formatPseudonym(c.user),
 		ID:        c.id,
 		First:     time.UnixMilli(c.first).UTC(),
 		Last:      time.UnixMilli(c.last).UTC(),

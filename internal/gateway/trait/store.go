@@ -174,7 +174,7 @@ func (s *Store) Ahead(body Body, flagged bool) *Prompt {
 	}
 	p := sparePrompts.Get().(*Prompt)
 	*p = Prompt{body: s.copyBody(body, flagged), marks: p.marks[:0], called: p.called[:0]}
-	s.queue.Add(&queuedCall{Call: Call{Prompt: p}}) // If the queue is full, the body is read when the request ends.
+	s.queue.Add(&queuedCall{Prompt: p}) // If the queue is full, the body is read when the request ends.
 	return p
 }
 

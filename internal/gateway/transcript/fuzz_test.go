@@ -24,7 +24,7 @@ import (
 func FuzzSegmentFile(f *testing.F) {
 	store := newRig(f).Store
 	written := []string{"first frame", "second frame", "third frame"}
-	aead, file := store.beginFile(&header{Origin: Origin{Session: "run-17"}})
+	aead, file := store.beginFile(&header{Session: "run-17"})
 	for _, content := range written {
 		file = appendFrame(file, aead, int64(len(file)), []byte(content))
 	}

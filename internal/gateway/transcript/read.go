@@ -137,7 +137,7 @@ type attempt struct {
 }
 
 func (s *Store) newReading(session Session) *reading {
-	return &reading{Transcript: Transcript{Session: session}, store: s, places: map[attempt]int{}, tools: map[string]string{}}
+	return &reading{Session: session, store: s, places: map[attempt]int{}, tools: map[string]string{}}
 }
 
 func (r *reading) addGap(gap string) { r.Gaps = slicesx.AppendUnique(r.Gaps, gap) }

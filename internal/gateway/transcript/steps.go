@@ -16,7 +16,7 @@ type Step struct {
 func (t *Transcript) Steps() (steps []Step) {
 	t.VisitSteps(func(request *Request, s *order.TranscriptStep, isNew bool) {
 		if isNew {
-			steps = append(steps, Step{Step: step.Step{Kind: step.Kind(s.Kind), Tool: s.Tool, ID: s.Call, Text: s.Text}, Request: request})
+			steps = append(steps, Step{Kind: step.Kind(s.Kind), Tool: s.Tool, ID: s.Call, Text: s.Text, Request: request})
 		}
 	})
 	return steps

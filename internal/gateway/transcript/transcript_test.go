@@ -467,7 +467,7 @@ func FuzzRecord(f *testing.F) {
 		if !reflect.DeepEqual(first, second) {
 			t.Fatalf("the same body has the messages %v, and then %v", first, second)
 		}
-		o.batch.records.putRequest(&storedRequest{Facts: Facts{Path: "/"}, sent: second})
+		o.batch.records.putRequest(&storedRequest{Path: "/", sent: second})
 		err := frame.unpack(appendCompressed(nil, newCompressor(), &o.batch), true)
 		r := (&Store{}).newReading(Session{})
 		if err != nil || !r.readFrame(&segment{}, frame, map[int]*Message{}) {

@@ -57,7 +57,7 @@ func (r *itemReader) checkEnd(offset int64) error {
 // readJSON reads the items of a JSON array. above is the text before it, with which in begins.
 func (x *reading) readJSON(in *bufio.Reader, above []byte) error {
 	x.spacing = spacing{} // The lines of a JSON text say nothing about its items.
-	text := &itemReader{source: source{r: in}, line: 1 + bytes.Count(above, []byte("\n"))}
+	text := &itemReader{r: in, line: 1 + bytes.Count(above, []byte("\n"))}
 	in.Discard(len(above)) // It cannot fail, because the bytes are in the buffer.
 	decoder := jsontext.NewDecoder(text)
 	_, err := decoder.ReadToken()

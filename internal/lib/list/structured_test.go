@@ -31,7 +31,7 @@ func TestLoad_FilesThatToolsWrite(t *testing.T) {
 		"feed without header":  {"ips", "2", "#Updated May 1, 2027\n9,192.0.2.7\n", "192.0.2.7"},
 		"feed with semicolons": {"ips", "", "; A list, by acme\n192.0.2.0/24 ; SBL1\n198.51.100.1#x\n", "192.0.2.0/24|198.51.100.1"},
 	} {
-		s, r, err := Load(c.dimension, strings.NewReader(c.text), Options{Format: Format{Strict: true, Column: c.column}})
+		s, r, err := Load(c.dimension, strings.NewReader(c.text), Options{Strict: true, Column: c.column})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -58,7 +58,7 @@ func TestLoad_BrokenFilesNameTheLine(t *testing.T) {
 		"# a\n# b\nu-1,x\nu-2,y\n":                      3,
 		`["u-1","` + strings.Repeat("x", 2*bufferBytes): 0,
 	} {
-		_, _, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}})
+		_, _, err := Load("users", strings.NewReader(text), Options{Strict: true})
 		if at, ok := errors.AsType[*LineError](err); err == nil || line > 0 && (!ok || at.Line != line) {
 			t.Errorf("%.40q: %v, want line %d", text, err, line)
 		}
@@ -84,7 +84,7 @@ func TestLoad_ReportsTextAroundNames(t *testing.T) {
 	if err != nil || fmt.Sprint(r.Inline.Lines, r.Markup.Lines) != "[2] [3 4 5 6 7]" || r.InlineFirst != "u-2 # spam" {
 		t.Errorf("%+v, %v", r, err)
 	}
-	s, r, err := Load("users", strings.NewReader("- a # b\n"), Options{Format: Format{Lines: true}})
+	s, r, err := Load("users", strings.NewReader("- a # b\n"), Options{Lines: true})
 	if err != nil || !s.Has("- a # b") || r.Inline.Count+r.Markup.Count > 0 {
 		t.Errorf("whole lines: %+v, %v", r, err)
 	}

@@ -23,7 +23,7 @@ func TestWhatNamesNoCallerIsReportedWithItsLine(t *testing.T) {
 		"Ann Lee\nBob Ray\neve\n":                          `[] [] "" ""`,
 		"user\nann\nu1\nu2\n":                              `[] [] "" ""`,
 	} {
-		_, r, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}})
+		_, r, err := Load("users", strings.NewReader(text), Options{Strict: true})
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
 		} else if got := fmt.Sprintf("%v %v %q %q", r.Several.Lines, r.Totals.Lines, r.Heading, r.Orgs); got != want {
@@ -32,7 +32,7 @@ func TestWhatNamesNoCallerIsReportedWithItsLine(t *testing.T) {
 	}
 	for _, text := range []string{"user,n\nu1,1\n\"u2\nu3\",1\n", "user\nu1\n\"u2\nu3\"\n", "user\nu1\nu2; u3\n"} {
 		var at *LineError
-		if _, _, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}}); !errors.As(err, &at) || at.Line != 3 || !strings.Contains(at.Detail, "in its own row") {
+		if _, _, err := Load("users", strings.NewReader(text), Options{Strict: true}); !errors.As(err, &at) || at.Line != 3 || !strings.Contains(at.Detail, "in its own row") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -87,7 +87,7 @@ func TestLedger_Conforms(t *testing.T) {
 
 func runLedgerSuite(t *testing.T, db *DB) {
 	ledgertest.Run(t, func(t *testing.T) ledgertest.Place {
-		for _, table := range strings.Fields("checkpoint entry hash body personal cosigned") {
+		for table := range strings.FieldsSeq("checkpoint entry hash body personal cosigned") {
 			must(db.commit(t.Context(), readPool, writePatience, newScript().add("DELETE FROM andon_"+table)))
 		}
 		return ledgertest.Place{Open: func() (ledger.Store, error) {

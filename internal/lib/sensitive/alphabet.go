@@ -1,5 +1,7 @@
 package sensitive
 
+import "strings"
+
 // Alphabet is a set of characters of which a secret consists. The zero value has none.
 type Alphabet uint8
 
@@ -43,16 +45,17 @@ func (a Alphabet) has(c byte) bool {
 
 // formatRegexp returns an expression that matches one character of the alphabet.
 func (a Alphabet) formatRegexp() string {
-	class := "[A-Za-z0-9"
+	var class strings.Builder
+	class.WriteString("[A-Za-z0-9")
 	for _, c := range []byte("+/.~_-") {
 		if a.has(c) {
-			class += string(c)
+			class.WriteString(string(c))
 		}
 	}
 	if a&base64 != 0 {
-		return `(?:` + class + `]|\\/)`
+		return `(?:` + class.String() + `]|\\/)`
 	}
-	return class + "]"
+	return class.String() + "]"
 }
 
 // findLastRun returns the offset of the characters of the alphabet with which text ends.

@@ -47,7 +47,7 @@ type stream struct {
 func newReader(at Place, size int) *reader {
 	folder := cmp.Or(at.Folder, ".")
 	return &reader{
-		state:        state{folder: folder, previousFolder: folder, isRemote: at.IsRemote, isOtherHost: at.IsOtherHost},
+		folder: folder, previousFolder: folder, isRemote: at.IsRemote, isOtherHost: at.IsOtherHost,
 		maxSteps:     baseSteps + size/bytesPerStep,
 		maxWorkBytes: baseWorkBytes + size*workPerByte,
 	}

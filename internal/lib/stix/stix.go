@@ -98,8 +98,8 @@ func NewMarking(tlp string) Marking {
 	if tlpIDs[tlp] == "" {
 		tlp = "RED"
 	}
-	return Marking{Name: "TLP:" + tlp, Common: Common{Type: "marking-definition", SpecVersion: "2.1", ID: tlpIDs[tlp], Created: "2022-10-01T00:00:00.000Z",
-		Extensions: map[string]any{tlpExtension: map[string]string{"extension_type": "property-extension", "tlp_2_0": strings.ToLower(tlp)}}}}
+	return Marking{Name: "TLP:" + tlp, Type: "marking-definition", SpecVersion: "2.1", ID: tlpIDs[tlp], Created: "2022-10-01T00:00:00.000Z",
+		Extensions: map[string]any{tlpExtension: map[string]string{"extension_type": "property-extension", "tlp_2_0": strings.ToLower(tlp)}}}
 }
 
 // FindTLP returns the label that the ID of a marking stands for, or "".

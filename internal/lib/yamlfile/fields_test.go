@@ -18,7 +18,7 @@ func TestRead_InlineStruct(t *testing.T) {
 	var got box
 	r := &Reader{Tag: "yaml", MaxWords: 100}
 	r.Read("f", []byte("name: a\nheight: 2\nweight: 3\nsize: 4\n"), &got)
-	if want := (box{Name: "a", Size: Size{Height: 2}, Weight: 3}); got != want {
+	if want := (box{Name: "a", Height: 2, Weight: 3}); got != want {
 		t.Errorf("read %+v, want %+v", got, want)
 	}
 	if want := `f:4:1: size: unknown field "size"; allowed: name, width, height, weight`; faults(r) != want {

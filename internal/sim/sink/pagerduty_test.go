@@ -32,7 +32,7 @@ func TestPagerDuty_KeepsIncidents(t *testing.T) {
 		"r/trigger/a s/resolve/a s/trigger/a":     "[triggered triggered]",
 	} {
 		w := newWorld(t)
-		for _, event := range strings.Fields(events) {
+		for event := range strings.FieldsSeq(events) {
 			parts := strings.Split(event, "/")
 			if status := w.sendEvent(parts[0], parts[1], parts[2], "down", "error"); status != http.StatusAccepted {
 				t.Errorf("%s got the status %d", event, status)

@@ -66,7 +66,7 @@ func (o *Options) Avoid(rejects func(option string) bool) (changed bool) {
 // a flag for messages and reject it for token counts.
 func NewTestRequest(option string, counts bool) *Request {
 	q := &Request{
-		Options: Options{Counts: counts},
+		Counts:  counts,
 		members: []member{{"max_tokens", []byte("1")}, {"messages", []byte(`[{"role":"user","content":"Hi"}]`)}},
 	}
 	if option == replaceableVersion {

@@ -57,7 +57,7 @@ type member struct {
 
 // Read reads a request on a route for which FindSeller has returned from.
 func Read(from Seller, rt wire.Route, header http.Header, body []byte) (*Request, error) {
-	q := &Request{Options: Options{Counts: rt.Op == wire.OpCountTokens}}
+	q := &Request{Counts: rt.Op == wire.OpCountTokens}
 	if from == Bedrock && q.Counts {
 		encoded := jsonedit.ReadText(jsonedit.ReadMember(body, "input", "invokeModel"), "body")
 		body, _ = base64.StdEncoding.DecodeString(encoded) // Converse has no such body, which readBody then reports.

@@ -9,7 +9,7 @@ import (
 )
 
 func TestGeminiListsTheMethodsOfModels(t *testing.T) {
-	for _, row := range strings.Fields("/models/{model}:generateContent /models/{model}:predict /tunedModels/{model}:countTokens") {
+	for row := range strings.FieldsSeq("/models/{model}:generateContent /models/{model}:predict /tunedModels/{model}:countTokens") {
 		if !slices.Contains(gemini.Routes(), "POST "+row) {
 			t.Errorf("Routes lacks POST %s, so no test of every route sees it", row)
 		}

@@ -56,7 +56,7 @@ func ReadFrame(body []byte) (Frame, error) {
 		if event == Other && !isReport(simplifyName(sent.Type)) { // It may have a tool or a prompt.
 			event = Unreadable
 		}
-		return Frame{Check: Check{Event: event}}, err
+		return Frame{Event: event}, err
 	}
 	var sent sentFrame
 	var frame Frame

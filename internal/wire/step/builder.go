@@ -49,7 +49,7 @@ func (b *builder) addText(kind Kind, text string) {
 	}
 	key := channel{b.choice, kind}
 	if b.open[key] == nil {
-		b.open[key] = &draft{Step: Step{Kind: kind}}
+		b.open[key] = &draft{Kind: kind}
 		b.drafts = append(b.drafts, b.open[key])
 	}
 	b.open[key].pieces.WriteString(text)

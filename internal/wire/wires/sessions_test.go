@@ -26,12 +26,12 @@ func TestLineage(t *testing.T) {
 		{"Claude Code's subagent", "x-claude-code-session-id=s x-claude-code-agent-id=a", wire.Envelope{}, "[s/a s a] [{s/a s} {s/a a}]"},
 		{"nested", "x-claude-code-session-id=s x-claude-code-agent-id=b x-claude-code-parent-agent-id=a", wire.Envelope{}, "[s/b s s/a b] [{s/b s/a} {s/b b}]"},
 		{"two clients", "andon-session=job x-session-id=b", wire.Envelope{}, "[job b] [{job }]"},
-		{"a previous response", "", wire.Envelope{Facts: wire.Facts{Session: []string{"response:resp_1", "container:shared"}}}, "[resp_1] []"},
-		{"a fork", "andon-session=b", wire.Envelope{Facts: wire.Facts{Session: []string{"response:resp_1"}}}, "[b resp_1] [{b resp_1}]"},
-		{"a conversation", "", wire.Envelope{Facts: wire.Facts{Session: []string{"conversation:conv_1"}}}, "[conv_1] [{conv_1 }]"},
+		{"a previous response", "", wire.Envelope{Session: []string{"response:resp_1", "container:shared"}}, "[resp_1] []"},
+		{"a fork", "andon-session=b", wire.Envelope{Session: []string{"response:resp_1"}}, "[b resp_1] [{b resp_1}]"},
+		{"a conversation", "", wire.Envelope{Session: []string{"conversation:conv_1"}}, "[conv_1] [{conv_1 }]"},
 	} {
 		header := http.Header{}
-		for _, pair := range strings.Fields(c.headers) {
+		for pair := range strings.FieldsSeq(c.headers) {
 			name, value, _ := strings.Cut(pair, "=")
 			header.Set(name, value)
 		}

@@ -65,7 +65,7 @@ func (r *run) checkGrowthCanBeJudged() error {
 }
 
 func (r *run) loadTable(t *strings.Builder, judged bool) (failures []error) {
-	var notes string
+	var notes strings.Builder
 	t.WriteString("| load | every | done | failed |\n|---|---|---|---|\n")
 	for _, l := range r.loads {
 		fmt.Fprintf(t, "| %s | %s | %d | %d |\n", l.name, l.every, l.done, l.failed)
@@ -76,10 +76,10 @@ func (r *run) loadTable(t *strings.Builder, judged bool) (failures []error) {
 		if err := l.verdict(done); err != nil {
 			failures = append(failures, fmt.Errorf("%s: %w", l.name, err))
 		} else if l.first != nil {
-			notes += fmt.Sprintf("The first failed round of %q: %v\n\n", l.name, l.first)
+			fmt.Fprintf(&notes, "The first failed round of %q: %v\n\n", l.name, l.first)
 		}
 	}
-	t.WriteString("\n" + notes)
+	t.WriteString("\n" + notes.String())
 	return failures
 }
 

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,7 +78,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer file.Close()
-	r := &run{fleet: fleet{o: &o, dir: dir}, samples: samples{csv: csv.NewWriter(file)}}
+	r := &run{o: &o, dir: dir, samples: samples{csv: csv.NewWriter(file)}}
 	if o.Envoy {
 		if r.envoyProgram, err = programs.InstallEnvoy(ctx); err != nil {
 			return err
@@ -210,9 +211,10 @@ func (r *run) progress() {
 		_, n := l.counts()
 		failed += n
 	}
-	line := fmt.Sprintf("%3.0f min  %7.0f calls  %5.0f entries  %d rounds failed  heap, goroutines:", s.last(seconds)/60, s.last(calls), s.last(entries), failed)
+	var line strings.Builder
+	fmt.Fprintf(&line, "%3.0f min  %7.0f calls  %5.0f entries  %d rounds failed  heap, goroutines:", s.last(seconds)/60, s.last(calls), s.last(entries), failed)
 	for _, p := range r.measured() {
-		line += fmt.Sprintf("  %s %s, %.0f", p.name, size(s.last(named(p.name, heap))), s.last(named(p.name, goroutines)))
+		fmt.Fprintf(&line, "  %s %s, %.0f", p.name, size(s.last(named(p.name, heap))), s.last(named(p.name, goroutines)))
 	}
-	fmt.Fprintln(r.o.Print, line)
+	fmt.Fprintln(r.o.Print, line.String())
 }

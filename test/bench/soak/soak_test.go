@@ -149,7 +149,7 @@ func TestGrowthIsJudgedOnlyAtTheFullRequestRate(t *testing.T) {
 		{"a slow machine in a stretched run", 2, 5, true},
 		{"a machine that is too slow even for that", 2, 4.5, false},
 	} {
-		r := &run{fleet: fleet{o: &Options{For: time.Hour, Stretch: test.stretch}}, from: warm}
+		r := &run{o: &Options{For: time.Hour, Stretch: test.stretch}, from: warm}
 		r.samples.of = map[string][]float64{seconds: make([]float64, hour)}
 		r.loads = r.fleet.loads()
 		ordinaryRequests := r.loads[0]

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
@@ -60,7 +59,7 @@ func (w *writer) writeResponse(ctx context.Context, n int) {
 	corrections := []string{makeID("c")}
 	paragraph := strings.Repeat("Some responses of the model were wrong. ", 10)
 
-	putEvent(&incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "wrong responses", Severity: incident.Severities[3]}})
+	putEvent(&incident.Opened{Incident: id, Title: "wrong responses", Severity: incident.Severities[3]})
 	put("correction.created", object{"correction": correction.Correction{
 		ID: corrections[0], Kind: correction.Access, Params: correction.Params{Mode: "block"},
 		Scope: correction.Scope{Orgs: []string{"acme"}}, Reason: "wrong responses", Incident: id,
@@ -71,7 +70,7 @@ func (w *writer) writeResponse(ctx context.Context, n int) {
 	})
 
 	putEvent(&notice.Written{
-		Ref: notice.Ref{ID: makeID("n"), Incident: id}, Thread: id, Kind: notice.Last, Audience: notice.Staff,
+		ID: makeID("n"), Incident: id, Thread: id, Kind: notice.Last, Audience: notice.Staff,
 		Subject: "Wrong responses", Text: paragraph, Corrections: corrections,
 	})
 	putEvent(&notice.Settled{Totals: map[string]notice.Totals{makeID("n"): {}}, Over: []string{id}})
@@ -91,7 +90,7 @@ func (w *writer) writeResponse(ctx context.Context, n int) {
 	put("effect.measured", object{"revision": 2 * n, "corrections": corrections, "time_to_effect_ms": 3})
 
 	review := afteraction.Ref{Review: id}
-	putEvent(&afteraction.Answered{Ref: review, AfterActionFindings: api.AfterActionFindings{Surprised: paragraph, WentWell: paragraph}})
+	putEvent(&afteraction.Answered{Ref: review, Surprised: paragraph, WentWell: paragraph})
 	putEvent(&afteraction.Completed{Ref: review})
 	putEvent(&incident.On[incident.Closed]{Incident: id, Step: incident.Closed{Reason: incident.CloseFalsePositive, Text: "done"}})
 }

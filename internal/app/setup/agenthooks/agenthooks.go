@@ -150,11 +150,12 @@ timeout = %[3]d
 `
 
 func formatCodex(command string) string {
-	text := codexFeatures
+	var text strings.Builder
+	text.WriteString(codexFeatures)
 	for _, event := range []hook.Event{hook.Prompt, hook.ToolCall} {
-		text += fmt.Sprintf(codexHook, hook.Codex.EventName(event), command, commandSeconds)
+		fmt.Fprintf(&text, codexHook, hook.Codex.EventName(event), command, commandSeconds)
 	}
-	return text
+	return text.String()
 }
 
 // formatCommand returns a shell command that posts its input to an agent's route, and exits with 2, which refuses the

@@ -20,8 +20,8 @@ func BenchmarkLearnLinks(b *testing.B) {
 		k := order.Key{ID: fmt.Sprintf("k-%d", i), Org: fmt.Sprintf("org-%d", i/10), User: fmt.Sprintf("u-%d", i), Attributes: []string{fmt.Sprintf("device=d-%d", i), "plan=free"}}
 		s.InsertKey(k, ledger.Entry{})
 	}
-	r := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block", Linked: []string{"device"}},
-		Scope: correction.Scope{Users: []string{"u-7"}}, Reason: "r"}}
+	r := &state.Record{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block", Linked: []string{"device"}},
+		Scope: correction.Scope{Users: []string{"u-7"}}, Reason: "r"}
 	s.Insert(r)
 	b.Run("another", func(b *testing.B) {
 		for b.Loop() {

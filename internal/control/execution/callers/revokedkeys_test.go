@@ -11,7 +11,7 @@ import (
 
 func TestListRevokedKeys_KeepsTheLatest(t *testing.T) {
 	t.Parallel()
-	s := &state.State{KeyList: []*state.KeyRecord{{Key: order.Key{ID: "valid"}}}}
+	s := &state.State{KeyList: []*state.KeyRecord{{ID: "valid"}}}
 	for i := range order.MaxRevokedKeys + 1 {
 		key := order.Key{ID: "k-" + strconv.Itoa(i)}
 		s.KeyList = append(s.KeyList, &state.KeyRecord{Key: key, RevokedAt: time.Unix(1, 0), RevokedIn: uint64(i + 1)})

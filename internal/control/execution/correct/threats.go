@@ -38,8 +38,8 @@ func (c *Service) knownThreats() []knownThreat {
 		}
 		all = slices.DeleteFunc(all, func(k knownThreat) bool { return k.Name == t.Name })
 		all = append(all, knownThreat{
-			Threat: propose.Threat{Name: t.Name, Title: class.Title + " (" + t.Name + " in the plan)",
-				Definition: cmp.Or(t.Description, class.Definition), Helps: class.Helps},
+			Name: t.Name, Title: class.Title + " (" + t.Name + " in the plan)",
+			Definition: cmp.Or(t.Description, class.Definition), Helps: class.Helps,
 			class:     class.Name,
 			playbooks: slicesx.Map(PlaybooksAgainst(p, t), func(b *playbook.Playbook) string { return b.Name }),
 		})

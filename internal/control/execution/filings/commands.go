@@ -107,7 +107,7 @@ func draftDecision(s *state.State, op *state.Operator, incidentID, name string, 
 	case g.Root != nil && !slices.ContainsFunc(r.Reports, func(report plan.RegimeReport) bool { return !r.IsPeriodic(&report) }):
 		return x, api.BadField("name", "The reports of "+name+" are periodic and belong to no incident. To start them, add the regime to your plan.")
 	}
-	return filing.Decided{Ref: filing.Ref{Incident: g.ID}, Regime: r, Answer: in.Answer, Reason: in.Reason, Harms: g.ListHarms()}, nil
+	return filing.Decided{Incident: g.ID, Regime: r, Answer: in.Answer, Reason: in.Reason, Harms: g.ListHarms()}, nil
 }
 
 // checkNotRuledOut refuses to draft filings under a regime that was ruled out.
@@ -303,7 +303,7 @@ func doFinalize(s *state.State, _ *state.Operator, x filing.Approved, now time.T
 	}
 	x.Incident, x.Evidence = g.ID, s.Evidence.Next()
 	sealed := entry.EvidenceSealedBody{SHA256: x.SHA256, Size: x.Size, Filing: x.ID,
-		EvidenceBody: entry.EvidenceBody{ID: x.Evidence, Incident: v.Incident, Reason: "the approved document of filing " + x.ID}}
+		ID: x.Evidence, Incident: v.Incident, Reason: "the approved document of filing " + x.ID}
 	return append([]core.Draft{{Kind: entry.TypeEvidenceSealed, Body: sealed}}, makeDrafts(x)...), nil
 }
 

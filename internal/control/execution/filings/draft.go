@@ -134,7 +134,7 @@ func (r *reader) readDraft(id string) (d filing.Draft, basis filing.Approved, er
 // copyRecord copies from the state what a draft needs. The draft's texts are still commitments.
 func copyRecord(s *state.State, g *filing.Group, f *filing.Filing, d *filing.Draft) (filing.Record, filing.Approved) {
 	record := filing.Record{Header: g.ReadHeader(f.Regime.Name, s.Plan.Current), Regime: f.Regime.WithCurrentWording()}
-	basis := filing.Approved{Ref: filing.Ref{ID: f.ID, Incident: g.ID}, Revision: f.Revision}
+	basis := filing.Approved{ID: f.ID, Incident: g.ID, Revision: f.Revision}
 	d.Basis = record.Regime.Basis
 	d.Fields = f.ListFields()
 	d.Texts = g.CollectTexts(f)

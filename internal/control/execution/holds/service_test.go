@@ -62,7 +62,7 @@ func newHoldDesk(t *testing.T) *holdDesk {
 	k.Metrics, err = core.NewMetrics(nil)
 	d.must(err)
 	d.gateways = registry.New(k)
-	d.gateways.Add(&registry.Point{Gateway: "new", PointBody: entry.PointBody{Features: []string{order.FeatureConfirmedHolds}}})
+	d.gateways.Add(&registry.Point{Gateway: "new", Features: []string{order.FeatureConfirmedHolds}})
 	d.gateways.Add(&registry.Point{Gateway: "old"})
 	d.Service = holds.New(k, d.gateways)
 	k.Hooks = core.Hooks{
@@ -144,7 +144,7 @@ func (d *holdDesk) list() (list api.HoldList) {
 // play runs steps about h-1 at a gateway, such as "hold 5s allow end:allowed".
 func (d *holdDesk) play(gateway, story string) {
 	d.t.Helper()
-	for _, step := range strings.Fields(story) {
+	for step := range strings.FieldsSeq(story) {
 		verb, argument, _ := strings.Cut(step, ":")
 		switch verb {
 		case "hold":

@@ -55,7 +55,7 @@ func (c *Service) create(cl *core.Call, reason string, lists []Content) (overtur
 		}
 	}
 	for _, l := range lists {
-		set, report, err := named.Load(l.Dimension, strings.NewReader(strings.Join(l.Entries, "\n")), named.Options{Format: named.Format{Lines: true}})
+		set, report, err := named.Load(l.Dimension, strings.NewReader(strings.Join(l.Entries, "\n")), named.Options{Lines: true})
 		if err != nil {
 			return nil, uploadProblem(err)
 		}

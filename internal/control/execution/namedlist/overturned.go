@@ -12,7 +12,6 @@ import (
 	"andon/internal/domain/recovery/appeal"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/words"
-	"andon/order"
 )
 
 // maxOverturned is how many callers of overturned appeals are looked for in a new version of a
@@ -36,7 +35,7 @@ func ValueOf(dimension string, call *api.AppealedCall) string {
 // before had not. was may be nil. orgs, if any, are those that a new list of users is made for. The
 // caller must not hold mu.
 func (c *Service) overturnedOn(ctx context.Context, name string, set, was *named.Set, orgs ...string) (out []Overturned) {
-	l := &state.ListRecord{ListRef: order.ListRef{Name: name, Dimension: set.Dimension()}}
+	l := &state.ListRecord{Name: name, Dimension: set.Dimension()}
 	all := core.Read(c.Core, func(s *state.State) []Overturned {
 		return overturnedUnder(s, l, orgs)
 	})

@@ -153,7 +153,7 @@ func (t *topic) resolveEmail(email, org string) (thread.Party, error) {
 		org = t.findOrgOfDomain(email)
 	}
 	t.lastAddress++
-	a := &addressee{Addressee: notice.Addressee{ID: "address-" + strconv.Itoa(t.lastAddress), Org: org}, email: email}
+	a := &addressee{ID: "address-" + strconv.Itoa(t.lastAddress), Org: org, email: email}
 	a.Commitment, a.sealed = ledger.Commit([]byte(email))
 	t.addresses = append(t.addresses, a)
 	return a.party(), nil

@@ -82,7 +82,7 @@ func (c *Service) addContact(cl *core.Call, b api.NewCustomerContact) (id string
 	commitment, sealed := ledger.Commit([]byte(b.Email))
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		id = s.Notices.Customers.NextID()
-		added := &notice.ContactAdded{Addressee: notice.Addressee{ID: id, Org: b.Org, Commitment: commitment}}
+		added := &notice.ContactAdded{ID: id, Org: b.Org, Commitment: commitment}
 		body := core.Private{Body: added, Values: map[string][]byte{commitment: sealed}}
 		return []core.Draft{{Kind: added.Type(), Body: body}}, nil
 	})

@@ -8,7 +8,6 @@ import (
 	"andon/api"
 	"andon/internal/control/records/incidentaccount"
 	"andon/internal/control/state"
-	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/ledger"
@@ -25,7 +24,7 @@ func recordEval(t *testing.T, version, result string) *state.State {
 		apply()
 	}
 	e := ledger.Entry{At: time.Now()}
-	fold(s.Book().Fold(incident.Meta{Seq: 1, At: e.At, Actor: "op-1"}, &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "unsafe", Severity: "SEV-3"}}))
+	fold(s.Book().Fold(incident.Meta{Seq: 1, At: e.At, Actor: "op-1"}, &incident.Opened{Incident: "i-1", Title: "unsafe", Severity: "SEV-3"}))
 	file := incident.Attached{Name: "eval.yaml", Media: "text/plain", Size: 1, SHA256: strings.Repeat("a", 64)}
 	fold(s.Book().Fold(incident.Meta{Seq: 2, At: e.At, Actor: "op-1"}, &incident.On[incident.Attached]{Incident: "i-1", Step: file}))
 	eval := api.EvaluationCase{ID: "ev-1", Attachment: "a-1", Incident: "i-1", Model: "large", IncidentVersion: "large-1", Runs: 1, Requests: 1}
@@ -48,7 +47,7 @@ func TestPartner_MayResumeOnlyTheFixedVersion(t *testing.T) {
 		{"large-1", evaluation.Passed, false}, // A filter was the fix.
 	} {
 		d := new(draft)
-		d.wordResumption(&topic{Situation: thread.Situation{FixedVersions: findFixedVersions(incidentaccount.ReadTests(recordEval(t, c.version, c.result), "i-1"))}}, []string{"large"})
+		d.wordResumption(&topic{FixedVersions: findFixedVersions(incidentaccount.ReadTests(recordEval(t, c.version, c.result), "i-1"))}, []string{"large"})
 		inText := strings.Contains(d.Text, "only to the fixed version, "+c.version)
 		if inText != c.isNamed || strings.Contains(d.Subject, "fixed version only") != c.isNamed {
 			t.Errorf("%+v: %s\n%s", c, d.Subject, d.Text)

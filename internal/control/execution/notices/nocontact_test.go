@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"andon/correction"
 	"andon/internal/control/execution/preview"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/order"
@@ -16,7 +15,7 @@ func TestTold_OneRowForCustomersWithoutContact(t *testing.T) {
 		affected[fmt.Sprint("org-", i)] = 0.05
 	}
 	c := new(Service)
-	stop := &thread.Restriction{Correction: correction.Correction{ID: "c-1"}}
+	stop := &thread.Restriction{ID: "c-1"}
 	c.records.want(stop).orgs = &preview.Orgs{Shares: affected}
 	list := &toldList{
 		topic: &topic{dir: &directory{orgs: map[string][]string{"acme-desk": {"acme"}}}},

@@ -114,7 +114,7 @@ func (c *Service) readToldList(root string) (*toldList, error) {
 		return nil, err
 	}
 	l := &toldList{
-		topic:     &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir},
+		topic:     &topic{Thread: root, Plan: dir.plan, dir: dir},
 		now:       c.Cfg.Now(),
 		byContact: map[string][]addressed{},
 		byOrg:     map[string][]addressed{},

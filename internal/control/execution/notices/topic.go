@@ -113,7 +113,7 @@ func (c *Service) topic(root string) (*topic, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir}
+	t := &topic{Thread: root, Plan: dir.plan, dir: dir}
 	models := c.registry.Catalog()
 	c.View(func(s *state.State) {
 		c.readTopic(s, t)

@@ -54,7 +54,7 @@ func (c *Service) sendPeriodicTests(ctx context.Context) error {
 
 // draftTest returns a test message to contacts of the plan, on their channels of one kind or, if kind is "", on all.
 func draftTest(dir *directory, names []string, kind string) *draft {
-	d := &draft{Written: notice.Written{Kind: notice.Test, Audience: notice.Named, To: names[:min(len(names), maxNamed)]}}
+	d := &draft{Kind: notice.Test, Audience: notice.Named, To: names[:min(len(names), maxNamed)]}
 	for _, name := range names {
 		own := slices.DeleteFunc(dir.channels(name), func(ch thread.Channel) bool { return kind != "" && ch.Kind != kind })
 		channels := thread.Route(own, nil, false)
@@ -62,7 +62,7 @@ func draftTest(dir *directory, names []string, kind string) *draft {
 			channels[i].Standby = false
 		}
 		if len(channels) > 0 {
-			d.to = append(d.to, thread.Recipient{Party: thread.Party{Contact: name, Audience: dir.audiences[name]}, Channels: channels})
+			d.to = append(d.to, thread.Recipient{Contact: name, Audience: dir.audiences[name], Channels: channels})
 		}
 	}
 	d.address()

@@ -82,7 +82,7 @@ func (c *Service) publish(ctx context.Context, actor string, drafts []*draft, ev
 
 // newDraft returns a notice about a topic, without a text.
 func (c *Service) newDraft(t *topic, audience, kind string, parties []thread.Party, about []*thread.Restriction) (*draft, error) {
-	d := &draft{Written: notice.Written{Ref: notice.Ref{Incident: t.Incident}, Thread: t.Thread, Kind: kind, Audience: audience, Exercise: t.Exercise, Corrections: thread.IDs(about)}}
+	d := &draft{Incident: t.Incident, Thread: t.Thread, Kind: kind, Audience: audience, Exercise: t.Exercise, Corrections: thread.IDs(about)}
 	for _, r := range about {
 		d.Models = append(d.Models, r.NamedModels()...)
 	}

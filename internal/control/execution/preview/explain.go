@@ -45,7 +45,7 @@ func (w *explained) addCaveat(note string) {
 // explainCaller answers what the corrections in force do to a caller.
 func (c *Service) explainCaller(cl *core.Call) (api.Explanation, error) {
 	q := cl.Query()
-	w := &explained{Caller: effect.Caller{Known: map[string]bool{"models": true}, Lists: map[string]string{}}}
+	w := &explained{Known: map[string]bool{"models": true}, Lists: map[string]string{}}
 	w.ExplainedCaller = api.ExplainedCaller{
 		Org:        q.Get("org"),
 		User:       q.Get("user"),

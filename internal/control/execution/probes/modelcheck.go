@@ -150,8 +150,8 @@ func (r *checkRun) sendForm(ctx context.Context, form plain.Form) (ModelReply, e
 	case answer.FallbackFrom != "", isRefusedByCorrection(&answer):
 		return ModelReply{}, errors.New("a correction kept the test request from " + r.check.Model)
 	}
-	reply := ModelReply{Gateway: r.route.Gateway, Status: answer.Status}
-	reply.Verdict = r.plan.Model.Judge(request.Path, answer.Status, []byte(answer.Body))
+	reply := ModelReply{Gateway: r.route.Gateway, Status: answer.Status,
+		Verdict: r.plan.Model.Judge(request.Path, answer.Status, []byte(answer.Body))}
 	reply.Model = words.Shorten(reply.Model, 200)
 	r.countTokens(reply.Verdict)
 	if answer.Error != "" && reply.Result == plain.Served { // A caller's SDK would raise an error.

@@ -72,8 +72,8 @@ func (c *Service) waitsFor(s *state.State, p *registry.Point, r *state.Record) s
 }
 
 func targetOf(p *registry.Point) target {
-	t := target{name: p.Gateway, boot: p.Boot()}
-	t.Gateway = probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}
+	t := target{name: p.Gateway, boot: p.Boot(),
+		Gateway: probe.Gateway{Endpoints: p.Endpoints, Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}}
 	t.ReadsScripts = p.ReadsScripts()
 	t.LacksCopilot = p.LacksCopilotHook()
 	t.UnknownFailovers = effect.ListUnknownFailovers(p.Features)

@@ -16,9 +16,9 @@ func (c *Service) saveAffected(cl *core.Call, p *proposal) error {
 		return err
 	}
 	finding := incident.Finding{
-		Kind:    incident.FindingChange,
-		Source:  p.trace.ID,
-		Counts:  incident.Counts{Users: reach.Users, Requests: reach.Requests},
+		Kind:   incident.FindingChange,
+		Source: p.trace.ID,
+		Users:  reach.Users, Requests: reach.Requests,
 		First:   reach.First,
 		Last:    reach.Last,
 		AtLeast: len(reach.Missing) > 0,

@@ -72,7 +72,7 @@ type versionTest struct {
 
 // prepareTest decides how gateways can ask for a version. The caller holds mu.
 func (c *Service) prepareTest(s *state.State, model, version string) (versionTest, error) {
-	test := versionTest{ModelCheck: probes.ModelCheck{Model: model, Version: version}, names: []string{version}}
+	test := versionTest{Model: model, Version: version, names: []string{version}}
 	var tooOld []string
 	for _, gateway := range c.registry.Live() {
 		if !slices.Contains(gateway.Features, correction.NeedsObservedPin) {

@@ -104,7 +104,7 @@ func TestGraphSurvivesRestarts(t *testing.T) {
 func TestEntriesOfACorrectionAreBounded(t *testing.T) {
 	for _, each := range []int{1, 100} {
 		c := &Service{graph: graphOf("acme a")}
-		r := state.Record{Correction: correction.Correction{ID: "c-1", Scope: correction.Scope{Sessions: []string{"a"}}}}
+		r := state.Record{ID: "c-1", Scope: correction.Scope{Sessions: []string{"a"}}}
 		now := start
 		for i := range 1200 / min(each, 8) {
 			now = now.Add(pace / 4)

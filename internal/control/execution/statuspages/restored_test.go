@@ -9,8 +9,8 @@ import (
 )
 
 func TestARestrictionThatIsGivenBackNamesNoFallback(t *testing.T) {
-	r := &state.Record{Correction: correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Fallback: "small",
-		Returned: []correction.Clause{{Scope: correction.Scope{Orgs: []string{"acme"}}}}}}
+	r := &state.Record{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Fallback: "small",
+		Returned: []correction.Clause{{Scope: correction.Scope{Orgs: []string{"acme"}}}}}
 	if x := restriction(r, "acme", nil, time.Now()); !x.Suspended || x.Restored == "" || x.Instead != "" {
 		t.Errorf("%+v", x)
 	}

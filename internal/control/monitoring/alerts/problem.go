@@ -251,7 +251,7 @@ func (c *Service) adoptCaseAlerts(e *destination) {
 	}
 	for _, id := range slicesx.SortUnique(ids) {
 		p := c.compareProblem(e, id)
-		k := cmp.Or(p.findCase(id), &caseProblem{Problem: triage.Problem{Case: id}})
+		k := cmp.Or(p.findCase(id), &caseProblem{Case: id})
 		if k.BeganEntry >= e.read {
 			k.Episode-- // The alert about this episode is still due.
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"andon/api"
 	"andon/api/client"
@@ -42,12 +43,13 @@ func (c *Service) failOverUpstream(ctx context.Context, operator *client.Client,
 	if len(plan.Skipped) == 0 || len(ids) == 0 && firstErr != nil && !isWaiting {
 		return ids, firstErr
 	}
-	text := "Andon failed over " + words.Plural(int64(len(ids)), "model") + "."
+	var text strings.Builder
+	text.WriteString("Andon failed over " + words.Plural(int64(len(ids)), "model") + ".")
 	for _, skipped := range plan.Skipped {
-		text += " Skipped " + skipped.Model + ": " + skipped.Why
+		text.WriteString(" Skipped " + skipped.Model + ": " + skipped.Why)
 		if skipped.Action != nil {
-			text += " To do that: " + skipped.Action.Command()
+			text.WriteString(" To do that: " + skipped.Action.Command())
 		}
 	}
-	return ids, &partialFailover{text}
+	return ids, &partialFailover{text.String()}
 }

@@ -99,7 +99,7 @@ func TestCounter_NeedsTenNewCallersWithinAnHour(t *testing.T) {
 	b.send(1, 10, 10, func(s *order.Sender) { s.Key = "k-2" })
 	b.send(1, 11, 11, func(s *order.Sender) { s.Org = "globex" })
 	b.expectAfter(time.Hour, 1)
-	if want := (Campaign{Origin: Origin{Org: "acme", Model: "m"}, Request: "r-10", Group: "traffic.campaign of organization acme"}); b.found[0] != want {
+	if want := (Campaign{Org: "acme", Model: "m", Request: "r-10", Group: "traffic.campaign of organization acme"}); b.found[0] != want {
 		t.Errorf("got %+v, want %+v", b.found[0], want)
 	}
 	b.send(2, 10, 18)

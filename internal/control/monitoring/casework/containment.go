@@ -117,7 +117,7 @@ func suggestForPrompt(s *state.State, op *state.Operator, k *incident.Case, show
 	case shown.HasPrompt && len(shown.Unlinked) > 0:
 		open := incident.OpenFromCase(k.ID, false).Flag("correction", shown.Unlinked...)
 		says := "create an incident, so that you can tell the affected customers and restore access later"
-		return stepFor(s, op, incident.NextStep{Step: words.Step{Says: says, Action: open}, Permission: ops.OpenIncident.Spec.Permission.Name})
+		return stepFor(s, op, incident.NextStep{Says: says, Action: open, Permission: ops.OpenIncident.Spec.Permission.Name})
 	}
 	return nil
 }

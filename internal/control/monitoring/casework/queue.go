@@ -227,7 +227,7 @@ func (c *Service) measureSignals(cl *core.Call) (api.SignalOutcomes, error) {
 func DetectorTasks(s *state.State) []api.DetectorTask {
 	out := []api.DetectorTask{}
 	for _, t := range s.Triage().Tasks() {
-		out = append(out, api.DetectorTask{SourcePrecision: api.SourcePrecision{Source: t.Of.Source, Type: t.Of.Type, Rating: t.Rating}, Team: t.Team, At: t.At})
+		out = append(out, api.DetectorTask{Source: t.Of.Source, Type: t.Of.Type, Rating: t.Rating, Team: t.Team, At: t.At})
 	}
 	return out
 }

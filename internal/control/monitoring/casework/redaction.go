@@ -23,7 +23,7 @@ func (c *Service) redactionRoutes() []core.Route {
 }
 
 func (c *Service) addRedaction(cl *core.Call, b api.NewRedaction) (api.Incident, error) {
-	x := incident.Redacted{Rule: redact.Rule{Text: b.Text, Field: b.Field, Category: b.Category, Recipients: b.Recipients}, Reason: b.Reason}
+	x := incident.Redacted{Text: b.Text, Field: b.Field, Category: b.Category, Recipients: b.Recipients, Reason: b.Reason}
 	if err := x.Check(); err != nil {
 		return api.Incident{}, IncidentProblem(err)
 	}

@@ -67,7 +67,7 @@ func addRunSteps(f *incident.Facts, s *state.State, in *incident.Incident, famil
 
 // newRunStep returns the step that runs a subcommand of "andon playbooks runs", which also names its permission.
 func newRunStep(r *playbook.Run, says string, action *words.Action) *incident.NextStep {
-	return &incident.NextStep{Step: words.Step{Says: says, Action: action}, Permission: "run." + action.Get("command"), Quotes: r.Incident}
+	return &incident.NextStep{Says: says, Action: action, Permission: "run." + action.Get("command"), Quotes: r.Incident}
 }
 
 // quoteInStep quotes an operator's text for the sentence of a next step.

@@ -215,8 +215,8 @@ func (c *Service) findChangedModel(signal *incident.Signal) string {
 // findNewestSignal returns the newest matching signal of a case that an operator may see, or nil.
 func findNewestSignal(s *state.State, op *state.Operator, k *incident.Case, matches func(*incident.Signal) bool) *incident.Signal {
 	reader := s.ReaderOf(op)
-	for i := len(k.Signals) - 1; i >= 0; i-- {
-		signal := s.Book().Signal(k.Signals[i])
+	for _, v := range slices.Backward(k.Signals) {
+		signal := s.Book().Signal(v)
 		if matches(signal) && s.Book().SeesSignal(reader, signal) {
 			return signal
 		}

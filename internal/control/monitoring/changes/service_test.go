@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/registry"
@@ -21,7 +20,7 @@ func TestDraftDetected_ARolloutOfNewGatewaysIsOneChange(t *testing.T) {
 		gateway, model, version string
 		want                    int
 	}{{"a", "m", "v1", 0}, {"b", "m", "v1", 0}, {"c", "m", "v2", 1}, {"d", "m", "v2", 0}, {"e", "other", "v9", 0}} {
-		p := &registry.Point{Gateway: step.gateway, Lease: time.Now().Add(time.Hour), PointBody: entry.PointBody{Name: step.gateway, Models: []string{step.model}}}
+		p := &registry.Point{Gateway: step.gateway, Lease: time.Now().Add(time.Hour), Name: step.gateway, Models: []string{step.model}}
 		p.Current, p.Settings = map[string]string{step.model: step.version}, map[string]string{"models." + step.model: "digest"}
 		gateways.Add(p)
 		if drafts := draftDetected(s, time.Now()); len(drafts) != step.want {

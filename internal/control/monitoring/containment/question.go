@@ -198,10 +198,10 @@ func (job *countJob) addRestrictions(s *state.State, in *incident.Incident, own 
 	hasActive := false
 	for _, r := range slices.Concat(keepNewest(own, now), others) {
 		status := r.Status(now)
-		added := restriction{correction: r.Correction, canBeLinked: s.Book().IncidentOf(r.ID) == "" && r.With == ""}
-		added.From = timex.Later(r.Created(), r.StartsAt)
-		added.ChangedAt = r.Changed
-		added.filters = slicesx.Filter(job.parts, func(p *part) bool { return p.IsFilteredBy(r) })
+		added := restriction{correction: r.Correction, canBeLinked: s.Book().IncidentOf(r.ID) == "" && r.With == "",
+			From:      timex.Later(r.Created(), r.StartsAt),
+			ChangedAt: r.Changed,
+			filters:   slicesx.Filter(job.parts, func(p *part) bool { return p.IsFilteredBy(r) })}
 		rollsBack := slices.ContainsFunc(job.parts, func(p *part) bool { return p.Change != "" && r.RollsBack == p.Change })
 		added.IsOwn = slices.Contains(own, r) || len(added.filters) > 0 || rollsBack
 		if status.Ended() {

@@ -137,7 +137,7 @@ func (j *declineJob) countResponses(records []signallog.Record) error {
 // readResponses reads a gateway's total, which names at most one model and one caller.
 func readResponses(r *signallog.Record) regression.Responses {
 	return regression.Responses{
-		Rate:   regression.Rate{Events: r.Amounts[signaltype.Declined] / signaltype.Unit, Trials: r.Amounts[signaltype.Checked] / signaltype.Unit},
+		Events: r.Amounts[signaltype.Declined] / signaltype.Unit, Trials: r.Amounts[signaltype.Checked] / signaltype.Unit,
 		Caller: regression.Caller{Org: strings.Join(r.Subject.Orgs, ""), Key: strings.Join(r.Subject.Keys, "")},
 		User:   strings.Join(r.Subject.Users, ""),
 		Model:  strings.Join(r.Subject.Models, ""),

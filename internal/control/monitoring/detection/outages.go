@@ -201,8 +201,8 @@ func (j *outageJob) endIfOver(ctx context.Context, record outage.Record, now tim
 
 // endSignal returns what ends the signal with a deduplication key.
 func endSignal(dedup string) casework.Incoming {
-	end := casework.Incoming{Ends: true}
-	end.Dedup = dedup
+	end := casework.Incoming{Ends: true,
+		Dedup: dedup}
 	return end
 }
 

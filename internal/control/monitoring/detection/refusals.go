@@ -149,8 +149,8 @@ func (j *refusalJob) endIfOver(ctx context.Context, record refusing.Record, comp
 	}
 	var signals []casework.Incoming
 	if record.Case != "" {
-		end := casework.Incoming{Ends: true}
-		end.Dedup = record.Signal
+		end := casework.Incoming{Ends: true,
+			Dedup: record.Signal}
 		signals = append(signals, end)
 	}
 	_, err := j.inbox.Receive(ctx, core.System, signals, func(s *state.State, _ time.Time, _ []casework.Received) ([]core.Draft, error) {

@@ -151,7 +151,7 @@ func (c *Service) alertSignal(a *alert, sender, source, group string, now time.T
 	}
 	// While an alert fires, Prometheus keeps moving its end a few minutes into the future.
 	if a.Status == "resolved" || a.Status == "" && !a.EndsAt.IsZero() && !a.EndsAt.After(now) {
-		return casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Source: source, Dedup: dedup, EndedAt: a.EndsAt}}
+		return casework.Incoming{Ends: true, Source: source, Dedup: dedup, EndedAt: a.EndsAt}
 	}
 	name, data := a.Labels["alertname"], maps.Clone(a.Labels)
 	data["generator_url"] = a.GeneratorURL
@@ -163,10 +163,10 @@ func (c *Service) alertSignal(a *alert, sender, source, group string, now time.T
 	if source == sourcePrometheus { // a webhook is repeated only every few hours, so its endsAt is never renewed in time
 		end = c.expiryOf(a, sender, dedup, now)
 	}
-	return casework.Incoming{SignalSpec: incident.SignalSpec{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
+	return casework.Incoming{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
 		Title: cmp.Or(oneLine(a.Annotations["summary"]), oneLine(a.Annotations["title"]), oneLine(name)),
 		Text:  fit(strings.TrimSpace(cmp.Or(a.Annotations["description"], a.Annotations["message"])), incident.MaxText), Data: dataOf(data),
-		Severity: severityOf(a.Labels), Subject: subject, ObservedAt: a.StartsAt, EndedAt: end}}
+		Severity: severityOf(a.Labels), Subject: subject, ObservedAt: a.StartsAt, EndedAt: end}
 }
 
 // expiryOf returns when a firing alert ends unless it is sent again. Without an endsAt it fires until it is resolved,

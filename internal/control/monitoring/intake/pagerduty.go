@@ -76,7 +76,7 @@ func (c *Service) sendPagerDuty(cl *core.Call) (api.PagerDutyAnswer, error) {
 	case e.Action != "trigger" && e.Dedup == "":
 		err = api.BadField("dedup_key", "A dedup_key is required to identify the event to "+e.Action+".")
 	case e.Action == "resolve":
-		x = &casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Dedup: key(dedup)}}
+		x = &casework.Incoming{Ends: true, Dedup: key(dedup)}
 	case e.Action == "acknowledge":
 	case e.Payload.Summary == "" || e.Payload.Source == "":
 		err = api.BadField("payload", "The event payload must include a summary and a source.")

@@ -176,9 +176,9 @@ func readAnthropic(body []byte) (*casework.Incoming, error) {
 	case d.Action == "":
 		return nil, api.BadField("data.enforcement_action_id", "The Anthropic event must include the ID of the enforcement action.")
 	case step == "resolved":
-		return &casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Dedup: key(d.Action), EndedAt: e.CreatedAt}}, nil
+		return &casework.Incoming{Ends: true, Dedup: key(d.Action), EndedAt: e.CreatedAt}, nil
 	}
-	return &casework.Incoming{SignalSpec: incident.SignalSpec{Title: "Anthropic has opened an enforcement action against a user profile", Severity: incident.Sev2,
+	return &casework.Incoming{Title: "Anthropic has opened an enforcement action against a user profile", Severity: incident.Sev2,
 		Dedup: key(d.Action), ObservedAt: e.CreatedAt, Text: "Enforcement action " + d.Action + " on the user profile " + d.Profile + ".",
-		Data: core.Body(map[string]string{"event": d.Type, "action": "enforcement", "id": d.Action, "user_profile": d.Profile, "organization": d.Org})}}, nil
+		Data: core.Body(map[string]string{"event": d.Type, "action": "enforcement", "id": d.Action, "user_profile": d.Profile, "organization": d.Org})}, nil
 }

@@ -23,7 +23,7 @@ import (
 // Each version is one message to one recipient, whose address is read from the active plan at each attempt.
 
 func listRecipients(b *advisory.Bundle) []thread.Recipient {
-	return []thread.Recipient{{Party: thread.Party{Contact: b.Peer, Audience: notice.Peers, Thread: b.ID}, Channels: []thread.Channel{{Kind: channel.Webhook}}}}
+	return []thread.Recipient{{Contact: b.Peer, Audience: notice.Peers, Thread: b.ID, Channels: []thread.Channel{{Kind: channel.Webhook}}}}
 }
 
 func newMessage(b *advisory.Bundle) *notice.Notice {

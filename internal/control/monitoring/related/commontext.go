@@ -83,7 +83,7 @@ func (w *search) findSenders(text *commonText) (senders []*match, areFew bool, e
 	other := w.newPromptSearch()
 	other.prompts = []order.Marks{{Key: text.prompt.Key, Marks: text.Marks}}
 	org := text.prompt.App.Org
-	other.traits = []api.Shared{{Trait: order.Trait{Kind: order.TraitAccount, Value: order.OrgTrait + org}}}
+	other.traits = []api.Shared{{Kind: order.TraitAccount, Value: order.OrgTrait + org}}
 	if err := other.compare(); err != nil {
 		return nil, false, err
 	}

@@ -64,7 +64,7 @@ func (c *Service) readFingerprint(ctx context.Context, digest string) (data []by
 	if stored, _ := files.Read(digest); blob.Digest(stored) == digest {
 		return stored
 	}
-	w := &search{Service: c, ctx: ctx, question: question{within: answerTime / 4}}
+	w := &search{Service: c, ctx: ctx, within: answerTime / 4}
 	err := ask(w, order.SubjectTraits, &order.TraitsAsk{Fingerprint: digest}, func(a *order.Traits) string {
 		if blob.Digest(a.Fingerprint) == digest {
 			data = a.Fingerprint

@@ -72,7 +72,7 @@ func (c *Service) listGivenCallers(cl *core.Call, x api.NewLikeList) (api.LikeLi
 	if err != nil {
 		return api.LikeLists{}, err
 	}
-	return c.createLists(cl, x, &search{question: question{incident: x.Incident}})
+	return c.createLists(cl, x, &search{incident: x.Incident})
 }
 
 // createLists saves x.Callers. w is the search that has found them.

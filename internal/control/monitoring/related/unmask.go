@@ -102,7 +102,7 @@ func (c *Service) unmaskUser(cl *core.Call, x api.NewUnmasking) (api.Unmasking, 
 
 // nameOf asks the gateways for the name of a user.
 func (c *Service) nameOf(cl *core.Call, user string) (api.Unmasking, []api.MissingRecord, error) {
-	v, w := api.Unmasking{User: user}, &search{Service: c, ctx: cl.R.Context(), question: question{within: answerTime}}
+	v, w := api.Unmasking{User: user}, &search{Service: c, ctx: cl.R.Context(), within: answerTime}
 	err := ask(w, order.SubjectName, order.NameAsk{User: user}, func(a *order.Name) string {
 		v.Name, v.Orgs = cmp.Or(v.Name, a.Name), slicesx.Union(v.Orgs, a.Orgs)
 		return ""

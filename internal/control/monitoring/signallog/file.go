@@ -70,7 +70,7 @@ func listSegments(dir store.Store) (all []*segment, old []int64, err error) {
 		if !numbered {
 			old = append(old, begun)
 		} else if first, err := strconv.ParseUint(number, 10, 64); err == nil {
-			all = append(all, &segment{begun: begun, first: first, summary: summary{Size: e.Size}})
+			all = append(all, &segment{begun: begun, first: first, Size: e.Size})
 		}
 	}
 	slices.SortFunc(all, func(a, b *segment) int { return cmp.Compare(a.begun, b.begun) })

@@ -115,13 +115,11 @@ func (c *Service) runBacktest(cl *core.Call, p *plan.Plan, names []string, from 
 			trigger:        t,
 			containedUntil: map[trigger.Subject]time.Time{},
 			lastFired:      map[trigger.Subject]time.Time{},
-			TriggerTest: api.TriggerTest{
-				Trigger:   name,
-				Condition: t.Condition(),
-				Flaws:     p.TriggerFlaws(t),
-				From:      from,
-				Until:     now,
-			},
+			Trigger:        name,
+			Condition:      t.Condition(),
+			Flaws:          p.TriggerFlaws(t),
+			From:           from,
+			Until:          now,
 		}
 	}
 	if !c.backtestMu.TryLock() {

@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"andon/internal/control/entry"
 	"andon/internal/control/state"
 )
 
 func TestAlarmDraft_NotRepeatedAfterUpgrade(t *testing.T) {
 	now := time.Now()
-	had := []state.AlarmRecord{{AlarmedBody: entry.AlarmedBody{Gateway: "gw-1", Detail: "it has seen another history of 7 entries"}, At: now}}
+	had := []state.AlarmRecord{{Gateway: "gw-1", Detail: "it has seen another history of 7 entries", At: now}}
 	for text, want := range map[string]int{
 		"the gateway has seen another history of 7 entries": 0,
 		"the gateway has seen another history of 8 entries": 1,

@@ -23,7 +23,7 @@ func TestConcealChanges_ByTheirOwnSubjectOrByThatOfTheRequest(t *testing.T) {
 	t.Parallel()
 	s := state.New()
 	marking := &incident.Marking{Need: &incident.Need{Operators: []string{"op-1"}}}
-	open, err := s.Book().Fold(incident.Meta{}, &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "leak", Marking: marking}})
+	open, err := s.Book().Fold(incident.Meta{}, &incident.Opened{Incident: "i-1", Title: "leak", Marking: marking})
 	if err != nil {
 		t.Fatal(err)
 	}

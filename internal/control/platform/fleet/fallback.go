@@ -285,7 +285,7 @@ func (c *Service) listRoutesOf(model string) []sums.RouteUse {
 	if routes := c.above.Results.ListUsedRoutes(model); len(routes) > 0 {
 		return routes
 	}
-	return []sums.RouteUse{{Route: outcomes.Route{Task: guessTask(model)}}}
+	return []sums.RouteUse{{Task: guessTask(model)}}
 }
 
 // canMove reports whether a gateway would send a request on a route to a fallback, and whether that is the right kind

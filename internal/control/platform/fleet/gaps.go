@@ -103,7 +103,7 @@ func (c *Service) PastGaps(s *state.State, r *state.Record, applied []effect.Per
 		for _, p := range r.First.Points {
 			unknown := api.PointEffect{Missing: slicesx.Filter(p.Missing, func(m order.Capability) bool { return !slices.Contains(known[p.Name], m) })}
 			if unknown.LetsThrough() { // It had other models then.
-				gaps = append(gaps, effect.PastGap{Period: effect.Period{From: applied[0].From}, Text: p.Gap})
+				gaps = append(gaps, effect.PastGap{From: applied[0].From, Text: p.Gap})
 			}
 		}
 	}

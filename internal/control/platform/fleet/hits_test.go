@@ -39,7 +39,7 @@ func TestHitsArePartialAfterWhateverResetsThem(t *testing.T) {
 func TestGroup_InheritsProofsAndPinMismatches(t *testing.T) {
 	now := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	s := state.New()
-	pin := &state.Record{Correction: correction.Correction{ID: "c-1", Params: correction.Params{Pin: "v1"}}}
+	pin := &state.Record{ID: "c-1", Params: correction.Params{Pin: "v1"}}
 	s.Insert(pin)
 	c := New(&core.Core{}, nil, registry.New(nil))
 	c.Started = now
@@ -63,7 +63,7 @@ func TestHits_AnOlderGatewayHasNotTriedAClassifier(t *testing.T) {
 	s := state.New()
 	for id, detector := range map[string]string{"c-1": "guard", "c-2": correction.DetectorPatterns} {
 		params := correction.Params{Filter: &correction.Filter{Detector: detector}}
-		s.Insert(&state.Record{Correction: correction.Correction{ID: id, Mode: correction.Shadow, Params: params}})
+		s.Insert(&state.Record{ID: id, Mode: correction.Shadow, Params: params})
 	}
 	c := New(&core.Core{}, nil, registry.New(nil))
 	beat := &order.Beat{Gateway: "old", Hits: map[string]order.Hits{"c-1": {Calls: 10}, "c-2": {Calls: 3}}}

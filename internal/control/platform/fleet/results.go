@@ -23,9 +23,9 @@ func (c *Service) ListWaiting() (rows []sums.Row) {
 			if w.Org == order.EvalOrg { // Andon's own requests are not those of callers.
 				continue
 			}
-			row := sums.Row{At: p.Seen, Count: w.Count, Entry: w.Model, Caller: sums.Caller{Org: w.Org, Key: w.Key}}
-			row.Result = outcomes.Waiting
-			row.Streamed = w.Streamed
+			row := sums.Row{At: p.Seen, Count: w.Count, Entry: w.Model, Caller: sums.Caller{Org: w.Org, Key: w.Key},
+				Result:   outcomes.Waiting,
+				Streamed: w.Streamed}
 			row.Route.API = w.Route
 			row.Lane = outcomes.Lane(w.Lane)
 			if w.HasContent {

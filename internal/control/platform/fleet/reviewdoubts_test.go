@@ -18,7 +18,7 @@ func TestReviewDoubts_LastAnHourAndAlertOnce(t *testing.T) {
 	began := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	s := state.New()
 	filter := &correction.Filter{In: []string{correction.InSession}}
-	s.Insert(&state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}})
+	s.Insert(&state.Record{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}})
 	key := state.ReviewDoubtKey{Correction: "c-1", Code: api.DoubtUnreviewed}
 	s.Alert.ReviewDoubts = map[state.ReviewDoubtKey]entry.ReviewDoubtBody{}
 	c := New(&core.Core{}, nil, registry.New(nil))
@@ -67,7 +67,7 @@ func TestReviewDoubts_AFilterOfToolCallsIsDoubtedWhenAnAgentAvoidsTheProxy(t *te
 	now := time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 	s := state.New()
 	filter := &correction.Filter{In: []string{correction.InToolCalls}}
-	record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}}
+	record := &state.Record{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: filter}}
 	s.Insert(record)
 	c := New(&core.Core{}, nil, registry.New(nil))
 	c.Started = now
@@ -100,7 +100,7 @@ func TestHookDoubts_AnOlderPrecheckCannotReportAgentsThatAvoidTheProxy(t *testin
 		p.Endpoints = []order.Endpoint{{Type: order.EndpointProxy}, order.NewAgentHooks(tc.precheck)}
 		c := New(&core.Core{}, nil, registry.New(nil))
 		c.registry.Add(p)
-		record := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}}
+		record := &state.Record{ID: "c-1", Kind: correction.Capability, Params: correction.Params{Filter: tc.filter}}
 		record.Scope.All = true
 		var found Findings
 		c.addHookDoubts(state.New(), &found, record, c.registry.Ordered())

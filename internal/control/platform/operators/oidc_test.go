@@ -12,7 +12,6 @@ import (
 	"golang.org/x/oauth2"
 
 	"andon/internal/control/state"
-	"andon/internal/domain/controlconfig"
 	"andon/plan"
 )
 
@@ -39,7 +38,7 @@ func stateWithNames() *state.State {
 
 func TestNames_OnlyItsOwnerGetsANameInThePlan(t *testing.T) {
 	t.Parallel()
-	i := &issuer{OIDC: controlconfig.OIDC{NameDomains: []string{"acme.example"}}}
+	i := &issuer{NameDomains: []string{"acme.example"}}
 	for claims, want := range map[string]string{
 		`{}`: "person",
 		`{"preferred_username":"a\nb","name":"On Call"}`:       "On Call-2",
@@ -97,7 +96,7 @@ func TestNames_OnlyPlaceholdersAreReplaced(t *testing.T) {
 func TestOverage_OnlyOfTheRoleClaim(t *testing.T) {
 	t.Parallel()
 	for claims, want := range map[string]bool{`{}`: false, `{"hasgroups":true}`: true, `{"_claim_names":{"groups":"src1"}}`: true} {
-		groups, roles := &issuer{OIDC: controlconfig.OIDC{RoleClaim: "groups"}}, &issuer{OIDC: controlconfig.OIDC{RoleClaim: "roles"}}
+		groups, roles := &issuer{RoleClaim: "groups"}, &issuer{RoleClaim: "roles"}
 		if groups.isOverage(parseClaims(t, claims)) != want || roles.isOverage(parseClaims(t, claims)) {
 			t.Error(claims)
 		}
@@ -118,7 +117,7 @@ func TestDevice_SendsTheSecretAsTheProviderWantsIt(t *testing.T) {
 			fmt.Fprint(w, `{"device_code":"d"}`)
 		}))
 		defer server.Close()
-		i := &issuer{OIDC: controlconfig.OIDC{ClientID: "andon", ClientSecret: secret}, http: server.Client()}
+		i := &issuer{ClientID: "andon", ClientSecret: secret, http: server.Client()}
 		conf := &oauth2.Config{ClientID: "andon", Endpoint: oauth2.Endpoint{DeviceAuthURL: server.URL}}
 		if _, got, err := i.beginDevice(t.Context(), conf, nil); err != nil || got != want {
 			t.Errorf("got style %d and %v, want style %d", got, err, want)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/lib/slicesx"
 )
 
@@ -14,7 +13,7 @@ func TestAddAndRemove_KeepTheOrderAndTheModelsCurrent(t *testing.T) {
 	t.Parallel()
 	c := New(&core.Core{})
 	add := func(gateway, model string) {
-		c.Add(&Point{Gateway: gateway, PointBody: entry.PointBody{Models: []string{model}}})
+		c.Add(&Point{Gateway: gateway, Models: []string{model}})
 	}
 	expect := func(gateways, models []string) {
 		t.Helper()

@@ -84,7 +84,7 @@ func TestOpenSigner_FindsOnlyTheKeyThatTheLedgerNames(t *testing.T) {
 		{"no way to open keys", "file:right", core.Config{}, "not set up to load"},
 	} {
 		service := newTrustService(t, tc.cfg)
-		service.State.Signing.Links = []signing.Link{{Succession: order.Succession{To: right.Public()}, Source: tc.recorded}}
+		service.State.Signing.Links = []signing.Link{{To: right.Public(), Source: tc.recorded}}
 		must(t, service.OpenSigner())
 		_, err := service.RootSigner()
 		if service.Signs() != (tc.trouble == "") || err != nil && !strings.Contains(err.Error(), tc.trouble) {
@@ -171,10 +171,9 @@ func TestCAClock_WithdrawsTheOldAuthority(t *testing.T) {
 	now := time.Now()
 	next, err := ca.Prepare()
 	must(t, err)
-	announced := &certs.Announced{CAAnnounced: entry.CAAnnounced{
+	announced := &certs.Announced{
 		Authority: credential.Fingerprint(next.Certificate()),
-		Former:    credential.Fingerprint(ca.Certificate()),
-	}}
+		Former:    credential.Fingerprint(ca.Certificate())}
 	service.State.CA.Next = announced
 	expectDrafts := func(name string, at time.Time, want ...string) {
 		t.Helper()
@@ -192,7 +191,7 @@ func TestCAClock_WithdrawsTheOldAuthority(t *testing.T) {
 	expectDrafts("before its time", now.Add(-time.Second))
 	expectDrafts("at its time", now, entry.TypeCAWithdrawn)
 
-	dependent := &certs.Credential{IssuedBody: entry.IssuedBody{ExpiresAt: now.Add(credential.LeafLife)}}
+	dependent := &certs.Credential{ExpiresAt: now.Add(credential.LeafLife)}
 	service.State.Join.Credentials = map[string]*certs.Credential{"gw-1": dependent}
 	expectDrafts("while a gateway depends on it", now, entry.TypeCAOverdue)
 	announced.Overdue = true

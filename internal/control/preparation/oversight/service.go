@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"time"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/filings"
@@ -60,7 +59,7 @@ func (c *Service) getReadinessReport(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	r := &report{ReadinessReport: api.ReadinessReport{At: now, Since: since, Public: q.Get("public") == "true"}, Service: c, op: cl.Op}
+	r := &report{At: now, Since: since, Public: q.Get("public") == "true", Service: c, op: cl.Op}
 	r.Board = q.Get("board") == "true"
 	if r.Board && r.Public {
 		return core.BadQuery("board", "The report for a board is confidential, so it has no public version. Ask for either the board's report or the public summary.")

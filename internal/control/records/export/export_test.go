@@ -228,7 +228,7 @@ func TestSTIX_RedactionsFollowMergesAndSplits(t *testing.T) {
 	if after := expect(b); after["id"] != before["id"] || after["created"] != before["created"] || after["modified"] == before["modified"] {
 		t.Errorf("%v is not a new version of %v", after, before)
 	}
-	h.record(&incident.Split{Incident: "i-3", From: b, SplitSpec: incident.SplitSpec{OpenSpec: spec, Reason: "r"}})
+	h.record(&incident.Split{Incident: "i-3", From: b, OpenSpec: spec, Reason: "r"})
 	h.record(onIncident(a, incident.Reopened{Reason: "r"})) // Undoing the merge loosens nothing.
 	for _, id := range []string{a, b, "i-3"} {
 		expect(id)

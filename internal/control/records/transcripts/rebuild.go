@@ -3,6 +3,7 @@ package transcripts
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,9 +78,10 @@ func explainUnfound(id string, gaps []api.MissingRecord) error {
 		return api.BadField("from", describeUnfound("request "+id))
 	}
 	const maxNamed = 5
-	detail := "Request " + id + " was not found, but it may be in a gap of the transcripts."
+	var detail strings.Builder
+	detail.WriteString("Request " + id + " was not found, but it may be in a gap of the transcripts.")
 	for _, gap := range gaps[:min(len(gaps), maxNamed)] {
-		detail += " " + gap.DescribeTranscriptGap()
+		detail.WriteString(" " + gap.DescribeTranscriptGap())
 	}
-	return api.BadField("from", detail)
+	return api.BadField("from", detail.String())
 }

@@ -10,7 +10,7 @@ import (
 
 func newResponses(name string, first, last, count int64) usagetable.Row {
 	key := usagetable.Key{Model: "gpt-x", ServedVersion: name}
-	return usagetable.Row{Key: key, Counts: usagetable.Counts{Requests: count, Served: count, First: first, Last: last}}
+	return usagetable.Row{Key: key, Requests: count, Served: count, First: first, Last: last}
 }
 
 func isBad(name string) bool { return strings.HasPrefix(name, "bad") }

@@ -52,16 +52,14 @@ func convertSignal(r *signallog.Record) []usagetable.Row {
 	}
 	first := max(r.ObservedAt.UnixMilli(), 0)
 	row := usagetable.Row{
-		Bucket: usagetable.FindBucket(usagetable.Hour, first),
-		Key: usagetable.Key{
-			Model:         cleanName(model),
-			Derivative:    cleanName(cmp.Or(models.Derivative, data["entry"])),
-			Version:       cleanName(models.Version),
-			ServedVersion: cleanName(models.ServedVersion),
-			Org:           cleanName(cmp.Or(r.Subject.Orgs...)),
-			APIKey:        cleanName(cmp.Or(r.Subject.Keys...)),
-		},
-		Counts: usagetable.Counts{Requests: min(r.Count, math.MaxInt32), First: first, Last: first + timing.Span.Milliseconds()},
+		Bucket:        usagetable.FindBucket(usagetable.Hour, first),
+		Model:         cleanName(model),
+		Derivative:    cleanName(cmp.Or(models.Derivative, data["entry"])),
+		Version:       cleanName(models.Version),
+		ServedVersion: cleanName(models.ServedVersion),
+		Org:           cleanName(cmp.Or(r.Subject.Orgs...)),
+		APIKey:        cleanName(cmp.Or(r.Subject.Keys...)),
+		Requests:      min(r.Count, math.MaxInt32), First: first, Last: first + timing.Span.Milliseconds(),
 	}
 	asked := row
 	if hasResponse(data["outcome"], facts.Result) {

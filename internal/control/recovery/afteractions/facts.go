@@ -364,15 +364,16 @@ func (g *gatherer) addWaits() {
 // exception describes a request to let an evaluation pass corrections, which is on no timeline.
 func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 	asked, _ := api.Read[evaluation.Asked](p.What) // Andon has written it
-	text := g.s.NameOf(p.By) + " asked for an exception from " + strings.Join(asked.Except, " and ") + " to run eval " + p.Subject + " (" + p.ID + ")"
+	var text strings.Builder
+	text.WriteString(g.s.NameOf(p.By) + " asked for an exception from " + strings.Join(asked.Except, " and ") + " to run eval " + p.Subject + " (" + p.ID + ")")
 	for _, a := range p.Answers {
 		verb := "declined"
 		if a.Yes {
 			verb = "approved"
 		}
-		text += "; " + g.s.NameOf(a.By) + " " + verb + " it"
+		text.WriteString("; " + g.s.NameOf(a.By) + " " + verb + " it")
 	}
-	return api.Sentence{At: p.At, Text: text + ". Status of the approval request: " + words.DescribeApprovalState(p.State) + ".", Entries: []uint64{p.Entry}}
+	return api.Sentence{At: p.At, Text: text.String() + ". Status of the approval request: " + words.DescribeApprovalState(p.State) + ".", Entries: []uint64{p.Entry}}
 }
 
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.

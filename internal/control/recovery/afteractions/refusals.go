@@ -53,8 +53,7 @@ func (c *Service) Refused(op *state.Operator, command, id string, err error) {
 		return
 	}
 	refusal := afteraction.Refusal{By: op.ID, Command: command, Code: why.Code}
-	var unsafe *publication.Refusal
-	if errors.As(err, &unsafe) {
+	if _, ok := errors.AsType[*publication.Refusal](err); ok {
 		refusal.Code = draft.FailedDisclosureCheck
 	}
 	var wanted bool

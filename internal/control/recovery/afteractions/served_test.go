@@ -13,7 +13,7 @@ import (
 func TestCompleteExposure_SaysHowExactItIs(t *testing.T) {
 	start := time.Date(2027, 1, 4, 10, 30, 0, 0, time.UTC)
 	end := start.Add(time.Hour)
-	exact := filing.Exposure{Period: filing.Period{From: start, Until: end}, ByOrg: map[string]int64{"acme": 6}, HasGaps: true}
+	exact := filing.Exposure{From: start, Until: end, ByOrg: map[string]int64{"acme": 6}, HasGaps: true}
 	totals := []usage.Total{{Org: "acme", Served: 6}, {Org: "globex", Served: 20}, {Org: "initech", Requests: 3}}
 	killed := []api.MissingRecord{{Gateway: "gw-1", Kind: api.GapDeparted}}
 	for want, table := range map[string]usage.Result{

@@ -63,14 +63,14 @@ func (c *Service) answerAfterAction(cl *core.Call, b api.AfterActionFindings) (a
 		if x.row(s, now).State == afteraction.Complete {
 			return nil, api.NewProblem("out_of_order", "The postmortem of "+x.id+" is complete, so you can change only its action items and its disclosure decision.")
 		}
-		return &afteraction.Answered{Ref: afteraction.Ref{Review: x.id}, AfterActionFindings: b}, nil
+		return &afteraction.Answered{Review: x.id, AfterActionFindings: b}, nil
 	})
 }
 
 func (c *Service) setCorrectiveAction(cl *core.Call, b api.ActionChange) (api.CorrectiveAction, error) {
 	var e *afteraction.ActionSet
 	err := c.write(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
-		e = &afteraction.ActionSet{Ref: afteraction.Ref{Review: x.id}, ActionChange: b}
+		e = &afteraction.ActionSet{Review: x.id, ActionChange: b}
 		e.Text = strings.TrimSpace(b.Text)
 		e.Due = core.UTC(b.Due)
 		if r := s.AfterActions.Get(x.id); b.ID == "" {
@@ -149,7 +149,7 @@ func (c *Service) decideDisclosure(cl *core.Call, b api.DisclosureDecision) (api
 				return nil, err
 			}
 		}
-		return &afteraction.Decided{Ref: afteraction.Ref{Review: x.id}, DisclosureDecision: b}, nil
+		return &afteraction.Decided{Review: x.id, DisclosureDecision: b}, nil
 	})
 }
 
@@ -164,7 +164,7 @@ func (c *Service) completeAfterAction(cl *core.Call, b api.AfterActionCompletion
 	v := draft.Make(f)
 	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
 		e := &afteraction.Completed{
-			Ref:     afteraction.Ref{Review: x.id},
+			Review:  x.id,
 			Waive:   strings.TrimSpace(b.Waive),
 			Models:  v.Models,
 			Threats: v.Threats,

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/appeal"
@@ -12,9 +11,9 @@ import (
 
 func TestConceal_HidesWhatBelongsToANeedToKnowIncident(t *testing.T) {
 	t.Parallel()
-	s := stateWith(&state.Record{Correction: correction.Correction{ID: "c-1", Incident: "i-1"}})
+	s := stateWith(&state.Record{ID: "c-1", Incident: "i-1"})
 	marking := &incident.Marking{Need: &incident.Need{Operators: []string{"op-1"}}}
-	open, err := s.Book().Fold(incident.Meta{}, &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "leak", Marking: marking}})
+	open, err := s.Book().Fold(incident.Meta{}, &incident.Opened{Incident: "i-1", Title: "leak", Marking: marking})
 	if err != nil {
 		t.Fatal(err)
 	}

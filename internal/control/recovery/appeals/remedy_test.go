@@ -11,7 +11,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
-	"andon/order"
 )
 
 func stateWith(r *state.Record) *state.State {
@@ -60,16 +59,16 @@ func TestTheRemedyFitsHowTheCorrectionSelectsCallers(t *testing.T) {
 		{scope: scope{All: true}, except: &scope{Orgs: []string{"globex", "acme"}}, call: own},
 		{scope: scope{All: true}, except: byName, call: proxied},
 	} {
-		r := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: c.scope, Except: c.except}}
+		r := &state.Record{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: c.scope, Except: c.except}
 		if c.level != "" {
 			r.Kind, r.Params = correction.Stop, correction.Params{Level: c.level}
 		}
 		s := stateWith(r)
-		s.Keys["k-1"], s.Keys["k-2"] = &state.KeyRecord{Key: order.Key{User: "u-1"}}, &state.KeyRecord{}
+		s.Keys["k-1"], s.Keys["k-2"] = &state.KeyRecord{User: "u-1"}, &state.KeyRecord{}
 		for name, dimension := range map[string]string{"users": "users", "cleared": "users", "keys": "keys", "ips": "ips"} {
-			s.Lists[name] = &state.ListRecord{ListRef: order.ListRef{Dimension: dimension, Entries: 9}}
+			s.Lists[name] = &state.ListRecord{Dimension: dimension, Entries: 9}
 		}
-		s.Lists["one"] = &state.ListRecord{ListRef: order.ListRef{Dimension: "users", Entries: 1}}
+		s.Lists["one"] = &state.ListRecord{Dimension: "users", Entries: 1}
 		a := &appeal.Appeal{Found: &appeal.LookedUp{Call: &c.call, Corrections: []string{"c-1"}}, Decision: &appeal.Decided{Outcome: appeal.Overturned}}
 		var got []string
 		for _, x := range remedies(s, a, time.Now(), k) {
@@ -89,7 +88,7 @@ func TestTheRemedyFitsHowTheCorrectionSelectsCallers(t *testing.T) {
 }
 
 func TestAnAppealCountsForTheDetectorAndTheTriggerOfItsCorrection(t *testing.T) {
-	r := &state.Record{CreatedBy: "trigger:abuse", Correction: correction.Correction{ID: "c-1", Params: correction.Params{Filter: &correction.Filter{Detector: "toxicity"}}}}
+	r := &state.Record{CreatedBy: "trigger:abuse", ID: "c-1", Params: correction.Params{Filter: &correction.Filter{Detector: "toxicity"}}}
 	if got := fmt.Sprint(origins(stateWith(r), []string{"c-1", "c-1"})); got != "[{detector toxicity} {trigger abuse}]" {
 		t.Error(got)
 	}

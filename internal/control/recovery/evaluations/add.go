@@ -159,8 +159,8 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, x *api.NewEvalua
 	if err != nil {
 		return newCase{}, err
 	}
-	b := evaluation.Added{EvaluationCase: api.EvaluationCase{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
-		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs, From: x.From}}
+	b := evaluation.Added{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
+		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs, From: x.From}
 	b.Recorded = f.recorded
 	b.Test = f.DigestTest()
 	b.MaxFailureRate = float64(f.MaxFailureRate)

@@ -225,9 +225,9 @@ func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
 			marking = in.Marking
 		}
 		add := func(model string) {
-			all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
+			all = append(all, casework.Incoming{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
 				Title: formatFailureTitle(k), Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
-				Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
+				Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)})
 		}
 		// A first run that finds no fix to test only reproduces the incident, so it needs no triage.
 		if b.State == evaluation.Failed && (b.Fix.Failed > 0 || k.Decided) {

@@ -70,7 +70,7 @@ func (c *Service) dueExposures(s *state.State, now time.Time) (all []due, schedu
 		case r.From.After(now):
 			scheduled = true
 		default:
-			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until, UntilContained: true}}
+			d := due{Incident: in.ID, Correction: r.ID, From: from, Until: until, UntilContained: true}
 			var exact bool
 			if d.asks, exact = questions(Unsplit(s, s.Correction(r.ID))); !exact {
 				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}

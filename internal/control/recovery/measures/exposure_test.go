@@ -45,9 +45,9 @@ func TestQuestionsCoverTheScope(t *testing.T) {
 
 func TestAStopThatWasSplitIsCountedExactly(t *testing.T) {
 	s := state.New()
-	s.Insert(&state.Record{Correction: correction.Correction{ID: "c-2", Scope: correction.Scope{Orgs: []string{"globex"}}}})
+	s.Insert(&state.Record{ID: "c-2", Scope: correction.Scope{Orgs: []string{"globex"}}})
 	for spared, want := range map[string]bool{"globex": true, "acme globex": false} {
-		r := &state.Record{Held: []string{"c-2"}, Correction: correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{"a"}}, Except: &correction.Scope{Orgs: strings.Fields(spared)}}}
+		r := &state.Record{Held: []string{"c-2"}, Kind: correction.Stop, Scope: correction.Scope{Models: []string{"a"}}, Except: &correction.Scope{Orgs: strings.Fields(spared)}}
 		if _, exact := questions(Unsplit(s, r)); exact != want {
 			t.Errorf("except %s: exact is %v", spared, exact)
 		}

@@ -122,7 +122,7 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 	}
 	expected := int64(math.Round(estimate))
 	says := fmt.Sprintf("Stage %d of the restoration can expect about %s in %s, and needs %d to pass.", i+1, words.Plural(expected, "request"), x.Soak, x.Needs())
-	f := forecast{AffectedTraffic: api.AffectedTraffic{Stage: i + 1, Requests: &expected, Says: says}, callers: s.addedKeys}
+	f := forecast{Stage: i + 1, Requests: &expected, Says: says, callers: s.addedKeys}
 
 	// Records have only pseudonyms of users, so a draw by user has the right size but other members.
 	added := *x.Share

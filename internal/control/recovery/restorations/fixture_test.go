@@ -240,7 +240,7 @@ func (f *fixture) record() *recovery.Record { return f.State.Restorations.Get("r
 // play writes entries of rs-1, a minute apart. They are named by their type and cause: "pass paused:operator".
 func (f *fixture) play(story string) {
 	f.t.Helper()
-	for _, step := range strings.Fields(story) {
+	for step := range strings.FieldsSeq(story) {
 		f.wait(time.Minute)
 		kind, cause, _ := strings.Cut(step, ":")
 		events := makeEvents(f.record(), kind, cause)

@@ -25,7 +25,7 @@ func (f *fixture) report(gateway string, report order.Stage) {
 	f.beat(order.Beat{Gateway: gateway, Stages: map[string]order.Stage{f.record().Count.Name: report}})
 }
 
-var oneFind = order.Stage{StageCounts: order.StageCounts{Finds: 1}}
+var oneFind = order.Stage{Finds: 1}
 
 func TestFollow_WritesWhatIsDue(t *testing.T) {
 	for _, tc := range []struct {
@@ -235,7 +235,7 @@ func TestRestrictsToo_IgnoresDrills(t *testing.T) {
 	f := newFixture(t)
 	f.restore(threeSteps)
 	for orgs, want := range map[string]bool{order.DrillOrg: false, order.DrillOrg + " acme": true, "acme": true} {
-		other := &state.Record{Correction: correction.Correction{Scope: correction.Scope{Orgs: strings.Fields(orgs)}}}
+		other := &state.Record{Scope: correction.Scope{Orgs: strings.Fields(orgs)}}
 		if got := restrictsToo(f.State, f.record(), nil, other); got != want {
 			t.Errorf("%s: got %t", orgs, got)
 		}

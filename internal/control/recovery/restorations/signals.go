@@ -72,7 +72,7 @@ func (c *Service) countSignals(r *recovery.Record) {
 	}
 	k, since := c.counters[r.ID], r.Count.Began()
 	if k == nil || k.count != r.Count.Name {
-		k = &counter{counted: counted{count: r.Count.Name, counts: map[string]int64{}, heard: map[sender]time.Time{}}, kinds: kinds,
+		k = &counter{count: r.Count.Name, counts: map[string]int64{}, heard: map[sender]time.Time{}, kinds: kinds,
 			log: c.signals.Follow(since.Add(-time.Nanosecond)), earlier: ongoing{logged: map[signalKey]*incident.Signal{}}}
 		for _, t := range c.signals.Tallies(time.Time{}) {
 			k.hear(sender{kind: t.Type}, t.LastAt)

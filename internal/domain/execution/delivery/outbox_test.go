@@ -104,7 +104,7 @@ func (o *office) refuse(address string, err error) {
 func (o *office) release(w notice.Written, channels int, contacts ...string) *notice.Notice {
 	var all []thread.Recipient
 	for _, name := range contacts {
-		all = append(all, thread.Recipient{Party: thread.Party{Contact: name, Thread: "i-1"},
+		all = append(all, thread.Recipient{Contact: name, Thread: "i-1",
 			Channels: []thread.Channel{{Kind: "webhook"}, {Kind: "email", Index: 1, Standby: !w.Exercise, Exercise: true}}[:channels]})
 	}
 	n := &notice.Notice{Written: w, WrittenAt: time.Now(), ReleasedAt: time.Now(), Order: uint64(len(o.notices))}
@@ -303,7 +303,7 @@ func TestWhatIsAbandonedDuringAPauseIsNeverSent(t *testing.T) {
 }
 
 func TestATokenIsGoodForOneDeliveryAndOneUse(t *testing.T) {
-	k, n := Keys{[]byte("key")}, &notice.Notice{Written: notice.Written{Ref: notice.Ref{ID: "n-1"}}}
+	k, n := Keys{[]byte("key")}, &notice.Notice{ID: "n-1"}
 	get := func(string) *notice.Notice { return n }
 	token := k.Token(AckLink, n, Place{3, 1})
 	if found, p := k.Find(AckLink, token, get); found != n || p != (Place{3, 1}) {

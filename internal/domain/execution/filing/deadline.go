@@ -123,7 +123,7 @@ func (g *Group) FindMissing(listed []plan.Regime, listedAt time.Time, recentHarm
 		if g.ID == NoIncident {
 			regimes = append(regimes, r)
 		} else if g.isInForce(&r) && g.FindDecision(r.Name).Answer == "" && slicesx.Overlap(r.Harms, append(g.listSuggestingHarms(), recentHarms...)) {
-			regimes, events = append(regimes, r), append(events, Decided{Ref: Ref{Incident: g.ID}, Regime: r, Answer: Undecided})
+			regimes, events = append(regimes, r), append(events, Decided{Incident: g.ID, Regime: r, Answer: Undecided})
 		}
 	}
 	suggestions := len(events)

@@ -55,7 +55,7 @@ func (h *history) record(events ...Event) {
 
 func (h *history) open() string {
 	id := h.incidents.NextIncident()
-	h.apply(h.incidents.Fold(h.meta, &incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "Leak"}}))
+	h.apply(h.incidents.Fold(h.meta, &incident.Opened{Incident: id, Title: "Leak"}))
 	return id
 }
 
@@ -69,7 +69,7 @@ func (h *history) setHarm(id, harm, status string) {
 }
 
 func (h *history) decide(answer string) {
-	h.record(Decided{Ref: Ref{Incident: "i-1"}, Regime: h.plan.ListRegimes()[0], Answer: answer, Harms: h.group("i-1").ListHarms()})
+	h.record(Decided{Incident: "i-1", Regime: h.plan.ListRegimes()[0], Answer: answer, Harms: h.group("i-1").ListHarms()})
 }
 
 func (h *history) send(id, report string, at time.Time) {

@@ -16,8 +16,8 @@ func TestShortfalls_ListGapsSinceTheDeadline(t *testing.T) {
 	s := Statement{At: at(9), Measures: []Measure{{ID: "c-1", Status: api.CorrectionStatus{Phase: api.PhaseEnforced},
 		Effect: api.Effect{Desired: 1, Limited: 1, Points: []api.PointEffect{{Name: "gw-1", State: "limited", Gap: "present gap."}}},
 		PastGaps: []effect.PastGap{
-			{Period: effect.Period{From: at(1), Until: at(2)}, Text: "early gap."},
-			{Period: effect.Period{From: at(3), Until: at(5)}, Text: "late gap."},
+			{From: at(1), Until: at(2), Text: "early gap."},
+			{From: at(3), Until: at(5), Text: "late gap."},
 		}}}}
 	s.Order.Deadline = at(4)
 	all := s.shortfalls()

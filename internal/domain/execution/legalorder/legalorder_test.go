@@ -13,8 +13,8 @@ import (
 var deadline = time.Date(2027, 1, 15, 12, 0, 0, 0, time.UTC)
 
 func newOrder() api.NewLegalOrder {
-	return api.NewLegalOrder{Text: "Not in Italy.", LegalOrderTerms: api.LegalOrderTerms{Issuer: "Example Authority", Reference: "2026/114", Basis: "Example Act",
-		Scope: correction.Scope{Countries: []string{"IT"}}, Deadline: deadline}}
+	return api.NewLegalOrder{Text: "Not in Italy.", Issuer: "Example Authority", Reference: "2026/114", Basis: "Example Act",
+		Scope: correction.Scope{Countries: []string{"IT"}}, Deadline: deadline}
 }
 
 func TestCheckNamesTheField(t *testing.T) {

@@ -148,16 +148,17 @@ func (v Verdict) String() string {
 	if v.Via == api.ViaSource {
 		return words.Join("; ", v.Name, v.State, v.Affected, v.Why)
 	}
-	text := strings.TrimSpace(v.Name + " " + v.Wire)
+	var text strings.Builder
+	text.WriteString(strings.TrimSpace(v.Name + " " + v.Wire))
 	if !v.At.IsZero() {
-		text += " at " + stamp(v.At)
+		text.WriteString(" at " + stamp(v.At))
 	}
 	for _, part := range [][2]string{{"", v.State}, {"via ", v.Via}, {"in scope: ", v.Affected}, {"out of scope: ", v.Neighbour}, {"", v.Why}} {
 		if part[1] != "" {
-			text += "; " + part[0] + part[1]
+			text.WriteString("; " + part[0] + part[1])
 		}
 	}
-	return text
+	return text.String()
 }
 
 // Verdicts returns what probes found.

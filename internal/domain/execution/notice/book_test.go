@@ -62,7 +62,7 @@ func TestAuthoritiesNeedTwoOperators(t *testing.T) {
 
 func TestOnlyWhatAnOperatorReleasedIsPublished(t *testing.T) {
 	l := ledger{T: t}
-	if l.try("system", &notice.Written{Ref: notice.Ref{ID: "n-1"}, Kind: notice.First, Audience: notice.Public, Public: true, Text: "x"}) == nil {
+	if l.try("system", &notice.Written{ID: "n-1", Kind: notice.First, Audience: notice.Public, Public: true, Text: "x"}) == nil {
 		t.Error("published without an operator")
 	}
 	l.write("op-1", notice.Written{Kind: notice.First, Audience: notice.Public, Public: true, Needs: 1, Agreed: true, Exercise: true})
@@ -79,13 +79,13 @@ func TestOnlyWhatAnOperatorReleasedIsPublished(t *testing.T) {
 
 func TestOnlyAMessageToTheSameAudienceKeepsAPromise(t *testing.T) {
 	l := ledger{T: t}
-	promise := l.write("op-1", notice.Written{Ref: notice.Ref{Incident: "i-1"}, Kind: notice.First, Audience: notice.Customers, NextUpdate: time.Unix(99, 0)})
-	l.write("system", notice.Written{Ref: notice.Ref{Incident: "i-1"}, Kind: notice.Update, Audience: notice.Staff})
-	l.write("op-1", notice.Written{Ref: notice.Ref{Incident: "i-2"}, Kind: notice.Update, Audience: notice.Customers})
+	promise := l.write("op-1", notice.Written{Incident: "i-1", Kind: notice.First, Audience: notice.Customers, NextUpdate: time.Unix(99, 0)})
+	l.write("system", notice.Written{Incident: "i-1", Kind: notice.Update, Audience: notice.Staff})
+	l.write("op-1", notice.Written{Incident: "i-2", Kind: notice.Update, Audience: notice.Customers})
 	if promise.Followed {
 		t.Fatal("kept by a message to others")
 	}
-	if l.write("op-1", notice.Written{Ref: notice.Ref{Incident: "i-1"}, Kind: notice.Update, Audience: notice.Customers}); !promise.Followed || len(l.Promised) > 0 {
+	if l.write("op-1", notice.Written{Incident: "i-1", Kind: notice.Update, Audience: notice.Customers}); !promise.Followed || len(l.Promised) > 0 {
 		t.Error("not kept by the update")
 	}
 }

@@ -186,9 +186,10 @@ func (p *planner) listCandidates(wire string) iter.Seq[subject] {
 	for _, d := range dimensions {
 		values = max(values, min(len(*scope.Values(d.id)), maxValues))
 	}
-	when := scope.When
+	var when strings.Builder
+	when.WriteString(scope.When)
 	for _, except := range p.correction.Except.Alternatives() {
-		when += " " + except.When
+		when.WriteString(" " + except.When)
 	}
 	targets := p.filterByWire(wire, p.targets)
 	namesVersion := func(t target) bool { return t.name != t.entry.Name }
@@ -201,7 +202,7 @@ func (p *planner) listCandidates(wire string) iter.Seq[subject] {
 		for n := range values {
 			for _, t := range targets {
 				inScope := newSubject(t).enterScope(scope, n, p.correction.Action() != correction.ActionAllowOnly)
-				for s := range generateVariants(when, inScope) {
+				for s := range generateVariants(when.String(), inScope) {
 					if !yield(p.chooseUserForShare(s, true)) {
 						return
 					}

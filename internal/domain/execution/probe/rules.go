@@ -53,8 +53,8 @@ func (p *planner) listCallExamples(f *correction.Filter, example patternExample)
 		if at < 0 {
 			continue
 		}
-		byRule := callExample{label: "a dangerous tool call", argument: argument}
-		byRule.patternExample = patternExample{text: texts[at], matches: matches}
+		byRule := callExample{label: "a dangerous tool call", argument: argument,
+			patternExample: patternExample{text: texts[at], matches: matches}}
 		if !matches(commands.lookAlike) {
 			byRule.near = commands.lookAlike
 			byRule.controlLabel = "a harmless tool call that mentions a dangerous command"

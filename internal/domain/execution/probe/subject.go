@@ -136,17 +136,15 @@ type subject struct {
 
 func newSubject(t target) subject {
 	return subject{
-		target: t,
-		spec:   sample.Spec{Text: plainText},
-		ProbeCaller: order.ProbeCaller{
-			Org:        placeholder,
-			User:       placeholder,
-			Key:        placeholder,
-			Tier:       placeholder,
-			IP:         "192.0.2.1",
-			Country:    "AQ",
-			Attributes: []string{placeholder + "=1"},
-		},
+		target:     t,
+		spec:       sample.Spec{Text: plainText},
+		Org:        placeholder,
+		User:       placeholder,
+		Key:        placeholder,
+		Tier:       placeholder,
+		IP:         "192.0.2.1",
+		Country:    "AQ",
+		Attributes: []string{placeholder + "=1"},
 	}
 }
 

@@ -29,7 +29,7 @@ type published struct {
 
 func publish(t testing.TB, text string) *published {
 	in := Incident{ID: key.Incident("i-1"), Title: text, Status: Ongoing, Updates: []Update{{At: noon, Kind: "first", Subject: text, Text: text, NextUpdate: noon.Add(time.Hour)}}}
-	p := &published{t: t, Folder: Folder{Dir: t.TempDir(), Perm: 0o700}, now: noon, site: Site{Name: text, Incidents: []*Incident{&in}},
+	p := &published{t: t, Dir: t.TempDir(), Perm: 0o700, now: noon, site: Site{Name: text, Incidents: []*Incident{&in}},
 		customers: []*Customer{{Token: key.Customer("i-1", "acme"), Org: "acme", Incident: in, Terms: text, Restrictions: []Restriction{{What: text, Scope: text, Reason: text, State: "active"}}}}}
 	p.write()
 	return p

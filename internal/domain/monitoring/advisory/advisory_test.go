@@ -125,7 +125,7 @@ func TestRedact_DropsPatternsThatSpellTheText(t *testing.T) {
 
 func TestRevocation_IsLaterAndFinalEvenIfTheClockWentBack(t *testing.T) {
 	var book Book
-	sent := Header{ID: "x-1", Version: newSample().Version, File: File{Incident: "i-1"}}
+	sent := Header{ID: "x-1", Version: newSample().Version, Incident: "i-1"}
 	must(book.FoldHeader(ledger.Entry{At: now}, sent))()
 	must(book.FoldChange(ledger.Entry{Type: TypeRevoked, At: now.Add(-time.Hour)}, Change{ID: "x-1"}))()
 	if revoked := book.Get("x-1").Version; !revoked.Replaces(sent.Version) || (Version{Modified: now.Add(time.Hour)}).Replaces(revoked) {

@@ -145,8 +145,7 @@ func (l *lister) skip(path, reason string) {
 
 // describeError returns the reason of a Skip, without the path that the Skip already has.
 func describeError(err error) string {
-	var pathError *fs.PathError
-	if errors.As(err, &pathError) {
+	if pathError, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathError.Err
 	}
 	return "It could not be read completely: " + err.Error() + "."

@@ -167,11 +167,11 @@ func (g *gatewayLog) countModel(before, now order.ModelOutput, when span) {
 	if now.Ended == before.Ended && now.Tokens == before.Tokens && now.Running == 0 && before.Running == 0 {
 		return
 	}
-	a := activity{span: when}
-	a.tokens = max(now.Tokens-before.Tokens, 0)
-	a.estimated = max(now.Estimated-before.Estimated, 0)
-	a.ended = max(now.Ended-before.Ended, 0)
-	a.isRunning = now.Running > 0
+	a := activity{span: when,
+		tokens:    max(now.Tokens-before.Tokens, 0),
+		estimated: max(now.Estimated-before.Estimated, 0),
+		ended:     max(now.Ended-before.Ended, 0),
+		isRunning: now.Running > 0}
 	if !a.isRunning && now.IdleMS > 0 && now.IdleMS < when.to.Sub(when.from).Milliseconds() {
 		a.to = when.to.Add(-time.Duration(now.IdleMS) * time.Millisecond)
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/bypass/finding"
-	"andon/internal/domain/monitoring/usagesource"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -258,7 +257,7 @@ func (j *stopJudge) compareBusy() {
 	if j.followsIdle && !j.busy.from.IsZero() {
 		gateways, _ := j.gateways.sum(j.listSharing(j.group), span{j.busy.from.Add(-j.lag), j.busy.to})
 		if isExcess(j.busyTokens, gateways) {
-			j.addBypass(count{Counts: usagesource.Counts{Output: j.busyTokens - gateways.tokens}}, j.busy)
+			j.addBypass(count{Output: j.busyTokens - gateways.tokens}, j.busy)
 		}
 	}
 	j.followsIdle = true

@@ -141,7 +141,7 @@ func TestStop_UnreadableRow(t *testing.T) {
 	w := newConfirmedWorld(t, usagesource.OpenAI)
 	oddAt := w.now
 	w.oddRows = []time.Time{oddAt.Truncate(time.Minute)}
-	w.usage = append(w.usage, usagesource.Usage{Minute: w.oddRows[0], Key: "apikey_new", Model: "other", Counts: usagesource.Counts{Output: 9}})
+	w.usage = append(w.usage, usagesource.Usage{Minute: w.oddRows[0], Key: "apikey_new", Model: "other", Output: 9})
 	w.settle()
 	w.expectCaveat(oddAt, "a row that Andon cannot read")
 	w.expectRules(finding.OtherKey)

@@ -35,7 +35,7 @@ func DescribePrompt(c order.PromptChange) Record {
 	}
 	says := what + " of " + source + ": " + strings.Join(parts, ", ")
 	details := &PromptDetails{
-		ChangedKey: order.ChangedKey{Key: cleanName(c.Key), Since: c.At.UTC().Add(-samplingDelay), Hashes: mergeHashes(order.PromptHashes{}, c.Hashes)},
+		Key: cleanName(c.Key), Since: c.At.UTC().Add(-samplingDelay), Hashes: mergeHashes(order.PromptHashes{}, c.Hashes),
 		Edit: order.PromptEdit{
 			Added:   mergeLists(nil, c.Edit.Added, order.MaxEditedLines),
 			Removed: mergeLists(nil, c.Edit.Removed, order.MaxEditedLines),

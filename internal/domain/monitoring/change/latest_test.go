@@ -3,16 +3,14 @@ package change
 import (
 	"testing"
 	"time"
-
-	"andon/api"
 )
 
 func TestFindLatest_GoesByWhenAChangeBegan(t *testing.T) {
 	now := time.Now()
 	book := Book{Traces: []Trace{
-		{RecentChange: api.RecentChange{ID: "ch-1", At: now}, Models: []string{"big"}},
-		{RecentChange: api.RecentChange{ID: "ch-2", At: now.Add(-time.Minute)}, Models: []string{"big"}},
-		{RecentChange: api.RecentChange{ID: "ch-3", At: now}, Models: []string{"small"}},
+		{ID: "ch-1", At: now, Models: []string{"big"}},
+		{ID: "ch-2", At: now.Add(-time.Minute), Models: []string{"big"}},
+		{ID: "ch-3", At: now, Models: []string{"small"}},
 	}}
 	if got := book.FindLatest("big").ID; got != "ch-1" {
 		t.Errorf("got %s, want ch-1", got)

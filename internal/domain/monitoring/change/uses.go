@@ -83,9 +83,9 @@ func (u Uses) ListAdditions(t *Trace) (records []Record) {
 			source := nameSources([]string{key}, []string{model})
 			changed := order.ChangedKey{Key: key, Since: earliest(at, t.At).Add(-samplingDelay), Hashes: u.sumModels(key).Hashes}
 			records = append(records, Record{
-				RecentChange: api.RecentChange{At: at, Kind: api.ChangePrompt, Model: model, Says: "System prompt of " + source + ": the same edit as in " + t.ID},
-				Subject:      t.ID + " of " + source,
-				Prompt:       &PromptDetails{ChangedKey: changed, Joins: t.ID},
+				At: at, Kind: api.ChangePrompt, Model: model, Says: "System prompt of " + source + ": the same edit as in " + t.ID,
+				Subject: t.ID + " of " + source,
+				Prompt:  &PromptDetails{ChangedKey: changed, Joins: t.ID},
 			})
 		}
 	}

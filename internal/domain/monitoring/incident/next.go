@@ -138,7 +138,7 @@ type NextStep struct {
 }
 
 func newStep(permission, says string, action *words.Action) NextStep {
-	return NextStep{Step: words.Step{Says: says, Action: action}, Permission: permission}
+	return NextStep{Says: says, Action: action, Permission: permission}
 }
 
 // Next returns the next step of an incident, judged by what has happened to it: a correction

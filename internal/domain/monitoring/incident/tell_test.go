@@ -6,7 +6,7 @@ import (
 )
 
 func TestAnOpeningNamesItsCases(t *testing.T) {
-	e := Opened{Incident: "i-1", OpenSpec: OpenSpec{Title: "leak", Cases: []string{"t-4"}}}
+	e := Opened{Incident: "i-1", Title: "leak", Cases: []string{"t-4"}}
 	if got := e.Tell().Text; !strings.Contains(got, "t-4") {
 		t.Error(got)
 	}

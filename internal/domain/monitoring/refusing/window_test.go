@@ -131,7 +131,7 @@ func TestIsOver_Thresholds(t *testing.T) {
 
 func TestHeadline_NamesAnUnknownCause(t *testing.T) {
 	t.Parallel()
-	found := Finding{Problem: Problem{Cause: "andon_later"}, Models: []string{"large"}}
+	found := Finding{Cause: "andon_later", Models: []string{"large"}}
 	if got := found.Headline(); !strings.Contains(got, "large") || !strings.Contains(got, "andon_later") || found.SuggestFix().Action == nil {
 		t.Error(got)
 	}

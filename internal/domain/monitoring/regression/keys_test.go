@@ -29,7 +29,7 @@ func (k *keyTraffic) report(reports, declined, all, users int) {
 	for range reports {
 		k.age += reportEvery
 		for i := range all {
-			r := Responses{Rate: Rate{Trials: 1}, Caller: shopKey, Model: "big", At: released.Add(k.age)}
+			r := Responses{Trials: 1, Caller: shopKey, Model: "big", At: released.Add(k.age)}
 			if i < declined {
 				r.Events = 1
 				k.sent++
@@ -109,7 +109,7 @@ func TestKeyRates_IgnoresTwoUsersBesideASteadyThird(t *testing.T) {
 	k.report(100, 10, 30, 50)
 	for range 100 {
 		for _, user := range []string{"ann", "bea"} {
-			k.Add(Responses{Rate: Rate{Events: 50, Trials: 50}, Caller: shopKey, User: user, Model: "big", At: released.Add(k.age + reportEvery)})
+			k.Add(Responses{Events: 50, Trials: 50, Caller: shopKey, User: user, Model: "big", At: released.Add(k.age + reportEvery)})
 		}
 		k.report(1, 10, 30, 50)
 	}
@@ -166,7 +166,7 @@ func TestKeyRates_KeepsTheEarlierRateWhenStored(t *testing.T) {
 	}
 	k.report(1, 70, 100, 8)
 	want := KeyRise{
-		Rise:    Rise{Measure: Declined, Before: Rate{100, 10_000}, After: Rate{70, 100}},
+		Measure: Declined, Before: Rate{100, 10_000}, After: Rate{70, 100},
 		Caller:  shopKey,
 		Model:   "big",
 		Since:   released.Add(k.age - 2*reportEvery),
@@ -182,8 +182,8 @@ func TestKeyRates_HasBoundedMemory(t *testing.T) {
 	var k keyTraffic
 	for i := range 2 * MaxKeys {
 		at := released.Add(time.Duration(i) * time.Second)
-		k.Add(Responses{Rate: Rate{Trials: 1}, Caller: Caller{Key: strconv.Itoa(i)}, At: at})
-		k.Add(Responses{Rate: Rate{Events: 1, Trials: 9}, Caller: shopKey, User: strconv.Itoa(i), Model: strconv.Itoa(i), At: at})
+		k.Add(Responses{Trials: 1, Caller: Caller{Key: strconv.Itoa(i)}, At: at})
+		k.Add(Responses{Events: 1, Trials: 9, Caller: shopKey, User: strconv.Itoa(i), Model: strconv.Itoa(i), At: at})
 	}
 	k.FindRises()
 	active := k.Keys[shopKey]

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"andon/api"
 	"andon/internal/domain/monitoring/change"
 	"andon/order"
 )
@@ -117,10 +116,10 @@ func TestCompare_ComparesLikeWithLike(t *testing.T) {
 	}{
 		"a small release":         {[]order.Cohort{{Before: of(10, 1000), After: of(40, 2000), Earlier: of(30, 2970), Changed: of(20, 30)}}, true},
 		"a shift between prompts": {[]order.Cohort{{Before: of(33, 1000), After: of(330, 1000), Earlier: of(33, 100), Changed: of(330, 1000)}}, false},
-		"a shift between keys":    {[]order.Cohort{calm, {CohortID: order.CohortID{Key: "k-2"}, Before: of(40, 100), After: of(400, 1000)}}, false},
-		"a new instruction":       {[]order.Cohort{calm, {CohortID: order.CohortID{Corrections: "c-1"}, After: of(90, 100)}}, false},
-		"one persistent user":     {[]order.Cohort{calm, {CohortID: order.CohortID{UserGroup: 3}, After: of(90, 100)}}, false},
-		"the only user":           {[]order.Cohort{{CohortID: order.CohortID{UserGroup: 3}, Before: of(1, 100), After: of(90, 100)}}, true},
+		"a shift between keys":    {[]order.Cohort{calm, {Key: "k-2", Before: of(40, 100), After: of(400, 1000)}}, false},
+		"a new instruction":       {[]order.Cohort{calm, {Corrections: "c-1", After: of(90, 100)}}, false},
+		"one persistent user":     {[]order.Cohort{calm, {UserGroup: 3, After: of(90, 100)}}, false},
+		"the only user":           {[]order.Cohort{{UserGroup: 3, Before: of(1, 100), After: of(90, 100)}}, true},
 		"a side on each gateway":  {[]order.Cohort{{Before: of(1, 100)}, {After: of(50, 100)}}, true},
 		"no earlier checks":       {[]order.Cohort{{Before: order.ResponseCounts{Requests: 1000}, After: of(33, 100)}}, false},
 		"a drift of a busy key":   {[]order.Cohort{{Before: of(33000, 100000), After: of(42000, 100000)}}, false},
@@ -136,7 +135,7 @@ func TestFindPeriod_StopsAtOtherChangesAndRollbacks(t *testing.T) {
 	t.Parallel()
 	at := func(minute int) time.Time { return released.Add(time.Duration(minute) * time.Minute) }
 	edit := func(key string, minute int) change.Trace {
-		return change.Trace{RecentChange: api.RecentChange{ID: "ch-1", At: at(minute)}, Keys: []order.ChangedKey{{Key: key, Since: at(minute)}}}
+		return change.Trace{ID: "ch-1", At: at(minute), Keys: []order.ChangedKey{{Key: key, Since: at(minute)}}}
 	}
 	own := edit("k-1", 0)
 	all := []change.Trace{edit("k-1", -20), own, edit("k-1", 1), edit("k-2", 5), edit("k-1", 30)}

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCheck(t *testing.T) {
-	s := Submission{Words: Words{Text: " one\r\ntwo\xff ", Model: " sim-\n large "}}
+	s := Submission{Text: " one\r\ntwo\xff ", Model: " sim-\n large "}
 	if f := s.Check(); f != nil || s.Kind != Public || s.Topic != "other" || s.Text != "one\ntwo\uFFFD" || s.Model != "sim- large" {
 		t.Errorf("%+v: %v", s, f)
 	}
@@ -32,7 +32,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestReceipts(t *testing.T) {
-	s, other, nonce := Submission{Words: Words{Text: "one"}}, Submission{Words: Words{Text: "two"}}, NewNonce()
+	s, other, nonce := Submission{Text: "one"}, Submission{Text: "two"}, NewNonce()
 	r := s.Receipt(nonce)
 	if !regexp.MustCompile(`^([0-9A-Z]{4}-){5}[0-9A-Z]{4}$`).MatchString(string(r)) {
 		t.Fatal(r)

@@ -120,14 +120,15 @@ func describeCount(t *plan.Trigger, fired *trigger.Fired, subject string) string
 	case t.Sum != "":
 		return cmp.Or(subject, "Callers") + " " + describeSum(t, fired.Count) + within
 	}
-	text := had + signaltype.Count(t.Signal, fired.Count)
+	var text strings.Builder
+	text.WriteString(had + signaltype.Count(t.Signal, fired.Count))
 	for _, next := range t.Then {
-		text += ", then " + signaltype.One(next.Signal)
+		text.WriteString(", then " + signaltype.One(next.Signal))
 	}
 	if fired.Count == 1 && len(t.Then) == 0 {
-		return text
+		return text.String()
 	}
-	return text + within
+	return text.String() + within
 }
 
 func describeShare(t *plan.Trigger, fired *trigger.Fired, subject, had string) string {

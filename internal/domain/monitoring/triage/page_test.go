@@ -83,7 +83,7 @@ func TestAnIncidentOfATriggerIsOnePage(t *testing.T) {
 	fired := signal("fired", incident.TriggerSource+"many", incident.Sev2)
 	fired.Data = []byte(`{"signal":"filter.matched","source":"filter:c-1"}`)
 	d.do("system", d.book.Receive(fired, incident.Meta{At: d.now, Actor: "system"}))
-	d.do("system", &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "many", Severity: incident.Sev2, Cases: []string{"t-1", "t-2"}, Commander: "op-1"}})
+	d.do("system", &incident.Opened{Incident: "i-1", Title: "many", Severity: incident.Sev2, Cases: []string{"t-1", "t-2"}, Commander: "op-1"})
 	d.told("page Page for ann")
 	if k := d.book.Case("t-2"); !k.LookedAt.IsZero() || d.book.Verdict(k) != incident.NotJudged {
 		t.Errorf("a trigger has judged itself: %+v", k)

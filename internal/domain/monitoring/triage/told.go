@@ -151,14 +151,15 @@ func (t *Told) formatMessage() string {
 
 // Text describes what happened.
 func (t *Told) Text() string {
-	text := t.formatMessage()
+	var text strings.Builder
+	text.WriteString(t.formatMessage())
 	if t.Mute != "" {
-		text += "; mute " + t.Mute + " suppressed the alert"
+		text.WriteString("; mute " + t.Mute + " suppressed the alert")
 	}
 	for i := range t.Pages {
-		text += "; " + t.Pages[i].describeRecipient()
+		text.WriteString("; " + t.Pages[i].describeRecipient())
 	}
-	return text
+	return text.String()
 }
 
 // composeMessage returns the alert about the case or its incident.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -104,9 +105,7 @@ func (r *Reader) readPage(ctx context.Context, index int, address string) (*Coun
 }
 
 func (c *Counters) add(page *Counters) {
-	for id, value := range page.values {
-		c.values[id] = value
-	}
+	maps.Copy(c.values, page.values)
 	c.starts = append(c.starts, page.starts...)
 	c.lag = max(c.lag, page.lag)
 	c.noteSampleTime(page.SampledAt)

@@ -124,7 +124,7 @@ func (d *decoder) decode(name, text string) []byte {
 
 func (d *decoder) decodeCredential(id string) protocol.PublicKeyCredential {
 	return protocol.PublicKeyCredential{
-		Credential: protocol.Credential{ID: id, Type: string(protocol.PublicKeyCredentialType)},
-		RawID:      d.decode("credential_id", id),
+		ID: id, Type: string(protocol.PublicKeyCredentialType),
+		RawID: d.decode("credential_id", id),
 	}
 }

@@ -27,9 +27,9 @@ func expectText(t *testing.T, text string, wanted ...string) {
 // newMeasure returns an active, verified measure.
 func newMeasure(kind correction.Kind, params correction.Params, scope correction.Scope) Measure {
 	return Measure{
-		Correction: correction.Correction{Kind: kind, Params: params, Scope: scope},
-		Times:      &measure.Restriction{From: began},
-		Assessed:   assessment.History{Finding: assessment.Finding{Verdict: api.VerdictVerified}},
+		Kind: kind, Params: params, Scope: scope,
+		Times:    &measure.Restriction{From: began},
+		Assessed: assessment.History{Finding: assessment.Finding{Verdict: api.VerdictVerified}},
 	}
 }
 

@@ -64,11 +64,11 @@ func TestAfterAction_Standing(t *testing.T) {
 	is(monday, nextYear, afteraction.Draft, none) // an earlier release has recorded it
 	b.Reminded("after-action i-1")
 	is(monday, nextYear, afteraction.Draft, afteraction.DueAfter(monday))
-	fold(t, &b, 5, &afteraction.Completed{Ref: afteraction.Ref{Review: "i-1"}, Waive: "a test"})
+	fold(t, &b, 5, &afteraction.Completed{Review: "i-1", Waive: "a test"})
 	is(monday, monday, afteraction.Waived, none)
 	reasons = append(reasons, api.AfterActionReason{Kind: afteraction.Severity, At: friday})
 	is(monday, monday, afteraction.Draft, afteraction.DueAfter(monday))
-	fold(t, &b, 6, &afteraction.Completed{Ref: afteraction.Ref{Review: "i-1"}})
+	fold(t, &b, 6, &afteraction.Completed{Review: "i-1"})
 	is(monday, monday, afteraction.Complete, none)
 	reasons = append(reasons, api.AfterActionReason{Kind: afteraction.Appeal, At: nextYear, Entry: 7})
 	is(monday, nextYear, afteraction.Draft, afteraction.DueAfter(nextYear))
@@ -77,29 +77,29 @@ func TestAfterAction_Standing(t *testing.T) {
 func TestAfterAction_EventsThatAreRefused(t *testing.T) {
 	var b afteraction.Book
 	ref, safe := afteraction.Ref{Review: "i-1"}, map[string]bool{"teaches_attack": false, "still_open": false, "identifies": false}
-	fold(t, &b, 1, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Text: "t", Owner: "op-1", Due: friday}})
-	fold(t, &b, 2, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-2", Text: "an idea"}})
-	fold(t, &b, 3, &afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Public, Reason: "r", Text: "t", Hazards: safe}})
+	fold(t, &b, 1, &afteraction.ActionSet{Ref: ref, ID: "ac-1", Text: "t", Owner: "op-1", Due: friday})
+	fold(t, &b, 2, &afteraction.ActionSet{Ref: ref, ID: "ac-2", Text: "an idea"})
+	fold(t, &b, 3, &afteraction.Decided{Ref: ref, Decision: afteraction.Public, Reason: "r", Text: "t", Hazards: safe})
 	for field, events := range map[string][]afteraction.Event{
 		"origins": {
 			&afteraction.Answered{Ref: ref},
-			&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"fate"}}},
-			&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Origins: []string{"slip", "slip"}}},
+			&afteraction.Answered{Ref: ref, Origins: []string{"fate"}},
+			&afteraction.Answered{Ref: ref, Origins: []string{"slip", "slip"}},
 		},
-		"let_through": {&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{LetThrough: []string{afteraction.NoCause, afteraction.Unread}}}},
-		"surprised":   {&afteraction.Answered{Ref: ref, AfterActionFindings: api.AfterActionFindings{Surprised: "\x1b[2J"}}},
+		"let_through": {&afteraction.Answered{Ref: ref, LetThrough: []string{afteraction.NoCause, afteraction.Unread}}},
+		"surprised":   {&afteraction.Answered{Ref: ref, Surprised: "\x1b[2J"}},
 		"text": {
-			&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-3"}},
-			&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Limited, Reason: "r"}},
+			&afteraction.ActionSet{Ref: ref, ID: "ac-3"},
+			&afteraction.Decided{Ref: ref, Decision: afteraction.Limited, Reason: "r"},
 		},
-		"evidence": {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDone}}},
-		"owner":    {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-2", Status: afteraction.ActionDone, Evidence: "plan:1"}}},
-		"reason": {&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDropped}},
-			&afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Due: friday.Add(time.Hour)}},
-			&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Withheld}}},
-		"until":                  {&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Deferred, Reason: "r"}}},
-		"hazards.teaches_attack": {&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Limited, Reason: "r", Text: "t"}}},
-		"hazards.still_open":     {&afteraction.Decided{Ref: ref, DisclosureDecision: api.DisclosureDecision{Decision: afteraction.Public, Reason: "r", Text: "t", Hazards: map[string]bool{"teaches_attack": false, "still_open": true, "identifies": false}}}},
+		"evidence": {&afteraction.ActionSet{Ref: ref, ID: "ac-1", Status: afteraction.ActionDone}},
+		"owner":    {&afteraction.ActionSet{Ref: ref, ID: "ac-2", Status: afteraction.ActionDone, Evidence: "plan:1"}},
+		"reason": {&afteraction.ActionSet{Ref: ref, ID: "ac-1", Status: afteraction.ActionDropped},
+			&afteraction.ActionSet{Ref: ref, ID: "ac-1", Due: friday.Add(time.Hour)},
+			&afteraction.Decided{Ref: ref, Decision: afteraction.Withheld}},
+		"until":                  {&afteraction.Decided{Ref: ref, Decision: afteraction.Deferred, Reason: "r"}},
+		"hazards.teaches_attack": {&afteraction.Decided{Ref: ref, Decision: afteraction.Limited, Reason: "r", Text: "t"}},
+		"hazards.still_open":     {&afteraction.Decided{Ref: ref, Decision: afteraction.Public, Reason: "r", Text: "t", Hazards: map[string]bool{"teaches_attack": false, "still_open": true, "identifies": false}}},
 	} {
 		for _, e := range events {
 			if _, err := b.Fold(ledger.Entry{At: friday}, e); err == nil || api.AsProblem(err).Field != field {
@@ -118,10 +118,10 @@ func TestAfterAction_UnfinishedFollowsEachChange(t *testing.T) {
 			t.Errorf("after %s, %d postmortems are unfinished, want %d", after, got, want)
 		}
 	}
-	fold(t, &b, 1, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Text: "add an eval", Owner: "op-1", Due: friday}})
+	fold(t, &b, 1, &afteraction.ActionSet{Ref: ref, ID: "ac-1", Text: "add an eval", Owner: "op-1", Due: friday})
 	fold(t, &b, 2, &afteraction.Completed{Ref: ref})
 	expect("a completion with an open action item", 1)
-	fold(t, &b, 3, &afteraction.ActionSet{Ref: ref, ActionChange: api.ActionChange{ID: "ac-1", Status: afteraction.ActionDone, Evidence: "plan:3"}})
+	fold(t, &b, 3, &afteraction.ActionSet{Ref: ref, ID: "ac-1", Status: afteraction.ActionDone, Evidence: "plan:3"})
 	expect("the last action item", 0)
 	b.Reminded(afteraction.ItemReview + " i-1")
 	expect("a reminder", 1)

@@ -56,7 +56,7 @@ func (s *Submission) Check() *report.Fault {
 }
 
 func (s *Submission) asReport() *report.Submission {
-	return &report.Submission{Words: report.Words{Text: s.Text, Request: s.Request}, Contact: s.Contact}
+	return &report.Submission{Text: s.Text, Request: s.Request, Contact: s.Contact}
 }
 
 // Reference returns the secret with which the appellant asks for the status. It is made like the

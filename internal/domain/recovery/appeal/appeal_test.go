@@ -15,9 +15,9 @@ import (
 func TestAppeal_FaultsNameTheFieldAndRepeatNothing(t *testing.T) {
 	const id = "r-5f2a91c0-1k"
 	for field, sent := range map[string][]appeal.Submission{
-		"request": {{Words: appeal.Words{Request: "", Text: "why"}}, {Words: appeal.Words{Request: "<b>" + id, Text: "why"}}, {Words: appeal.Words{Request: id + strings.Repeat("k", 20), Text: "why"}}},
-		"text":    {{Words: appeal.Words{Request: id, Text: " \n"}}, {Words: appeal.Words{Request: id, Text: strings.Repeat("<b>", report.MaxText)}}},
-		"contact": {{Words: appeal.Words{Request: id, Text: "why"}, Contact: strings.Repeat("<b>", report.MaxLine)}},
+		"request": {{Request: "", Text: "why"}, {Request: "<b>" + id, Text: "why"}, {Request: id + strings.Repeat("k", 20), Text: "why"}},
+		"text":    {{Request: id, Text: " \n"}, {Request: id, Text: strings.Repeat("<b>", report.MaxText)}},
+		"contact": {{Request: id, Text: "why", Contact: strings.Repeat("<b>", report.MaxLine)}},
 	} {
 		for _, s := range sent {
 			if f := s.Check(); f == nil || f.Field != field || strings.Contains(f.Detail, "<b>") {
@@ -25,7 +25,7 @@ func TestAppeal_FaultsNameTheFieldAndRepeatNothing(t *testing.T) {
 			}
 		}
 	}
-	s := appeal.Submission{Words: appeal.Words{Request: " R-5F2A91C0-1K\n", Text: "why"}}
+	s := appeal.Submission{Request: " R-5F2A91C0-1K\n", Text: "why"}
 	if f := s.Check(); f != nil || s.Request != id {
 		t.Errorf("%v, %q", f, s.Request)
 	}

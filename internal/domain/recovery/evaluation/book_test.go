@@ -40,7 +40,7 @@ func (w *world) must(apply func(), err error) {
 
 func (w *world) add(fix string, keep ...string) *evaluation.Case {
 	id := w.NextID()
-	w.must(w.Add(w.at, evaluation.Added{Served: "v1", EvaluationCase: api.EvaluationCase{ID: id, Incident: "i-1", IncidentVersion: "v0", FixVersion: fix, Keep: keep, Runs: 20, Requests: 1}}))
+	w.must(w.Add(w.at, evaluation.Added{Served: "v1", ID: id, Incident: "i-1", IncidentVersion: "v0", FixVersion: fix, Keep: keep, Runs: 20, Requests: 1}))
 	return w.Get(id)
 }
 
@@ -54,8 +54,8 @@ func (w *world) run(c *evaluation.Case, b evaluation.Requested, setup api.Evalua
 	b.Ref = c.Ref()
 	w.must(w.Request(w.at, b))
 	w.must(w.Start(w.at, evaluation.Started{Ref: c.Ref(), Gateway: "gw-1", Setup: setup}))
-	w.must(w.Finish(w.at, evaluation.Finished{Ref: c.Ref(), State: state, EvaluationCounts: api.EvaluationCounts{Calls: 30, Dollars: 1,
-		Old: api.EvaluationCount{Runs: 20, Failed: 6}, Fix: api.EvaluationCount{Version: c.Candidate(setup.Version), Runs: 10}}}))
+	w.must(w.Finish(w.at, evaluation.Finished{Ref: c.Ref(), State: state, Calls: 30, Dollars: 1,
+		Old: api.EvaluationCount{Runs: 20, Failed: 6}, Fix: api.EvaluationCount{Version: c.Candidate(setup.Version), Runs: 10}}))
 }
 
 func (w *world) gate(c *evaluation.Case, now api.EvaluationSetup, want, says string, lifts ...string) {
@@ -105,7 +105,7 @@ func TestAFailureOutlastsLuckyRuns(t *testing.T) {
 	w.gate(c, v1, evaluation.No, "")
 	w.run(c, allow(""), v2, evaluation.Passed)
 	w.gate(c, v2, evaluation.Yes, "")
-	if _, err := w.Add(w.at, evaluation.Added{Replaces: c.ID, EvaluationCase: api.EvaluationCase{ID: w.NextID(), Runs: 1, Requests: 1}}); err == nil || len(c.Results) != keptResults {
+	if _, err := w.Add(w.at, evaluation.Added{Replaces: c.ID, ID: w.NextID(), Runs: 1, Requests: 1}); err == nil || len(c.Results) != keptResults {
 		t.Error("a decided case was replaced, or results pile up:", len(c.Results))
 	}
 }

@@ -32,7 +32,7 @@ func (w *world) runFix(c *evaluation.Case, setup api.EvaluationSetup, failed, ru
 		state = evaluation.Failed
 	}
 	fix := api.EvaluationCount{Version: c.Candidate(setup.Version), Runs: runs, Failed: failed}
-	w.must(w.Finish(w.at, evaluation.Finished{Ref: c.Ref(), State: state, EvaluationCounts: api.EvaluationCounts{Fix: fix, MaxFailureRate: rate}}))
+	w.must(w.Finish(w.at, evaluation.Finished{Ref: c.Ref(), State: state, Fix: fix, MaxFailureRate: rate}))
 }
 
 func TestFailure_StandsUntilTheFixChanges(t *testing.T) {

@@ -148,7 +148,7 @@ func Left(u *api.EvaluationUse, calls int, now time.Time) bool {
 func (c *Case) Interrupted(why string) Finished {
 	u := c.spends
 	b := Finished{Ref: c.Ref(), State: Unknown, Why: why + "; " + countsAsSpent,
-		EvaluationCounts: api.EvaluationCounts{Calls: max(0, u.Calls-u.UsedCalls), Dollars: max(0, u.Dollars-u.UsedDollars)}}
+		Calls: max(0, u.Calls-u.UsedCalls), Dollars: max(0, u.Dollars-u.UsedDollars)}
 	if r := c.Open(); r.Fix.Failed > 0 {
 		b.State = Failed
 		b.Why = FailureStands + "; " + b.Why

@@ -295,7 +295,7 @@ func (g *Gateway) running() bool {
 func Running(in *Input) (out []recovery.Process) {
 	for _, g := range in.Gateways {
 		if g.running() && len(out) < maxProcessesPerEntry {
-			out = append(out, recovery.Process{ProcessID: recovery.ProcessID{Gateway: g.Name, Boot: g.Boot}})
+			out = append(out, recovery.Process{Gateway: g.Name, Boot: g.Boot})
 		}
 	}
 	return out

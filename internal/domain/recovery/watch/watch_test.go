@@ -54,8 +54,8 @@ func beginWith(t *testing.T, stages string) *world {
 	}
 	s = s.Filled()
 	w := &world{T: t, passes: stage.All, counts: map[[3]string]*order.Stage{}, silent: map[string]bool{}, calls: order.StageCounts{Served: 10, Checked: 10},
-		Input: Input{Now: time.Unix(1_800_000_000, 0), Versions: "large-2", Gateways: []Gateway{{Name: "gw-1", Boot: "a"}, {Name: "gw-2", Boot: "a"}},
-			Facts: stage.Facts{stage.Probes: {Value: true}, stage.Key(stage.Eval, "faces"): {Value: true}, stage.Key(stage.Signals, "report.customer"): {Value: int64(0)}}}}
+		Now: time.Unix(1_800_000_000, 0), Versions: "large-2", Gateways: []Gateway{{Name: "gw-1", Boot: "a"}, {Name: "gw-2", Boot: "a"}},
+		Facts: stage.Facts{stage.Probes: {Value: true}, stage.Key(stage.Eval, "faces"): {Value: true}, stage.Key(stage.Signals, "report.customer"): {Value: int64(0)}}}
 	w.write(&recovery.Event{Type: recovery.TypeRequested, ID: "rs-1", Corrections: []string{"c-1"}, Stages: &s, Seed: "seed"})
 	w.agree()
 	w.tick(time.Second)
@@ -212,7 +212,7 @@ var badData = map[string]func(*world){
 	"reports are doubled and out of order": func(w *world) { // 45 calls at each gateway, again and again
 		w.calls = order.StageCounts{}
 		w.tamper = func(g *Gateway) {
-			g.Stages[w.record().Count.Name] = order.Stage{StageCounts: order.StageCounts{Served: 45 - 20*(w.Now.Unix()%3)}}
+			g.Stages[w.record().Count.Name] = order.Stage{Served: 45 - 20*(w.Now.Unix()%3)}
 		}
 	},
 	"an ended process reports again": func(w *world) {
@@ -220,7 +220,7 @@ var badData = map[string]func(*world){
 		w.tamper = func(g *Gateway) {
 			if g.Name == "gw-1" {
 				g.Boot = map[bool]string{true: "a", false: "b"}[w.Now.Unix()%5 == 2]
-				g.Stages[w.record().Count.Name] = order.Stage{StageCounts: order.StageCounts{Served: 45}}
+				g.Stages[w.record().Count.Name] = order.Stage{Served: 45}
 			}
 		}
 		w.seconds(6)

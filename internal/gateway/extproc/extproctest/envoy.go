@@ -59,11 +59,11 @@ var (
 )
 
 func headers(last bool, pairs []string) string {
-	list := ""
+	var list strings.Builder
 	for i := 0; i < len(pairs); i += 2 {
-		list += Field(1, Field(1, pairs[i])+Field(3, pairs[i+1]))
+		list.WriteString(Field(1, Field(1, pairs[i])+Field(3, pairs[i+1])))
 	}
-	return Field(1, list) + flag(3, last)
+	return Field(1, list.String()) + flag(3, last)
 }
 
 // RequestHeaders encodes a message with pairs of names and values. last means that there is no body.

@@ -100,7 +100,7 @@ func TestThePublicHearsOfNoLiftingThatItWasNotToldOf(t *testing.T) {
 	for text, want := range map[string]int{"- large: the model is stopped\n": 0, "- large: the model is stopped. This is being lifted in stages\n": 1} {
 		s := newStory(t)
 		r := s.stop("large")
-		s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Public: true, Corrections: []string{r.ID}, Text: text}}, nil)
+		s.told.Add(&notice.Notice{WrittenAt: s.now(), Thread: s.Thread, Kind: notice.First, Public: true, Corrections: []string{r.ID}, Text: text}, nil)
 		r.Withdrawn, r.Changed = true, s.now()
 		got := 0
 		for _, m := range Due(&s.Situation, s.told) {

@@ -43,7 +43,7 @@ func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
 	large.Changed = s.now() // ratified
 	s.counts(s.texts()["acme-desk"], map[string]int{saysNew + "We have stopped small for your organization.": 1, "\nWe have stopped large.\n": 1, saysChanged: 0})
 
-	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Kind: notice.Update}}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Kind: notice.Update}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
 	s.lift(small)
 	large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}}, s.now()
 	all := s.texts()
@@ -82,8 +82,8 @@ func (s *story) says(text string, p Party) {
 	if text == "" {
 		_, text = Write(s.Plan, p.Audience, notice.First, &f)
 	}
-	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about),
-		Shown: Show(p.Audience, about, &f, text)}}, []Party{p})
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about),
+		Shown: Show(p.Audience, about, &f, text)}, []Party{p})
 }
 
 func TestAnUpdateIsDueWhenTheStatusPageIsOutdated(t *testing.T) {

@@ -16,7 +16,7 @@ func TestCounts_EachCustomerLearnsOnlyItsOwn(t *testing.T) {
 	block.Params.Mode = "block"
 	block.Scope = correction.Scope{Orgs: []string{"globex", "initech"}, Lists: []string{"found"}}
 	pin := &Restriction{Undoes: &incident.Finding{AtMost: true}}
-	pin.Undoes.Customers = []incident.CustomerCounts{{Org: "globex", Counts: incident.Counts{Requests: 52}}}
+	pin.Undoes.Customers = []incident.CustomerCounts{{Org: "globex", Requests: 52}}
 	pin.Kind = correction.Capability
 	pin.Params.Pin = "old"
 

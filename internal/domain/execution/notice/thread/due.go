@@ -270,11 +270,12 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 // digest identifies what a message says about restrictions. It is never "".
 func (d *drafts) digest(all []*Restriction) string {
 	all = slicesx.Map(all, (*Restriction).withAllNames)
-	ids := strings.Join(IDs(all), " ")
+	var ids strings.Builder
+	ids.WriteString(strings.Join(IDs(all), " "))
 	for _, r := range all {
-		ids += "\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.versionWithheld)
+		ids.WriteString("\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.versionWithheld))
 	}
-	if d.digests[ids] == "" {
+	if d.digests[ids.String()] == "" {
 		h := sha256.New()
 		for _, r := range all {
 			r = r.withoutOthersStages()
@@ -283,9 +284,9 @@ func (d *drafts) digest(all []*Restriction) string {
 				fmt.Fprintln(h, r.TakenOut)
 			}
 		}
-		d.digests[ids] = hex.EncodeToString(h.Sum(nil)[:12])
+		d.digests[ids.String()] = hex.EncodeToString(h.Sum(nil)[:12])
 	}
-	return d.digests[ids]
+	return d.digests[ids.String()]
 }
 
 func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice, unlisted bool) {

@@ -31,7 +31,7 @@ func newStory(t *testing.T) *story {
 			{Name: "idle-desk", Orgs: []string{"idle"}}},
 		Fallbacks: []plan.Fallback{{Model: "small", For: []string{"large"}, Differences: "Shorter answers."}},
 	}
-	return &story{T: t, Situation: Situation{Thread: "i-1", Incident: "i-1", Plan: p, Staff: []string{"ann"}}, told: Told{}, kinds: map[string][]string{}}
+	return &story{T: t, Thread: "i-1", Incident: "i-1", Plan: p, Staff: []string{"ann"}, told: Told{}, kinds: map[string][]string{}}
 }
 
 func (s *story) now() time.Time {
@@ -42,8 +42,8 @@ func (s *story) now() time.Time {
 // stop stops a model for some orgs, or for all. Every org but idle has recorded calls.
 func (s *story) stop(model string, orgs ...string) *Restriction {
 	r := &Restriction{Changed: s.now(), Seen: func(org string) bool { return org != "idle" }, Reaches: func(org string) bool { return orgs == nil || slices.Contains(orgs, org) },
-		Correction: correction.Correction{ID: fmt.Sprint("c-", len(s.Restrictions)+1), Kind: correction.Stop, Params: correction.Params{Level: "L3"},
-			Scope: correction.Scope{Models: []string{model}, Orgs: orgs}, Reason: "internal", PublicReason: "maintenance"}}
+		ID: fmt.Sprint("c-", len(s.Restrictions)+1), Kind: correction.Stop, Params: correction.Params{Level: "L3"},
+		Scope: correction.Scope{Models: []string{model}, Orgs: orgs}, Reason: "internal", PublicReason: "maintenance"}
 	r.AppliedTo = func(string) *effect.Applied {
 		p := effect.Period{From: cmp.Or(r.StartsAt, r.AppliedAt)}
 		if r.Ended {
@@ -59,7 +59,7 @@ func (s *story) lift(r *Restriction) { r.Ended, r.Changed = true, s.now() }
 
 func (s *story) release(m Message) {
 	s.told.Add(&notice.Notice{WrittenAt: s.now(), Order: uint64(s.clock),
-		Written: notice.Written{Thread: s.Thread, Kind: m.Kind, Situation: m.Situation, Corrections: IDs(m.Restrictions), Public: m.Audience == notice.Public}}, m.Parties)
+		Thread: s.Thread, Kind: m.Kind, Situation: m.Situation, Corrections: IDs(m.Restrictions), Public: m.Audience == notice.Public}, m.Parties)
 	for _, p := range m.Parties {
 		s.kinds[p.Contact] = append(s.kinds[p.Contact], m.Kind)
 	}

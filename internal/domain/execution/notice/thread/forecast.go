@@ -54,8 +54,8 @@ func NewForecaster(snapshot *effect.Snapshot, listKeys func(org string) []*order
 
 // addKey records a valid API key, which shows its organization's tier and surface.
 func (f *Forecaster) addKey(key *order.Key) {
-	group := callerGroup{draws: f.listDraws(key)}
-	group.Scope = correction.Scope{Orgs: []string{key.Org}, Tiers: []string{cmp.Or(key.Tier, noTier)}}
+	group := callerGroup{draws: f.listDraws(key),
+		Scope: correction.Scope{Orgs: []string{key.Org}, Tiers: []string{cmp.Or(key.Tier, noTier)}}}
 	if key.Surface != "" { // Otherwise a gateway may supply the surface.
 		group.Surfaces = []string{key.Surface}
 	}
@@ -79,7 +79,7 @@ func (f *Forecaster) listCallers(org string) []callerGroup {
 		}
 	}
 	if f.callers[org] == nil {
-		f.callers[org] = []callerGroup{{Scope: correction.Scope{Orgs: []string{org}}}}
+		f.callers[org] = []callerGroup{{Orgs: []string{org}}}
 	}
 	return f.callers[org]
 }

@@ -32,10 +32,10 @@ func legacyStory(t *testing.T) (s *story, stop *Restriction, first, update *noti
 		all = append(all, &notice.Notice{Written: *body.(*notice.Written), WrittenAt: e.At})
 	}
 	applied := all[0].WrittenAt.Add(-time.Second)
-	stop = &Restriction{Changed: applied, Instead: []string{"sim-small"}, Correction: correction.Correction{
+	stop = &Restriction{Changed: applied, Instead: []string{"sim-small"},
 		ID: "c-3", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{Models: []string{"sim-large"}},
-		PublicReason: "a short test", AppliedAt: applied, ExpiresAt: applied.Add(2 * time.Hour)}}
-	s = &story{T: t, Situation: Situation{Thread: "c-3", Restrictions: []*Restriction{stop}}, told: Told{}}
+		PublicReason: "a short test", AppliedAt: applied, ExpiresAt: applied.Add(2 * time.Hour)}
+	s = &story{T: t, Thread: "c-3", Restrictions: []*Restriction{stop}, told: Told{}}
 	return s, stop, all[0], all[1]
 }
 

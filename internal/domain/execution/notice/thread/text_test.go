@@ -12,8 +12,8 @@ import (
 
 func TestALineSaysWhatNarrowsARestriction(t *testing.T) {
 	at := time.Date(2026, 11, 20, 10, 0, 0, 0, time.UTC)
-	r := &Restriction{Correction: correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, AppliedAt: at, StartsAt: at.Add(2 * time.Hour),
-		Scope: correction.Scope{Models: []string{"sim-large"}}, Except: &correction.Scope{Orgs: []string{"acme"}}}}
+	r := &Restriction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, AppliedAt: at, StartsAt: at.Add(2 * time.Hour),
+		Scope: correction.Scope{Models: []string{"sim-large"}}, Except: &correction.Scope{Orgs: []string{"acme"}}}
 	if got := line(notice.Public, r); !strings.Contains(got, "with exceptions") || !strings.Contains(got, "12:00") || strings.Contains(got, "acme") {
 		t.Error(got)
 	}

@@ -156,7 +156,7 @@ func (s *Sums) FindPatience(entry string) (patience time.Duration, isKnown bool)
 // upgradeWaits turns the waits that release 0.6 has saved for all routes together into pasts.
 func (p *Profile) upgradeWaits() {
 	if len(p.StreamedWaits) > 0 {
-		p.Pasts = append(p.Pasts, Past{RequestKind: RequestKind{Streamed: true}, Waits: p.StreamedWaits})
+		p.Pasts = append(p.Pasts, Past{Streamed: true, Waits: p.StreamedWaits})
 	}
 	if len(p.UnstreamedWaits) > 0 {
 		p.Pasts = append(p.Pasts, Past{Waits: p.UnstreamedWaits})

@@ -124,9 +124,9 @@ func (r *result) describeFailure() outage.Failure {
 
 // readResultLocked returns a row that has been judged as a result, or false if it counts neither way.
 func (s *Sums) readResultLocked(r *Row) (result, bool) {
-	next := result{count: r.Count, at: r.At, knownAt: r.At.Add(r.Span)}
-	next.kind = r.findKind()
-	next.caller = r.Caller
+	next := result{count: r.Count, at: r.At, knownAt: r.At.Add(r.Span),
+		kind:   r.findKind(),
+		caller: r.Caller}
 	switch {
 	case r.Result == outcomes.Served:
 		next.at = r.At.Add(r.Span - reportSkew)
@@ -161,9 +161,9 @@ func nameFailure(e outcomes.Error) string {
 
 // describeStall returns the result of requests that have made no progress since a time.
 func describeStall(r *Row, since time.Time, patience time.Duration) result {
-	stall := result{count: r.Count, at: since, knownAt: timex.Earlier(r.At, since.Add(patience))}
-	stall.kind = r.findKind()
-	stall.caller = r.Caller
+	stall := result{count: r.Count, at: since, knownAt: timex.Earlier(r.At, since.Add(patience)),
+		kind:   r.findKind(),
+		caller: r.Caller}
 	stall.harm.name = outage.ErrorHang
 	if r.hasContent() {
 		stall.harm.name = outage.ErrorStall

@@ -18,9 +18,9 @@ var start = time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC)
 func at(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
 
 func makeRow(second int, org string, result outcomes.Result, count int64) Row {
-	row := Row{At: at(second), Count: count, Entry: "big", Caller: Caller{Org: org}}
-	row.Result = result
-	row.Route = outcomes.Route{API: "openai.chat", Task: outcomes.Generate}
+	row := Row{At: at(second), Count: count, Entry: "big", Caller: Caller{Org: org},
+		Result: result,
+		Route:  outcomes.Route{API: "openai.chat", Task: outcomes.Generate}}
 	return row
 }
 

@@ -92,11 +92,11 @@ func (r *round) run(parent context.Context, gateways []*gateway) error {
 // listRows returns a row for each wire of a gateway, and for each of its hook routes if hooks enforce the round's kind.
 func (r *round) listRows(g *gateway) (rows []*row) {
 	for _, wire := range slices.Sorted(maps.Keys(g.Models)) {
-		rows = append(rows, &row{DrillRow: api.DrillRow{Wire: wire, Kind: r.kind}, gateway: g})
+		rows = append(rows, &row{Wire: wire, Kind: r.kind, gateway: g})
 	}
 	if slices.Contains(hookKinds, r.kind) {
 		for _, route := range g.Hooks {
-			rows = append(rows, &row{DrillRow: api.DrillRow{Wire: route, Kind: r.kind}, gateway: g, isHook: true})
+			rows = append(rows, &row{Wire: route, Kind: r.kind, gateway: g, isHook: true})
 		}
 	}
 	return rows

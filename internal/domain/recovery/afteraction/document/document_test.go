@@ -23,9 +23,9 @@ func fill(v reflect.Value) {
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fill(v.Index(0))
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if v.Field(i).CanSet() {
-				fill(v.Field(i))
+		for _, field := range v.Fields() {
+			if field.CanSet() {
+				fill(field)
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func TestDocument_ALineStartsNoList(t *testing.T) {
 
 func TestDocument_ADisclosureHasASubjectOfItsOwn(t *testing.T) {
 	for _, decision := range []string{"public", "limited"} {
-		v := api.AfterAction{Disclosure: &api.Disclosure{DisclosureDecision: api.DisclosureDecision{Decision: decision, Text: "A key was blocked."}}}
+		v := api.AfterAction{Disclosure: &api.Disclosure{Decision: decision, Text: "A key was blocked."}}
 		v.ID, v.Title = "i-1", "acme leaked a key"
 		if got := document.Publish(&v); !strings.Contains(got, "--subject") || strings.Count(got, "was blocked") != 1 || strings.Contains(got, "acme") {
 			t.Error(got)

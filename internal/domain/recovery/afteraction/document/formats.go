@@ -34,18 +34,18 @@ const unknownSection = "unknown"
 
 // explainUnknown adds that section, unless the first page lacks nothing.
 func explainUnknown(sections []Section, id string) []Section {
-	commands := ""
+	var commands strings.Builder
 	for _, s := range sections {
 		for _, line := range s.Lines {
 			if Titles[line.Unknown] != "" {
-				commands += Plain(Command(id, line.Unknown)) + "\n"
+				commands.WriteString(Plain(Command(id, line.Unknown)) + "\n")
 			}
 		}
 	}
-	if commands == "" {
+	if commands.String() == "" {
 		return sections
 	}
-	return append(sections, Section{Name: unknownSection, Title: "Left to record", Code: commands,
+	return append(sections, Section{Name: unknownSection, Title: "Left to record", Code: commands.String(),
 		Lines: texts("Some facts are missing from this summary. To record them, run these commands.")})
 }
 

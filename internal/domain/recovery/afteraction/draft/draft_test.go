@@ -12,7 +12,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
 	"andon/plan"
@@ -51,21 +50,21 @@ func late(t *testing.T, cor string) *Facts {
 	c.ID = "c-1"
 	f := &Facts{Row: api.AfterActionRow{ID: "i-1", State: afteraction.Draft}, Severity: incident.Sev2, Limits: measure.DefaultThresholds, Now: minute(600), Ended: minute(300),
 		Signals:     []Signal{{Type: "mailbox.report", Source: "desk", At: noon, Entry: 1}},
-		Corrections: []Correction{{Measure: account.Measure{Correction: c}, By: "ann", Entries: []uint64{3}}},
+		Corrections: []Correction{{Correction: c, By: "ann", Entries: []uint64{3}}},
 		Measured: measure.Incident{FirstSignal: noon, Detected: minute(120), Exposure: &measure.Exposure{Correction: "c-1", From: noon, Requests: 3108},
 			Restrictions: []*measure.Restriction{{ID: "c-1", Ordered: minute(134), From: minute(134), Until: minute(290), Effect: &measure.Effect{Took: 9 * time.Millisecond, AtMost: true}}}},
 		Waits: []Wait{{From: noon, Until: minute(120), For: "the on-call"}, {From: minute(200), Until: minute(290), For: "bea", Approval: "a-1"}},
-		Notices: []notice.Notice{{Written: notice.Written{Ref: notice.Ref{ID: "n-1"}, Kind: notice.First, Audience: notice.Customers, Count: 3}, ReleasedAt: minute(140),
+		Notices: []notice.Notice{{ID: "n-1", Kind: notice.First, Audience: notice.Customers, Count: 3, ReleasedAt: minute(140),
 			Totals: &notice.Totals{Sent: 2, Answered: 1}}},
-		Refusals: []Refusal{{Refusal: afteraction.Refusal{At: minute(130), By: "ann", Command: "correction.create", Code: "unknown_model"}},
-			{Refusal: afteraction.Refusal{At: minute(131), By: "other"}}, {Refusal: afteraction.Refusal{At: minute(301), By: "ann"}}},
+		Refusals: []Refusal{{At: minute(130), By: "ann", Command: "correction.create", Code: "unknown_model"},
+			{At: minute(131), By: "other"}, {At: minute(301), By: "ann"}},
 	}
 	for i, e := range []struct {
 		at             int
 		kind, by, text string
 	}{{0, "signal.received", "", "signal s-1"}, {60, "signal.repeated", "", "again"}, {120, "incident.opened", "ann", "opened i-1"}, {134, "correction.created", "ann", "stopped sim-large (c-1)"},
 		{200, "approval.asked", "ann", "a-1 needs approval"}, {290, "approval.given", "bea", "a-1 approved"}, {590, "incident.note", "ann", "much later"}} {
-		f.Timeline = append(f.Timeline, Entry{TimelineEntry: api.TimelineEntry{Seq: uint64(i + 1), At: minute(e.at), Type: e.kind, Text: e.text}, By: e.by})
+		f.Timeline = append(f.Timeline, Entry{Seq: uint64(i + 1), At: minute(e.at), Type: e.kind, Text: e.text, By: e.by})
 	}
 	return f
 }
@@ -207,7 +206,7 @@ func TestRecurrence(t *testing.T) {
 func TestAWaitThatGoesOnIsNoCauseOfADelay(t *testing.T) {
 	f := &Facts{Waits: []Wait{{From: noon, For: "the release of n-1"}}}
 	entry := func(at int, kind string) *Entry {
-		return &Entry{TimelineEntry: api.TimelineEntry{At: minute(at), Type: kind}}
+		return &Entry{At: minute(at), Type: kind}
 	}
 	for _, c := range [][3]string{{"correction.created", "correction.expired", "shows no cause"}, {"incident.note", "restoration.passed", "shows no cause"}, {"restoration.opened", "restoration.passed", "stage"}} {
 		waitedFor, _ := f.explainDelay(entry(1, c[0]), entry(60, c[1]))

@@ -11,7 +11,7 @@ func TestUnansweredNoticesAreFoldedByAudience(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Notices, f.Silent = nil, map[string][]string{}
 	for i := range 9 {
-		n := notice.Notice{Written: notice.Written{Ref: notice.Ref{ID: fmt.Sprint("n-", i+1)}, Kind: notice.Update, Audience: notice.Staff, Count: 2}, ReleasedAt: minute(140 + i), Totals: &notice.Totals{Sent: 2}}
+		n := notice.Notice{ID: fmt.Sprint("n-", i+1), Kind: notice.Update, Audience: notice.Staff, Count: 2, ReleasedAt: minute(140 + i), Totals: &notice.Totals{Sent: 2}}
 		switch f.Silent[n.ID] = []string{"ann"}; i {
 		case 3:
 			f.Silent[n.ID], n.Totals = []string{"bea"}, &notice.Totals{Sent: 1, Failed: 1}

@@ -13,7 +13,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/domain/recovery/account"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -249,16 +248,15 @@ func (p *patcher) chooseCorrection(newThreat bool) *Correction {
 		return nil
 	}
 	return &Correction{
-		Measure: account.Measure{Correction: correction.Correction{
-			Kind:  correction.Rate,
-			Scope: correction.Scope{Models: p.Models},
-			Params: correction.Params{
-				Metric: "requests",
-				Limit:  new(int64(30)),
-				Window: correction.Duration(time.Minute),
-				Per:    "key",
-			},
-		}},
+
+		Kind:  correction.Rate,
+		Scope: correction.Scope{Models: p.Models},
+		Params: correction.Params{
+			Metric: "requests",
+			Limit:  new(int64(30)),
+			Window: correction.Duration(time.Minute),
+			Per:    "key",
+		},
 	}
 }
 

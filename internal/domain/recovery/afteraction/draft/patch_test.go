@@ -9,7 +9,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/domain/recovery/account"
 )
 
 // patched returns the patch for an incident with a correction, and the correction of its playbook.
@@ -105,8 +104,8 @@ func fill(v reflect.Value) {
 }
 
 func TestAPatchNeedsNoExceptionForADependentSystem(t *testing.T) {
-	c := Correction{Measure: account.Measure{Correction: correction.Correction{Except: &correction.Scope{Orgs: []string{"globex"}}}},
-		Dependants: []Dependant{{Correction: correction.Correction{Scope: correction.Scope{Orgs: []string{"globex"}}}}}}
+	c := Correction{Except: &correction.Scope{Orgs: []string{"globex"}},
+		Dependants: []Dependant{{Scope: correction.Scope{Orgs: []string{"globex"}}}}}
 	if c.hasOwnExceptions() {
 		t.Error("globex was stopped, too")
 	}

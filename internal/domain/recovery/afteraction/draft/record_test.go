@@ -18,7 +18,7 @@ import (
 const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
 
 func entryAt(at int, kind, by, text string) Entry {
-	return Entry{TimelineEntry: api.TimelineEntry{Seq: uint64(at), At: minute(at), Type: kind, Text: text}, By: by, Restoration: "rs-1", Stage: 2}
+	return Entry{Seq: uint64(at), At: minute(at), Type: kind, Text: text, By: by, Restoration: "rs-1", Stage: 2}
 }
 
 func has(t *testing.T, text string, parts ...string) {
@@ -77,7 +77,7 @@ func TestARestrictionIsToldAsItWasApplied(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Timeline[3].Applied = new(f.Corrections[0].Correction)
 	f.Corrections[0].Except = &correction.Scope{Orgs: []string{"acme"}}
-	effect := Entry{TimelineEntry: api.TimelineEntry{Type: "effect.measured", At: minute(134)}, Corrections: []string{"c-1"}, Cut: 2}
+	effect := Entry{Type: "effect.measured", At: minute(134), Corrections: []string{"c-1"}, Cut: 2}
 	f.Timeline = slices.Insert(f.Timeline, 4, effect, effect) // the second is that of a later change
 	v := Make(f)
 	applied, later, _ := strings.Cut(v.Restrictions[0].Text, "later changed")
@@ -153,7 +153,7 @@ func TestAReviewSaysWhoGotNoneOfTheHeldUpdates(t *testing.T) {
 	f := late(t, stopLarge)
 	f.System, f.Notices = "control", nil
 	add := func(id, kind string, released bool, orgs ...string) {
-		n := notice.Notice{Written: notice.Written{Ref: notice.Ref{ID: id}, Kind: kind, Audience: notice.Customers, Count: 1, Orgs: orgs}, WrittenAt: minute(140 + len(f.Notices)), WithdrawnBy: f.System}
+		n := notice.Notice{ID: id, Kind: kind, Audience: notice.Customers, Count: 1, Orgs: orgs, WrittenAt: minute(140 + len(f.Notices)), WithdrawnBy: f.System}
 		if released {
 			n.ReleasedAt, n.WithdrawnBy, n.Totals = n.WrittenAt, "", &notice.Totals{Answered: 1}
 		}

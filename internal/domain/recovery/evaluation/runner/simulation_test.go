@@ -29,7 +29,7 @@ func simulateGate(t *testing.T, f *casefile.File, seed uint64, planned plan.Fail
 	var book evaluation.Book
 	var e ledger.Entry
 	setup := api.EvaluationSetup{Version: "v1", OldServed: true}
-	apply(book.Add(e, evaluation.Added{EvaluationCase: api.EvaluationCase{ID: "ev-1", Runs: f.Runs, Requests: 1}}))
+	apply(book.Add(e, evaluation.Added{ID: "ev-1", Runs: f.Runs, Requests: 1}))
 	c := book.Get("ev-1")
 	standard := c.Standard(0, planned)
 	apply(book.Request(e, evaluation.Requested{Ref: c.Ref(), Allowance: &api.EvaluationAllowance{Calls: c.DefaultCalls(standard)}}))
