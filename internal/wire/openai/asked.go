@@ -156,6 +156,9 @@ func (r *reader) reasoning() {
 			if v, _, ok := s.Text(); ok && v != "standard" {
 				e.Effort = true
 			}
+		case "experimental": // Persistent reasoning can last a day, and has neither an effort nor a budget.
+			e.Effort = e.Effort || s.Kind() != 'n'
+			s.Skip()
 		case "max_tokens":
 			if v, at, ok := s.Count(); ok {
 				e.AddBudget(v, at, -1)

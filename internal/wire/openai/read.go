@@ -30,7 +30,7 @@ var (
 	messageNames     = scan.NewNames(false, "role", "content", "audio")
 	itemNames        = scan.NewNames(false, "role", "type", "id", "server_label", "tools", "content", "output", "reasoning", "text")
 	partNames        = scan.NewNames(false, "type", "content", "output")
-	reasoningNames   = scan.NewNames(false, "effort", "mode", "max_tokens", "enabled")
+	reasoningNames   = scan.NewNames(false, "effort", "mode", "experimental", "max_tokens", "enabled")
 	thoughtNames     = scan.NewNames(false, "type", "budget_tokens")
 	textNames        = scan.NewNames(false, "format")
 	formNames        = scan.NewNames(false, "type")

@@ -417,6 +417,8 @@ func TestReadNumbers(t *testing.T) {
 		{responses, `{"model":"m","input":"x","previous_response_id":"resp_1","conversation":{"id":"conv_1"},"prompt_cache_key":"k"}`, "1 -1 0 false [response:resp_1 conversation:conv_1] []"},
 		{responses, `{"model":"m","input":[{"role":"user"},{"type":"reasoning"}],"tools":[{"type":"shell","environment":{"type":"container_reference","container_id":"c"}}],"reasoning":{"mode":"pro"}}`, "2 -1 0 true [container:c] []"},
 		{responses, `{"model":"m","input":"x","prompt_cache_key":"0199f6a2-7c3e-7b21-9d5c-1f0e2a3b4c5d","client_metadata":{"session_id":"s","x":{}},"metadata":{"conversation_id":"c"}}`, "1 -1 0 false [] [0199f6a2-7c3e-7b21-9d5c-1f0e2a3b4c5d s c]"},
+		{responses, `{"model":"m","input":"x","reasoning":{"effort":null,"experimental":{"persistent":{"deadline":"24h"}}}}`, "1 -1 0 true [] []"},
+		{responses, `{"model":"m","input":"x","reasoning":{"experimental":null}}`, "1 -1 0 false [] []"},
 		{chat, `{"model":"m","prompt_cache_key":"ses_1","client_metadata":null}`, "0 -1 0 false [] [ses_1]"},
 		{messages, `{"model":"m","temperature":0,"messages":[{}],"thinking":{"type":"enabled","budget_tokens":4096},"fallbacks":[{"thinking":{"type":"enabled","budget_tokens":8192}}],"container":"c"}`, "1 0 8192 false [container:c] []"},
 		{messages, `{"model":"m","thinking":{"type":"adaptive"},"metadata":{"user_id":"user_1_session_2"}}`, "0 -1 0 true [] []"},

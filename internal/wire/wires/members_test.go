@@ -76,13 +76,13 @@ func TestEveryMemberOfTheSDKsIsReadOrReviewed(t *testing.T) {
 			"echo frequency_penalty logit_bias presence_penalty seed stop suffix top_p"},
 		{openai, "ResponseNewParams BetaResponseNewParams", responses, `%s`,
 			"access_programs background_options context_management image max_tool_calls moderation prompt_cache_key prompt_cache_options " +
-				"prompt_cache_retention service_tier stream_options top_p truncation"},
+				"prompt_cache_retention service_tier storage_routing stream_options top_p truncation"},
 		{openai, "ReasoningParam BetaResponseNewParamsReasoning", responses, `"reasoning":{%s}`, "context generate_summary summary"},
 		{openai, "ResponseTextConfigParam BetaResponseTextConfigParam", responses, `"text":{%s}`, "verbosity"},
 		{openai, "ResponseInputItemUnionParam BetaResponseInputItemUnionParam", responses, `"input":[{%s}]`,
 			"acknowledged_safety_checks action actions agent approval_request_id approve arguments async author background call_id caller code " +
-				"container_id encrypted_content environment error execution fingerprint input max_output_length name namespace operation output_format " +
-				"outputs pending_safety_checks phase quality queries reason recipient result results revised_prompt size status summary svg_usage"},
+				"container_id current_time deadline encrypted_content environment error execution fingerprint input max_output_length name namespace " +
+				"operation output_format outputs pending_safety_checks phase quality queries reason recipient result results revised_prompt size status summary svg_usage"},
 		{openai, "ToolUnionParam BetaToolUnionParam", responses, `"tools":[{%s}]`,
 			"action allowed_tools async authorization background connector_id description display_height display_width external_web_access " +
 				"filters format frame_count frame_duration_ms headers input_fidelity max_num_results moderation output_compression output_format " +
@@ -90,18 +90,19 @@ func TestEveryMemberOfTheSDKsIsReadOrReviewed(t *testing.T) {
 				"server_url size strict tunnel_id user_location vector_store_ids"},
 		{openai, "ContainerAutoParam ToolCodeInterpreterContainerCodeInterpreterContainerAutoParam", responses, `"tools":[{"container":{%s}}]`, "memory_limit network_policy skills type"},
 		{openai, "ImageGenerateParams ImageEditParams", "/v1/images/generations", `%s`,
-			"background frame_count frame_duration_ms image input_fidelity markup mask moderation output_compression output_format partial_images prompt " +
-				"quality response_format size style"},
+			"background encrypted_edit_state frame_count frame_duration_ms image input_fidelity markup mask moderation output_compression output_format " +
+				"partial_images prompt quality response_format size style"},
 		{anthropic, "MessageNewParams BetaMessageNewParams", messages, `%s`,
-			"cache_control compaction diagnostics fallback_credit_token inference_geo service_tier speed stop_sequences top_k"},
+			"billing_policy cache_control compaction diagnostics fallback_credit_token inference_geo resumption server_timeout_minutes service_tier " +
+				"speed stop_sequences top_k"},
 		{anthropic, "MessageParam BetaMessageParam", messages, `"messages":[{%s}]`, "clear_at"},
 		{anthropic, "ContentBlockParamUnion BetaContentBlockParamUnion", messages, `"messages":[{"content":[{%s}]}]`,
-			"cache_control caller citations context data encrypted_content file_id from id input is_error name server_name signature text thinking title " +
-				"to tool_use_id tools toolset_name transformations trigger"},
+			"cache_control caller citations context data encrypted_content file_id from id input is_error name server_name signature status text thinking " +
+				"title to tool_use_id tools toolset_name transformations trigger"},
 		{anthropic, "ToolUnionParam BetaToolUnionParam", messages, `"tools":[{%s}]`,
 			"allowed_domains blocked_domains cache_control caching citations configs default_config description display_height_px display_number " +
-				"display_width_px eager_input_streaming enable_zoom input_examples input_schema max_characters max_content_tokens max_uses response_inclusion " +
-				"strict tools url_sources use_cache user_location"},
+				"display_width_px eager_input_streaming enable_zoom input_examples input_schema max_characters max_content_tokens max_uses max_wait_seconds " +
+				"response_inclusion strict tools url_sources use_cache user_location"},
 		{anthropic, "OutputConfigParam BetaOutputConfigParam", messages, `"output_config":{%s}`, "task_budget"},
 		{anthropic, "ThinkingConfigParamUnion BetaThinkingConfigParamUnion", messages, `"thinking":{%s}`, "block_binding display"},
 		{anthropic, "BetaFallbackParam", messages, `"fallbacks":[{%s}]`, "speed"},
