@@ -69,10 +69,10 @@ test_files = GO="$(GO)" RAPID_SEED=1 PACKAGES="$(addprefix ./,$(sort $(dir $(1))
 
 RUN_ONLY = $(if $(ONLY),-run '$(value ONLY)')
 
-test: ## after a change: the tests of all packages; options: PACKAGES=./ledger/... ONLY=Hold
+test: ## after a change: the tests of packages, without the scenarios; options: PACKAGES=./ledger/... ONLY=Hold
 	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(TEST_PACKAGES))" \
 		sh .ci/test.sh -short -timeout 20m $(RUN_ONLY)
-	@echo "not run  the scenarios, the browser and the race detector (in make check), and the long tests (in make test-release)"
+	@echo "not run  what make check and make test-release add, such as the scenarios, the browser and the race detector"
 
 check: ## what CI runs: formatting, build, test, vet, lint, test-scenarios, test-browser, test-race, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh formatting build test "&vet lint" test-scenarios test-browser test-race
@@ -85,11 +85,12 @@ test-release: ## before a release: check, and every other test; takes hours, and
 # Without a package argument, go test prints each scenario's result at once.
 SCENARIO_FLAGS = -vet=off -timeout 0 -for "$(or $(FOR),10m)" $(if $(SEED),-seed "$(SEED)") $(if $(COUNT),-seeds "$(COUNT)")
 
-test-scenarios: ## plays outages, campaigns, agents and bad releases with fixed seeds, follows Andon's advice, and judges what callers get; to play other seeds instead: FOR=10m (for outages, and again for the rest) SEED=7 (only this one, with its story) COUNT=40 (seeds in a row) ONLY=outages|abuse|quiet
+test-scenarios: ## whole incidents with fixed seeds; to play other seeds instead (see test/README.md): FOR=10m SEED=7 COUNT=40 ONLY=abuse
+	@$(if $(PACKAGES),echo "make test-scenarios has no option PACKAGES. For one folder run: make test PACKAGES=$(PACKAGES)"; exit 2)
 ifeq ($(FOR)$(SEED)$(COUNT)$(ONLY),)
-	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(or $(PACKAGES),$(SCENARIO_FOLDERS:%=./%/...))" sh .ci/test.sh -short -timeout 30m
+	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(SCENARIO_FOLDERS:%=./%/...)" sh .ci/test.sh -short -timeout 30m
 else
-	@$(if $(filter-out outages abuse quiet,$(ONLY)),echo "ONLY must be outages or abuse or quiet."; exit 2)
+	@$(if $(filter-out outages abuse quiet,$(ONLY)),echo "Here ONLY must be outages or abuse or quiet. To select a test by name run: make test PACKAGES=./test/outages ONLY=NAME"; exit 2)
 	@$(if $(filter abuse quiet,$(ONLY)),true,cd test/scenarios && $(GO) test -run '^TestScenarios$$' $(SCENARIO_FLAGS))
 	@$(if $(filter-out quiet,$(ONLY) $(SEED) $(COUNT)),true,cd test/scenarios && $(GO) test -vet=off -timeout 0 -v -run '^TestQuietStaysQuiet$$' -quiet 24h)
 	@$(if $(filter outages quiet,$(ONLY)),true,cd test/scenarios/abuse && $(GO) test -run '^TestAbuse$$' $(SCENARIO_FLAGS) $(if $(COUNT),,$(if $(SEED),-v)))

@@ -45,8 +45,11 @@ func runTests(cmd *exec.Cmd) (hasFailed bool, err error) {
 	programs := stopSampling()
 
 	total := time.Since(began)
-	fmt.Printf("time     %.0f s: %.0f s to set up and compile, %.0f s to link and test\n", total.Seconds(), setup.Seconds(), (total - setup).Seconds())
+	fmt.Printf("time     %.1f s: %.1f s to set up and compile, %.1f s to link and test\n", total.Seconds(), setup.Seconds(), (total - setup).Seconds())
 
+	if _, err := os.Stat(*testGraph); err != nil && hasFailed {
+		return true, nil // The go command has given up before it built anything.
+	}
 	compiled, err := readActions(*compileGraph)
 	if err != nil {
 		return hasFailed, err

@@ -101,7 +101,7 @@ func describeProcessorTime(compiled, tested []action, used time.Duration, progra
 	compiling := sumTime(compiled, "build") + sumTime(tested, "build")
 	linking := sumTime(tested, "link")
 	testing := used - sumTime(tested, "build") - linking
-	text := fmt.Sprintf("cpu      %.0f s: %.0f s to compile, %.0f s to link, %.0f s to test\n",
+	text := fmt.Sprintf("cpu      %.1f s: %.1f s to compile, %.1f s to link, %.1f s for the tests and the go command\n",
 		(compiling + linking + testing).Seconds(), compiling.Seconds(), linking.Seconds(), testing.Seconds())
 
 	byPackage := map[string]time.Duration{}

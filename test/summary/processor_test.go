@@ -25,7 +25,7 @@ func TestDescribeProcessorTime_CountsEachSecondOnce(t *testing.T) {
 		filepath.Clean("/work/b2"): 30 * time.Second,
 		filepath.Clean("/go/tool"): 50 * time.Second, // The linker is a child of go test too.
 	}
-	const want = `cpu      160 s: 105 s to compile, 10 s to link, 45 s to test
+	const want = `cpu      160.0 s: 105.0 s to compile, 10.0 s to link, 45.0 s for the tests and the go command
 slowest    30 s of cpu in ledger
 slowest    12 s of cpu in order
 `

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/words"
 )
 
 // An event is one line of go test -json.
@@ -118,7 +120,7 @@ func reportTotals(w io.Writer, result map[name]string, output map[name][]string,
 		}
 	}
 	slices.Sort(failed)
-	fmt.Fprintf(w, "\nran      %d packages, %d tests passed, %d failed\n", packages, count["pass"], count["fail"])
+	fmt.Fprintf(w, "\nresult   %d passed and %d failed, in %s\n", count["pass"], count["fail"], words.Plural(int64(packages), "package"))
 	for _, f := range failed {
 		fmt.Fprintln(w, "failed  ", f)
 	}
@@ -126,7 +128,7 @@ func reportTotals(w io.Writer, result map[name]string, output map[name][]string,
 		fmt.Fprintf(w, "not run  %d (%s)\n", skipped[why], why)
 	}
 	if len(failed) == 0 && count["pass"]+count["skip"] == 0 {
-		fmt.Fprintln(w, "No test has run. Check the options, such as PACKAGES, ONLY and COUNT.")
+		fmt.Fprintln(w, "No test has run. Check the options PACKAGES and ONLY.")
 		return true
 	}
 	return len(failed) > 0

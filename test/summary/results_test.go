@@ -20,7 +20,7 @@ func TestFollowEvents_NamesWhatDidNotPass(t *testing.T) {
 		name, events, want string
 		hasFailed          bool
 	}{
-		{"a pass", run + pass + passPackage, "1 packages, 1 tests passed, 0 failed", false},
+		{"a pass", run + pass + passPackage, "1 passed and 0 failed, in 1 package", false},
 		{"a skip", run + output + skip + passPackage, "not run  1 (no database)", false},
 		{"a failure", run + output + fail + failPackage, "a_test.go:7: no database", true},
 		{"a failure before a pass", run + fail + run + pass + failPackage, "p TestA (1 of 2 runs)", true},
