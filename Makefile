@@ -79,7 +79,7 @@ check: ## what CI runs: formatting, build, test, vet, lint, test-scenarios, test
 
 # test-long includes the tests of test-slow and test-sdks.
 test-release: ## before a release: check, and every other test; takes hours, and needs root
-	@GO="$(GO)" sh .ci/parts.sh check "vet lint SDKS=1" vulncheck test-long "test-race ALL=1" test-stress "test-scenarios FOR=10m" \
+	@GO="$(GO)" sh .ci/parts.sh check vulncheck test-long "test-race ALL=1" test-stress "test-scenarios FOR=10m" \
 		fuzz test-real "test-real LATEST=1" test-suites test-agents test-packages soak
 
 # Without a package argument, go test prints each scenario's result at once.
@@ -172,15 +172,11 @@ formatting: ## checks that gofmt would change nothing
 	@files=$$(gofmt -l $$(git ls-files '*.go' 2>/dev/null || find . -name '*.go')) && [ -z "$$files" ] || \
 		{ echo "These files are not formatted. Run gofmt -w on them:"; echo "$$files"; exit 1; }
 
-# Compiling the providers' Go SDKs takes minutes, so only the release check looks at the tests that use them.
-CHECKED_TAGS = slow,real$(if $(SDKS),$(COMMA)gosdk)
-COMMA := ,
+vet: ## go vet over code and tests
+	@$(GO) vet -tags gosdk,slow,real ./...
 
-vet: ## go vet over code and tests; SDKS=1 adds the tests with the providers' Go SDKs
-	@$(GO) vet -tags $(CHECKED_TAGS) ./...
-
-lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time; SDKS=1 as for vet
-	@$(GO) tool -modfile=tools/go.mod staticcheck -tags $(CHECKED_TAGS) ./...
+lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
+	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
 
 vulncheck: ## govulncheck over the programs; fails if it cannot reach its database; options: VULNDB=file:///PATH or VULNDB=proxy, PACKAGES=./ledger/...
 	@GO="$(GO)" VULNDB="$(VULNDB)" PACKAGES="$(PACKAGES)" sh .ci/vulncheck.sh
