@@ -32,11 +32,16 @@ type sdk struct {
 	root   string // of the paths at the gateway that the document leaves out
 	wire   string
 	least  int // tests that must pass directly, so that a mock that fails proves nothing
+
+	// unserved names the tests that pass at the mock, but whose route a gateway must refuse.
+	unserved []string
 }
 
 var sdks = []sdk{
-	{"openai-go", "github.com/openai/openai-go/v4", "openai-openapi/openapi.json.gz", "/v1", "openai", 200},
-	{"anthropic-sdk-go", "github.com/anthropics/anthropic-sdk-go/v2", "anthropic-openapi/mock-spec.json.gz", "", "anthropic", 300},
+	{"openai-go", "github.com/openai/openai-go/v4", "openai-openapi/openapi.json.gz", "/v1", "openai", 200, nil},
+	{"anthropic-sdk-go", "github.com/anthropics/anthropic-sdk-go/v2", "anthropic-openapi/mock-spec.json.gz", "", "anthropic", 300, []string{
+		"TestBetaUserProfileEligibilityListListWithOptionalParams", // The mock takes this administrative route for a profile.
+	}},
 }
 
 const bound = 30 * time.Minute // for everything, compiling included

@@ -163,6 +163,13 @@ func compare(s sdk, direct, through map[string]result) (report string, same bool
 		if d.status == "PASS" {
 			passed++
 		}
+		if slices.ContainsFunc(s.unserved, func(test string) bool { return strings.HasSuffix(name, test) }) {
+			if !strings.Contains(t.said, "This gateway does not serve") {
+				same = false
+				fmt.Fprintf(&b, "%-17s NOT REFUSED: %s: %s through the gateway\n", s.name, name, t.status)
+			}
+			continue
+		}
 		if (d.status == "PASS") != (t.status == "PASS") {
 			same = false
 			fmt.Fprintf(&b, "%-17s DIFFERS: %s: %s directly, %s through the gateway\n", s.name, name, d.status, t.status)

@@ -27,3 +27,15 @@ func TestParseAndCompare(t *testing.T) {
 		t.Error("a mock that fails proves something")
 	}
 }
+
+func TestCompare_WantsUnservedRoutesRefused(t *testing.T) {
+	s := sdk{name: "x", unserved: []string{"TestA"}}
+	passed := map[string]result{"x.TestA": {status: "PASS"}}
+	refused := map[string]result{"x.TestA": {status: "FAIL", said: "404 This gateway does not serve GET /v1/a"}}
+	if report, same := compare(s, passed, refused); !same {
+		t.Errorf("a refusal counts as a difference: %s", report)
+	}
+	if _, same := compare(s, passed, passed); same {
+		t.Error("the gateway may serve a route that it must refuse")
+	}
+}
