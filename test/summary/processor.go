@@ -101,7 +101,8 @@ func describeProcessorTime(compiled, tested []action, used time.Duration, progra
 	compiling := sumTime(compiled, "build") + sumTime(tested, "build")
 	linking := sumTime(tested, "link")
 	testing := used - sumTime(tested, "build") - linking
-	text := fmt.Sprintf("cpu      %.1f s: %.1f s to compile, %.1f s to link, %.1f s for the tests and the go command\n",
+	var text strings.Builder
+	fmt.Fprintf(&text, "cpu      %.1f s: %.1f s to compile, %.1f s to link, %.1f s for the tests and the go command\n",
 		(compiling + linking + testing).Seconds(), compiling.Seconds(), linking.Seconds(), testing.Seconds())
 
 	byPackage := map[string]time.Duration{}
@@ -112,7 +113,7 @@ func describeProcessorTime(compiled, tested []action, used time.Duration, progra
 	}
 	names := slices.SortedFunc(maps.Keys(byPackage), func(a, b string) int { return cmp.Compare(byPackage[b], byPackage[a]) })
 	for _, name := range names[:min(slowestPackages, len(names))] {
-		text += fmt.Sprintf("slowest  %4.0f s of cpu in %s\n", byPackage[name].Seconds(), strings.TrimPrefix(name, "andon/"))
+		fmt.Fprintf(&text, "slowest  %4.0f s of cpu in %s\n", byPackage[name].Seconds(), strings.TrimPrefix(name, "andon/"))
 	}
-	return text
+	return text.String()
 }
