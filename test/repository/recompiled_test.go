@@ -107,15 +107,32 @@ func TestTests_LinkFewControlPlanes(t *testing.T) {
 	if !strings.Contains(string(listing), "andon/test/integration.test") {
 		t.Fatalf("Not even test/integration seems to link a control plane, so this test finds nothing:\n%s", listing)
 	}
+	scenarioFolders := readScenarioFolders(t)
 	for line := range strings.Lines(string(listing)) {
 		tested, isProgram := strings.CutSuffix(strings.TrimSpace(line), ".test")
 		folder := strings.TrimPrefix(tested, "andon/")
-		isScenario := isUnder(folder, "test/scenarios", "test/outages", "test/failures")
+		isScenario := isUnder(folder, scenarioFolders...)
 		if isProgram && !isScenario && !slices.Contains(linksControlPlane, folder) {
 			t.Errorf(`The tests in %s link a whole control plane. Move those that need it to test/integration. `+
 				`See "Where a test goes" in CONTRIBUTING.md.`, folder)
 		}
 	}
+}
+
+// readScenarioFolders returns the folders that make test leaves to make test-scenarios.
+func readScenarioFolders(t *testing.T) []string {
+	t.Helper()
+	makefile, err := os.ReadFile(path.Join(root, "Makefile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(makefile)) {
+		if folders, found := strings.CutPrefix(line, "SCENARIO_FOLDERS :="); found {
+			return strings.Fields(folders)
+		}
+	}
+	t.Fatal("The Makefile does not set SCENARIO_FOLDERS.")
+	return nil
 }
 
 func TestCountRecompiled_CountsOnlyOtherPackages(t *testing.T) {
